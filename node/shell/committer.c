@@ -47,7 +47,7 @@ static enum columba_error commit_run(struct committer *committer)
 {
     struct engine *engine = committer->options.engine;
     struct engine_batch *batch = committer->committing;
-    enum columba_error error = engine->table->commit(engine, batch, committer->options.sync_each);
+    enum columba_error error = engine->table->commit(engine, batch, committer->syncs);
     engine->table->batch_clear(batch);
     return error;
 }
@@ -97,7 +97,7 @@ static void *committer_run(void *context)
         enum columba_error error =
             task == TASK_COMMIT ? commit_run(committer) : engine->table->sync(engine);
         bool is_due = interval_is_over(synced_at, committer->options.sync_interval_ms);
-        is_unsynced = task == TASK_COMMIT && !committer->options.sync_each;
+        is_unsynced = task == TASK_COMMIT && !committer->syncs;
         if (is_unsynced && error == COLUMBA_OK && is_due) {
             error = engine->table->sync(engine);
             is_unsynced = false;
@@ -164,7 +164,7 @@ void committer_stop(struct committer *committer)
     *committer = (struct committer){0};
 }
 
-void committer_hand(struct committer *committer, uint64_t number)
+void committer_hand(struct committer *committer, uint64_t number, bool must_sync)
 {
     COLUMBA_ASSERT(!committer->is_busy && !committer->has_failed);
     struct engine_batch *filled = committer->filling;
@@ -172,6 +172,7 @@ void committer_hand(struct committer *committer, uint64_t number)
     committer->committing = filled;
     committer->is_busy = true;
     committer->number = number;
+    committer->syncs = must_sync || committer->options.sync_each;
     committer->handed_ns = uv_hrtime();
     committer->handed_rows = committer->options.engine->table->batch_count(filled);
     committer->handed_bytes = committer->options.engine->table->batch_bytes(filled);

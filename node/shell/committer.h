@@ -32,6 +32,7 @@ struct committer {
     struct engine_batch *filling;    /* the core thread's */
     struct engine_batch *committing; /* with the commit thread while is_busy */
     uint64_t number;                 /* of that */
+    bool syncs;                      /* likewise */
     uint64_t handed_ns;
     size_t handed_rows;
     size_t handed_bytes;
@@ -62,8 +63,8 @@ static inline struct engine_batch *committer_filling(struct committer *committer
     return committer->filling;
 }
 
-/* Hands the filled batch over; none may be under way. */
-void committer_hand(struct committer *committer, uint64_t number);
+/* Hands the filled batch over; none may be under way. `must_sync`: also with periodic sync. */
+void committer_hand(struct committer *committer, uint64_t number, bool must_sync);
 /* True: a batch is done (or, without one, a periodic sync failed: number 0). */
 bool committer_take_done(struct committer *committer, uint64_t *out_number,
                          enum columba_error *out_error);

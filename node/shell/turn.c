@@ -269,7 +269,8 @@ static void batch_hand(struct node *node)
     uv_timer_stop(&node->turn.hand);
     uint64_t number = core_batch_close(node->core);
     effects_drain(node);
-    committer_hand(&node->committer, number);
+    /* That it is rebuilt is noted beside the store, and must not outlive the rows. */
+    committer_hand(&node->committer, number, node->directory.is_rebuilding);
     intake_batch_handed(&node->intake);
 }
 

@@ -105,17 +105,34 @@ static void pause_ms(long ms)
     nanosleep(&(struct timespec){.tv_nsec = ms * 1000000}, NULL);
 }
 
-static void commit(uint64_t number)
+static void commit_with(uint64_t number, bool must_sync)
 {
     unsigned before = told_count;
     struct engine_batch *batch = committer_filling(&committer);
     table.batch_put(batch, slice_of("key", 3), slice_of("value", 5));
-    committer_hand(&committer, number);
+    committer_hand(&committer, number, must_sync);
     while (told_count == before) {
         uv_run(&loop, UV_RUN_ONCE);
     }
     assert_int_equal(told_number, number);
     assert_int_equal(told_error, COLUMBA_OK);
+}
+
+static void commit(uint64_t number)
+{
+    commit_with(number, false);
+}
+
+static void a_commit_that_must_be_synced_is_so_in_spite_of_the_interval(void **state)
+{
+    (void)state;
+    start(false, 3600000);
+    commit(1);
+    assert_int_equal(counting.synced_commits, 0);
+    commit_with(2, true);
+    assert_int_equal(counting.synced_commits, 1);
+    stop();
+    assert_int_equal(counting.syncs, 0); /* that one was the first one's too */
 }
 
 static void every_commit_is_synced_before_it_is_told(void **state)
@@ -194,6 +211,7 @@ static void a_sync_that_fails_is_told(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_commit_that_must_be_synced_is_so_in_spite_of_the_interval),
         cmocka_unit_test(every_commit_is_synced_before_it_is_told),
         cmocka_unit_test(in_quiet_a_sync_comes_after_the_interval_and_only_one),
         cmocka_unit_test(under_load_a_sync_comes_with_every_interval),
