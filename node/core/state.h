@@ -86,7 +86,6 @@ struct core {
     struct changes changes; /* since they were taken last */
     struct sessions sessions;
     struct interest interest;
-    uint64_t membership_writes; /* changes of membership gathered so far */
     /* the coordinator */
     struct list speculation; /* reads that may ask one more replica, soonest first */
     struct shared_reads shared_reads;

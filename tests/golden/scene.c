@@ -585,6 +585,16 @@ static void play_hints(struct scene *scene)
     stage_hints(stage_of(scene), node_at(scene, 1), strcmp(order, "pause") == 0, gives_up);
 }
 
+static void play_stall(struct scene *scene)
+{
+    stage_disk_stalls(stage_of(scene), node_at(scene, 1), true);
+}
+
+static void play_resume(struct scene *scene)
+{
+    stage_disk_stalls(stage_of(scene), node_at(scene, 1), false);
+}
+
 static void play_fail_commits(struct scene *scene)
 {
     stage_commits_fail(stage_of(scene), node_at(scene, 1));
@@ -646,6 +656,8 @@ static const struct {
     {"full", play_full},
     {"freed", play_freed},
     {"fail-commits", play_fail_commits},
+    {"stall", play_stall},
+    {"resume", play_resume},
     {"hints", play_hints},
     {"repair", play_repair},
     {"wait", play_wait},

@@ -59,6 +59,7 @@ struct player {
     bool is_held;
     bool is_full;
     bool commits_fail;
+    bool is_stalled;
     bool is_falling_silent;
     uint32_t words_left; /* then: so many of its messages to its peers still arrive */
 };
@@ -397,7 +398,7 @@ static bool turn(struct stage *stage, uint16_t node)
     }
     core_turn_end(player->core);
     drain(stage, node);
-    if (core_has_writes(player->core)) {
+    if (core_has_writes(player->core) && !player->is_stalled) {
         commit(stage, node);
         has_work = true;
     }
@@ -551,6 +552,12 @@ void stage_node_release(struct stage *stage, uint16_t node)
 void stage_node_full(struct stage *stage, uint16_t node, bool is_full)
 {
     stage->players[node].is_full = is_full;
+}
+
+void stage_disk_stalls(struct stage *stage, uint16_t node, bool is_stalled)
+{
+    stage->players[node].is_stalled = is_stalled;
+    play(stage);
 }
 
 void stage_commits_fail(struct stage *stage, uint16_t node)
@@ -770,7 +777,7 @@ void stage_node_restarts(struct stage *stage, uint16_t node)
     player->engine->table->batch_clear(player->batch);
     deliveries_drop(&player->deliveries);
     deliveries_drop(&player->held);
-    player->is_dead = player->is_held = player->commits_fail = false;
+    player->is_dead = player->is_held = player->commits_fail = player->is_stalled = false;
     core_begin(stage, node);
     player_start(stage, node);
     play(stage);

@@ -60,6 +60,8 @@ void stage_node_hold(struct stage *stage, uint16_t node);
 void stage_node_release(struct stage *stage, uint16_t node);
 /* A node whose shell is full: it answers its peers' requests with OVERLOADED. */
 void stage_node_full(struct stage *stage, uint16_t node, bool is_full);
+/* Nothing is committed meanwhile. */
+void stage_disk_stalls(struct stage *stage, uint16_t node, bool is_stalled);
 /* The process ends at once and starts again; what was committed is there. */
 void stage_node_restarts(struct stage *stage, uint16_t node);
 /* The node is given so many more blocks of memory; the next one it asks for it does not get. */

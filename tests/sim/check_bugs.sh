@@ -72,6 +72,7 @@ done <<'BUGS'
 ack_before_commit 50 0 a replica acknowledges before its commit is durable
 repair_after_answer 200 0 a read answers before what it found is written back
 no_takeover 10 0 nobody takes over the fan-out of a coordinator that died
+takeover_before_commit scene takeover_slow_disk … or somebody does before the message can be read
 outbox_forgotten 10 0 a replica does not go through its outbox at start
 tail_forgotten 20 0 a replica does not read back at start what is not folded yet
 fanout_to_one 30 0 a fan-out is done when one replica of each member has it
@@ -124,9 +125,11 @@ lives_by_arrival 200 0 lifetimes stand in an inbox row in the order in which the
 expired_is_shown 20 0 a message is shown when its lifetime is over
 hidden_is_shown 50 0 a message is shown to who has deleted it for themselves
 removed_members_send 60 0 a replica takes what was judged by older members
+version_read_in_commit scene version_in_commit … or remembers the version that it read while a newer one waited for the disk
 acts_on_old_members race removed_member an act that was held up undoes what was done since
 removed_members_read 60 0 a reader is shown what was sent while it was no member
 retention_is_forgotten 50 0 a message is shown when its conversation's retention is over
+refused_retention_is_told scene retention … or stops being unread by a retention that had been switched off
 last_version_is_taken 100 0 a replica takes the last version that the members can have
 kept_as_another_body 100 0 a message is kept as long as another body that was sent under its id
 over_for_one_is_over 200 0 a message is over because another body that was sent under its id is
@@ -166,6 +169,7 @@ join_without_data with ring a node takes ranges over before it has their rows
 old_quorum_while_moving with ring a range that moves has one replica more, and the quorum that it had
 silent_joiner_is_done with ring a change ends without a node that gossip has lost sight of
 leaves_with_outbox with ring a node leaves before its outbox is worked off
+former_takes_newer race cluster_view a former replica takes a write of a version that it does not know, by which it is one again
 weak_write_is_cleaned_up with ring a write is acknowledged only by replicas that give its range up
 BUGS
 xargs -r -P "$(nproc)" -L 1 "$0" run <"$programs/list" || failed=1

@@ -291,7 +291,7 @@ static bool is_retention_missed(const struct club *club)
     uint64_t now_us = world_now_us(club->world);
     uint32_t retention_s;
     return !retention_of(&club->retention, now_us, now_us, &retention_s) ||
-           !replicas_know_retention(club->world, &club->conversation, retention_s);
+           !replicas_agree_on_retention(club->world, &club->conversation);
 }
 
 static void send_begin(struct errand *errand, uint32_t person)

@@ -43,6 +43,9 @@ static void peer_frame_sent(struct host *host, uint64_t connection, uint64_t req
                             const struct message *message)
 {
     struct world *world = host->world;
+    if (message->type == MESSAGE_COLLECT) {
+        world->collected_us = world_now_us(world);
+    }
     if (world->is_calm || !world_has(world, EXTRA_HEALING)) {
         return;
     }

@@ -1,7 +1,6 @@
 #include "tests/sim/replicas.h"
 
 #include "base/arena.h"
-#include "base/bytes.h"
 #include "node/store/activity.h"
 #include "node/store/key.h"
 #include "node/store/message_end.h"
@@ -160,17 +159,22 @@ void replicas_compare_all(struct world *world)
 }
 
 /* What is asked of one row of a conversation, on each of its replicas. */
-typedef bool row_question(const struct row_key *key, struct slice row, uint64_t number);
+typedef uint64_t row_question(const struct row_key *key, struct slice row, uint64_t number);
 
-/* How many replicas say yes; one without the row does not. `out_of`: how many there are. */
-static unsigned replicas_ask(const struct world *world, struct row_key *key, row_question *question,
-                             uint64_t number, unsigned *out_of)
+struct answers {
+    uint64_t least;
+    uint64_t most;
+};
+
+/* A replica without the row says 0. */
+static struct answers replicas_ask(const struct world *world, struct row_key *key,
+                                   row_question *question, uint64_t number)
 {
     key->token = token_of_partition(PARTITION_CONVERSATION, &key->partition);
     const struct replica_set replicas = rings_replicas(world, key->token);
     const struct key_bytes bytes = row_key_encode(key);
+    struct answers answers = {.least = UINT64_MAX};
     struct arena arena;
-    unsigned yes = 0;
     arena_init(&arena, memory_system(), DECODE_ARENA_MAX_BYTES);
     for (unsigned i = 0; i < replicas.count; i++) {
         struct engine *engine = world->hosts[replicas.node[i]]->engine;
@@ -178,30 +182,30 @@ static unsigned replicas_ask(const struct world *world, struct row_key *key, row
         arena_reset(&arena);
         bool is_there = engine->table->get(engine, SPACE_ROWS, TIER_ALL, key_slice(&bytes), &arena,
                                            &row) == COLUMBA_OK;
-        yes += is_there && question(key, row, number) ? 1 : 0;
+        uint64_t answer = is_there ? question(key, row, number) : 0;
+        answers.least = answer < answers.least ? answer : answers.least;
+        answers.most = answer > answers.most ? answer : answers.most;
     }
     arena_clear(&arena);
-    *out_of = replicas.count;
-    return yes;
+    return answers;
 }
 
-static bool has_retention(const struct row_key *key, struct slice row, uint64_t seconds)
+static uint64_t retention_version(const struct row_key *key, struct slice row, uint64_t number)
 {
     (void)key;
+    (void)number;
     struct cell cell;
-    bool is_set = row_find(row, COLUMN_CONVERSATION_RETENTION, &cell);
-    return (is_set ? bytes_get_u32_be(cell.value.data) : 0) == seconds;
+    return row_find(row, COLUMN_CONVERSATION_RETENTION, &cell) ? cell.timestamp : 0;
 }
 
-bool replicas_know_retention(const struct world *world, const struct id *conversation,
-                             uint32_t seconds)
+bool replicas_agree_on_retention(const struct world *world, const struct id *conversation)
 {
     struct row_key key = {.partition = world_id(world, conversation), .table = TABLE_CONVERSATION};
-    unsigned replicas;
-    return replicas_ask(world, &key, has_retention, seconds, &replicas) == replicas;
+    const struct answers versions = replicas_ask(world, &key, retention_version, 0);
+    return versions.least == versions.most;
 }
 
-static bool has_it_over(const struct row_key *key, struct slice row, uint64_t unix_ms)
+static uint64_t has_it_over(const struct row_key *key, struct slice row, uint64_t unix_ms)
 {
     struct id message = clustering_to_id(TABLE_MESSAGE, key->clustering);
     return message_end_of(&message, row, unix_ms) == MESSAGE_IS_OVER;
@@ -214,6 +218,5 @@ bool replicas_have_it_over(const struct world *world, const struct id *conversat
                           .table = TABLE_MESSAGE,
                           .clustering_size = ID_BYTES};
     clustering_of_id(TABLE_MESSAGE, message, key.clustering);
-    unsigned replicas;
-    return replicas_ask(world, &key, has_it_over, unix_ms, &replicas) > 0;
+    return replicas_ask(world, &key, has_it_over, unix_ms).most > 0;
 }

@@ -16,10 +16,9 @@ void replicas_compare_unread(struct world *world);
 /* Once they have compared themselves: all rows, whoever read them. */
 void replicas_compare_all(struct world *world);
 
-/* Does each replica of the conversation have this as its retention (0: for ever)? One that has not
- * may take a message by an older one. */
-bool replicas_know_retention(const struct world *world, const struct id *conversation,
-                             uint32_t seconds);
+/* Has each replica of the conversation heard of the same setting of its retention? One that has
+ * missed any may take a message by an older one, also where it has the same time from before. */
+bool replicas_agree_on_retention(const struct world *world, const struct id *conversation);
 /* Does a replica keep the message for so short that it is over by then? */
 bool replicas_have_it_over(const struct world *world, const struct id *conversation,
                            const struct id *message, uint64_t unix_ms);

@@ -26,6 +26,8 @@
 #define SETTLE_QUIET_US (3u * (uint64_t)MICROSECONDS_PER_SECOND)
 /* Connections that broke in silence are noticed by then. */
 #define SETTLE_MIN_US (8u * (uint64_t)MICROSECONDS_PER_SECOND)
+/* From telling replicas to remove something to their commits, when all is calm. */
+#define COLLECTION_US 50000u
 /* How long a host is away while all else is well. */
 #define ABSENCE_US (10u * (uint64_t)MICROSECONDS_PER_SECOND)
 /* Until a host writes its damaged store anew. */
@@ -645,6 +647,11 @@ static void run_repair(struct world *world)
     }
     if (!is_repaired(world)) {
         findings_add(&world->findings, "the replicas go on comparing");
+    }
+    /* Garbage does not leave all replicas in the same instant. */
+    while (world_now_us(world) - world->collected_us < COLLECTION_US &&
+           world_now_us(world) < end_us) {
+        run_until(world, world->collected_us + COLLECTION_US);
     }
     replicas_compare_all(world);
 }

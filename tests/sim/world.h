@@ -175,16 +175,17 @@ struct world {
     struct wide_players *wide[WORLD_KEYSPACES];
     struct model *model;
     struct nemesis *nemesis;
-    struct rings *rings;  /* NULL: the ring stays as it is */
-    struct audit *sweep;  /* what is read before a lost host is replaced; NULL: none was */
-    uint64_t log_lost_us; /* a host lost commits in bad weather; 0: none did */
-    uint16_t lost_host;   /* away for now; NODE_NONE: none */
-    uint16_t dead_host;   /* … for good */
-    bool has_stray_node;  /* one may have served below a quorum what its empty disk took */
-    bool has_full_disks;  /* a disk was full */
-    bool has_wild_clocks; /* a node's may have been so far off that healthy ids were refused */
-    bool is_calm;         /* no faults any more */
-    bool is_over;         /* nothing starts again */
+    struct rings *rings;   /* NULL: the ring stays as it is */
+    struct audit *sweep;   /* what is read before a lost host is replaced; NULL: none was */
+    uint64_t log_lost_us;  /* a host lost commits in bad weather; 0: none did */
+    uint16_t lost_host;    /* away for now; NODE_NONE: none */
+    uint16_t dead_host;    /* … for good */
+    bool has_stray_node;   /* one may have served below a quorum what its empty disk took */
+    bool has_full_disks;   /* a disk was full */
+    bool has_wild_clocks;  /* a node's may have been so far off that healthy ids were refused */
+    uint64_t collected_us; /* when a host last told another to remove garbage */
+    bool is_calm;          /* no faults any more */
+    bool is_over;          /* nothing starts again */
     uint64_t ended_us;
     struct id told[WORLD_TOLD];
 };

@@ -71,6 +71,17 @@ static void who_is_no_replica_has_no_place(void **state)
     assert_int_equal(replicas, 3);
 }
 
+static void a_former_replica_answers_older_versions_and_no_newer_one(void **state)
+{
+    (void)state;
+    const struct replica_set given_up = {.count = 2, .former = 1, .node = {0, 1, 2}};
+    const struct replica_set kept = {.count = 2, .former = 1, .node = {0, 2, 1}};
+    assert_true(partition_is_held(&cluster, &given_up, topology->version - 1));
+    assert_true(partition_is_held(&cluster, &given_up, topology->version));
+    assert_false(partition_is_held(&cluster, &given_up, topology->version + 1));
+    assert_true(partition_is_held(&cluster, &kept, topology->version + 1));
+}
+
 /* Of gossip too. Only this node is alive before anything is heard. */
 static void who_is_alive_is_told_by_handle(void **state)
 {
@@ -281,6 +292,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_partitions_replicas_come_by_handle),
         TEST(who_is_no_replica_has_no_place),
+        TEST(a_former_replica_answers_older_versions_and_no_newer_one),
         TEST(who_is_alive_is_told_by_handle),
         TEST(the_data_centre_is_this_nodes_own),
         TEST(a_time_is_proved_when_it_stood_for_an_hour),

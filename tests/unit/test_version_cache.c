@@ -36,14 +36,28 @@ static void a_version_only_grows(void **state)
     struct id id = id_of_one_set(1);
     assert_int_equal(version_cache_get(&cache, &id), 0);
     /* What is being written says nothing about what is stored. */
-    version_cache_raise(&cache, &id, 7);
+    version_cache_raise(&cache, &id, 7, 0);
     assert_int_equal(version_cache_get(&cache, &id), 0);
-    version_cache_put(&cache, &id, 5);
-    version_cache_raise(&cache, &id, 3);
+    version_cache_put(&cache, &id, 5, 0);
+    version_cache_raise(&cache, &id, 3, 0);
     assert_int_equal(version_cache_get(&cache, &id), 5);
-    version_cache_raise(&cache, &id, 9);
-    version_cache_put(&cache, &id, 6);
+    version_cache_raise(&cache, &id, 9, 0);
+    version_cache_put(&cache, &id, 6, 0);
     assert_int_equal(version_cache_get(&cache, &id), 9);
+}
+
+static void what_was_read_before_a_change_was_durable_is_not_remembered(void **state)
+{
+    (void)state;
+    struct id id = id_of_one_set(1);
+    struct id other = {{0, 0, 0, 1}};
+    version_cache_raise(&cache, &id, 7, 3);
+    version_cache_put(&cache, &id, 5, 2);
+    version_cache_put(&cache, &other, 4, 2);
+    assert_int_equal(version_cache_get(&cache, &id), 0);
+    assert_int_equal(version_cache_get(&cache, &other), 4);
+    version_cache_put(&cache, &id, 7, 3);
+    assert_int_equal(version_cache_get(&cache, &id), 7);
 }
 
 /* 0 ends a set: as an entry it would hide those behind it. */
@@ -52,8 +66,8 @@ static void not_known_is_not_remembered(void **state)
     (void)state;
     struct id known = id_of_one_set(1);
     struct id unknown = id_of_one_set(2);
-    version_cache_put(&cache, &known, 5);
-    version_cache_put(&cache, &unknown, 0);
+    version_cache_put(&cache, &known, 5, 0);
+    version_cache_put(&cache, &unknown, 0, 0);
     assert_int_equal(version_cache_get(&cache, &known), 5);
     assert_int_equal(version_cache_get(&cache, &unknown), 0);
 }
@@ -63,12 +77,12 @@ static void a_full_set_forgets_the_one_not_asked_for(void **state)
     (void)state;
     for (uint8_t i = 1; i <= VERSION_CACHE_WAYS; i++) {
         struct id id = id_of_one_set(i);
-        version_cache_put(&cache, &id, i);
+        version_cache_put(&cache, &id, i, 0);
     }
     struct id oldest = id_of_one_set(1);
     assert_int_equal(version_cache_get(&cache, &oldest), 1);
     struct id more = id_of_one_set(VERSION_CACHE_WAYS + 1);
-    version_cache_put(&cache, &more, 99);
+    version_cache_put(&cache, &more, 99, 0);
     for (uint8_t i = 1; i <= VERSION_CACHE_WAYS; i++) {
         struct id id = id_of_one_set(i);
         assert_int_equal(version_cache_get(&cache, &id), i == 2 ? 0 : i);
@@ -80,6 +94,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_version_only_grows, setup, teardown),
+        cmocka_unit_test_setup_teardown(what_was_read_before_a_change_was_durable_is_not_remembered,
+                                        setup, teardown),
         cmocka_unit_test_setup_teardown(not_known_is_not_remembered, setup, teardown),
         cmocka_unit_test_setup_teardown(a_full_set_forgets_the_one_not_asked_for, setup, teardown),
     };

@@ -692,8 +692,8 @@ static bool fanout_make(const struct core *core, struct op *op, const struct fan
     return true;
 }
 
-/* A take-over comes before the act's commit where a disk is slow: it would find nobody whom the act
- * brought in, and be done. Where the range has moved, what is not found now never will be. */
+/* The quorum that answered may be one that the act has not reached: nobody whom it brought in
+ * would be told. Where the range has moved, what is not found now never will be. */
 static bool is_act_to_come(const struct core *core, const struct members_load *load)
 {
     const struct partition partition = partition_conversation(&core->cluster, &load->conversation);

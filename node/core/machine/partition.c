@@ -45,9 +45,14 @@ bool partition_is_here(const struct cluster *cluster, const struct partition *pa
     return partition_position(cluster, partition, cluster->self) >= 0;
 }
 
-bool partition_is_held(const struct cluster *cluster, const struct replica_set *replicas)
+bool partition_is_held(const struct cluster *cluster, const struct replica_set *replicas,
+                       uint64_t version)
 {
-    for (unsigned i = 0; i < (unsigned)replicas->count + replicas->former; i++) {
+    unsigned former = version > cluster->topology->version ? 0 : replicas->former;
+#ifdef COLUMBA_BUG_former_takes_newer
+    former = replicas->former;
+#endif
+    for (unsigned i = 0; i < replicas->count + former; i++) {
         if (cluster->handles[replicas->node[i]] == cluster->self) {
             return true;
         }

@@ -133,12 +133,13 @@ static struct outbox_entry *entry_find(const struct outbox *outbox, const struct
     return NULL;
 }
 
-static struct outbox_row *row_take(struct outbox *outbox, uint64_t sequence)
+static struct outbox_row *row_take(struct outbox *outbox, uint64_t sequence, uint64_t batch)
 {
     COLUMBA_ASSERT(!list_is_empty(&outbox->free_rows));
     struct outbox_row *row = container_of(outbox->free_rows.next, struct outbox_row, link);
     list_remove(&row->link);
     row->sequence = sequence;
+    row->batch = batch;
     row->live = 0;
     row->entries = 0;
     return row;
@@ -203,7 +204,7 @@ void outbox_add(struct core *core, const struct id *conversation, const struct i
     }
     COLUMBA_ASSERT(outbox->count < outbox->capacity);
     if (outbox->open_row == NULL) {
-        outbox->open_row = row_take(outbox, ++outbox->sequence);
+        outbox->open_row = row_take(outbox, ++outbox->sequence, core->batch.open);
     }
     COLUMBA_ASSERT(outbox->open_row->entries < OUTBOX_ROW_ENTRIES_MAX);
     struct writer writer = row_writer_at(outbox);
@@ -375,7 +376,7 @@ static bool row_recover(struct core *core, uint64_t sequence, struct slice value
     if (!is_half_empty || !outbox_chunks_grow(outbox, core->memory, entries)) {
         return false;
     }
-    struct outbox_row *row = row_take(outbox, sequence);
+    struct outbox_row *row = row_take(outbox, sequence, 0);
     for (uint32_t i = 0; i < entries; i++) {
         struct outbox_entry entry = {.kind = reader_u8(&reader)};
         entry.conversation = reader_id(&reader);
@@ -402,13 +403,29 @@ void outbox_recover(struct core *core)
     recovery_try(core, &core->outbox.recovery, &kind);
 }
 
+/* A push is for a message that a quorum has. */
+static bool awaits_commit(const struct core *core, const struct outbox_entry *entry)
+{
+#ifdef COLUMBA_BUG_takeover_before_commit
+    return false;
+#endif
+    return entry->kind != HAPPENED_PUSH && entry->row->batch > core->batch.durable;
+}
+
 static struct outbox_entry *queue_due(struct core *core, struct list *queue)
 {
-    if (list_is_empty(queue)) {
-        return NULL;
+    while (!list_is_empty(queue)) {
+        struct outbox_entry *entry = container_of(queue->next, struct outbox_entry, in_queue);
+        if (entry->due_ms > core->now_ms) {
+            return NULL;
+        }
+        if (!awaits_commit(core, entry)) {
+            return entry;
+        }
+        entry_enqueue(core, entry);
+        COLUMBA_ASSERT(entry->due_ms > core->now_ms); /* else this does not end */
     }
-    struct outbox_entry *entry = container_of(queue->next, struct outbox_entry, in_queue);
-    return entry->due_ms <= core->now_ms ? entry : NULL;
+    return NULL;
 }
 
 struct outbox_entry *outbox_try_next(struct core *core)

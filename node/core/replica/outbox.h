@@ -4,6 +4,7 @@
  * memory a table of entries. The coordinator that fans out says `done`; when all entries of a row
  * are done the row is removed. An entry that stays is taken over by the conversation's replicas,
  * by rank: read the message at QUORUM (which repairs it), load the members, fan out, say `done`.
+ * That is not before the entry is durable, for the message can be read no sooner.
  * Fan-out is idempotent, so two that do it are no harm.
  *
  *   waiting --done--> gone
@@ -70,6 +71,7 @@ struct outbox_entry {
 
 struct outbox_row {
     uint64_t sequence;
+    uint64_t batch;   /* that writes it; 0: it was read back */
     uint32_t entries; /* in the stored value */
     uint32_t live;    /* of them, not yet done */
     struct list link; /* free list */

@@ -8,7 +8,7 @@ int version_cache_init(struct version_cache *cache, struct memory *memory, uint3
 {
     COLUMBA_ASSERT(slots >= VERSION_CACHE_WAYS &&
                    (slots & (slots - 1)) == 0); /* a mask finds a set */
-    cache->sets = slots / VERSION_CACHE_WAYS;
+    *cache = (struct version_cache){.sets = slots / VERSION_CACHE_WAYS};
     cache->slots = memory_allocate_zero(memory, slots * sizeof(*cache->slots));
     return cache->slots == NULL ? -1 : 0;
 }
@@ -23,6 +23,11 @@ static struct version_slot *set_of(const struct version_cache *cache, const stru
 {
     /* Ids are hashes already. */
     return &cache->slots[(bytes_get_u32_be(id->bytes) & (cache->sets - 1)) * VERSION_CACHE_WAYS];
+}
+
+static unsigned stripe_of(const struct id *id)
+{
+    return bytes_get_u32_be(id->bytes) % VERSION_CACHE_STRIPES;
 }
 
 void version_cache_expect(const struct version_cache *cache, const struct id *conversation)
@@ -51,8 +56,15 @@ uint64_t version_cache_get(struct version_cache *cache, const struct id *convers
     return slot == NULL ? 0 : slot->version;
 }
 
-void version_cache_put(struct version_cache *cache, const struct id *conversation, uint64_t version)
+void version_cache_put(struct version_cache *cache, const struct id *conversation, uint64_t version,
+                       uint64_t durable)
 {
+#ifdef COLUMBA_BUG_version_read_in_commit
+    durable = UINT64_MAX;
+#endif
+    if (cache->written[stripe_of(conversation)] > durable) {
+        return;
+    }
     struct version_slot *slot = slot_find(cache, conversation);
     if (version == 0) {
         return; /* a replica without the conversation's row knows nothing to remember */
@@ -66,8 +78,9 @@ void version_cache_put(struct version_cache *cache, const struct id *conversatio
 }
 
 void version_cache_raise(struct version_cache *cache, const struct id *conversation,
-                         uint64_t version)
+                         uint64_t version, uint64_t batch)
 {
+    cache->written[stripe_of(conversation)] = batch;
     struct version_slot *slot = slot_find(cache, conversation);
     if (slot != NULL && slot->version < version) {
         slot->version = version;

@@ -11,6 +11,8 @@
 #include "base/memory.h"
 
 #define VERSION_CACHE_WAYS 4u
+/* Enough that most conversations share theirs with none whose members change just now. */
+#define VERSION_CACHE_STRIPES 256u
 
 struct version_slot {
     struct id conversation;
@@ -20,6 +22,8 @@ struct version_slot {
 struct version_cache {
     struct version_slot *slots; /* each set: the one that was asked for last comes first */
     uint32_t sets;
+    uint64_t
+        written[VERSION_CACHE_STRIPES]; /* the last batch with a version of such a conversation */
 };
 
 /* `slots`: 2^n, at least VERSION_CACHE_WAYS. */
@@ -29,11 +33,13 @@ void version_cache_clear(struct version_cache *cache, struct memory *memory);
 void version_cache_expect(const struct version_cache *cache, const struct id *conversation);
 /* 0: not known. */
 uint64_t version_cache_get(struct version_cache *cache, const struct id *conversation);
-/* Remembers a version that was read from the store, or is being written over one in the cache. */
-void version_cache_put(struct version_cache *cache, const struct id *conversation,
-                       uint64_t version);
-/* A version is being written: raise what is known, but do not claim to know what is stored. */
+/* Remembers a version that was read from the store, which had the batches up to `durable` when it
+ * was asked; but not if a later one may bring a newer version. */
+void version_cache_put(struct version_cache *cache, const struct id *conversation, uint64_t version,
+                       uint64_t durable);
+/* A version is written with `batch`: raises what is known, but does not claim to know what is
+ * stored. */
 void version_cache_raise(struct version_cache *cache, const struct id *conversation,
-                         uint64_t version);
+                         uint64_t version, uint64_t batch);
 
 #endif

@@ -117,7 +117,7 @@ static enum columba_error write_check(struct core *core, const struct message_wr
     if (!cluster_takes(&core->cluster, write->topology_version)) {
         return ERR_STALE_TOPOLOGY;
     }
-    bool is_here = partition_is_held(&core->cluster, partition->replicas);
+    bool is_here = partition_is_held(&core->cluster, partition->replicas, write->topology_version);
 #ifdef COLUMBA_BUG_foreign_rows_are_taken
     is_here = true;
 #endif
@@ -142,8 +142,8 @@ static void version_note(struct core *core, const struct id *conversation, struc
 {
     struct cell cell;
     if (row_find(row, COLUMN_CONVERSATION_MEMBERSHIP_VERSION, &cell) && cell.value.size == 8) {
-        version_cache_raise(&core->versions, conversation, bytes_get_u64_be(cell.value.data));
-        core->membership_writes++;
+        version_cache_raise(&core->versions, conversation, bytes_get_u64_be(cell.value.data),
+                            core->batch.open);
     }
 }
 
@@ -356,7 +356,7 @@ static void write_take(struct core *core, const struct message_write *write, uin
 struct version_read {
     struct id conversation;
     struct answer_to to;
-    uint64_t membership_writes; /* when it was asked for */
+    uint64_t durable;           /* the newest batch that was, when it was asked for */
     struct message_write write; /* to be judged; its rows lie in the operation's arena */
     bool is_before;
 };
@@ -414,11 +414,7 @@ static void version_read_done(struct core *core, struct op *op, const struct eve
     if (event->read_done.error == COLUMBA_OK && packed_reader_next(&reader, &row) &&
         row_find(row.row, COLUMN_CONVERSATION_MEMBERSHIP_VERSION, &cell) && cell.value.size == 8) {
         version = bytes_get_u64_be(cell.value.data);
-        /* A change that was gathered since may not have been seen by this read; then the result
-         * is good for this answer (its write came before the read) but not for later ones. */
-        if (read->membership_writes == core->membership_writes) {
-            version_cache_put(&core->versions, &read->conversation, version);
-        }
+        version_cache_put(&core->versions, &read->conversation, version, read->durable);
     }
     if (read->is_before) {
         write_judge(core, op, version);
@@ -447,7 +443,7 @@ static bool version_read_before(struct core *core, const struct message_write *w
     if (read != NULL) {
         *read = (struct version_read){.conversation = write->partition,
                                       .to = *to,
-                                      .membership_writes = core->membership_writes,
+                                      .durable = core->batch.durable,
                                       .write = *write,
                                       .is_before = true};
         op->request = read;
@@ -507,9 +503,8 @@ static void version_read(struct core *core, const struct waiter *waiter)
     struct op *op = op_begin(core);
     struct version_read *read = op == NULL ? NULL : op_allocate(op, sizeof(*read));
     if (read != NULL) {
-        *read = (struct version_read){.conversation = waiter->conversation,
-                                      .to = waiter->to,
-                                      .membership_writes = core->membership_writes};
+        *read = (struct version_read){
+            .conversation = waiter->conversation, .to = waiter->to, .durable = core->batch.durable};
         op->request = read;
         op->read_done = version_read_done;
         if (version_query(core, op, &waiter->conversation)) {

@@ -33,7 +33,8 @@
 struct send {
     struct fanout_order order;
     struct slice content;
-    uint64_t stamp; /* of the message; 0: none yet */
+    uint64_t stamp;          /* of the message; 0: none yet */
+    uint32_t own_lifetime_s; /* what the content says, whatever the retention is */
     uint8_t tries;
 };
 
@@ -41,7 +42,8 @@ static void send_admitted(struct core *core, struct op *op);
 
 /* Whoever was admitted by older members is judged by the newest. Where a replica took the message
  * that stays as it is, and the others get the same: else it would lie before or behind a change of
- * the members, as the reader's replicas have it. False: often enough. */
+ * the members, as the reader's replicas have it. Where none did, the older retention is forgotten
+ * too. False: often enough. */
 static bool send_again(struct core *core, struct op *op)
 {
     struct send *send = op->request;
@@ -51,6 +53,9 @@ static bool send_again(struct core *core, struct op *op)
     }
     op->may_be_applied = op->may_be_applied || op->status.outcome_unknown;
     send->stamp = op->write->acked != 0 ? send->stamp : 0;
+#ifndef COLUMBA_BUG_refused_retention_is_told
+    send->order.lifetime_s = op->may_be_applied ? send->order.lifetime_s : send->own_lifetime_s;
+#endif
     members_cache_drop(&core->members, &send->order.conversation);
     admission_begin(core, op, &send->order.conversation, &send->order.sender, ADMIT_SENDING,
                     send_admitted);
@@ -207,7 +212,8 @@ void request_send(struct core *core, const struct event *event)
                                     .conversation = request->conversation,
                                     .message = request->message,
                                     .sender = sender},
-                          .content = request->content};
+                          .content = request->content,
+                          .own_lifetime_s = content.lifetime_s};
     /* It may have to wait, for the members or for another attempt. */
     if (!fanout_order_of_message(&send->order, op, &content, content.lifetime_s) ||
         !op_keep(op, request->content, &send->content)) {
