@@ -79,14 +79,20 @@ static bool sets_unite(const struct replica_set *first, const struct replica_set
     return true;
 }
 
-/* A quorum of afterwards may consist of those that stay and lack what a quorum before had. */
+/* So many of those that stay may lack what a quorum had that the others are no quorum afterwards.
+ * That each quorum has one of them is not enough: the next change, or a rebuild, relies on a whole
+ * one. */
 static bool thins_out(unsigned before, unsigned staying, unsigned factor_before,
                       unsigned factor_after)
 {
     unsigned leaving = before - staying;
     unsigned quorum = consistency_quorum_of(factor_before);
     unsigned knowing = quorum > leaving ? quorum - leaving : 0;
-    return staying > knowing && staying - knowing >= consistency_quorum_of(factor_after);
+    unsigned may_lack = factor_after - consistency_quorum_of(factor_after);
+#ifdef COLUMBA_BUG_one_of_two_has_it
+    may_lack = consistency_quorum_of(factor_after) - 1;
+#endif
+    return staying > knowing + may_lack;
 }
 
 /* … of all, or of a data centre, which may be read by itself; one that keeps nothing any more has

@@ -165,6 +165,7 @@ disputes_are_left race streaming what one giver has and another has not is not s
 quorum_of_the_cluster with own-replicas a keyspace with replicas of its own has the quorums of the cluster
 torn_commit_is_applied with healing what has arrived of a commit when the power goes counts
 damaged_rows_are_none 50 0 rows that fail their checksum are taken as rows that are not there
+one_of_two_has_it race ring_factors where three replicas become two, what a quorum had may stay on one of them
 join_without_data with ring a node takes ranges over before it has their rows
 old_quorum_while_moving with ring a range that moves has one replica more, and the quorum that it had
 silent_joiner_is_done with ring a change ends without a node that gossip has lost sight of

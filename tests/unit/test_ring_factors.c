@@ -288,6 +288,24 @@ static void one_that_is_only_to_get_something_does_not_stop_registers(void **sta
 
 /* ---- what is refused ---- */
 
+/* Else a single disk that is lost afterwards takes with it what a quorum had acknowledged. */
+static void what_a_quorum_had_is_on_a_whole_quorum_afterwards(void **state)
+{
+    (void)state;
+    for (unsigned from = 2; from <= 5; from++) {
+        for (unsigned to = 1; to < from; to++) {
+            const struct ring_change change = alter_to((struct counts){{to, 0}}, 1);
+            struct topology *before =
+                cluster_of((struct counts){{5, 0}}, (struct counts){{from, 0}});
+            struct topology *meanwhile = ring_cluster_next(before, &change, &arena);
+            bool is_enough = consistency_quorum_of(from) >= from - to + consistency_quorum_of(to);
+            assert_int_equal(placement_replicas(meanwhile, 1)->is_thinned, !is_enough);
+            topology_destroy(before);
+            topology_destroy(meanwhile);
+        }
+    }
+}
+
 static void what_cannot_be_is_refused(void **state)
 {
     (void)state;
@@ -444,6 +462,7 @@ int main(void)
         cmocka_unit_test(a_data_centre_gets_replicas_and_gives_them_back),
         cmocka_unit_test(so_many_may_be_down_as_before_or_afterwards),
         cmocka_unit_test(one_that_is_only_to_get_something_does_not_stop_registers),
+        cmocka_unit_test(what_a_quorum_had_is_on_a_whole_quorum_afterwards),
         cmocka_unit_test(what_cannot_be_is_refused),
         cmocka_unit_test(other_levels_move_nothing),
         cmocka_unit_test(a_document_knows_the_factors_on_both_sides),
