@@ -57,6 +57,7 @@ struct club_message {
     /* A replica had missed the newest retention when it was sent, and may have taken it by an older
      * one before it was judged anew. The shortest that it met stays (docs/decisions/expiry.md). */
     bool may_meet_older;
+    bool was_over_by_older; /* what says so on the replicas is collected one day */
     uint32_t sender;
     uint32_t edits; /* that were tried */
     bool may_be_deleted;
@@ -460,8 +461,9 @@ static bool is_over_by_older(const struct club *club, const struct club_message 
                              uint64_t at_ms)
 {
     uint64_t latest_ms = club->world->has_wild_clocks ? UINT64_MAX : at_ms + CLOCKS_US / 1000;
-    return message->may_meet_older &&
-           replicas_have_it_over(club->world, &club->conversation, &message->id, latest_ms);
+    return message->was_over_by_older ||
+           (message->may_meet_older &&
+            replicas_have_it_over(club->world, &club->conversation, &message->id, latest_ms));
 }
 
 /* Is the message over by the retention at this time? What was never acknowledged may be there by a
@@ -524,10 +526,13 @@ static void message_check(struct errand *errand, const struct club_message *mess
 static void read_done(void *context, const struct message *answer)
 {
     struct errand *errand = context;
-    const struct club *club = errand->club;
+    struct club *club = errand->club;
+    uint64_t now_ms = UNIX_EPOCH_MS + world_now_us(club->world) / 1000;
     if (answer != NULL && answer->type == MESSAGE_HISTORY) {
         for (uint32_t i = 0; i < club->message_count; i++) {
-            message_check(errand, &club->messages[i], &answer->history);
+            struct club_message *message = &club->messages[i];
+            message->was_over_by_older = is_over_by_older(club, message, now_ms);
+            message_check(errand, message, &answer->history);
         }
     }
     step_later(errand);

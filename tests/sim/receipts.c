@@ -138,6 +138,9 @@ static void look(void *context, uint64_t argument)
         .conversation = model->conversations[receipts->conversation].id,
         .message = receipts->up_to,
         .user = model->users[receipts->user].id};
+    if (!listener_of(receipts)->is_complete) {
+        receipts->tries = 0; /* who is still told what was, is told of no receipts */
+    }
     if (listener_heard(listener_of(receipts), &expected)) {
         turn_end(receipts);
     } else if (receipts->tries < TRIES_MAX) {

@@ -33,7 +33,8 @@ struct push {
     uint32_t left_count;
     bool has_targets; /* some device is being woken */
     bool has_failed;  /* no memory to say whom to wake */
-    void (*ended)(struct core *core);
+    bool was_crowded;
+    push_ended *ended;
 };
 
 /* A member: an operation of its own. */
@@ -51,7 +52,7 @@ static void push_end(struct core *core, struct op *op)
 {
     const struct push *push = op->request;
     COLUMBA_ASSERT(push->ended != NULL); /* it counts the take-overs */
-    push->ended(core);
+    push->ended(core, push->was_crowded || op->status.error == ERR_OVERLOADED);
     op_end(core, op);
 }
 
@@ -223,7 +224,9 @@ static bool is_request(const struct op *part)
 static void member_put_off(struct core *core, const struct op *op, struct op *part)
 {
     const struct push_member *member = part->request;
-    member_leave(op->request, &member->user);
+    struct push *push = op->request;
+    push->was_crowded = push->was_crowded || part->status.error == ERR_OVERLOADED;
+    member_leave(push, &member->user);
     part_end(core, part);
 }
 
@@ -397,6 +400,7 @@ static void members_next(struct core *core, struct op *op)
         } else if (begun > 0) {
             break; /* when these have ended there is room */
         } else {
+            push->was_crowded = true;
             member_leave(push, user);
         }
     }
@@ -500,7 +504,7 @@ static bool among_keep(struct op *op, const struct outbox_users *left)
     return true;
 }
 
-bool push_begin(struct core *core, const struct outbox_entry *entry, void (*ended)(struct core *))
+bool push_begin(struct core *core, const struct outbox_entry *entry, push_ended *ended)
 {
     COLUMBA_ASSERT(entry->kind == HAPPENED_PUSH);
     struct op *op = op_begin(core);

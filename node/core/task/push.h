@@ -21,7 +21,10 @@
 
 #include "node/core/replica/outbox.h"
 
+/* `was_crowded`: it, or a part of it, found no room here or at a replica. */
+typedef void push_ended(struct core *core, bool was_crowded);
+
 /* False: no room among the operations. */
-bool push_begin(struct core *core, const struct outbox_entry *entry, void (*ended)(struct core *));
+bool push_begin(struct core *core, const struct outbox_entry *entry, push_ended *ended);
 
 #endif

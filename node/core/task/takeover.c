@@ -49,13 +49,24 @@ static void takeover_succeeded(struct core *core)
 
 /* After a refusal half as many are tried. Those that were under way together are refused together,
  * and count once. */
-static void takeover_failed(struct core *core, const struct op *op)
+static void takeover_refused(struct core *core)
 {
-    if (op->status.error == ERR_OVERLOADED && outbox_rest(core)) {
+    if (outbox_rest(core)) {
         core->takeovers.went_through = 0;
         core->takeovers.withheld += takeovers_at_once(core) / 2;
     }
     takeover_end(core);
+}
+
+static void takeover_failed(struct core *core, const struct op *op)
+{
+    (op->status.error == ERR_OVERLOADED ? takeover_refused : takeover_end)(core);
+}
+
+/* Else pushes that have refused each other come back together, each time twice as late. */
+static void takeover_pushed(struct core *core, bool was_crowded)
+{
+    (was_crowded ? takeover_refused : takeover_succeeded)(core);
 }
 
 static void takeover_fanned_out(struct core *core, struct op *op, bool reached_all)
@@ -225,7 +236,7 @@ static bool takeover_begin(struct core *core, const struct outbox_entry *entry)
     COLUMBA_ASSERT(core->takeovers.under_way < OUTBOX_TAKEOVERS_MAX);
     if (entry->kind == HAPPENED_PUSH) {
         core->takeovers.under_way++; /* it may end at once */
-        bool begun = push_begin(core, entry, takeover_end);
+        bool begun = push_begin(core, entry, takeover_pushed);
         core->takeovers.under_way -= begun ? 0 : 1;
         return begun;
     }
