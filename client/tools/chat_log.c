@@ -274,6 +274,7 @@ static void place_members(struct chat_log *log, const struct member_place *place
         }
         log->members[used++] =
             (struct chat_member){.name = log->senders.names[places[i].member],
+                                 .number = places[i].member,
                                  .marker = places[i].marker,
                                  .has_marker = places[i].has_marker,
                                  .has_left = conversation->members_are_all && !places[i].is_named};

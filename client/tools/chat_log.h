@@ -57,6 +57,7 @@ struct chat_message {
 
 struct chat_member {
     const char *name;
+    uint32_t number; /* among the log's senders; a conversation's members ascend by it */
     /* Where an export says it: what the member had read, zero for nothing. Else everything. */
     struct columba_id marker;
     bool has_marker;

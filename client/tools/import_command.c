@@ -401,6 +401,7 @@ struct import_way {
     int is_dry;
     int is_live;
     char *rate;
+    char *devices;
 };
 
 static enum tool_exit run(struct import *import, struct chat_options *options,
@@ -408,12 +409,14 @@ static enum tool_exit run(struct import *import, struct chat_options *options,
 {
     enum tool_exit result;
     struct tool *tool = import->tool;
-    uint64_t rate_per_s = 0;
-    if (way->rate && !tool_number(tool, "--rate", way->rate, 1, 1000000, &rate_per_s)) {
+    struct live_options live = {0};
+    if ((way->rate && !tool_number(tool, "--rate", way->rate, 1, 1000000, &live.rate_per_s)) ||
+        (way->devices &&
+         !tool_number(tool, "--devices", way->devices, 1, 1000000, &live.devices_max))) {
         return TOOL_USAGE;
     }
-    if (way->rate && !way->is_live) {
-        return tool_wrong(tool, "--rate is of --live");
+    if ((way->rate || way->devices) && !way->is_live) {
+        return tool_wrong(tool, "%s is of --live", way->rate ? "--rate" : "--devices");
     }
     if (!chat_options_read(options, tool, tool->arguments[0], &import->log, &result)) {
         return result;
@@ -422,7 +425,7 @@ static enum tool_exit run(struct import *import, struct chat_options *options,
         return tell_only(import);
     }
     if (way->is_live) {
-        return live_import(tool, &import->log, rate_per_s);
+        return live_import(tool, &import->log, &live);
     }
     if (!tool_connect(tool, &result)) {
         return result;
@@ -445,6 +448,8 @@ enum tool_exit import_command(struct tool *tool, int argc, const char **argv)
          NULL},
         {"rate", 0, POPT_ARG_STRING, &way.rate, 0,
          "of --live: messages a second (as many as the nodes take)", "N"},
+        {"devices", 0, POPT_ARG_STRING, &way.devices, 0,
+         "of --live: at most so many of the users listen (all)", "N"},
         POPT_TABLEEND,
     };
     enum tool_exit result;
@@ -462,6 +467,7 @@ enum tool_exit import_command(struct tool *tool, int argc, const char **argv)
     free(import->is_channel);
     free(import);
     free(way.rate);
+    free(way.devices);
     chat_options_clear(&options);
     return result;
 }

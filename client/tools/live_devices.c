@@ -167,8 +167,11 @@ void live_devices_turn(struct live_devices *devices, int timeout_ms)
 }
 
 bool live_devices_open(struct live_devices *devices, struct tool *tool, const char *const *users,
-                       size_t count)
+                       size_t user_count, size_t devices_max)
 {
+    devices->users_each =
+        devices_max == 0 || user_count == 0 ? 1 : (user_count - 1) / devices_max + 1;
+    size_t count = (user_count + devices->users_each - 1) / devices->users_each;
     devices->tool = tool;
     devices->all = calloc(count + 1, sizeof(devices->all[0]));
     if (!devices->all) {
@@ -177,7 +180,8 @@ bool live_devices_open(struct live_devices *devices, struct tool *tool, const ch
     }
     devices->count = count;
     for (size_t i = 0; i < count; i++) {
-        devices->all[i] = (struct live_device){.devices = devices, .user = users[i]};
+        devices->all[i] =
+            (struct live_device){.devices = devices, .user = users[i * devices->users_each]};
     }
     return clients_open(&devices->clients, tool, count / CLIENTS_DEVICES_EACH + 1);
 }

@@ -46,15 +46,17 @@ struct live_devices {
     struct clients clients;
     struct live_device *all;
     size_t count;
+    size_t users_each; /* one of so many has a device, from the first on */
     uint64_t events;
     uint64_t departures;
     live_told_of told_of;
     void *context;
 };
 
-/* A device for each user, none of which listens yet. False: said. Either way live_devices_close. */
+/* A device for each user, or for `devices_max` of them unless that is 0, none of which listens yet.
+ * False: said. Either way live_devices_close. */
 bool live_devices_open(struct live_devices *devices, struct tool *tool, const char *const *users,
-                       size_t count);
+                       size_t user_count, size_t devices_max);
 /* All listen, and are complete. False: said. */
 bool live_devices_begin(struct live_devices *devices);
 /* `done` of `total` messages were sent: who goes now, and who is back. */

@@ -36,7 +36,7 @@ struct live {
     struct flight flight;
     struct line *lines;
     uint64_t came; /* to users, for READS_EACH */
-    uint64_t rate_per_s;
+    struct live_options options;
     double began;
     bool is_aborted;
     uint64_t again;
@@ -147,22 +147,30 @@ static void job_begin(struct live *live, const struct job *first)
 
 /* ---- what users do ---- */
 
-static struct chat_member *member_find(const struct live *live, const char *user,
+static int member_order(const void *number, const void *member)
+{
+    uint32_t first = *(const uint32_t *)number;
+    uint32_t second = ((const struct chat_member *)member)->number;
+    return (first > second) - (first < second);
+}
+
+static struct chat_member *member_find(const struct live *live, const struct live_device *device,
                                        const char *conversation, uint32_t *out_conversation)
 {
-    uint32_t number;
-    if (!name_index_add(&live->log->names, conversation, &number) ||
-        number >= live->log->conversation_count) {
+    if (!name_index_add(&live->log->names, conversation, out_conversation) ||
+        *out_conversation >= live->log->conversation_count) {
         return NULL;
     }
-    const struct chat_conversation *in = &live->log->conversations[number];
-    *out_conversation = number;
-    for (size_t i = 0; i < in->member_count; i++) {
-        if (strcmp(in->members[i].name, user) == 0) {
-            return &in->members[i];
-        }
-    }
-    return NULL;
+    const struct chat_conversation *in = &live->log->conversations[*out_conversation];
+    uint32_t number = (uint32_t)((size_t)(device - live->devices.all) * live->devices.users_each);
+    return bsearch(&number, in->members, in->member_count, sizeof(in->members[0]), member_order);
+}
+
+/* NULL: this one has none. */
+static struct live_device *device_of(const struct live *live, const struct chat_member *member)
+{
+    size_t each = live->devices.users_each;
+    return member->number % each == 0 ? &live->devices.all[member->number / each] : NULL;
 }
 
 static void message_came(void *context, struct live_device *device,
@@ -174,7 +182,7 @@ static void message_came(void *context, struct live_device *device,
         return;
     }
     struct job job = {.mark = event->message.id};
-    job.member = member_find(live, device->user, event->name, &job.conversation);
+    job.member = member_find(live, device, event->name, &job.conversation);
     if (job.member) {
         job_begin(live, &job);
     }
@@ -300,8 +308,8 @@ static double seconds_now(void)
 
 static void due_wait(struct live *live, size_t number)
 {
-    double due = (double)number / (double)live->rate_per_s;
-    while (live->rate_per_s > 0 && seconds_now() - live->began < due) {
+    double due = (double)number / (double)live->options.rate_per_s;
+    while (live->options.rate_per_s > 0 && seconds_now() - live->began < due) {
         live_devices_turn(&live->devices, 1);
     }
 }
@@ -325,19 +333,15 @@ static void replay(struct live *live)
     progress_end();
 }
 
-static struct live_device *device_of(struct live *live, const char *user)
-{
-    uint32_t number;
-    bool is_there = name_index_add(&live->log->senders, user, &number);
-    return is_there && number < live->devices.count ? &live->devices.all[number] : NULL;
-}
-
 static void expectations_make(struct live *live)
 {
     for (size_t c = 0; c < live->log->conversation_count; c++) {
         const struct chat_conversation *conversation = &live->log->conversations[c];
         for (size_t i = 0; i < conversation->member_count; i++) {
-            device_of(live, conversation->members[i].name)->expected += conversation->message_count;
+            struct live_device *device = device_of(live, &conversation->members[i]);
+            if (device) {
+                device->expected += conversation->message_count;
+            }
         }
     }
 }
@@ -417,8 +421,8 @@ static void devices_check(struct live *live)
     for (size_t c = 0; c < live->log->conversation_count; c++) {
         const struct chat_conversation *conversation = &live->log->conversations[c];
         for (size_t m = 0; m < conversation->member_count; m++) {
-            struct live_device *device = device_of(live, conversation->members[m].name);
-            for (size_t i = 0; i < conversation->message_count; i++) {
+            struct live_device *device = device_of(live, &conversation->members[m]);
+            for (size_t i = 0; device && i < conversation->message_count; i++) {
                 bool is_told = was_told(device, &conversation->messages[i].id);
                 live->extra -= is_told;
                 live->missing += !is_told;
@@ -440,17 +444,17 @@ static uint32_t unread_count(const struct chat_conversation *conversation,
     return unread;
 }
 
-static void entry_check(struct live *live, const char *user,
+static void entry_check(struct live *live, const struct live_device *device,
                         const struct columba_inbox_entry *entry)
 {
     uint32_t number = 0;
-    const struct chat_member *member = member_find(live, user, entry->name, &number);
+    const struct chat_member *member = member_find(live, device, entry->name, &number);
     if (!member || !entry->has_unread || entry->unread_is_at_least) {
         return; /* not of this log, or not counted to the end */
     }
     uint32_t unread = unread_count(&live->log->conversations[number], member);
     if (unread != entry->unread) {
-        tool_say(live->tool, "%s has %u unread messages in %s, not %u", user, entry->unread,
+        tool_say(live->tool, "%s has %u unread messages in %s, not %u", device->user, entry->unread,
                  entry->name, unread);
         live->unread_wrong++;
     }
@@ -458,7 +462,7 @@ static void entry_check(struct live *live, const char *user,
 
 struct inbox {
     struct live *live;
-    const char *user;
+    const struct live_device *device;
 };
 
 static void inbox_read(struct inbox *inbox, const struct columba_inbox_cursor *cursor);
@@ -470,7 +474,7 @@ static void inbox_came(struct flight *flight, struct columba_future *future, voi
     const struct columba_inbox_page *page = columba_future_inbox(future);
     (void)flight;
     for (size_t i = 0; page && i < page->count; i++) {
-        entry_check(live, inbox->user, &page->entries[i]);
+        entry_check(live, inbox->device, &page->entries[i]);
     }
     if (page && page->more) {
         inbox_read(inbox, &page->next);
@@ -487,7 +491,7 @@ static void inbox_read(struct inbox *inbox, const struct columba_inbox_cursor *c
 {
     struct live *live = inbox->live;
     const struct columba_inbox_read read = {
-        .user = inbox->user, .cursor = cursor, .limit = INBOX_ROWS};
+        .user = inbox->device->user, .cursor = cursor, .limit = INBOX_ROWS};
     if (!flight_submit(&live->flight, columba_inbox(client_of(live), &read, &call), 0, inbox_came,
                        inbox)) {
         tool_say(live->tool, "out of memory");
@@ -504,7 +508,7 @@ static void inboxes_check(struct live *live)
             live->is_aborted = true;
             break;
         }
-        *inbox = (struct inbox){.live = live, .user = live->devices.all[i].user};
+        *inbox = (struct inbox){.live = live, .device = &live->devices.all[i]};
         inbox_read(inbox, NULL);
         calls_wait(live, CALLS_MAX);
     }
@@ -541,8 +545,9 @@ static enum tool_exit live_run(struct live *live)
     struct live_devices *devices = &live->devices;
     devices->told_of = message_came;
     devices->context = live;
-    if (!lines_make(live) || !live_devices_open(devices, live->tool, live->log->senders.names,
-                                                live->log->senders.count)) {
+    if (!lines_make(live) ||
+        !live_devices_open(devices, live->tool, live->log->senders.names, live->log->senders.count,
+                           live->options.devices_max)) {
         return TOOL_FAILED;
     }
     live->flight =
@@ -567,9 +572,10 @@ static enum tool_exit live_run(struct live *live)
     return live->is_aborted ? TOOL_FAILED : print_outcome(live, seconds);
 }
 
-enum tool_exit live_import(struct tool *tool, struct chat_log *log, uint64_t rate_per_s)
+enum tool_exit live_import(struct tool *tool, struct chat_log *log,
+                           const struct live_options *options)
 {
-    struct live live = {.tool = tool, .log = log, .rate_per_s = rate_per_s};
+    struct live live = {.tool = tool, .log = log, .options = *options};
     enum tool_exit result = live_run(&live);
     live_devices_close(&live.devices);
     free(live.lines);

@@ -15,9 +15,14 @@
 #include "client/tools/chat_log.h"
 #include "client/tools/tool.h"
 
+struct live_options {
+    uint64_t rate_per_s;  /* 0: as fast as the nodes take them */
+    uint64_t devices_max; /* so many users have one, from all over the log; 0: all */
+};
+
 /* Prints {"messages", "conversations", "devices", "events", "departures", "seconds", "again",
- * "repeated", "missing", "extra", "unread_wrong"}; the last four have to be 0. A rate of 0: as fast
- * as the nodes take them. */
-enum tool_exit live_import(struct tool *tool, struct chat_log *log, uint64_t rate_per_s);
+ * "repeated", "missing", "extra", "unread_wrong"}; the last four have to be 0. */
+enum tool_exit live_import(struct tool *tool, struct chat_log *log,
+                           const struct live_options *options);
 
 #endif
