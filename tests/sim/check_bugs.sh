@@ -159,6 +159,8 @@ members_stay_settled with secure who was put out without a commit reads on
 late_add_stays with secure who is added to the group after being removed from the members reads on
 lost_commit_is_taken with secure a device goes on with its own commit, though another one has won
 undecided_stays with secure a text that came while nobody knew which of its ciphertexts stays is never read
+short_visit_has_no_gap with short-logs a device that was never there for long comes back after the retention, and hears of no gap
+device_given_up_early with short-logs what was kept for a device goes by one clock before another one tells it of a gap
 restored_counts_at_once with healing a replica that was restored or salvaged counts before it was compared
 streams_by_one_word race streaming a replica that is rebuilt takes one of two bodies from whoever sends the rows
 disputes_are_left race streaming what one giver has and another has not is not streamed, and counts as compared

@@ -13,6 +13,8 @@
 #define SLOW_US (3u * (uint64_t)MICROSECONDS_PER_SECOND)
 #define DRAWN_US (20u * (uint64_t)MICROSECONDS_PER_MS)
 #define AWAY_US (12u * (uint64_t)MICROSECONDS_PER_SECOND)
+/* By so much the nodes' times may be off, and a message's arrival be behind its sending. */
+#define CLOCKS_US (2u * (uint64_t)CLOCK_WRONG_MS * MICROSECONDS_PER_MS)
 
 static void listener_ask(struct listener *listener);
 
@@ -160,12 +162,48 @@ static void event_take(struct listener *listener, const struct message_sync_even
     seen_add(listener, event);
 }
 
+static uint64_t kept_us(const struct listener *listener)
+{
+    return listener->world->plan.core.log_retention_ms * MICROSECONDS_PER_MS;
+}
+
+static void gap_take(struct listener *listener, uint64_t since_ms)
+{
+    struct world *world = listener->world;
+    uint64_t now_us = world_now_us(world);
+    uint64_t since_us =
+        since_ms > UNIX_EPOCH_MS ? (since_ms - UNIX_EPOCH_MS) * MICROSECONDS_PER_MS : 0;
+    bool is_early = !world->has_wild_clocks && since_us + kept_us(listener) > now_us + CLOCKS_US;
+    if (since_ms == 0 ? listener->was_placed : is_early) {
+        findings_add(&world->findings, "a device of user %u was told of a gap where there is none",
+                     listener->user);
+    }
+    uint64_t from_us = world->has_wild_clocks || since_us < CLOCKS_US ? 0 : since_us - CLOCKS_US;
+    if (listener->gap_until_us == 0 || from_us < listener->gap_from_us) {
+        listener->gap_from_us = from_us;
+    }
+    listener->gap_until_us = now_us;
+}
+
+static void completeness_take(struct listener *listener)
+{
+    struct world *world = listener->world;
+    if (listener->known_since_us == NEVER) {
+        listener->known_since_us = world_now_us(world);
+    } else if (listener->gap_until_us < listener->complete_us && !world->has_wild_clocks &&
+               listener->away_us > kept_us(listener) + CLOCKS_US) {
+        findings_add(&world->findings,
+                     "a device of user %u was away for %.0f s, and is told of no gap",
+                     listener->user, (double)listener->away_us / 1e6);
+    }
+    listener->complete_us = world_now_us(world);
+    listener->away_us = 0;
+}
+
 static void answer_store(struct listener *listener, const struct message_sync_events *answer)
 {
-    if (answer->has_gap && listener->was_placed) {
-        findings_add(&listener->world->findings,
-                     "a device of user %u was told of a gap where the nodes had let it begin",
-                     listener->user);
+    if (answer->has_gap) {
+        gap_take(listener, answer->gap_since_ms);
     }
     for (uint32_t i = 0; i < answer->event_count; i++) {
         event_take(listener, answer, &answer->events[i]);
@@ -176,8 +214,8 @@ static void answer_store(struct listener *listener, const struct message_sync_ev
     listener->position_count = answer->position_count;
     listener->has_cursor = true;
     listener->is_complete = answer->is_complete;
-    if (answer->is_complete && listener->known_since_us == NEVER) {
-        listener->known_since_us = world_now_us(listener->world);
+    if (answer->is_complete) {
+        completeness_take(listener);
     }
 }
 
@@ -270,6 +308,10 @@ static void answered(void *context, const struct message *answer)
             live(listener, &answer->sync_events);
             return;
         }
+        if (answer->sync_events.has_gap && random_chance(&listener->random, 500)) {
+            listener_ask(listener); /* as if the answer was lost */
+            return;
+        }
         answer_store(listener, &answer->sync_events);
         if (!listener->is_complete || listener->stays) {
             listener_ask(listener);
@@ -296,6 +338,9 @@ static void listener_ask(struct listener *listener)
                                          .position_count = listener->position_count,
                                          .limit = 1 + (uint32_t)random_below(&listener->random, 40),
                                          .was_placed = listener->was_placed};
+    uint64_t silent_us = world_now_us(listener->world) - listener->asked_us;
+    silent_us = silent_us > ASK_TIMEOUT_US ? silent_us - ASK_TIMEOUT_US : 0;
+    listener->away_us = silent_us > listener->away_us ? silent_us : listener->away_us;
     listener->is_asking = true;
     listener->asked_us = world_now_us(listener->world);
     caller_call(&listener->caller, listener->host, &request, ASK_TIMEOUT_US, answered, listener);
@@ -371,6 +416,11 @@ bool listener_heard(const struct listener *listener, const struct listener_recei
 
 /* ---- the end ---- */
 
+static bool is_in_gap(const struct listener *listener, uint64_t asked_at_us, uint64_t known_at_us)
+{
+    return known_at_us >= listener->gap_from_us && asked_at_us < listener->gap_until_us;
+}
+
 static bool must_know(const struct listener *listener, uint32_t index,
                       const struct model_member *member, const struct model_message *message)
 {
@@ -381,7 +431,8 @@ static bool must_know(const struct listener *listener, uint32_t index,
         since_us = member->known_at_us;
     }
     return message->known_at_us != NEVER && message->asked_at_us > since_us &&
-           !message->is_imported && !message->may_be_lost;
+           !message->is_imported && !message->may_be_lost &&
+           !is_in_gap(listener, message->asked_at_us, message->known_at_us);
 }
 
 static bool must_know_change(const struct listener *listener, const struct model_message *message,
@@ -389,6 +440,7 @@ static bool must_know_change(const struct listener *listener, const struct model
 {
     const struct world *world = listener->world;
     return change->is_asked && change->known_at_us != NEVER &&
+           !is_in_gap(listener, 0, change->known_at_us) &&
            !model_may_be_over(world->model, message, world_now_us(world));
 }
 
@@ -418,7 +470,8 @@ static uint32_t choices_missing(const struct listener *listener,
     uint32_t told = 0;
     for (uint32_t i = 0; i < member->choice_count; i++) {
         const struct model_choice *choice = &member->choices[i];
-        made += choice->known_at_us != NEVER && choice->asked_at_us > listener->known_since_us;
+        made += choice->known_at_us != NEVER && choice->asked_at_us > listener->known_since_us &&
+                !is_in_gap(listener, choice->asked_at_us, choice->known_at_us);
     }
     for (uint32_t i = 0; i < listener->seen_count; i++) {
         told += listener->seen[i].kind == HAPPENED_CHOICE &&
@@ -436,7 +489,9 @@ void listener_check(struct listener *listener)
         return;
     }
     if (listener->is_guest) {
-        club_told_all(listener->world->club, listener);
+        if (listener->gap_until_us == 0) {
+            club_told_all(listener->world->club, listener);
+        }
         return;
     }
     uint32_t missing = 0;

@@ -7,7 +7,9 @@
  * Rules: it is told of nothing that nobody sent or marked, and of no event that is on no disk yet;
  * and once all is calm and it hears that it is complete, it was told of every message that was sent
  * to its user, of every edit and deletion, and of everything the user chose, since it was complete
- * for the first time. What a guest of the club is told, the club judges (club.h).
+ * for the first time; but for what lies in a gap, of which it is told if and only if it had
+ * everything last longer ago than logs are kept. What a guest of the club is told, the club judges
+ * (club.h).
  */
 #ifndef COLUMBA_SIM_LISTENER_H
 #define COLUMBA_SIM_LISTENER_H
@@ -57,6 +59,11 @@ struct listener {
     bool has_cursor;
     bool was_placed;         /* this session began without one */
     uint64_t known_since_us; /* complete for the first time; NEVER: not yet */
+    uint64_t complete_us;    /* … and for the last time */
+    uint64_t away_us;        /* the longest time since then between two of its questions */
+    /* Of the gaps that it was told of: what was sent in between may be missing. */
+    uint64_t gap_from_us;
+    uint64_t gap_until_us; /* 0: there was none */
     bool is_complete;
     bool stays; /* asks on when it is complete */
     struct listener_receipt receipts[LISTENER_RECEIPTS];

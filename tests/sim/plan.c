@@ -19,6 +19,8 @@
 #define DOUBLES_MAX_PERMILLE 30u
 #define GARBAGE_ROUND_MS 10000u
 #define RECORDS_KEPT_MS 40000u
+/* A quarter of it is more than healthy clocks differ, and than a message is under way. */
+#define SHORT_LOGS_MS 80000u
 
 /* What a shell refuses: hardly anything in most seeds, much in some. */
 static void plan_intake(struct world *world)
@@ -107,7 +109,7 @@ static bool plan_has_third(const struct world *world, enum world_extra extra, ui
 
 static bool plan_has_listeners(const struct world *world)
 {
-    return plan_has_third(world, EXTRA_LISTENERS, 1);
+    return plan_has_third(world, EXTRA_LISTENERS, 1) || world_has(world, EXTRA_SHORT_LOGS);
 }
 
 /* Mostly three to six nodes and three replicas; clusters of one or two and other factors too. */
@@ -285,6 +287,9 @@ void world_plan_draw(struct world *world)
     if (plan->has_successor) {
         plan->has_repair = true;
         plan->core.repair_bytes_per_s = 64u * MIB;
+    }
+    if (world_has(world, EXTRA_SHORT_LOGS)) {
+        plan->core.log_retention_ms = SHORT_LOGS_MS;
     }
     plan_pests(world);
     plan_circle(world);

@@ -326,7 +326,8 @@ static const char *happening_name(uint32_t kind)
 
 static void print_sync_events(FILE *out, const struct message_sync_events *events)
 {
-    fprintf(out, " %u%s%s", events->event_count, events->is_complete ? ", complete" : "",
+    fprintf(out, " %u%s%s%s", events->event_count, events->has_gap ? ", a gap" : "",
+            events->is_complete ? ", complete" : "",
             events->has_unfollowed ? ", not of all channels" : "");
     for (uint32_t i = 0; i < events->event_count; i++) {
         const struct message_sync_event *event = &events->events[i];

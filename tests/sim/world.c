@@ -539,6 +539,10 @@ static void run_listeners(struct world *world)
                             ? world->hosts[random_below(&world->random, world->plan.node_count)]
                             : NULL;
     away = away != NULL && world_is_lost(world, away->index) ? NULL : away;
+    if (world_has(world, EXTRA_SHORT_LOGS)) {
+        uint64_t kept_us = world->plan.core.log_retention_ms * MICROSECONDS_PER_MS;
+        run_until(world, world_now_us(world) + random_below(&world->random, 2 * kept_us));
+    }
     if (away != NULL) {
         host_pause(away);
         run_until(world, world_now_us(world) + SETTLE_MIN_US);

@@ -162,7 +162,12 @@ static struct slice row_make(struct core *core, const struct session *session, s
     if (name.size > 0) {
         row_writer_cell(&row, &(struct cell){.column = COLUMN_POSITION_NAME, .value = name});
     }
-    if (session->is_complete) {
+    /* One that is new lacks nothing either; it may never be stored again. */
+    bool is_caught_up = session->is_complete || (session->must_store && is_there);
+#ifdef COLUMBA_BUG_short_visit_has_no_gap
+    is_caught_up = session->is_complete;
+#endif
+    if (is_caught_up) {
         bytes_put_u64_be(caught_up, core->unix_ms);
         row_writer_cell(&row, &(struct cell){.column = COLUMN_POSITION_CAUGHT_UP,
                                              .value = slice_of(caught_up, sizeof(caught_up))});

@@ -41,6 +41,23 @@ static void trim_end(struct core *core, struct op *op, uint32_t pause_ms)
 
 /* ---- what may go ---- */
 
+/* A quarter more than what devices are promised: whoever tells them of a gap has another clock. */
+static bool is_long_ago(const struct core *core, uint64_t unix_ms)
+{
+    COLUMBA_ASSERT(core->now_ms >= core->trim.steady_ms);
+    uint64_t kept_ms = core->config.log_retention_ms + core->config.log_retention_ms / 4;
+    return core->now_ms - core->trim.steady_ms >= TRIM_STEADY_MS &&
+           core->unix_ms > unix_ms + kept_ms;
+}
+
+static bool is_given_up(const struct core *core, const struct device_row *device)
+{
+#ifdef COLUMBA_BUG_device_given_up_early
+    return core->unix_ms > device->seen_ms + core->config.log_retention_ms;
+#endif
+    return is_long_ago(core, device->seen_ms);
+}
+
 /* Up to where every device has confirmed this log. */
 static uint64_t confirmed_by_all(struct core *core, const struct op *op, const struct id *user)
 {
@@ -58,7 +75,7 @@ static uint64_t confirmed_by_all(struct core *core, const struct op *op, const s
     packed_reader_init(&reader, op->read->packed);
     while (packed_reader_next(&reader, &packed)) {
         if (!device_row_show(&packed, &device) || !device_is_linked(&device) ||
-            core->unix_ms > device.seen_ms + core->config.log_retention_ms) {
+            is_given_up(core, &device)) {
             continue;
         }
         struct session_position position = {.sequence = 0};
@@ -70,14 +87,9 @@ static uint64_t confirmed_by_all(struct core *core, const struct op *op, const s
     return up_to;
 }
 
-/* A quarter more than what devices are promised: clocks differ. */
 static bool may_go(const struct core *core, const struct trim_row *row, uint64_t confirmed)
 {
-    COLUMBA_ASSERT(core->now_ms >= core->trim.steady_ms);
-    uint64_t kept_ms = core->config.log_retention_ms + core->config.log_retention_ms / 4;
-    bool is_old = core->now_ms - core->trim.steady_ms >= TRIM_STEADY_MS && row->unix_ms != 0 &&
-                  core->unix_ms > row->unix_ms + kept_ms;
-    return row->sequence <= confirmed || is_old;
+    return row->sequence <= confirmed || (row->unix_ms != 0 && is_long_ago(core, row->unix_ms));
 }
 
 static void devices_read(struct core *core, struct op *op)
