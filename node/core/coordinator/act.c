@@ -178,8 +178,6 @@ static void group_tell(struct core *core, struct op *op)
     act_tell(core, op, &act->conversation, act->version, &record, NULL);
 }
 
-static void group_written(struct core *core, struct op *op);
-
 /* Others added members at the same time, and together they made it too large for a group. */
 static void size_read(struct core *core, struct op *op)
 {
@@ -199,6 +197,23 @@ static void size_read(struct core *core, struct op *op)
               channel_written);
 }
 
+static void owner_look(struct core *core, struct op *op);
+
+static void heir_written(struct core *core, struct op *op)
+{
+    struct act *act = op->act;
+    members_cache_drop(&core->members, &act->conversation);
+    if (op->status.error == COLUMBA_OK) {
+        group_tell(core, op);
+    } else if (op->status.error == ERR_STALE_MEMBERS && ++act->tries <= ACT_TRIES_MAX) {
+        act->subject_count = 0;
+        act->is_told = false; /* what a replica took of it is in its outbox */
+        owner_look(core, op);
+    } else {
+        op_end(core, op);
+    }
+}
+
 /* Two owners who left at the same time counted on each other: the conversation is handed on by an
  * act of its own. */
 static void owner_looked(struct core *core, struct op *op)
@@ -208,17 +223,35 @@ static void owner_looked(struct core *core, struct op *op)
         group_tell(core, op);
         return;
     }
-    COLUMBA_ASSERT(act->subject_count > 0); /* who gave it up; there is room for one */
+    uint64_t seen = op->load->version > act->version ? op->load->version : act->version;
     act->kind = ACT_ROLE;
     act->role = MEMBER_OWNER;
     act->by = slice_of(NULL, 0);
-    act->subjects[0] = act->heir;
+    act->subjects[0] = act->heir; /* in the place of who gave it up */
     act->subject_count = 1;
     act->heir = (struct act_subject){.name = {0}};
-    act->version = version_above(core, act->version);
+    act->is_told = true;
+    act->version = version_above(core, seen);
     const struct act_outcome outcome = {.is_channel = op->load->is_channel};
     act_write(core, op, &outcome, HAPPENED_ACT, level_writes(core, &act->conversation),
-              group_written);
+              heir_written);
+}
+
+static void owner_version_read(struct core *core, struct op *op)
+{
+    if (op->status.error == COLUMBA_OK) {
+        heir_look(core, op, owner_looked);
+    } else {
+        group_tell(core, op);
+    }
+}
+
+/* The version first: no replica takes what is judged by the one from before the write. */
+static void owner_look(struct core *core, struct op *op)
+{
+    const struct id *conversation = &op->act->conversation;
+    COLUMBA_ASSERT(op->connection == 0 && op->act->takes_owner);
+    members_load(core, op, conversation, level_reads(core, conversation), owner_version_read);
 }
 
 /* Who adds near the limit, and who takes an owner away, looks again after the write. */
@@ -229,8 +262,8 @@ static void group_written(struct core *core, struct op *op)
     if (!act_answer(core, op)) {
         return;
     }
-    if (heir_is_needed(act)) {
-        heir_look(core, op, owner_looked);
+    if (act->takes_owner) {
+        owner_look(core, op);
     } else if (act->kind == ACT_ADD && known > core->config.fanout_members_max / 2) {
         members_load(core, op, &act->conversation, level_reads(core, &act->conversation),
                      size_read);
@@ -293,6 +326,7 @@ static void act_carry_out(struct core *core, struct op *op)
     bool tells_channel = outcome.is_channel && act->kind == ACT_ADD;
     /* What is made by nobody in person, an import say, is told by its first message. */
     act->is_told = !tells_channel && !(outcome.is_new && act->by.size == 0);
+    act->takes_owner = act->takes_owner || heir_is_needed(act);
     act->was_channel = outcome.is_new || !outcome.becomes_channel;
     act->version = version_above(core, newest_seen(act, op->load));
     act->reads_from = op->load->history == HISTORY_FROM_JOINING ? act->version : 0;
@@ -346,7 +380,12 @@ static bool may_be_missed(const struct core *core, const struct act *act,
 
 static void version_written(struct core *core, struct op *op)
 {
-    if (act_answer(core, op)) {
+    if (!act_answer(core, op)) {
+        return;
+    }
+    if (op->act->takes_owner) {
+        owner_look(core, op);
+    } else {
         op_end(core, op);
     }
 }
@@ -368,7 +407,8 @@ static void act_decide(struct core *core, struct op *op)
     struct act_verdict verdict = act_judge(op->act);
     if (verdict.error != COLUMBA_OK) {
         act_refuse(core, op, &verdict);
-    } else if (!verdict.changes && may_be_missed(core, op->act, op->load)) {
+    } else if (!verdict.changes &&
+               (op->act->takes_owner || may_be_missed(core, op->act, op->load))) {
         act_confirm(core, op);
     } else if (!verdict.changes) {
         op_finish(core, op);

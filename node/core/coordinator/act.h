@@ -72,7 +72,8 @@ struct act {
     uint8_t tries;
     struct invitations *invitations;
     /* An owner goes (heir.h). */
-    bool has_owner; /* somebody else is one */
+    bool takes_owner; /* by this attempt, or by an earlier one that may have come through */
+    bool has_owner;   /* somebody else is one */
     struct act_subject heir;
     op_next *look_done;
     struct member_row actor_was;
