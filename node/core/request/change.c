@@ -94,7 +94,8 @@ static void change_admit(struct core *core, struct op *op)
 }
 
 /* Whoever was admitted by older members is judged by the newest; what an earlier attempt stored is
- * found by its record. False: often enough. */
+ * found by its record. The stamp of one that stored nothing is forgotten: it lies before the newest
+ * members, and those who came with them would not be told. False: often enough. */
 static bool change_again(struct core *core, struct op *op)
 {
     struct change *change = op->request;
@@ -103,6 +104,7 @@ static bool change_again(struct core *core, struct op *op)
         return false;
     }
     op->may_be_applied = op->may_be_applied || op->status.outcome_unknown;
+    change->stamp = op->may_be_applied ? change->stamp : 0;
     members_cache_drop(&core->members, &change->conversation);
     change_admit(core, op);
     return true;
