@@ -129,6 +129,7 @@ static void import_written(struct core *core, struct op *op)
         return;
     }
     COLUMBA_ASSERT(op->write != NULL); /* replicas have said so */
+    op->may_be_applied = op->may_be_applied || op->status.outcome_unknown;
     for (uint32_t i = 0; op->write->acked == 0 && i < import->count; i++) {
         import->items[i].stamp = 0;
     }
