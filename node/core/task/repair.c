@@ -154,6 +154,7 @@ static void changes_take(struct core *core)
     repair->take_ms = core->now_ms + core->config.repair_pause_ms;
     if (changes_choose(core, &chosen)) {
         repair_map_change(&repair->map, &chosen, core->unix_ms);
+        repair->taken_batch = core->batch.open;
         repair->due_ms = core->now_ms < repair->due_ms ? core->now_ms : repair->due_ms;
     }
 }
@@ -486,11 +487,13 @@ bool repair_is_allowed(const struct core *core)
     return repair_rate(core, false) > 0 && core->mode == NODE_SERVING && !core->clock_is_wrong;
 }
 
-/* Rows that are being streamed would be found to differ, and come a second time. */
+/* Rows that are being streamed would be found to differ, and come a second time. Rows that
+ * wait for the disk would not be found, and their pieces be done with. */
 static uint64_t step_due_ms(const struct core *core)
 {
     const struct repair *repair = &core->repair;
-    if (repair->is_running || repair->is_waiting || core->streaming.is_under_way) {
+    if (repair->is_running || repair->is_waiting || core->streaming.is_under_way ||
+        !core_is_durable(core, repair->taken_batch)) {
         return UINT64_MAX;
     }
     return repair->due_ms > repair->from_ms ? repair->due_ms : repair->from_ms;

@@ -8,9 +8,9 @@
  *
  * The ring has 4,096 pieces (machine/changes.h). One that was written to is compared soon with each
  * node that holds some of it, and is done with when they were found alike by a comparison that
- * began after the last write; either side's bit is enough (task/repair_map.h). After a start
- * nothing is known, so all of them are compared; and each is once a week, whatever happened. While
- * nothing changes nothing is asked.
+ * began after the last write's commit; either side's bit is enough (task/repair_map.h). After a
+ * start nothing is known, so all of them are compared; and each is once a week, whatever happened.
+ * While nothing changes nothing is asked.
  *
  * Who differs is found by reconcile.h. The rows themselves are mended by a read of those rows from
  * all replicas that are alive (task/mend.h), with everything that has to be seen to when two bodies
@@ -57,11 +57,12 @@ struct repair {
     uint64_t unix_ms;
     uint64_t keys; /* made so far */
     uint64_t due_ms;
-    uint64_t from_ms;  /* nothing is compared before */
-    uint64_t looked;   /* bytes for which there was no pause yet */
-    bool is_held_up;   /* what is due is so with nodes that are away */
-    uint64_t take_ms;  /* when changes are taken next */
-    uint64_t scrub_ms; /* when the next piece is compared for its age */
+    uint64_t from_ms;     /* nothing is compared before */
+    uint64_t looked;      /* bytes for which there was no pause yet */
+    bool is_held_up;      /* what is due is so with nodes that are away */
+    uint64_t take_ms;     /* when changes are taken next */
+    uint64_t taken_batch; /* those that were taken last are in this one, or before */
+    uint64_t scrub_ms;    /* when the next piece is compared for its age */
     uint32_t scrubbed;
 };
 
