@@ -801,14 +801,19 @@ static void who_goes_without_a_word_is_not_there_for_long(void **state)
 
 /* ---- unlinked ---- */
 
-static enum columba_error unlink_ask(const struct device *device)
+static void unlink_begin(const struct device *device)
 {
-    struct device asker = device_make(0);
     struct message message = {.type = MESSAGE_DEVICE_UNLINK};
     message.device_unlink =
         (struct message_device_unlink){.user = scene.user, .device = device->id};
-    scene.asking = &asker;
     race_ask(scene.world, 2, ++scene.call, &message);
+}
+
+static enum columba_error unlink_ask(const struct device *device)
+{
+    struct device asker = device_make(0);
+    scene.asking = &asker;
+    unlink_begin(device);
     race_settle(scene.world);
     assert_true(asker.is_answered);
     return asker.error;
@@ -859,6 +864,28 @@ static void an_unlinked_device_hears_of_it_and_gets_nothing(void **state)
     assert_false(again.has_gap);
 }
 
+static void all_but_commits_happen(void)
+{
+    while (race_parcels(scene.world) > 0) {
+        race_deliver(scene.world, 0);
+    }
+}
+
+static void a_session_that_comes_while_the_unlinking_waits_for_the_disk_ends_too(void **state)
+{
+    (void)state;
+    struct device phone = device_make(1);
+    device_sync(&phone, 0);
+    scene.asking = NULL;
+    unlink_begin(&phone);
+    all_but_commits_happen();
+    device_begin(&phone, 0, false);
+    all_but_commits_happen();
+    race_settle(scene.world);
+    assert_int_equal(phone.error, ERR_UNLINKED);
+    assert_int_equal(sessions_at(0), 0);
+}
+
 /* It could be neither displaced nor unlinked. */
 static void a_session_from_the_future_is_refused(void **state)
 {
@@ -904,6 +931,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_device_whose_clock_is_ahead_is_unlinked_too, begin, end),
         cmocka_unit_test_setup_teardown(an_unlinked_device_hears_of_it_and_gets_nothing, begin,
                                         end),
+        cmocka_unit_test_setup_teardown(
+            a_session_that_comes_while_the_unlinking_waits_for_the_disk_ends_too, begin, end),
         cmocka_unit_test_setup_teardown(a_session_from_the_future_is_refused, begin, end),
     };
     /* Of a channel, which its members' devices follow. */

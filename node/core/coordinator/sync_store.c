@@ -101,9 +101,9 @@ static void device_read(struct core *core, struct op *op)
     sync->stored(core, op);
 }
 
-void sync_device_load(struct core *core, struct op *op, op_next *done)
+static void device_ask(struct core *core, struct op *op)
 {
-    struct sync *sync = op->request;
+    const struct sync *sync = op->request;
     uint8_t key[1 + ID_BYTES] = {ID_BYTES};
     memcpy(key + 1, sync->device.bytes, ID_BYTES);
     struct message_read query = {.table = TABLE_POSITION,
@@ -111,9 +111,23 @@ void sync_device_load(struct core *core, struct op *op, op_next *done)
                                  .limit_rows = 1,
                                  .limit_bytes = PAGE_MAX_BYTES};
     struct partition user = partition_user(&core->cluster, &sync->user);
-    sync->stored = done;
     read_start(core, op, &user, &query, cluster_device_level(&core->cluster, &sync->user),
                device_read);
+}
+
+/* An unlinking that has passed by before the session was there is found when it is durable. */
+void sync_device_load(struct core *core, struct op *op, op_next *done)
+{
+    struct sync *sync = op->request;
+    sync->stored = done;
+    if (core->sessions.unlink_batch <= core->batch.durable) {
+        device_ask(core, op);
+    } else if (core->mode == NODE_SERVING && batch_has_room(&core->batch)) {
+        batch_wait_op(&core->batch, op, device_ask);
+    } else {
+        op->status = (struct message_status){.error = ERR_OVERLOADED};
+        done(core, op);
+    }
 }
 
 /* ---- written ---- */

@@ -195,11 +195,12 @@ void sessions_meet_row(struct core *core, const struct id *user, const struct pa
 {
     struct id device;
     struct cell cell;
-    if (core->sessions.count == 0 || !id_from_slice(row->clustering, &device) ||
+    if (!id_from_slice(row->clustering, &device) ||
         !row_find(row->row, COLUMN_POSITION_UNLINKED, &cell)) {
         return;
     }
     COLUMBA_ASSERT(cell.value.size == 8); /* the schema's, seen to by row_check */
+    core->sessions.unlink_batch = core->batch.open;
     struct session *session = session_find(&core->sessions, user, &device);
     if (session != NULL &&
         session->number >> SESSION_MS_SHIFT <= bytes_get_u64_be(cell.value.data)) {

@@ -125,6 +125,7 @@ struct sessions {
     uint64_t closed_sequence;  /* of users' logs, as the newest batch was closed … */
     uint64_t closed_batch;     /* … that one */
     uint64_t durable_sequence; /* of the newest batch that is durable */
+    uint64_t unlink_batch;     /* the last one that unlinks a device */
     bool has_news;             /* events came in this turn that can be told at its end */
 };
 
