@@ -74,12 +74,25 @@ static void who_is_no_replica_has_no_place(void **state)
 static void a_former_replica_answers_older_versions_and_no_newer_one(void **state)
 {
     (void)state;
+    const struct id id = id_of_name(ID_USER, slice_of_text("alice"));
     const struct replica_set given_up = {.count = 2, .former = 1, .node = {0, 1, 2}};
     const struct replica_set kept = {.count = 2, .former = 1, .node = {0, 2, 1}};
-    assert_true(partition_is_held(&cluster, &given_up, topology->version - 1));
-    assert_true(partition_is_held(&cluster, &given_up, topology->version));
-    assert_false(partition_is_held(&cluster, &given_up, topology->version + 1));
-    assert_true(partition_is_held(&cluster, &kept, topology->version + 1));
+    assert_true(partition_is_held(&cluster, &id, &given_up, topology->version - 1));
+    assert_true(partition_is_held(&cluster, &id, &given_up, topology->version));
+    assert_false(partition_is_held(&cluster, &id, &given_up, topology->version + 1));
+    assert_true(partition_is_held(&cluster, &id, &kept, topology->version + 1));
+}
+
+/* Its tokens lie in no keyspace here, and what is found there is removed. */
+static void nothing_is_taken_for_a_keyspace_that_a_newer_version_makes(void **state)
+{
+    (void)state;
+    struct id id = id_of_name(ID_USER, slice_of_text("alice"));
+    id_keyspace_set(&id, 1);
+    const struct partition partition = partition_user(&cluster, &id);
+    assert_true(partition_is_here(&cluster, &partition));
+    assert_false(placement_is_used(topology, partition.token));
+    assert_false(partition_is_held(&cluster, &id, partition.replicas, topology->version + 1));
 }
 
 /* Of gossip too. Only this node is alive before anything is heard. */
@@ -293,6 +306,7 @@ int main(void)
         TEST(a_partitions_replicas_come_by_handle),
         TEST(who_is_no_replica_has_no_place),
         TEST(a_former_replica_answers_older_versions_and_no_newer_one),
+        TEST(nothing_is_taken_for_a_keyspace_that_a_newer_version_makes),
         TEST(who_is_alive_is_told_by_handle),
         TEST(the_data_centre_is_this_nodes_own),
         TEST(a_time_is_proved_when_it_stood_for_an_hour),

@@ -45,10 +45,14 @@ bool partition_is_here(const struct cluster *cluster, const struct partition *pa
     return partition_position(cluster, partition, cluster->self) >= 0;
 }
 
-bool partition_is_held(const struct cluster *cluster, const struct replica_set *replicas,
-                       uint64_t version)
+bool partition_is_held(const struct cluster *cluster, const struct id *id,
+                       const struct replica_set *replicas, uint64_t version)
 {
-    unsigned former = version > cluster->topology->version ? 0 : replicas->former;
+    const bool is_newer = version > cluster->topology->version;
+    if (is_newer && !cluster_has_keyspace(cluster, id)) {
+        return false;
+    }
+    unsigned former = is_newer ? 0 : replicas->former;
 #ifdef COLUMBA_BUG_former_takes_newer
     former = replicas->former;
 #endif

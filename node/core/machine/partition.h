@@ -45,9 +45,10 @@ int partition_position(const struct cluster *cluster, const struct partition *pa
                        uint16_t node);
 bool partition_is_here(const struct cluster *cluster, const struct partition *partition);
 /* … or was until now: whoever does not know yet that it moved is answered. Not who asks under a
- * newer `version`, by which it comes back: what it brought would be cleaned up, or given up. */
-bool partition_is_held(const struct cluster *cluster, const struct replica_set *replicas,
-                       uint64_t version);
+ * newer `version`, by which it comes back or its keyspace is made: what it brought would be cleaned
+ * up, or given up. */
+bool partition_is_held(const struct cluster *cluster, const struct id *id,
+                       const struct replica_set *replicas, uint64_t version);
 /* The node's position as a bit; 0: it is none of them. */
 uint16_t replicas_bit(const struct cluster *cluster, const struct replica_set *replicas,
                       uint16_t node);

@@ -193,7 +193,8 @@ static enum columba_error ballot_check(const struct core *core, const struct mes
     if (!cluster_takes(&core->cluster, ballot->topology_version)) {
         return ERR_STALE_TOPOLOGY;
     }
-    if (!partition_is_held(&core->cluster, partition->replicas, ballot->topology_version)) {
+    if (!partition_is_held(&core->cluster, &partition->id, partition->replicas,
+                           ballot->topology_version)) {
         return cluster_disowns(&core->cluster, ballot->topology_version);
     }
     if (core->is_rebuilding) {

@@ -28,7 +28,7 @@ static enum columba_error fanout_check(struct core *core, const struct message_f
     }
     for (uint32_t i = 0; i < fanout->user_count; i++) {
         log_tail_expect(&core->user_log.tail, &fanout->users[i]);
-        if (!partition_is_held(&core->cluster,
+        if (!partition_is_held(&core->cluster, &fanout->users[i],
                                partition_user_replicas(&core->cluster, &fanout->users[i]),
                                fanout->topology_version)) {
             return cluster_disowns(&core->cluster, fanout->topology_version);

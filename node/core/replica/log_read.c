@@ -237,7 +237,8 @@ static enum columba_error log_read_check(struct core *core, const struct message
     if (!cluster_takes(&core->cluster, query->topology_version)) {
         return ERR_STALE_TOPOLOGY;
     }
-    if (!partition_is_held(&core->cluster, partition->replicas, query->topology_version)) {
+    if (!partition_is_held(&core->cluster, &partition->id, partition->replicas,
+                           query->topology_version)) {
         return cluster_disowns(&core->cluster, query->topology_version);
     }
     if (!session_meets(core, &query->user, &query->device, query->session)) {

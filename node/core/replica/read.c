@@ -223,7 +223,8 @@ static enum columba_error read_check(const struct core *core, const struct messa
     if (!cluster_takes(&core->cluster, query->topology_version)) {
         return ERR_STALE_TOPOLOGY;
     }
-    if (!partition_is_held(&core->cluster, partition->replicas, query->topology_version)) {
+    if (!partition_is_held(&core->cluster, &partition->id, partition->replicas,
+                           query->topology_version)) {
         return cluster_disowns(&core->cluster, query->topology_version);
     }
     if (core->is_rebuilding && (query->flags & READ_FROM_ALL) == 0) {

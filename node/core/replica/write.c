@@ -117,7 +117,8 @@ static enum columba_error write_check(struct core *core, const struct message_wr
     if (!cluster_takes(&core->cluster, write->topology_version)) {
         return ERR_STALE_TOPOLOGY;
     }
-    bool is_here = partition_is_held(&core->cluster, partition->replicas, write->topology_version);
+    bool is_here = partition_is_held(&core->cluster, &partition->id, partition->replicas,
+                                     write->topology_version);
 #ifdef COLUMBA_BUG_foreign_rows_are_taken
     is_here = true;
 #endif
