@@ -642,7 +642,7 @@ static void a_device_that_was_away_too_long_is_told_of_the_gap(void **state)
     device_sync(&phone, 0); /* in time */
     assert_false(phone.has_gap);
     assert_got(&phone, 0, 10);
-    time_pass(2 * HOUR_MS);
+    time_pass(RETENTION_MS / 4 + 2 * HOUR_MS); /* it is kept for a quarter longer than promised */
     messages_send(3);
     laptop.session = race_unix_ms(scene.world) << 16;
     assert_true(device_ask(&laptop, 1, false)); /* before what follows it */
