@@ -633,6 +633,9 @@ static void page_answered(struct part *part, const struct message *answer)
             page->channel = events->positions[i].channel;
         }
     }
+    if (events->event_count == 0 && events->is_complete) {
+        seen_rest(&page->session->seen);
+    }
     if (!events_keep(future, events)) {
         return;
     }

@@ -99,3 +99,14 @@ void seen_add(struct seen *seen, const struct message_sync_event *event)
         newer->count++;
     }
 }
+
+void seen_rest(struct seen *seen)
+{
+    struct seen_set small;
+    if (seen->sets[0].count < SEEN_MIN || !set_init(&small, SLOTS_MIN)) {
+        return;
+    }
+    free(seen->sets[1].slots);
+    seen->sets[1] = seen->sets[0];
+    seen->sets[0] = small;
+}
