@@ -1,8 +1,8 @@
 columba_library(columba_base
-    SOURCES sort.c arena.c assert.c cursor.c error.c fastest_clock.c heap.c histogram.c hlc.c id.c log.c memory_budget.c
+    SOURCES sort.c arena.c assert.c cursor.c data_keys.c error.c fastest_clock.c heap.c histogram.c hlc.c id.c log.c memory_budget.c
         memory_system.c name.c utf8.c
     LIBS PkgConfig::XXHASH PkgConfig::SODIUM ${UNISTRING_LIBRARY})
 
-foreach(noun arena base cursor fastest_clock heap histogram hlc id log memory_budget name utf8)
+foreach(noun arena base cursor data_keys fastest_clock heap histogram hlc id log memory_budget name utf8)
     columba_unit_test(${noun} LIBS columba_base)
 endforeach()
