@@ -47,6 +47,16 @@ pkg_check_modules(NCURSES REQUIRED IMPORTED_TARGET ncursesw)
 find_library(UNISTRING_LIBRARY unistring REQUIRED)
 if(COLUMBA_ROCKSDB)
     find_library(ROCKSDB_LIBRARY rocksdb REQUIRED)
+    # One file is C++ (node/store/rocksdb_files.cc). Its compiler goes with that of C, for they share
+    # the sanitizers, and programs are linked as C all the same.
+    if(CMAKE_C_COMPILER_ID MATCHES Clang)
+        string(REGEX REPLACE "clang([^/]*)$" "clang++\\1" clangxx ${CMAKE_C_COMPILER})
+        find_program(CMAKE_CXX_COMPILER NAMES ${clangxx} clang++)
+    endif()
+    enable_language(CXX)
+    set(CMAKE_CXX_STANDARD 17)
+    set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_C_COMPILER_LAUNCHER})
+    set(CMAKE_CXX_LINKER_PREFERENCE_PROPAGATES OFF)
 endif()
 
 if(COLUMBA_TESTS)

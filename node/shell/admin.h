@@ -130,6 +130,12 @@
  *   {"ended_ms": n, "rows": n, "bytes": n, "damaged": n,
  *    "places": [text, …]}               file and range of the first damaged ones
  *
+ * datakeys                     what is under which data key, by their ids; "plain": under none
+ *   {"keys": {key: {"given": bool,      the node has it
+ *                   "writes": bool,     new files are under it
+ *                   "store_bytes": n, "snapshots": [name, …],
+ *                   "backups": [label, …]}, …}}      of any node, below backup_directory
+ *
  * snapshot create|delete NAME  {"task": "12.1"}
  * snapshot list                {"snapshots": [{"name": text, "made_ms": n, "bytes": n}, …]}
  *   Of the node's store, on its own disk (snapshots.h).
@@ -212,6 +218,7 @@ struct request;
       "progress status")                                                                           \
     X(tasks, "tasks list | tasks show|abort ID", "list show")                                      \
     X(verify, "verify [result]", "result")                                                         \
+    X(datakeys, "datakeys", "*")                                                                   \
     X(snapshot, "snapshot list | snapshot create|delete NAME", "list")                             \
     X(backup, "backup make DIR LABEL KEEP | backup verify DIR | backup result", "result")          \
     X(topology, "topology show | topology agreed | topology history | topology abort",             \

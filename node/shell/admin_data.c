@@ -3,6 +3,8 @@
 
 #include "node/shell/admin_call.h"
 #include "node/shell/copying.h"
+#include "node/shell/job.h"
+#include "node/shell/key_use.h"
 #include "node/shell/node.h"
 #include "node/shell/task_report.h"
 #include "node/shell/verify.h"
@@ -30,6 +32,32 @@ void verify_run(const struct call *call)
                        "this node has checked nothing since its start");
     } else {
         answer_json(node, call->request, verify_report(node));
+    }
+}
+
+/* ---- data keys ---- */
+
+static enum columba_error datakeys_work(struct job *job)
+{
+    job->context = key_use_report(job->node->config, job->node->directory.store_path);
+    return job->context == NULL ? ERR_IO : COLUMBA_OK;
+}
+
+static void datakeys_done(struct job *job)
+{
+    if (job->context == NULL) {
+        request_refuse(job->node, job->request, job->error,
+                       "not all files of the store and its snapshots can be read");
+    } else {
+        answer_json(job->node, job->request, job->context);
+    }
+}
+
+void datakeys_run(const struct call *call)
+{
+    if (job_start(call->node, TASK_NONE, datakeys_work, NULL, call->request, datakeys_done) ==
+        NULL) {
+        request_refuse(call->node, call->request, ERR_NO_MEMORY, "");
     }
 }
 

@@ -16,6 +16,7 @@
 #include "base/wall_clock.h"
 #include "node/shell/backup_set.h"
 #include "node/shell/journal.h"
+#include "node/shell/key_use.h"
 #include "node/shell/manifest.h"
 #include "node/shell/node_file.h"
 #include "node/shell/path.h"
@@ -29,14 +30,14 @@
 struct backup {
     const struct backup_order *order;
     const struct backup_watch *watch;
-    char folder[PATH_MAX]; /* ROOT/NODE */
-    char files[PATH_MAX];  /* … /files */
-    char store[PATH_MAX];  /* the snapshot's */
-    json_t *record;        /* node.json */
-    char identity[64];     /* of the store; "": not known */
-    json_t *previous;      /* the newest manifest there; NULL: none */
-    FILE *journal;         /* while it is written */
-    json_t *before;        /* {"name": {"bytes", "hash"}} of tables that are there; may be NULL */
+    char folder[PATH_MAX];  /* ROOT/NODE */
+    char files[PATH_MAX];   /* … /files */
+    char store[PATH_MAX];   /* the snapshot's */
+    json_t *record;         /* node.json */
+    char identity[64];      /* of the store; "": not known */
+    json_t *previous;       /* the newest manifest there; NULL: none */
+    struct journal journal; /* while it is written */
+    json_t *before;         /* {"name": {"bytes", "hash"}} of tables that are there; may be NULL */
     struct backup_result result;
     uint64_t done;
     char *text; /* out_text */
@@ -226,7 +227,7 @@ static enum columba_error file_add(struct backup *backup, const char *name, uint
 static enum columba_error commit_copy(void *context, const struct engine_commit *commit)
 {
     struct backup *backup = context;
-    if (!journal_append(backup->journal, commit)) {
+    if (!journal_append(&backup->journal, commit)) {
         return ERR_IO;
     }
     return backup->watch->progress(backup->watch->context, 0, 0, commit->bytes.size)
@@ -250,19 +251,21 @@ static enum columba_error journal_write(struct backup *backup, const char *path,
     if (file < 0) {
         return io_fail(backup, "make", path);
     }
-    backup->journal = fdopen(file, "w");
-    if (backup->journal == NULL) {
+    backup->journal.file = fdopen(file, "w");
+    if (backup->journal.file == NULL) {
         close(file);
         return ERR_NO_MEMORY;
     }
-    enum columba_error error = engine->table->log->read(engine, scan);
+    enum columba_error error = journal_begin(&backup->journal, backup->order->keys)
+                                   ? engine->table->log->read(engine, scan)
+                                   : ERR_IO;
     if (error == COLUMBA_OK) {
         bool is_written =
-            fflush(backup->journal) == 0 && fsync(file) == 0 && lseek(file, 0, SEEK_SET) == 0;
+            fflush(backup->journal.file) == 0 && fsync(file) == 0 && lseek(file, 0, SEEK_SET) == 0;
         error = is_written ? file_hash(file, -1, journal_hashed, backup, out_hash) : ERR_IO;
     }
     error = error == ERR_IO ? io_fail(backup, "write", path) : error;
-    fclose(backup->journal);
+    fclose(backup->journal.file);
     return error;
 }
 
@@ -448,6 +451,11 @@ static enum columba_error snapshot_copy(struct backup *backup)
     }
     if (error == COLUMBA_OK) {
         error = store_copy(backup, json_object_get(manifest, "files"));
+    }
+    /* The journal is under the newest key, as is the snapshot's copy of RocksDB's manifest. */
+    if (error == COLUMBA_OK &&
+        json_object_set_new(manifest, "keys", key_use_of_store(backup->store)) != 0) {
+        error = io_fail(backup, "read", backup->store);
     }
     if (error == COLUMBA_OK) {
         error = manifest_write(backup->folder, manifest, backup->text);

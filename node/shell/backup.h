@@ -18,8 +18,9 @@
 
 struct backup_order {
     struct engine *engine;
-    const char *directory; /* the node's data directory */
-    const char *store;     /* the engine's, in it */
+    const struct data_keys *keys; /* the engine's, for the journal */
+    const char *directory;        /* the node's data directory */
+    const char *store;            /* the engine's, in it */
     const char *node;
     const char *root;  /* where backups lie; made if need be */
     const char *label; /* as a snapshot's name */

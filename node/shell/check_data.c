@@ -32,14 +32,14 @@ static bool progress_print(void *context, uint32_t permille, const struct check_
     return true;
 }
 
-static enum columba_error store_read(const char *directory)
+static enum columba_error store_read(const char *directory, const struct data_keys *keys)
 {
     uint32_t shown = UINT32_MAX;
     const struct check_watch watch = {
         .context = &shown, .damaged = damage_print, .progress = progress_print};
     struct check_result result;
     char text[ENGINE_TEXT_MAX_BYTES];
-    enum columba_error error = storage_check(directory, &watch, &result, text);
+    enum columba_error error = storage_check(directory, keys, &watch, &result, text);
     if (error != COLUMBA_OK) {
         utf8_hide(text);
         fprintf(stderr, "columbad: %s\n", text);
@@ -50,7 +50,7 @@ static enum columba_error store_read(const char *directory)
     return result.damaged == 0 ? COLUMBA_OK : ERR_CORRUPT;
 }
 
-enum columba_error check_data(const char *directory)
+enum columba_error check_data(const char *directory, const struct data_keys *keys)
 {
     char path[DIRECTORY_PATH_BYTES];
     snprintf(path, sizeof path, "%s/lock", directory);
@@ -65,7 +65,7 @@ enum columba_error check_data(const char *directory)
     }
     /* A snapshot is a store without a node around it. */
     snprintf(path, sizeof path, "%s/store", directory);
-    enum columba_error error = store_read(access(path, F_OK) == 0 ? path : directory);
+    enum columba_error error = store_read(access(path, F_OK) == 0 ? path : directory, keys);
     if (lock >= 0) {
         close(lock);
     }

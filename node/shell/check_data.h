@@ -6,10 +6,11 @@
 #ifndef COLUMBA_NODE_SHELL_CHECK_DATA_H
 #define COLUMBA_NODE_SHELL_CHECK_DATA_H
 
+#include "base/data_keys.h"
 #include "base/error.h"
 
-/* ERR_CORRUPT: damage was found, and told. ERR_IN_USE, ERR_IO, …: it could not be checked, and why
- * was told. */
-enum columba_error check_data(const char *directory);
+/* `keys` may be NULL. ERR_CORRUPT: damage was found, and told. ERR_IN_USE, ERR_IO, …: it could not
+ * be checked, and why was told. */
+enum columba_error check_data(const char *directory, const struct data_keys *keys);
 
 #endif

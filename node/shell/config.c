@@ -278,11 +278,20 @@ static enum columba_error replace_check(struct config_load *load)
                              config->replace);
 }
 
+static enum columba_error data_key_check(struct config_load *load)
+{
+    const struct config *config = load->config;
+    return *config->data_key_file == '\0' || *config->data_key_command == '\0'
+               ? COLUMBA_OK
+               : config_fail(load, config->lines[CONFIG_data_key_command],
+                             "data_key_command: give it or data_key_file, not both");
+}
+
 static enum columba_error config_resolve(struct config_load *load)
 {
     static enum columba_error (*const steps[])(struct config_load *) = {
         defaults_set, listen_parse, nodes_resolve, factors_resolve,
-        listen_check, limits_check, replace_check,
+        listen_check, limits_check, replace_check, data_key_check,
     };
     for (size_t i = 0; i < sizeof steps / sizeof *steps; i++) {
         enum columba_error error = steps[i](load);

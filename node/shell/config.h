@@ -44,6 +44,8 @@ enum config_option {
         CONFIG_OPTION_COUNT
 };
 
+struct data_keys;
+
 struct config_node {
     const char *name;
     struct address address;
@@ -74,7 +76,8 @@ struct config {
     uint32_t lines[CONFIG_OPTION_COUNT]; /* where each was given; 0: it was not */
     bool has_nodes;
     bool has_replication;
-    struct arena arena; /* owns every text and list above */
+    struct data_keys *data_keys; /* once they were read (key_source.h); NULL: none */
+    struct arena arena;          /* owns every text and list above */
 };
 
 struct config_problem {

@@ -43,6 +43,10 @@
       "With `join`: the node that is gone for good whose place, and tokens, this one takes.")       \
     X(TEXT, data_directory, "data_directory", NULL, 1, 1024, "",                                    \
       "Where the node keeps its data. Made if it does not exist; used by one node only.")           \
+    X(TEXT, data_key_file, "data_key_file", "", 0, 1024, "",                                        \
+      "File of keys (`columbactl keys data`), not on the disk of the data: the store, its snapshots and backups are encrypted. Read at the start. Empty: they are plain.") \
+    X(TEXT, data_key_command, "data_key_command", "", 0, 4096, "",                                  \
+      "The same from a command: run by /bin/sh at the start, it prints what that file would hold.")  \
     X(TEXT, backup_directory, "backup_directory", "", 0, 1024, "",                                  \
       "`columbactl backup` has this node write below this folder, and nowhere else. Empty: it makes no backups.") \
     X(DURATION, backup_journal_ms, "backup_journal", "0", 0, 30 * CONFIG_DAY_MS, "",                \

@@ -134,6 +134,7 @@ static enum columba_error backup_work(struct job *job)
     const struct backup_watch watch = {.context = &paced, .progress = progress_take};
     const struct backup_order order = {
         .engine = node->engine,
+        .keys = node->config->data_keys,
         .directory = node->directory.path,
         .store = node->directory.store_path,
         .node = (const char *)node->topology->nodes[node->self].name.data,

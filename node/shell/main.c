@@ -5,7 +5,7 @@
  *     columbad --config FILE --rebuild | --accept-data-loss
  *     columbad --config FILE --check-config | --dry-run
  *     columbad [--config FILE] --print-config
- *     columbad --check-data DIRECTORY
+ *     columbad [--config FILE] --check-data DIRECTORY
  *     columbad --config FILE --restore DIRECTORY [--label LABEL] [--rebuild]
  *     columbad --config FILE --restore DIRECTORY --until TIME
  *
@@ -22,6 +22,7 @@
 
 #include "base/utf8.h"
 #include "node/shell/check_data.h"
+#include "node/shell/key_source.h"
 #include "node/shell/log_stderr.h"
 #include "node/shell/node.h"
 #include "node/shell/ring_join.h"
@@ -166,12 +167,26 @@ static bool runner_make(const struct config *config, struct log *log, struct run
     return false;
 }
 
-static int node_serve(const struct config *config, const struct arguments *arguments)
+/* False: said. */
+static bool keys_read(struct config *config)
+{
+    char text[CONFIG_PROBLEM_BYTES];
+    bool is_read = key_source_read(config, text);
+    if (!is_read) {
+        say("columbad: %s", text);
+    }
+    return is_read;
+}
+
+static int node_serve(struct config *config, const struct arguments *arguments)
 {
     struct log log = log_stderr(config);
     struct runner runner;
     if (!runner_make(config, &log, &runner)) {
         return EXIT_FAILED;
+    }
+    if (!keys_read(config)) { /* not before: the runner is to have none */
+        return EXIT_USAGE;
     }
     sandbox_enter(config, arguments->config_path, &log);
     struct node_options options = {.config = config,
@@ -201,6 +216,11 @@ static int node_restore(const struct config *config, const struct arguments *arg
         log_error(&log, "restore_failed", "%s", text);
     }
     return error == COLUMBA_OK ? EXIT_DONE : EXIT_FAILED;
+}
+
+static int data_check(const char *directory, const struct data_keys *keys)
+{
+    return check_data(directory, keys) == COLUMBA_OK ? EXIT_DONE : EXIT_FAILED;
 }
 
 /* What only shows when the cluster is made of it counts as well. */
@@ -233,7 +253,7 @@ static int join_plan(const char *path, const struct config *config)
     return error == COLUMBA_OK ? EXIT_DONE : EXIT_USAGE;
 }
 
-/* What --print-config shows without a file: the two options that have no default, and the rest. */
+/* The configuration where no file is given: the two options that have no default, and the rest. */
 static const char example[] = "node_name: node1\ndata_directory: /var/lib/columba\n";
 
 static int config_serve(const struct arguments *arguments)
@@ -249,17 +269,21 @@ static int config_serve(const struct arguments *arguments)
         say("columbad: %s", problem.text);
         return EXIT_USAGE;
     }
-    if (arguments->print_config) {
+    if (arguments->checked_path != NULL) {
+        code =
+            keys_read(&config) ? data_check(arguments->checked_path, config.data_keys) : EXIT_USAGE;
+    } else if (arguments->print_config) {
         config_print(&config, stdout);
     } else if (arguments->check_config) {
         code = config_check(arguments->config_path, &config);
     } else if (arguments->dry_run) {
         code = join_plan(arguments->config_path, &config);
     } else if (arguments->restored_path != NULL) {
-        code = node_restore(&config, arguments);
+        code = keys_read(&config) ? node_restore(&config, arguments) : EXIT_USAGE;
     } else {
         code = node_serve(&config, arguments);
     }
+    key_source_forget(&config);
     config_clear(&config);
     return code;
 }
@@ -272,9 +296,7 @@ int main(int argc, const char **argv)
         return EXIT_FAILED;
     }
     int code = arguments_read(argc, argv, &arguments);
-    if (code < 0 && arguments.checked_path != NULL) {
-        code = check_data(arguments.checked_path) == COLUMBA_OK ? EXIT_DONE : EXIT_FAILED;
-    } else if (code < 0) {
+    if (code < 0) {
         code = config_serve(&arguments);
     }
     free(arguments.config_path);

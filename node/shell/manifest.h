@@ -4,13 +4,14 @@
  *   ROOT/NODE/LABEL.json       manifests, one for each backup of the node
  *   ROOT/NODE/files/HASH       what they name, by the BLAKE2b-256 of its bytes, in hexadecimal
  *
- *   {"format": 2, "label": text, "taken_ms": n, "software": text, "data_format": n,
+ *   {"format": 3, "label": text, "taken_ms": n, "software": text, "data_format": n,
  *    "store": text,             whose numbers of tables and writes these are
  *    "log_end": n,              its newest write at taken_ms; the files have that one, …
  *    "closed_ms": n,            … and nothing that was committed after this time
  *    "journal_after": n,        if a journal is among the files: it has the writes behind this one
  *    "record": what node.json said (cluster, node, ring, directory),
  *    "files": [{"name": "000012.sst", "bytes": n, "hash": hex}, …],
+ *    "keys": {key: bytes, …},   the data keys that they are encrypted under (key_use.h)
  *    "hash": hex}               of all the rest, written as manifest_write writes it
  *
  * A file that two backups share is there once. A manifest is written when all of its files are on
@@ -26,7 +27,7 @@
 
 #include "base/error.h"
 
-#define MANIFEST_FORMAT 2u
+#define MANIFEST_FORMAT 3u
 #define MANIFEST_TEXT_BYTES 512u
 #define FILE_HASH_BYTES crypto_generichash_BYTES
 /* In hexadecimal, with its final NUL. */

@@ -176,8 +176,8 @@ enum columba_error mending_run(struct node *node, char *out_text)
     char path[DIRECTORY_PATH_BYTES + 16];
     char said[ENGINE_TEXT_MAX_BYTES];
     snprintf(path, sizeof path, "%s/mended", node->directory.path);
-    enum columba_error error =
-        storage_open_to_read(node->directory.store_path, READING_TO_SALVAGE, &damaged, said);
+    enum columba_error error = storage_open_to_read(
+        node->directory.store_path, node->config->data_keys, READING_TO_SALVAGE, &damaged, said);
     if (error != COLUMBA_OK) {
         return error;
     }

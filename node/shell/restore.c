@@ -183,17 +183,22 @@ static enum columba_error journal_apply(struct restore *restore, const json_t *m
                                         const json_t *journal, struct engine *engine)
 {
     char path[PATH_MAX];
+    struct journal opened;
     const char *hash = file_locate(member, journal, path);
     enum columba_error error = file_compare(restore, path, hash, -1);
+    if (error == COLUMBA_OK) {
+        error = file_cipher_open(&opened.cipher, restore->options->config->data_keys, path,
+                                 restore->text);
+    }
     if (error != COLUMBA_OK) {
         return error;
     }
-    FILE *file = fopen(path, "re");
-    if (file == NULL) {
+    opened.file = fopen(path, "re");
+    if (opened.file == NULL) {
         return io_fail(restore, "read", path);
     }
-    error = journal_replay(file, engine, restore->options->until_ms);
-    fclose(file);
+    error = journal_replay(&opened, engine, restore->options->until_ms);
+    fclose(opened.file);
     error = error == COLUMBA_OK ? engine->table->flush(engine) : error;
     return error == COLUMBA_OK
                ? error
@@ -237,7 +242,8 @@ static enum columba_error member_open(struct restore *restore, const json_t *mem
     if (error != COLUMBA_OK) {
         return error;
     }
-    error = storage_open_to_read(store, READING_TO_COPY, &restore->sources[number], said);
+    error = storage_open_to_read(store, restore->options->config->data_keys, READING_TO_COPY,
+                                 &restore->sources[number], said);
     if (error != COLUMBA_OK) {
         return restore_fail(restore, error, "the backup in %.300s cannot be opened: %.400s",
                             json_string_value(json_object_get(member, "folder")), said);

@@ -13,7 +13,6 @@
 #include "node/shell/node_file.h"
 #include "node/shell/tree.h"
 
-#define FOLDER "snapshots"
 /* No name begins so: what is being made, or was when the process died. */
 #define UNFINISHED ".unfinished"
 
@@ -71,7 +70,7 @@ enum columba_error snapshot_make(struct engine *engine, const char *directory, c
     char folder[PATH_MAX];
     char path[PATH_MAX];
     char unfinished[PATH_MAX];
-    path_print(folder, "%s/" FOLDER, directory);
+    path_print(folder, "%s/" SNAPSHOTS_FOLDER, directory);
     path_print(path, "%s/%s", folder, name);
     path_print(unfinished, "%s/" UNFINISHED, folder);
     if (mkdir(folder, 0750) != 0 && errno != EEXIST) {
@@ -95,7 +94,7 @@ enum columba_error snapshot_make(struct engine *engine, const char *directory, c
 enum columba_error snapshot_delete(const char *directory, const char *name)
 {
     char path[PATH_MAX];
-    path_print(path, "%s/" FOLDER "/%s", directory, name);
+    path_print(path, "%s/" SNAPSHOTS_FOLDER "/%s", directory, name);
     if (access(path, F_OK) != 0) {
         return ERR_NOT_FOUND;
     }
@@ -125,7 +124,7 @@ json_t *snapshots_report(const char *directory)
     char folder[PATH_MAX];
     struct dirent **entries;
     json_t *list = json_array();
-    path_print(folder, "%s/" FOLDER, directory);
+    path_print(folder, "%s/" SNAPSHOTS_FOLDER, directory);
     int count = scandir(folder, &entries, is_snapshot, alphasort);
     for (int i = 0; i < count; i++) {
         json_array_append_new(list, snapshot_report(folder, entries[i]->d_name));

@@ -17,6 +17,7 @@
 #include "base/slice.h"
 #include "node/store/engine.h"
 
+#define SNAPSHOTS_FOLDER "snapshots"
 #define SNAPSHOT_NAME_MAX_BYTES 64u
 
 /* Letters, digits, and - _ . (not first). */

@@ -35,6 +35,7 @@ static enum columba_error rocksdb_open(const struct config *config, const char *
     char text[ENGINE_TEXT_MAX_BYTES];
     struct engine_rocksdb_options options = {
         .directory = directory,
+        .keys = config->data_keys,
         .memtable_bytes = memtable_bytes(config),
         .block_cache_bytes = config->block_cache_bytes,
         .background_bytes_per_s = config->background_bytes_per_s,
@@ -51,10 +52,11 @@ static enum columba_error rocksdb_open(const struct config *config, const char *
     return error;
 }
 
-enum columba_error storage_open_to_read(const char *directory, enum engine_reading reading,
-                                        struct engine **out_engine, char *out_text)
+enum columba_error storage_open_to_read(const char *directory, const struct data_keys *keys,
+                                        enum engine_reading reading, struct engine **out_engine,
+                                        char *out_text)
 {
-    return engine_rocksdb_open_to_read(directory, reading, out_engine, out_text);
+    return engine_rocksdb_open_to_read(directory, keys, reading, out_engine, out_text);
 }
 #else
 static enum columba_error rocksdb_open(const struct config *config, const char *directory,
@@ -68,10 +70,12 @@ static enum columba_error rocksdb_open(const struct config *config, const char *
     return ERR_NOT_SUPPORTED;
 }
 
-enum columba_error storage_open_to_read(const char *directory, enum engine_reading reading,
-                                        struct engine **out_engine, char *out_text)
+enum columba_error storage_open_to_read(const char *directory, const struct data_keys *keys,
+                                        enum engine_reading reading, struct engine **out_engine,
+                                        char *out_text)
 {
     (void)out_engine;
+    (void)keys;
     (void)reading;
     snprintf(out_text, ENGINE_TEXT_MAX_BYTES,
              "this program was built without RocksDB, so it cannot read %.300s", directory);
@@ -97,15 +101,17 @@ enum columba_error storage_open_to_fill(const struct config *config, const char 
     return storage_open(&alone, directory, out_engine, out_text);
 }
 
-enum columba_error storage_check(const char *directory, const struct check_watch *watch,
-                                 struct check_result *out_result, char *out_text)
+enum columba_error storage_check(const char *directory, const struct data_keys *keys,
+                                 const struct check_watch *watch, struct check_result *out_result,
+                                 char *out_text)
 {
     struct engine *engine;
-    enum columba_error error = storage_open_to_read(directory, READING_TO_CHECK, &engine, out_text);
+    enum columba_error error =
+        storage_open_to_read(directory, keys, READING_TO_CHECK, &engine, out_text);
     bool is_damaged = error == ERR_CORRUPT;
     if (is_damaged) {
         watch->damaged(watch->context, out_text);
-        error = storage_open_to_read(directory, READING_TO_SALVAGE, &engine, out_text);
+        error = storage_open_to_read(directory, keys, READING_TO_SALVAGE, &engine, out_text);
     }
     if (error != COLUMBA_OK) {
         return error;

@@ -15,11 +15,13 @@ enum columba_error storage_open_to_fill(const struct config *config, const char 
 
 /* A store that nobody has open, a snapshot or a backup: to look at only (engine.h). out_text
  * (ENGINE_TEXT_MAX_BYTES). */
-enum columba_error storage_open_to_read(const char *directory, enum engine_reading reading,
-                                        struct engine **out_engine, char *out_text);
+enum columba_error storage_open_to_read(const char *directory, const struct data_keys *keys,
+                                        enum engine_reading reading, struct engine **out_engine,
+                                        char *out_text);
 /* Checks one (node/store/check.h). What keeps it from opening is damage like any other, and the
  * rest is read all the same. */
-enum columba_error storage_check(const char *directory, const struct check_watch *watch,
-                                 struct check_result *out_result, char *out_text);
+enum columba_error storage_check(const char *directory, const struct data_keys *keys,
+                                 const struct check_watch *watch, struct check_result *out_result,
+                                 char *out_text);
 
 #endif

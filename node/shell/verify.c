@@ -57,7 +57,8 @@ static enum columba_error snapshot_check(struct job *job, const char *path, char
     const struct check_watch watch = {
         .context = &verifying, .damaged = damage_take, .progress = progress_take};
     enum columba_error error = live->table->snapshot(live, path, out_text);
-    return error == COLUMBA_OK ? storage_check(path, &watch, &verifying.verified->result, out_text)
+    return error == COLUMBA_OK ? storage_check(path, job->node->config->data_keys, &watch,
+                                               &verifying.verified->result, out_text)
                                : error;
 }
 

@@ -3,16 +3,23 @@ find_package(Threads REQUIRED)
 columba_library(columba_store
     SOURCES cell.c check.c chunk.c damage.c data_identity.c schema.c key.c row.c merge.c growth.c id_bound.c inbox.c message_end.c newest.c packed.c salvage.c
             scan.c summary.c union.c activity.c sorted_map.c batch_memory.c engine_memory.c
-            garbage_row.c
+            garbage_row.c file_header.c
     LIBS columba_base)
 columba_library(columba_store_locked
     SOURCES engine_locked.c
     LIBS columba_store Threads::Threads)
+columba_library(columba_store_files
+    SOURCES file_cipher.c store_files.c
+    LIBS columba_store)
 if(COLUMBA_ROCKSDB)
     columba_library(columba_store_rocksdb
         SOURCES engine_rocksdb.c rocksdb_options.c rocksdb_gap.c rocksdb_log.c rocksdb_merge.c rocksdb_snapshot.c rocksdb_status.c rocksdb_waits.c data_format.c
-                disk_space.c durable_mark.c
-        LIBS columba_store ${ROCKSDB_LIBRARY})
+                disk_space.c durable_mark.c rocksdb_files.cc
+        LIBS columba_store_files ${ROCKSDB_LIBRARY})
+    # These checks need a library which clang does not give to programs that are linked as C.
+    if(CMAKE_CXX_COMPILER_ID MATCHES Clang)
+        set_property(SOURCE rocksdb_files.cc PROPERTY COMPILE_OPTIONS -fno-sanitize=vptr,function)
+    endif()
     target_compile_definitions(columba_store_rocksdb INTERFACE COLUMBA_HAS_ROCKSDB)
     set(engine_libs columba_store_locked columba_store_rocksdb)
 else()
@@ -25,15 +32,18 @@ columba_unit_test(row_merge LIBS columba_store)
 columba_unit_test(row_growth LIBS columba_store)
 columba_unit_test(activity LIBS columba_store)
 columba_unit_test(union LIBS columba_store)
+columba_unit_test(file_cipher LIBS columba_store_files)
 columba_unit_test(engine_memory LIBS columba_store)
 columba_unit_test(engine LIBS ${engine_libs} LABELS threads)
 if(COLUMBA_ROCKSDB)
     columba_unit_test(engine_rocksdb LIBS columba_store_rocksdb)
     columba_unit_test(rocksdb_waits LIBS columba_store_rocksdb)
     columba_unit_test(durable_mark LIBS columba_store_rocksdb)
+    columba_unit_test(engine_encrypted LIBS columba_store_rocksdb)
     columba_unit_test(engine_log LIBS columba_store_rocksdb)
     columba_unit_test(engine_damage LIBS columba_store_rocksdb)
 endif()
 
 columba_fuzz_target(chunk LIBS columba_store)
+columba_fuzz_target(file_header LIBS columba_store)
 columba_fuzz_target(row LIBS columba_store)

@@ -33,6 +33,7 @@ enum engine_space { SPACE_ROWS = 0, SPACE_LOCAL = 1 };
 /* Where a read may look. MEMORY answers ERR_OVERLOADED instead of waiting for a disk. */
 enum engine_tier { TIER_MEMORY, TIER_ALL };
 
+struct data_keys;
 struct engine_batch;
 
 /* Key and value are views, valid until the callback returns. False: stop the scan here. */
@@ -149,6 +150,8 @@ struct engine_table {
 
 struct engine_rocksdb_options {
     const char *directory; /* must exist */
+    /* New files are encrypted under the newest (rocksdb_files.h); NULL: plain. They outlive it. */
+    const struct data_keys *keys;
     uint64_t memtable_bytes;
     uint64_t block_cache_bytes;
     /* Of flush and compaction together; 0: no limit, and as much CPU as they can get. */
@@ -164,7 +167,7 @@ struct engine_rocksdb_options {
 /*
  * Opens or creates. `out_text` (ENGINE_TEXT_MAX_BYTES) says what is wrong and what to do:
  * ERR_IN_USE, ERR_NEWER_FORMAT, ERR_OLDER_FORMAT, ERR_CORRUPT (acknowledged writes are missing,
- * too), ERR_IO.
+ * too), ERR_WRONG_KEY (a file is under a key that is not given; nothing was touched), ERR_IO.
  */
 enum columba_error engine_rocksdb_open(const struct engine_rocksdb_options *options,
                                        struct engine **out_engine, char *out_text);
@@ -177,7 +180,8 @@ enum engine_reading {
 };
 
 /* For a store that nobody has open, or a snapshot: nothing is written, and commits are refused. */
-enum columba_error engine_rocksdb_open_to_read(const char *directory, enum engine_reading reading,
+enum columba_error engine_rocksdb_open_to_read(const char *directory, const struct data_keys *keys,
+                                               enum engine_reading reading,
                                                struct engine **out_engine, char *out_text);
 
 struct memory;

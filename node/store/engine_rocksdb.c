@@ -29,6 +29,7 @@
 #include "node/store/rocksdb_options.h"
 #include "node/store/rocksdb_snapshot.h"
 #include "node/store/rocksdb_status.h"
+#include "node/store/store_files.h"
 
 #define SPACES 2
 
@@ -496,7 +497,8 @@ static enum columba_error rocksdb_engine_compact(struct engine *engine)
 {
     struct rocksdb_engine *rocksdb = rocksdb_engine_of(engine);
     for (unsigned i = 0; i < SPACES; i++) {
-        rocksdb_compact_range_cf(rocksdb->database, rocksdb->families[i], NULL, 0, NULL, 0);
+        rocksdb_compact_range_cf_opt(rocksdb->database, rocksdb->families[i],
+                                     rocksdb->setup.compaction, NULL, 0, NULL, 0);
     }
     return COLUMBA_OK;
 }
@@ -730,6 +732,9 @@ enum columba_error engine_rocksdb_open(const struct engine_rocksdb_options *opti
                                        struct engine **out_engine, char *out_text)
 {
     enum columba_error error = data_format_check(options->directory, out_text);
+    if (error == COLUMBA_OK) {
+        error = store_files_check(options->directory, options->keys, out_text);
+    }
     if (error != COLUMBA_OK) {
         return error;
     }
@@ -753,15 +758,20 @@ enum columba_error engine_rocksdb_open(const struct engine_rocksdb_options *opti
 /* All of it is read, in order. */
 #define READING_AHEAD_BYTES (1u * MIB)
 
-enum columba_error engine_rocksdb_open_to_read(const char *directory, enum engine_reading reading,
+enum columba_error engine_rocksdb_open_to_read(const char *directory, const struct data_keys *keys,
+                                               enum engine_reading reading,
                                                struct engine **out_engine, char *out_text)
 {
     const struct engine_rocksdb_options options = {.directory = directory,
+                                                   .keys = keys,
                                                    .memtable_bytes = 64 * MIB,
                                                    .block_cache_bytes = READING_CACHE_BYTES,
                                                    .background_threads = 1,
                                                    .open_files_max = READING_OPEN_FILES};
     enum columba_error error = data_format_read(directory, out_text);
+    if (error == COLUMBA_OK) {
+        error = store_files_check(directory, keys, out_text);
+    }
     if (error != COLUMBA_OK) {
         return error;
     }

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/limits.h"
+#include "node/store/rocksdb_files.h"
 #include "node/store/rocksdb_waits.h"
 
 /* A page of 50 small rows lies in two or three blocks; larger blocks read more than is asked. */
@@ -152,6 +153,20 @@ static rocksdb_ratelimiter_t *limiter_create(uint64_t bytes_per_s)
                                                          LIMITER_FAIRNESS);
 }
 
+/* BottommostLevelCompaction::kForceOptimized: no table stays, or is only moved. */
+#define EVERY_TABLE_ANEW 3
+
+/* It is how tables come under the newest key. */
+static rocksdb_compactoptions_t *compaction_options_create(
+    const struct engine_rocksdb_options *options)
+{
+    rocksdb_compactoptions_t *compaction = rocksdb_compactoptions_create();
+    if (options->keys != NULL) {
+        rocksdb_compactoptions_set_bottommost_level_compaction(compaction, EVERY_TABLE_ANEW);
+    }
+    return compaction;
+}
+
 struct thread_start {
     rocksdb_env_t *env;
     uint32_t compactors;
@@ -191,7 +206,9 @@ void rocksdb_setup_init(struct rocksdb_setup *setup, const struct engine_rocksdb
 {
     rocksdb_waits_use();
     setup->cache = rocksdb_cache_create_lru(options->block_cache_bytes);
-    setup->env = rocksdb_create_default_env();
+    setup->env = options->keys == NULL ? rocksdb_create_default_env()
+                                       : rocksdb_files_env_create(options->keys);
+    setup->compaction = compaction_options_create(options);
     threads_start(setup->env, options);
     setup->rows = rocksdb_options_create();
     setup->local = rocksdb_options_create();
@@ -241,6 +258,7 @@ void rocksdb_setup_clear(struct rocksdb_setup *setup)
     rocksdb_options_destroy(setup->rows);
     rocksdb_options_destroy(setup->local);
     rocksdb_compactionfilter_destroy(setup->filter);
+    rocksdb_compactoptions_destroy(setup->compaction);
     rocksdb_cache_destroy(setup->cache);
     rocksdb_env_destroy(setup->env);
     if (setup->limiter != NULL) {

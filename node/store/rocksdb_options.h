@@ -29,6 +29,7 @@ struct rocksdb_setup {
     rocksdb_env_t *env;
     rocksdb_ratelimiter_t *limiter; /* NULL: no limit */
     rocksdb_compactionfilter_t *filter;
+    rocksdb_compactoptions_t *compaction; /* that an operator asks for */
     rocksdb_forget_ms forget_ms;
 };
 

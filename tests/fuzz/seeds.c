@@ -12,6 +12,7 @@
 #include "base/bytes.h"
 #include "base/limits.h"
 #include "gossip/packet.h"
+#include "node/store/file_header.h"
 #include "node/store/key.h"
 #include "node/store/row.h"
 #include "node/store/schema.h"
@@ -289,7 +290,7 @@ static void seeds_of_trust(void)
 static void seeds_of_manifests(void)
 {
     static const char text[] =
-        "{\"format\": 2, \"taken_ms\": 5, \"record\": {\"cluster\": \"local\", \"node\": \"node1\","
+        "{\"format\": 3, \"taken_ms\": 5, \"record\": {\"cluster\": \"local\", \"node\": \"node1\","
         "\"keyspace\": \"chat\", \"nodes\": [{\"name\": \"node1\"}], \"replication\": {\"dc1\": "
         "1}},"
         "\"files\": [{\"name\": \"000012.sst\", \"bytes\": 7, \"hash\":"
@@ -297,6 +298,16 @@ static void seeds_of_manifests(void)
     static const uint8_t journal[23] = {[7] = 1, [15] = 5, [19] = 3};
     seed("manifest", 0, slice_of_text(text));
     seed("journal", 0, slice_of(journal, sizeof journal));
+}
+
+static void seeds_of_file_headers(void)
+{
+    uint8_t file[FILE_HEADER_BYTES + 8] = {0};
+    file_header_encode(&(struct file_header){.key_id = {1}, .nonce = {2}}, file);
+    seed("file_header", 0, slice_of(file, sizeof file));
+    seed("file_header", 1,
+         slice_of_text("# a key\n0123456789abcdef0123456789abcdef"
+                       "0123456789abcdef0123456789abcdef\n"));
 }
 
 int main(int argc, char **argv)
@@ -313,6 +324,7 @@ int main(int argc, char **argv)
     seeds_of_gossip();
     seeds_of_configurations();
     seeds_of_manifests();
+    seeds_of_file_headers();
     seeds_of_the_core();
     seeds_of_trust();
     return 0;

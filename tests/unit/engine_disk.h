@@ -14,6 +14,7 @@
 #include "node/store/engine.h"
 
 static char *directory;
+static const struct data_keys *engine_keys; /* that it is opened with */
 static char text[ENGINE_TEXT_MAX_BYTES];
 
 static inline int make_directory(void **state)
@@ -34,6 +35,7 @@ static inline int remove_directory(void **state)
 static inline enum columba_error open_engine(struct engine **out_engine)
 {
     const struct engine_rocksdb_options options = {.directory = directory,
+                                                   .keys = engine_keys,
                                                    .memtable_bytes = 1 * MIB,
                                                    .block_cache_bytes = 1 * MIB,
                                                    .background_threads = 1,

@@ -328,7 +328,7 @@ static void a_snapshot_is_a_store_that_can_be_checked(void **state)
     assert_int_equal(engine->table->snapshot(engine, path, text), COLUMBA_OK);
     assert_int_equal(engine->table->snapshot(engine, path, text), ERR_IO);
     rows_write(SPACE_LOCAL);
-    if (engine_rocksdb_open_to_read(path, READING_TO_CHECK, &snapshot, text) != COLUMBA_OK) {
+    if (engine_rocksdb_open_to_read(path, NULL, READING_TO_CHECK, &snapshot, text) != COLUMBA_OK) {
         fail_msg("%s", text);
     }
     assert_int_equal(check(snapshot, &told).rows, ROWS);

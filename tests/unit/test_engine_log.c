@@ -227,8 +227,9 @@ static enum columba_error open_torn(unsigned arrived, unsigned *out_rows)
     sectors_keep(log_path(true), synced, arrived);
     enum columba_error error = open_engine(&engine);
     if (error != COLUMBA_OK) {
-        assert_int_equal(engine_rocksdb_open_to_read(directory, READING_TO_SALVAGE, &engine, text),
-                         COLUMBA_OK);
+        assert_int_equal(
+            engine_rocksdb_open_to_read(directory, NULL, READING_TO_SALVAGE, &engine, text),
+            COLUMBA_OK);
     }
     *out_rows = rows(engine);
     closed(engine);

@@ -18,7 +18,7 @@
 static char *directory;
 static struct engine *store, *snapshot;
 static uint64_t ends[COMMITS + 1]; /* of the log: at the snapshot, and after each commit */
-static FILE *journal;
+static struct journal journal;
 static unsigned journaled;
 
 static struct engine *store_open(const char *path, uint64_t log_kept_s)
@@ -50,9 +50,9 @@ static uint64_t commit(unsigned number)
     return store->table->log->end(store);
 }
 
+/* The state: the keys of the journal, or NULL. */
 static int make(void **state)
 {
-    (void)state;
     char path[4096], text[ENGINE_TEXT_MAX_BYTES];
     directory = directory_create();
     store = store_open(directory, 3600);
@@ -63,15 +63,15 @@ static int make(void **state)
     for (unsigned i = 1; i <= COMMITS; i++) {
         ends[i] = commit(i);
     }
-    journal = tmpfile();
+    journal.file = tmpfile();
     journaled = 0;
-    return journal == NULL;
+    return journal.file == NULL || !journal_begin(&journal, *state);
 }
 
 static int destroy(void **state)
 {
     (void)state;
-    fclose(journal);
+    fclose(journal.file);
     snapshot->table->close(snapshot);
     store->table->close(store);
     directory_destroy(directory);
@@ -86,7 +86,7 @@ static enum columba_error journal_add(void *context, const struct engine_commit 
     struct engine_commit dated = *commit;
     assert_in_range(commit->unix_ms / 1000, now_s - 3600, now_s + 3600);
     dated.unix_ms = ++journaled;
-    return journal_append(journal, &dated) ? COLUMBA_OK : ERR_IO;
+    return journal_append(&journal, &dated) ? COLUMBA_OK : ERR_IO;
 }
 
 static enum columba_error journal_write(uint64_t after, uint64_t up_to)
@@ -114,7 +114,7 @@ static void rolls_to(uint64_t until_ms, enum columba_error error, unsigned commi
                                      .end = key_slice(&end),
                                      .visit = count,
                                      .context = &rows};
-    assert_int_equal(journal_replay(journal, snapshot, until_ms), error);
+    assert_int_equal(journal_replay(&journal, snapshot, until_ms), error);
     assert_int_equal(snapshot->table->scan(snapshot, &scan), COLUMBA_OK);
     assert_int_equal(rows, 2 * commits);
     assert_int_equal(snapshot->table->log->end(snapshot), ends[commits]);
@@ -130,6 +130,15 @@ static void a_snapshot_is_rolled_to_any_moment(void **state)
     rolls_to(UINT64_MAX, COLUMBA_OK, COMMITS - 1);
 }
 
+static void an_encrypted_journal_may_have_no_commits(void **state)
+{
+    char path[64], text[FILE_CIPHER_TEXT_BYTES];
+    snprintf(path, sizeof path, "/proc/self/fd/%d", fileno(journal.file));
+    assert_int_equal(fflush(journal.file), 0);
+    assert_int_equal(file_cipher_open(&journal.cipher, *state, path, text), COLUMBA_OK);
+    rolls_to(UINT64_MAX, COLUMBA_OK, 0);
+}
+
 static void nothing_is_applied_behind_a_gap(void **state)
 {
     (void)state;
@@ -142,11 +151,11 @@ static void a_journal_that_is_cut_anywhere_is_none(void **state)
 {
     (void)state;
     assert_int_equal(journal_write(ends[0], ends[1]), COLUMBA_OK);
-    const off_t first = ftello(journal);
+    const off_t first = ftello(journal.file);
     assert_int_equal(journal_write(ends[1], ends[2]), COLUMBA_OK);
-    for (off_t size = ftello(journal) - 1; size >= first; size--) {
-        assert_int_equal(fflush(journal), 0);
-        assert_int_equal(ftruncate(fileno(journal), size), 0);
+    for (off_t size = ftello(journal.file) - 1; size >= first; size--) {
+        assert_int_equal(fflush(journal.file), 0);
+        assert_int_equal(ftruncate(fileno(journal.file), size), 0);
         rolls_to(UINT64_MAX, size == first ? COLUMBA_OK : ERR_CORRUPT, 1);
     }
 }
@@ -173,7 +182,14 @@ static void commits_without_a_date_make_no_journal(void **state)
 
 int main(void)
 {
+    static struct data_keys keys = {.count = 1};
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_prestate_setup_teardown(an_encrypted_journal_may_have_no_commits, make,
+                                                 destroy, &keys),
+        cmocka_unit_test_prestate_setup_teardown(a_snapshot_is_rolled_to_any_moment, make, destroy,
+                                                 &keys),
+        cmocka_unit_test_prestate_setup_teardown(a_journal_that_is_cut_anywhere_is_none, make,
+                                                 destroy, &keys),
         cmocka_unit_test_setup_teardown(a_snapshot_is_rolled_to_any_moment, make, destroy),
         cmocka_unit_test_setup_teardown(nothing_is_applied_behind_a_gap, make, destroy),
         cmocka_unit_test_setup_teardown(a_journal_that_is_cut_anywhere_is_none, make, destroy),

@@ -1,0 +1,251 @@
+/* A store under data keys: what its files show, which keys it asks for, and what is taken for
+ * damage. */
+#include <glob.h>
+#include <sodium.h>
+#include <sys/stat.h>
+
+#include "engine_disk.h"
+#include "node/store/file_cipher.h"
+
+#define WORD "heron"
+#define ROWS 300u
+/* With ROWS of them a table is written in several pieces, and a log has several blocks. */
+#define VALUE_BYTES 1000u
+
+#define OLD_KEY                                                                                    \
+    {                                                                                              \
+        .id = {0xaa}, .secret = { 1 }                                                              \
+    }
+#define NEW_KEY                                                                                    \
+    {                                                                                              \
+        .id = {0xbb}, .secret = { 2 }                                                              \
+    }
+static const struct data_keys old_key = {1, {OLD_KEY}}, new_key = {1, {NEW_KEY}};
+static const struct data_keys both_keys = {2, {OLD_KEY, NEW_KEY}};
+
+static struct engine *opened_with(const struct data_keys *given)
+{
+    engine_keys = given;
+    return opened();
+}
+
+static void put_rows(struct engine *engine, unsigned from)
+{
+    static const uint8_t value[VALUE_BYTES] = WORD;
+    struct engine_batch *batch = engine->table->batch_create(engine);
+    for (unsigned i = from; i < from + ROWS; i++) {
+        char key[32];
+        snprintf(key, sizeof key, WORD "%06u", i);
+        engine->table->batch_put(batch, slice_of_text(key), slice_of(value, sizeof value));
+    }
+    assert_int_equal(engine->table->commit(engine, batch, true), COLUMBA_OK);
+    engine->table->batch_destroy(batch);
+}
+
+/* ROWS in a table, and as many in the log. */
+static void store_make(const struct data_keys *given)
+{
+    struct engine *engine = opened_with(given);
+    put_rows(engine, 0);
+    assert_int_equal(engine->table->flush(engine), COLUMBA_OK);
+    put_rows(engine, ROWS);
+    engine->table->close(engine);
+}
+
+static bool row_count(void *context, struct slice key, struct slice value)
+{
+    (void)key;
+    assert_string_equal((const char *)value.data, WORD);
+    ++*(unsigned *)context;
+    return true;
+}
+
+/* It is closed. */
+static void must_have(struct engine *engine, unsigned rows)
+{
+    unsigned count = 0;
+    const struct engine_scan scan = {.space = SPACE_LOCAL,
+                                     .tier = TIER_ALL,
+                                     .begin = slice_of_text(WORD),
+                                     .end = slice_of_text(WORD "z"),
+                                     .visit = row_count,
+                                     .context = &count};
+    assert_int_equal(engine->table->scan(engine, &scan), COLUMBA_OK);
+    engine->table->close(engine);
+    assert_int_equal(count, rows);
+}
+
+static struct engine *opened_to_read(const char *path, enum engine_reading reading)
+{
+    struct engine *engine = NULL;
+    if (engine_rocksdb_open_to_read(path, engine_keys, reading, &engine, text) != COLUMBA_OK) {
+        fail_msg("%s", text);
+    }
+    return engine;
+}
+
+/* ---- the files ---- */
+
+static unsigned telling;
+static crypto_generichash_state all_files;
+
+static int file_look(const char *path, const struct stat *status, int type, struct FTW *place)
+{
+    (void)place;
+    static uint8_t bytes[2 * MIB];
+    FILE *file = type == FTW_F ? fopen(path, "r") : NULL;
+    if (file != NULL) { /* else RocksDB has deleted it */
+        size_t size = fread(bytes, 1, sizeof bytes, file);
+        assert_true(status->st_size <= (off_t)sizeof bytes);
+        telling += memmem(bytes, size, WORD, strlen(WORD)) != NULL;
+        crypto_generichash_update(&all_files, bytes, size);
+        fclose(file);
+    }
+    return 0;
+}
+
+/* A hash of them all; `telling` have the word. */
+static uint64_t files_look(void)
+{
+    uint64_t hash[2];
+    telling = 0;
+    crypto_generichash_init(&all_files, NULL, 0, sizeof hash);
+    assert_int_equal(nftw(directory, file_look, 16, FTW_PHYS), 0);
+    crypto_generichash_final(&all_files, (uint8_t *)hash, sizeof hash);
+    return hash[0];
+}
+
+/* The last one of that pattern. */
+static const char *path_of(const char *pattern)
+{
+    static char path[4096];
+    glob_t found;
+    snprintf(path, sizeof path, "%s/%s", directory, pattern);
+    assert_int_equal(glob(path, 0, NULL, &found), 0);
+    snprintf(path, sizeof path, "%s", found.gl_pathv[found.gl_pathc - 1]);
+    globfree(&found);
+    return path;
+}
+
+static void bit_flip(const char *path, long at)
+{
+    FILE *file = fopen(path, "r+");
+    assert_int_equal(fseek(file, at, SEEK_SET), 0);
+    int was = fgetc(file);
+    assert_int_equal(fseek(file, at, SEEK_SET), 0);
+    fputc(was ^ 1, file);
+    assert_int_equal(fclose(file), 0);
+}
+
+/* ---- the tests ---- */
+
+static void no_file_of_a_store_or_its_snapshot_tells_of_a_row(void **state)
+{
+    (void)state;
+    char snapshot[4096];
+    store_make(&old_key);
+    files_look();
+    assert_int_equal(telling, 0);
+    struct engine *engine = opened();
+    snprintf(snapshot, sizeof snapshot, "%s/snapshot", directory);
+    assert_int_equal(engine->table->snapshot(engine, snapshot, text), COLUMBA_OK);
+    must_have(engine, 2 * ROWS);
+    must_have(opened_to_read(snapshot, READING_TO_CHECK), 2 * ROWS);
+    files_look();
+    assert_int_equal(telling, 0);
+}
+
+static void a_plain_store_comes_under_a_key_and_then_under_the_next(void **state)
+{
+    (void)state;
+    store_make(NULL);
+    files_look();
+    assert_true(telling >= 3); /* table, log and manifest */
+    const struct data_keys *const steps[][2] = {{&old_key, &old_key}, {&both_keys, &new_key}};
+    for (unsigned i = 0; i < 2; i++) {
+        struct engine *engine = opened_with(steps[i][0]);
+        assert_int_equal(engine->table->compact(engine), COLUMBA_OK);
+        must_have(engine, 2 * ROWS);
+        files_look();
+        assert_int_equal(telling, 0);
+        must_have(opened_with(steps[i][1]), 2 * ROWS);
+    }
+}
+
+static void without_its_key_a_store_is_refused_and_left_alone(void **state)
+{
+    (void)state;
+    const struct data_keys *const wrong[] = {NULL, &new_key};
+    struct engine *engine;
+    store_make(&old_key);
+    must_have(opened_with(&both_keys), 2 * ROWS); /* now only a table needs the old one */
+    const uint64_t before = files_look();
+    for (unsigned i = 0; i < 2; i++) {
+        engine_keys = wrong[i];
+        assert_int_equal(open_engine(&engine), ERR_WRONG_KEY);
+        assert_int_equal(
+            engine_rocksdb_open_to_read(directory, wrong[i], READING_TO_SALVAGE, &engine, text),
+            ERR_WRONG_KEY);
+    }
+    assert_non_null(strstr(text, "under the key aa00000000000000, which is not among"));
+    assert_int_equal(files_look(), before);
+}
+
+static void rot_is_damage_in_a_header_as_behind_it(void **state)
+{
+    (void)state;
+    const long places[] = {0, 10, 20, FILE_HEADER_BYTES + 100};
+    struct engine *engine;
+    store_make(&old_key);
+    for (size_t i = 0; i < sizeof places / sizeof *places; i++) {
+        bit_flip(path_of("*.log"), places[i]);
+        assert_int_equal(open_engine(&engine), ERR_CORRUPT);
+        must_have(opened_to_read(directory, READING_TO_SALVAGE), ROWS);
+        bit_flip(path_of("*.log"), places[i]);
+    }
+    bit_flip(path_of("*.sst"), 10);
+    assert_int_equal(open_engine(&engine), ERR_CORRUPT);
+}
+
+static void what_power_loss_leaves_of_logs_is_no_damage(void **state)
+{
+    (void)state;
+    struct stat status;
+    struct file_cipher cipher;
+    uint8_t header[FILE_HEADER_BYTES];
+    char torn[4096];
+    store_make(&old_key);
+    assert_int_equal(stat(path_of("*.log"), &status), 0);
+    assert_int_equal(truncate(path_of("*.log"), status.st_size + 100000), 0); /* zeros */
+    snprintf(torn, sizeof torn, "%s/000099.log", directory);
+    FILE *file = fopen(torn, "w");
+    file_cipher_begin(&cipher, &old_key, header);
+    assert_int_equal(fwrite(header, 512, 1, file), 1);
+    fclose(file);
+    must_have(opened(), 2 * ROWS);
+}
+
+static void a_file_that_was_there_is_not_written_to(void **state)
+{
+    (void)state;
+    struct file_cipher cipher;
+    uint8_t bytes[4];
+    store_make(&old_key);
+    assert_int_equal(file_cipher_open(&cipher, &old_key, path_of("*.log"), text), COLUMBA_OK);
+    assert_false(file_cipher_encrypt(&cipher, UINT32_MAX, slice_of_text("more"), bytes));
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, make_directory, remove_directory)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(no_file_of_a_store_or_its_snapshot_tells_of_a_row),
+        TEST(a_plain_store_comes_under_a_key_and_then_under_the_next),
+        TEST(without_its_key_a_store_is_refused_and_left_alone),
+        TEST(rot_is_damage_in_a_header_as_behind_it),
+        TEST(what_power_loss_leaves_of_logs_is_no_damage),
+        TEST(a_file_that_was_there_is_not_written_to),
+    };
+    return sodium_init() < 0 ? 1 : cmocka_run_group_tests(tests, NULL, NULL);
+}
