@@ -15,7 +15,7 @@ target_sources(columba_cli PRIVATE archive_command.c chat_command.c seal_command
 target_link_libraries(columba_cli PRIVATE columba_chat PkgConfig::SODIUM)
 
 columba_program(columbactl
-    SOURCES columbactl.c columbactl_each.c columbactl_identities.c columbactl_info.c columbactl_keys.c columbactl_keyspace.c columbactl_metrics.c columbactl_rotate.c columbactl_tables.c columbactl_tasks.c columbactl_topology.c identity_file.c
+    SOURCES columbactl.c columbactl_data_keys.c columbactl_each.c columbactl_identities.c columbactl_info.c columbactl_keys.c columbactl_keyspace.c columbactl_metrics.c columbactl_rotate.c columbactl_tables.c columbactl_tasks.c columbactl_topology.c identity_file.c
     LIBS columba_tool columba_trust PkgConfig::SMARTCOLS)
 
 columba_unit_test(chat_log LIBS columba_tool)

@@ -9,6 +9,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "client/tools/columbactl_data_keys.h"
 #include "client/tools/columbactl_each.h"
 #include "client/tools/columbactl_keys.h"
 #include "client/tools/columbactl_keyspace.h"
@@ -77,8 +78,12 @@ enum ctl_flag {
       CTL_PLANS, show_topology,                                                                    \
       "keep N replicas of everything in data centre DC, in those not named it stays; or set the\n" \
       "level of reads or writes that name none")                                                   \
+    X(datakeys, "", 0, CTL_ONE_NODE, show_data_keys,                                               \
+      "which keys the nodes' files, snapshots and backups are encrypted under, and which are\n"    \
+      "needed no more")                                                                            \
     X(flush, "", 0, CTL_ONE_NODE, NULL, "write what is in memory to sorted files")                 \
-    X(compact, "", 0, CTL_ONE_NODE, NULL, "merge all sorted files")                                \
+    X(compact, "", 0, CTL_ONE_NODE, NULL,                                                          \
+      "merge all sorted files, under the newest data key if there is one")                         \
     X(drain, "", 0, CTL_ONE_NODE, NULL,                                                            \
       "stop taking requests, end those under way, flush; then the node can be stopped")            \
     X(version, "", 0, CTL_READS, show_version, "the node's version")
@@ -311,7 +316,8 @@ static bool is_for_all(const struct tool *tool, const struct ctl_command *comman
 {
     bool is_list = (command->show == show_tasks || command->show == show_hints) &&
                    strcmp(tool->arguments[0], "list") == 0;
-    return !is_node_clear(tool, node) && (is_list || command->show == show_repair);
+    return !is_node_clear(tool, node) &&
+           (is_list || command->show == show_repair || command->show == show_data_keys);
 }
 
 /* The node is told a range as the command's only argument. False: there is another one. */
@@ -494,9 +500,10 @@ int main(int argc, char **argv)
                  keyspace_run},
         {"keys",
          "init | keys list | keys [revoke|rotate] node|operator|service|user|issuer NAME | "
-         "keys rotate",
+         "keys rotate | keys [rotate] data",
          "make a cluster's key, or the identity of one whom it certifies; revoke it, or\n"
-         "replace its key, or the cluster's; no node is asked",
+         "replace its key, or the cluster's; data: make a key for nodes' files (data_key_file),\n"
+         "or add a new one; no node is asked",
          keys_run},
     };
     struct tool tool = {.program = "columbactl", .manual = &manual, .is_administrator = true};

@@ -366,17 +366,6 @@ static bool nodes_backup(struct tool *tool, const void *context, const json_t *n
     return tasks_run(tool, nodes, "backup", arguments, 4, results);
 }
 
-static void names_print(const char *before, const json_t *names)
-{
-    size_t i;
-    const json_t *name;
-    json_array_foreach(names, i, name)
-    {
-        fputs(i == 0 ? before : ", ", stdout);
-        printable_put(stdout, json_string_value(name));
-    }
-}
-
 /* Whole: every node of the ring has it, and no file of it is damaged. */
 static bool backup_is_whole(const json_t *backup)
 {
@@ -392,9 +381,9 @@ static void backups_show(const json_t *answer)
     {
         json_int_t damaged = json_integer_value(json_object_get(item, "damaged"));
         printable_put(stdout, show_text(item, "label"));
-        names_print(" of ", json_object_get(item, "nodes"));
+        show_names(" of ", json_object_get(item, "nodes"));
         fputs(backup_is_whole(item) ? ": whole" : ": NOT whole", stdout);
-        names_print("; lacks ", json_object_get(item, "lacks"));
+        show_names("; lacks ", json_object_get(item, "lacks"));
         if (damaged > 0) {
             printf("; %" JSON_INTEGER_FORMAT " damaged files", damaged);
         }

@@ -1,6 +1,7 @@
 /*
  * keys init, keys KIND NAME, keys revoke KIND NAME, keys rotate KIND NAME: {"file": path} of what
  * was made
+ * keys data, keys rotate data: columbactl_data_keys.h
  * keys list: columbactl_identities.c
  * keys rotate: {"files": [path, …], "both_until_ms": n | null}, those that were made anew
  */
@@ -16,6 +17,7 @@
 #include <unistd.h>
 
 #include "base/wall_clock.h"
+#include "client/tools/columbactl_data_keys.h"
 #include "client/tools/columbactl_identities.h"
 #include "client/tools/columbactl_rotate.h"
 #include "client/tools/identity_file.h"
@@ -210,11 +212,15 @@ static enum tool_exit keys_make(struct tool *tool, const struct keys *keys)
     if (tool->argument_count == 1 && revokes) {
         return tool_wrong(tool, "whom? keys revoke node|operator|service|user|issuer NAME");
     }
+    if (tool->argument_count == place + 1 && !revokes &&
+        strcmp(tool->arguments[place], "data") == 0) {
+        return data_key_make(tool, keys->directory, rotates);
+    }
     enum certificate_kind kind = certificate_kind_find(slice_of_text(tool->arguments[place]));
     if (kind == CERTIFICATE_NONE) {
         return tool_wrong(tool,
                           "'%s' is no kind of identity: node, operator, service, user, issuer; "
-                          "nor is it init, list, rotate or revoke",
+                          "nor is it init, list, data, rotate or revoke",
                           tool->arguments[place]);
     }
     if (tool->argument_count != place + 2 || !name_is_file(tool->arguments[place + 1], kind)) {

@@ -7,6 +7,8 @@
 #include <string.h>
 #include <time.h>
 
+#include "client/tools/printable.h"
+
 const char *show_text(const json_t *object, const char *key)
 {
     const char *text = json_string_value(json_object_get(object, key));
@@ -303,6 +305,17 @@ void show_time(json_int_t unix_ms, char *out_text)
     if (gmtime_r(&seconds, &utc) == NULL ||
         strftime(out_text, SHOW_TIME_BYTES, "%Y-%m-%d %H:%M:%SZ", &utc) == 0) {
         snprintf(out_text, SHOW_TIME_BYTES, "?");
+    }
+}
+
+void show_names(const char *before, const json_t *names)
+{
+    size_t i;
+    const json_t *name;
+    json_array_foreach(names, i, name)
+    {
+        fputs(i == 0 ? before : ", ", stdout);
+        printable_put(stdout, json_string_value(name));
     }
 }
 

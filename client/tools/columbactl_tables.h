@@ -30,6 +30,8 @@ void show_bytes(const json_t *value, char *out_text);
 /* "2026-01-31 12:59:00Z" */
 #define SHOW_TIME_BYTES 32
 void show_time(json_int_t unix_ms, char *out_text);
+/* Prints "a, b, c" behind `before`; nothing if there are none. */
+void show_names(const char *before, const json_t *names);
 /* "UN", "DN": up or down; normal, or leaving. */
 const char *show_state(const json_t *node);
 

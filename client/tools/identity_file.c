@@ -99,21 +99,28 @@ static bool text_replace(const char *path, mode_t mode, const char *text)
            rename(next, path) == 0;
 }
 
-bool identity_file_write(struct tool *tool, const char *path, const char *comment,
-                         const struct identity *identity, bool replaces)
+bool identity_file_write_text(struct tool *tool, const char *path, const char *text, mode_t mode,
+                              bool replaces)
 {
-    char text[IDENTITY_FILE_MAX_BYTES];
-    mode_t mode = identity->has_key || identity->has_signing ? 0600 : 0644;
-    identity_format(identity, comment, text);
     bool is_written =
         replaces ? text_replace(path, mode, text) : text_write(path, mode, text, NULL);
-    sodium_memzero(text, sizeof text);
     if (!is_written) {
         tool_say(tool, "%s: %s%s", path, strerror(errno),
                  errno == EEXIST ? ": it may be in use; move it away to have a new one, or have "
                                    "`keys rotate` replace it"
                                  : "");
     }
+    return is_written;
+}
+
+bool identity_file_write(struct tool *tool, const char *path, const char *comment,
+                         const struct identity *identity, bool replaces)
+{
+    char text[IDENTITY_FILE_MAX_BYTES];
+    mode_t mode = identity->has_key || identity->has_signing ? 0600 : 0644;
+    identity_format(identity, comment, text);
+    bool is_written = identity_file_write_text(tool, path, text, mode, replaces);
+    sodium_memzero(text, sizeof text);
     return is_written;
 }
 

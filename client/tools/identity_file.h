@@ -5,6 +5,8 @@
 #ifndef COLUMBA_CLIENT_TOOLS_IDENTITY_FILE_H
 #define COLUMBA_CLIENT_TOOLS_IDENTITY_FILE_H
 
+#include <sys/types.h>
+
 #include "client/tools/tool.h"
 #include "trust/identity.h"
 
@@ -19,6 +21,9 @@ bool identity_file_each(struct tool *tool, const char *folder, identity_file_vis
                         void *context);
 /* A file that is there is replaced in one step, or, without `replaces`, left: the old key may be in
  * use. False: said. */
+bool identity_file_write_text(struct tool *tool, const char *path, const char *text, mode_t mode,
+                              bool replaces);
+/* The same of an identity. */
 bool identity_file_write(struct tool *tool, const char *path, const char *comment,
                          const struct identity *identity, bool replaces);
 /* The same of one who was certified; the comment follows. */
