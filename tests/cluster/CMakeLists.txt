@@ -48,7 +48,7 @@ columba_cluster_test(live_zulip SCRIPT real_live ARGUMENTS ncar-zulip LABELS slo
 columba_cluster_test(live_threads SCRIPT real_live ARGUMENTS irc-threads LABELS slow TIMEOUT 1800)
 # All of its 18,659 users would be told of four billion messages: so its start for all, and all of it for some.
 columba_cluster_test(live_channels SCRIPT real_live ARGUMENTS irc-channels 2000 LABELS slow TIMEOUT 1800)
-columba_cluster_test(live_channels_whole SCRIPT real_live ARGUMENTS irc-channels 236313 --devices 40 LABELS slow TIMEOUT 3600)
+columba_cluster_test(live_channels_whole SCRIPT real_live ARGUMENTS irc-channels 236313 --devices 10 LABELS slow TIMEOUT 3600)
 columba_cluster_test(periodic_sync)
 columba_cluster_test(repair)
 columba_cluster_test(verify)
