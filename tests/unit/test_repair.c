@@ -194,6 +194,26 @@ static void an_administrator_has_a_range_compared(void **state)
     assert_true(has_row());
 }
 
+/* A seventh of the ring in a day, however often the node looks for what has changed. */
+static void everything_is_compared_once_a_week(void **state)
+{
+    (void)state;
+    struct core *core = race_core(world, SELF);
+    const uint64_t day_ms = 24 * 3600 * 1000;
+    repair_order(core, 0, 0, 0);
+    until_all_is_compared();
+    const uint64_t begin_ms = race_unix_ms(world);
+    while (race_unix_ms(world) < begin_ms + day_ms) {
+        race_wait(world, 20000);
+        race_settle(world);
+    }
+    uint32_t compared = 0;
+    for (uint32_t piece = 0; piece < CHANGES_PIECES; piece++) {
+        compared += repair_map_through_ms(&core->repair.map, piece, 0) > begin_ms ? 1 : 0;
+    }
+    assert_in_range(compared, CHANGES_PIECES / 7 - 3, CHANGES_PIECES / 7 + 3);
+}
+
 /* So many rows of a table whose keys have an id, in the partition of a user. `key` is the last. */
 static void table_store(uint16_t node, const struct id *user, enum table table, uint32_t count)
 {
@@ -402,6 +422,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_question_that_is_lost_is_asked_again, world_make,
                                         world_destroy),
         cmocka_unit_test_setup_teardown(an_administrator_has_a_range_compared, world_make,
+                                        world_destroy),
+        cmocka_unit_test_setup_teardown(everything_is_compared_once_a_week, world_make,
                                         world_destroy),
         cmocka_unit_test_setup_teardown(only_the_tables_that_were_ordered_are_compared, world_make,
                                         world_destroy),

@@ -147,8 +147,8 @@ static void changes_take(struct core *core)
 {
     struct changes chosen;
     struct repair *repair = &core->repair;
-    if (core->now_ms >= repair->scrub_ms) {
-        repair->scrub_ms = core->now_ms + SCRUB_MS / CHANGES_PIECES;
+    while (core->now_ms >= repair->scrub_ms) { /* several may have come due in one pause */
+        repair->scrub_ms += SCRUB_MS / CHANGES_PIECES;
         changes_set(&core->changes, repair->scrubbed++ % CHANGES_PIECES);
     }
     repair->take_ms = core->now_ms + core->config.repair_pause_ms;
