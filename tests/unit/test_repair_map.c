@@ -166,6 +166,20 @@ static void an_order_of_some_pieces_leaves_the_others(void **state)
     assert_int_equal(repair_map_ordered(&map, OTHER), 0);
 }
 
+static void an_order_that_is_dropped_proves_nothing(void **state)
+{
+    (void)state;
+    struct changes pieces = {0};
+    struct repair_stretch stretch;
+    changes_set(&pieces, PIECE);
+    repair_map_order(&map, &pieces, 5000);
+    assert_true(repair_map_take(&map, &cluster, OTHER, 0, &stretch));
+    repair_map_order_drop(&map); /* the third one is never asked */
+    repair_map_alike(&map, &cluster, OTHER, &stretch,
+                     &(struct repair_news){.written = &written, .unix_ms = 6000});
+    assert_int_equal(through_ms(PIECE), 0);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, map_make, map_destroy)
@@ -176,6 +190,7 @@ int main(void)
         TEST(a_piece_is_compared_when_both_sides_of_a_ranges_end_are),
         TEST(a_wrong_clock_proves_nothing),
         TEST(an_order_of_some_pieces_leaves_the_others),
+        TEST(an_order_that_is_dropped_proves_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -157,10 +157,21 @@ void repair_map_order_tables(struct repair_map *map, const struct changes *piece
     }
 }
 
+/* Those that would have been compared with the node only by order may end without it. */
+static void rounds_spoil(struct repair_map *map, const struct repair_peer *peer)
+{
+    for (uint32_t piece = 0; piece < CHANGES_PIECES; piece++) {
+        if (changes_has(&peer->ordered, piece) && !changes_has(&peer->changed, piece)) {
+            map->rounds[piece].begun_s = 0;
+        }
+    }
+}
+
 void repair_map_order_drop(struct repair_map *map)
 {
     map->tables = 0;
     for (uint16_t node = 0; node < map->peer_count; node++) {
+        rounds_spoil(map, &map->peers[node]);
         memset(&map->peers[node].partly, 0, sizeof(map->peers[node].partly));
         memset(&map->peers[node].ordered, 0, sizeof(map->peers[node].ordered));
     }
