@@ -208,7 +208,9 @@ static void a_hint_goes_only_when_the_node_has_it_on_its_disk(void **state)
     }
 }
 
-static void hint_spoil(const struct scene *scene, const struct key_bytes *key, bool is_short)
+/* A bit flips, and no more than so many bytes stay. */
+static void hint_spoil(const struct scene *scene, const struct key_bytes *key, size_t flipped,
+                       size_t most)
 {
     struct engine *engine = race_engine(scene->world, COORDINATOR);
     struct arena arena;
@@ -220,10 +222,10 @@ static void hint_spoil(const struct scene *scene, const struct key_bytes *key, b
         COLUMBA_OK);
     assert_true(value.size > 100 && value.size <= sizeof spoilt);
     memcpy(spoilt, value.data, value.size);
-    spoilt[is_short ? 0 : 60] ^= 1;
+    spoilt[flipped] ^= 1;
     struct engine_batch *batch = engine->table->batch_create(engine);
     engine->table->batch_put(batch, key_slice(key),
-                             slice_of(spoilt, is_short ? value.size / 4 : value.size));
+                             slice_of(spoilt, value.size < most ? value.size : most));
     assert_int_equal(engine->table->commit(engine, batch, true), COLUMBA_OK);
     engine->table->batch_destroy(batch);
     arena_clear(&arena);
@@ -235,8 +237,8 @@ static void a_torn_row_costs_what_it_held(void **state)
     struct scene scene;
     begin(&scene);
     struct rows rows = hint_rows(&scene);
-    hint_spoil(&scene, &rows.keys[0], true);
-    hint_spoil(&scene, &rows.keys[2], false);
+    hint_spoil(&scene, &rows.keys[0], 0, 50);
+    hint_spoil(&scene, &rows.keys[2], 60, SIZE_MAX);
     away_is(&scene, true);
     time_passes(&scene);
     struct core_counters counters = counters_of(&scene);
@@ -244,6 +246,20 @@ static void a_torn_row_costs_what_it_held(void **state)
     assert_int_equal(counters.hints_unreadable, 2);
     assert_int_equal(counters.hints, 0);
     assert_int_equal(hint_rows(&scene).count, 0);
+    race_world_destroy(scene.world);
+}
+
+/* While any are counted for a node it is not compared with. */
+static void nothing_stays_counted_of_a_last_row_without_a_time(void **state)
+{
+    (void)state;
+    struct scene scene;
+    begin(&scene);
+    struct rows rows = hint_rows(&scene);
+    hint_spoil(&scene, &rows.keys[MESSAGES - 1], 0, HINT_ROW_HEADER_BYTES - 1);
+    away_is(&scene, true);
+    time_passes(&scene);
+    assert_int_equal(counters_of(&scene).hints, 0);
     race_world_destroy(scene.world);
 }
 
@@ -399,6 +415,7 @@ int main(void)
         cmocka_unit_test(a_node_that_is_back_is_given_what_it_missed),
         cmocka_unit_test(a_hint_goes_only_when_the_node_has_it_on_its_disk),
         cmocka_unit_test(a_torn_row_costs_what_it_held),
+        cmocka_unit_test(nothing_stays_counted_of_a_last_row_without_a_time),
         cmocka_unit_test(a_row_that_is_too_large_is_refused_and_holds_up_no_other),
         cmocka_unit_test(hints_that_nobody_counts_are_found),
         cmocka_unit_test(what_others_hold_is_taken_before_its_time),

@@ -11,7 +11,7 @@
 
 struct replay_row {
     uint64_t sequence;
-    uint64_t unix_ms;
+    uint64_t unix_ms; /* 0: it cannot be read */
     uint32_t bytes;
     uint32_t messages;
 };
@@ -66,7 +66,7 @@ static void rows_remove(struct core *core, const struct replay *replay)
         target->from = row->sequence + 1;
         if (row->sequence > target->given_up) { /* else it does not count any more */
             hints_settle(core, replay->node, row->messages, row->bytes);
-            target->kept.since_ms = row->unix_ms;
+            target->kept.since_ms = row->unix_ms != 0 ? row->unix_ms : target->kept.since_ms;
         }
     }
 }
@@ -119,7 +119,7 @@ static bool row_begin(struct core *core, struct replay *replay)
         }
         struct reader frames = reader_of(value);
         bool is_known = reader_u8(&frames) == HINT_ROW_FORMAT;
-        row.unix_ms = reader_u64(&frames);
+        row.unix_ms = is_known ? reader_u64(&frames) : 0;
         COLUMBA_ASSERT(replay->begun_count < HINT_PAGE_ROWS);
         replay->begun[replay->begun_count++] = row;
         if (replay->gives_up) {
