@@ -4,6 +4,9 @@
 #include "node/core/replica/compare.h"
 #include "node/core/state.h"
 
+/* How late a copy of a row may come: as a hint, by its stamp, or out of a backup. */
+#define LATE_MAX_MS (UINT64_C(30) * 24 * 3600 * 1000)
+
 void core_config_defaults(struct core_config *out_config)
 {
     *out_config = (struct core_config){
@@ -18,7 +21,8 @@ void core_config_defaults(struct core_config *out_config)
         .repair_bytes_per_s = 16u * MIB,
         .repair_pause_ms = 60000,
         .garbage_round_ms = UINT64_C(7) * 24 * 3600 * 1000,
-        .records_kept_ms = UINT64_C(60) * 24 * 3600 * 1000,
+        .records_kept_ms = 2 * LATE_MAX_MS,
+        .remains_kept_ms = LATE_MAX_MS,
         .compare_rows_max = COMPARE_ROWS_MAX,
         .operations_max = 32768,
         .operations_bytes_max = 512u * MIB,
@@ -36,6 +40,7 @@ void core_config_defaults(struct core_config *out_config)
         .hint_bytes_max = 1024u * MIB,
         .hints_bytes_max = UINT64_C(4096) * MIB,
         .hint_bytes_per_s = 4u * MIB,
+        .hint_life_ms = LATE_MAX_MS,
     };
 }
 

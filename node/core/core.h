@@ -92,10 +92,12 @@ struct core_config {
     uint64_t hint_bytes_max;
     uint64_t hints_bytes_max;
     uint64_t hint_bytes_per_s;
+    uint64_t hint_life_ms; /* an older one is not sent: half of records_kept_ms at most */
     /* What is looked at in a second to find out where replicas differ; 0: they are not compared. */
     uint64_t repair_bytes_per_s;
     uint64_t garbage_round_ms; /* rows are looked through for what can go; 0: never */
     uint64_t records_kept_ms;  /* of changes: longer than anybody may not have heard of them */
+    uint64_t remains_kept_ms;  /* of messages that are over: as long as a hint or backup may come */
     uint32_t repair_pause_ms;  /* what was written is compared so long afterwards */
     uint32_t compare_rows_max; /* looked at for one answer */
     struct quota_limits quotas;

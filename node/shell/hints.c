@@ -36,8 +36,9 @@ static void dropped_tell(struct node *node, uint64_t count)
     log_warning(
         node->log, "hints_dropped",
         "%llu messages that other nodes have missed are not kept for them: they were away for "
-        "too long (hints.window), it was too much (hints.node_max, hints.max), or an "
-        "administrator gave it up. Reads bring them up to date",
+        "too long (hints.window), it was too much (hints.node_max, hints.max), it could not be "
+        "sent for 30 days, or an administrator gave it up. Reads and comparisons bring them up "
+        "to date",
         (unsigned long long)count);
 }
 

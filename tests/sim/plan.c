@@ -187,6 +187,7 @@ static void plan_repair(struct world *world)
     config->repair_pause_ms = REPAIR_PAUSE_MS;
     config->garbage_round_ms = GARBAGE_ROUND_MS;
     config->records_kept_ms = RECORDS_KEPT_MS;
+    config->remains_kept_ms = 0;
     config->compare_rows_max = 5 + (uint32_t)(world->options.seed % 60);
     if (heals) {
         world->plan.rebuild_kind = (enum rebuild_kind)random_below(&world->random, REBUILD_KINDS);

@@ -10,6 +10,8 @@
 #include <cmocka.h>
 
 #include "base/id.h"
+#include "node/core/coordinator/hints.h"
+#include "node/core/task/repair.h"
 #include "node/store/engine.h"
 #include "node/store/key.h"
 #include "node/store/message_end.h"
@@ -154,16 +156,17 @@ static void hours_pass(uint32_t hours)
     }
 }
 
-/* Nodes that start compare everything. */
+/* … and then everything is compared. */
 static void days_pass(uint32_t days)
 {
     for (uint32_t i = 0; i < days; i++) {
         race_wait(world, 24 * HOUR_MS);
+        race_settle(world);
     }
     for (uint16_t i = 0; i < RACE_NODES; i++) {
-        race_restart(world, i, true, 0);
+        repair_order(race_core(world, i), 0, 0, 0);
     }
-    hours_pass(4);
+    hours_pass(3);
 }
 
 static void away_is(bool is_alive)
@@ -228,7 +231,7 @@ static uint64_t rows_gone(uint16_t node)
 static void what_is_over_goes_for_good(void **state)
 {
     (void)state;
-    hours_pass(3);
+    days_pass(31);
     for (uint16_t i = 0; i < RACE_NODES; i++) {
         check_left(i, NEWEST);
         assert_int_equal(rows_gone(i), EACH - NEWEST);
@@ -239,7 +242,7 @@ static void a_replica_that_is_away_holds_it_up(void **state)
 {
     (void)state;
     away_is(false);
-    hours_pass(3);
+    days_pass(31);
     check_left(0, EACH);
     check_left(1, EACH);
     away_is(true);
@@ -252,7 +255,7 @@ static void what_one_replica_would_keep_does_not_come_back(void **state)
 {
     (void)state;
     away_is(false);
-    hours_pass(3);
+    days_pass(31);
     away_is(true);
     hours_pass(3);
     for (uint16_t i = 0; i < RACE_NODES; i++) {
@@ -262,9 +265,10 @@ static void what_one_replica_would_keep_does_not_come_back(void **state)
 
 /* ---- records of changes ---- */
 
-static struct slice text_pack(const char *text, uint8_t buffer[128])
+static struct slice text_pack(const char *text, uint32_t lifetime_s, uint8_t buffer[128])
 {
     const struct content content = {.type = CONTENT_TYPE_TEXT,
+                                    .lifetime_s = lifetime_s,
                                     .created_at_ms = RACE_START_UNIX_MS,
                                     .sender = slice_of_text("alice"),
                                     .body = slice_of_text(text)};
@@ -272,7 +276,7 @@ static struct slice text_pack(const char *text, uint8_t buffer[128])
     return slice_of(buffer, content_size(&content));
 }
 
-static struct id message_send(void)
+static struct id message_send(uint32_t lifetime_s)
 {
     uint8_t buffer[128];
     const struct message_member members[] = {{slice_of_text("alice")}};
@@ -286,7 +290,7 @@ static struct id message_send(void)
     const struct message message = {.type = MESSAGE_SEND,
                                     .send = {.conversation = conversation,
                                              .message = id,
-                                             .content = text_pack("first", buffer)}};
+                                             .content = text_pack("first", lifetime_s, buffer)}};
     race_ask(world, 0, CALL_SEND, &message);
     race_settle(world);
     return id;
@@ -303,7 +307,7 @@ static void message_edit(const struct id *message, const struct id *change, cons
                                             .change = *change,
                                             .actor = slice_of_text("alice"),
                                             .kind = CHANGE_EDIT,
-                                            .content = text_pack(text, buffer)}};
+                                            .content = text_pack(text, 0, buffer)}};
     race_ask_by(world, 0, CALL_EDIT, &edit, unix_ms);
     race_settle(world);
 }
@@ -329,7 +333,7 @@ static void check_shown(const char *text)
 static void records_go_when_everybody_was_told_long_ago(void **state)
 {
     (void)state;
-    const struct id message = message_send();
+    const struct id message = message_send(0);
     const struct id first = message_id_make(race_unix_ms(world), 2, &sender);
     message_edit(&message, &first, "second", race_unix_ms(world));
     race_wait(world, 1000);
@@ -352,7 +356,7 @@ static void records_go_when_everybody_was_told_long_ago(void **state)
 static void an_edit_of_a_clock_far_behind_is_made(void **state)
 {
     (void)state;
-    const struct id message = message_send();
+    const struct id message = message_send(0);
     days_pass(61);
     const struct id first = message_id_make(race_unix_ms(world), 2, &sender);
     message_edit(&message, &first, "second", race_unix_ms(world));
@@ -414,6 +418,61 @@ static void rows_go_when_all_of_them_went_long_ago(void **state)
     assert_int_equal(rows_count(0, wide_count), 2);
 }
 
+/* ---- hints that come late ---- */
+
+/* As if their coordinator were away, and no replica of what they hold: it holds nothing up. */
+static void hints_are_held(bool are_held)
+{
+    hints_order(race_core(world, 0),
+                &(struct event){.type = EVENT_HINTS, .hints.are_paused = are_held});
+}
+
+static void a_late_hint_brings_no_removed_row_back(void **state)
+{
+    (void)state;
+    struct core_counters counters;
+    hints_are_held(true);
+    away_is(false);
+    row_write("removed", &(struct wide_column){.kind = WIDE_LAST, .name = slice_of_text("x")}, 0);
+    away_is(true);
+    row_write("removed", NULL, 0);
+    days_pass(61);
+    assert_int_equal(rows_count(AWAY, wide_count), 0);
+    hints_are_held(false);
+    hours_pass(1);
+    assert_int_equal(rows_count(AWAY, wide_count), 0);
+    race_counters(world, 0, &counters);
+    assert_int_equal(counters.hints_dropped, 1);
+    assert_int_equal(counters.hints, 0);
+}
+
+static bool message_count(void *context, struct slice key, struct slice row)
+{
+    (void)row;
+    *(uint32_t *)context += row_key_table(key) == TABLE_MESSAGE ? 1 : 0;
+    return true;
+}
+
+/* An edit does not say when its message is over: by itself it would stay for ever. */
+static void a_late_hint_leaves_no_text_of_what_is_over(void **state)
+{
+    (void)state;
+    const struct id message = message_send(60);
+    const struct id change = message_id_make(race_unix_ms(world), 2, &sender);
+    hints_are_held(true);
+    away_is(false);
+    message_edit(&message, &change, "second", race_unix_ms(world));
+    away_is(true);
+    race_wait(world, 1000);
+    message_send(0);
+    days_pass(29);
+    hints_are_held(false);
+    days_pass(2);
+    for (uint16_t i = 0; i < RACE_NODES; i++) {
+        assert_int_equal(rows_count(i, message_count), 1);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -425,6 +484,9 @@ int main(void)
                                         end),
         cmocka_unit_test_setup_teardown(an_edit_of_a_clock_far_behind_is_made, begin_empty, end),
         cmocka_unit_test_setup_teardown(rows_go_when_all_of_them_went_long_ago, begin_empty, end),
+        cmocka_unit_test_setup_teardown(a_late_hint_brings_no_removed_row_back, begin_empty, end),
+        cmocka_unit_test_setup_teardown(a_late_hint_leaves_no_text_of_what_is_over, begin_empty,
+                                        end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

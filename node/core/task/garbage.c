@@ -196,31 +196,31 @@ static void rows_found(struct core *core, struct op *op, const struct event *eve
     removal_begin(core);
 }
 
+static uint64_t earlier_by(uint64_t unix_ms, uint64_t span_ms)
+{
+    return unix_ms > span_ms ? unix_ms - span_ms : 0;
+}
+
 /* What was over by then is known to be so on every replica; 0: nothing is. */
 static uint64_t known_by_all_ms(const struct core *core, uint64_t first, uint64_t last)
 {
     uint64_t through_ms = repair_through_ms(core, first, last);
     uint64_t proved_ms = core->clock_watch.proved_ms;
-    uint64_t late_ms =
-        core->config.forget_after_ms; /* what was under way, and clocks that differ */
-    uint64_t all_ms = through_ms > late_ms ? through_ms - late_ms : 0;
+    /* For what was under way, and clocks that differ. */
+    uint64_t all_ms = earlier_by(through_ms, core->config.forget_after_ms);
     return all_ms < proved_ms ? all_ms : proved_ms;
-}
-
-static uint64_t recorded_by(const struct core *core, uint64_t unix_ms)
-{
-    return unix_ms > core->config.records_kept_ms ? unix_ms - core->config.records_kept_ms : 0;
 }
 
 uint64_t garbage_recorded_ms(const struct core *core)
 {
-    return recorded_by(core, core->clock_watch.proved_ms);
+    return earlier_by(core->clock_watch.proved_ms, core->config.records_kept_ms);
 }
 
 static struct garbage_times times_of(const struct core *core, uint64_t first, uint64_t last)
 {
     uint64_t unix_ms = known_by_all_ms(core, first, last);
-    return (struct garbage_times){.over_ms = unix_ms, .recorded_ms = recorded_by(core, unix_ms)};
+    return (struct garbage_times){.over_ms = earlier_by(unix_ms, core->config.remains_kept_ms),
+                                  .recorded_ms = earlier_by(unix_ms, core->config.records_kept_ms)};
 }
 
 static bool look_begin_at(struct core *core, struct op *op, uint64_t first, uint64_t last)

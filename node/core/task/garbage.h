@@ -5,6 +5,9 @@
  * the records of changes, when everybody was told of them long ago, and rows of an application's
  * that were removed or have expired as long ago.
  *
+ * Who keeps a hint need not be a replica, and then holds nothing up by being away. So all of these
+ * stay for longer than a hint lives (hint_life_ms).
+ *
  * The first replica of each range goes through its rows, once in garbage_round_ms, and tells all
  * replicas what to remove, if all can be reached. Where one did not do it, the next comparison
  * finds the row there, and it comes back to the others: it shows nobody anything, and the next

@@ -189,6 +189,12 @@ static bool message_renew(struct core *core, uint16_t node, struct message *mess
     return is_kept;
 }
 
+/* What has removed its rows since may be forgotten (task/garbage.h): they would come back. */
+static bool is_outlived(const struct core *core, const struct replay_row *row)
+{
+    return core->unix_ms > row->unix_ms + core->config.hint_life_ms;
+}
+
 /* The next message of the page, in the effects' memory; NULL: there is none, or no memory
  * (has_failed). */
 static struct message *message_next(struct core *core, struct replay *replay, uint32_t *out_bytes)
@@ -210,7 +216,12 @@ static struct message *message_next(struct core *core, struct replay *replay, ui
             (message->type == MESSAGE_WRITE || message->type == MESSAGE_FANOUT);
         if (is_whole) {
             COLUMBA_ASSERT(replay->begun_count > 0);
-            replay->begun[replay->begun_count - 1].messages++;
+            struct replay_row *row = &replay->begun[replay->begun_count - 1];
+            row->messages++;
+            if (is_outlived(core, row)) {
+                core->counters.hints_dropped++;
+                continue;
+            }
             *out_bytes = FRAME_HEADER_BYTES + frame.payload_bytes;
             bool is_wanted;
             if (!message_renew(core, replay->node, message, &is_wanted)) {
