@@ -5,6 +5,7 @@
 
 #include "base/assert.h"
 #include "proto/codec.h"
+#include "tests/sim/plaintext.h"
 
 struct errand {
     struct list node;
@@ -24,11 +25,12 @@ static void agent_now(struct agent *agent)
     client_now(agent->client, ms, (uint64_t)((int64_t)(UNIX_EPOCH_MS + ms) + off_ms));
 }
 
-static void errand_end(struct errand *errand, const struct message *answer)
+static void errand_end(struct agent *agent, struct errand *errand, const struct message *answer)
 {
     const struct client_error *error = &errand->request.error;
     struct message status = {.type = MESSAGE_STATUS};
     if (error->code != COLUMBA_OK) {
+        plaintext_look(agent->world, slice_of_text(error->text), "an error's text");
         status.status = (struct message_status){
             .error = error->code,
             .text = slice_of_text(error->text),
@@ -96,7 +98,7 @@ static void carry_out(struct agent *agent, const struct client_effect *effect)
         agent->connections[effect->connection] = 0;
         break;
     case CLIENT_EFFECT_COMPLETE:
-        errand_end(container_of(effect->complete.request, struct errand, request),
+        errand_end(agent, container_of(effect->complete.request, struct errand, request),
                    effect->complete.answer);
         break;
     case CLIENT_EFFECT_NODE_UP:

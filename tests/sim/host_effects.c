@@ -2,18 +2,23 @@
 #include "tests/sim/host.h"
 
 #include <stdlib.h>
+#include <xxhash.h>
 
 #include "base/assert.h"
+#include "ring/token.h"
 #include "tests/sim/found.h"
 #include "tests/sim/lies.h"
 #include "tests/sim/told.h"
 #include "tests/sim/pests.h"
+#include "tests/sim/plaintext.h"
 #include "tests/sim/pushes.h"
 
 #define READ_DELAY_MEAN_US 800u
 #define PUSH_DELAY_MEAN_US 50000u
 #define SLOW_DISK_FACTOR 40u
 #define READ_FAILS_PERMILLE 200u
+/* Times the seed's permille of the other points. */
+#define BARE_QUORUM_FACTOR 30u
 
 /* Chance comes only while faults are on. */
 static bool buggify(struct host *host)
@@ -134,11 +139,44 @@ static void send_failed(struct host *host, const struct effect *effect)
     }
 }
 
+/* Some writes are sent to exactly a quorum: the others hear nothing, and their coordinator is not
+ * told so. By a hash of the operation, for all of its frames have to agree. */
+static bool is_beyond_quorum(const struct host *host, const struct effect *effect)
+{
+    const struct world *world = host->world;
+    const struct message *message = effect->send.message;
+    if (world->is_calm || !world_has(world, EXTRA_HEALING) || message->type != MESSAGE_WRITE ||
+        message->write.is_repair) {
+        return false;
+    }
+    const uint64_t parts[] = {host->index, host->life, effect->send.request_id};
+    const uint64_t drawn = XXH3_64bits_withSeed(parts, sizeof parts, world->options.seed);
+    if (drawn % 1000 >= world->plan.buggify * BARE_QUORUM_FACTOR) {
+        return false;
+    }
+    const struct replica_set replicas = rings_replicas(
+        world, token_of_partition(message->write.partition_kind, &message->write.partition));
+    unsigned spared = (replicas.count - 1u) / 2;
+    for (unsigned i = 0; i < replicas.count && spared > 0; i++) {
+        uint16_t node = replicas.node[(drawn / 1000 + i) % replicas.count];
+        if (node == effect->send.node) {
+            return true;
+        }
+        spared -= node != host->index ? 1 : 0; /* its own replica gets it without a frame */
+    }
+    return false;
+}
+
 static void carry_send(struct host *host, const struct effect *effect)
 {
     const struct host_link *link = host_link_to_peer(host, effect->send.node);
     if (link == NULL) {
         send_failed(host, effect);
+        return;
+    }
+    if (is_beyond_quorum(host, effect)) {
+        trace_note(&host->world->trace, "host %u: a write goes to a bare quorum, not to %u",
+                   host->index, effect->send.node);
         return;
     }
     host_frame_send(host, link->connection, effect->send.request_id, effect->send.message);
@@ -262,6 +300,8 @@ static void carry_out(struct host *host, const struct effect *effect)
     if (effect->type == EFFECT_MERGE || effect->type == EFFECT_PUT ||
         effect->type == EFFECT_REMOVE || effect->type == EFFECT_DROP) {
         intake_write(&host->intake, effect->write.key.size + effect->write.value.size);
+        plaintext_look(host->world, effect->write.key, "a key that a host writes");
+        plaintext_look(host->world, effect->write.value, "a value that a host writes");
     }
     switch (effect->type) {
     case EFFECT_REPLY:

@@ -19,6 +19,7 @@
 #define DOUBLES_MAX_PERMILLE 30u
 #define GARBAGE_ROUND_MS 10000u
 #define RECORDS_KEPT_MS 40000u
+#define HINT_WINDOW_MS 5000u
 /* A quarter of it is more than healthy clocks differ, and than a message is under way. */
 #define SHORT_LOGS_MS 80000u
 
@@ -200,6 +201,20 @@ static void plan_repair(struct world *world)
     }
 }
 
+/* Hints end as they do after hours and weeks: but not where they alone have to do. */
+static void plan_short_hints(struct world *world)
+{
+    struct core_config *config = &world->plan.core;
+    if (!world_has(world, EXTRA_HEALING) || world->plan.climate != CLIMATE_FOUL ||
+        world->plan.has_absence) {
+        return;
+    }
+    config->hint_life_ms = config->remains_kept_ms = RECORDS_KEPT_MS / 2;
+    if (world->options.seed % 4 < 2) {
+        config->hint_window_ms = HINT_WINDOW_MS;
+    }
+}
+
 /* Without them no contacts are read, so that what happens in a seed stays as it is. */
 static void plan_pests(struct world *world)
 {
@@ -292,6 +307,7 @@ void world_plan_draw(struct world *world)
     if (world_has(world, EXTRA_SHORT_LOGS)) {
         plan->core.log_retention_ms = SHORT_LOGS_MS;
     }
+    plan_short_hints(world);
     plan_pests(world);
     plan_circle(world);
     plan->core.trim_round_ms = has_listeners ? TRIM_ROUND_MS : plan->core.trim_round_ms;
