@@ -258,6 +258,11 @@ static void play_history(struct scene *scene)
         request.history_read.reader = user(reader);
     }
     request.history_read.only_pinned = word_behind(scene, "pinned") != NULL;
+    const char *living = word_behind(scene, "living");
+    if (living != NULL) {
+        request.history_read.without_deleted = request.history_read.oldest_first = true;
+        request.history_read.limit = (uint32_t)strtoul(living, NULL, 10);
+    }
     stage_ask(stage_of(scene), node_at(scene, 1), &request);
 }
 

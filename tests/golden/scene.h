@@ -39,6 +39,7 @@
  *     react N ACTOR CONVERSATION M "TEXT" [LEVEL] [as M | again M]
  *     import N CONVERSATION SENDER "TEXT" [as M | again M]
  *     history N CONVERSATION [LEVEL] [reader USER] [pinned YES]     get N CONVERSATION
+ *             … [living COUNT]           the oldest so many that are not deleted
  *     inbox N USER [LEVEL] [limit COUNT] [after M CONVERSATION] [list unread|main|pinned|archived]
  *         [list requests] [previews]
  *     choose N USER CONVERSATION [muted|archived|pinned|marked|drafted|accepted|not-…]…
