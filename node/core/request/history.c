@@ -126,6 +126,15 @@ static void history_answer(struct core *core, struct op *op, const struct messag
     op_end(core, op);
 }
 
+/* Pages that differ end where the shorter one does. They are mended now, so the same look is whole.
+ */
+static bool is_short_read(const struct op *op, const struct message_history *page)
+{
+    const struct history *history = op->request;
+    return op->read->repaired_rows > 0 && page->more && page->row_count < history->limit &&
+           history->looks < LOOKS_MAX;
+}
+
 static void history_page_read(struct core *core, struct op *op)
 {
     struct history *history = op->request;
@@ -152,6 +161,10 @@ static void history_page_read(struct core *core, struct op *op)
     if (history->asked.only_pinned && !page.more) {
         page.more = op->pins->more;
         page.next = op->pins->next;
+    }
+    if (page.row_count > 0 && is_short_read(op, &page)) {
+        history_look(core, op);
+        return;
     }
     if (page.row_count > 0 || !page.more || history->looks == LOOKS_MAX) {
         history_answer(core, op, &page);
