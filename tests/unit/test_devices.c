@@ -239,14 +239,14 @@ static void time_pass(uint64_t ms)
     }
 }
 
-static int begin_with(uint32_t group_max)
+static int begin_with(uint32_t group_max, uint64_t retention_ms)
 {
     memset(&scene, 0, sizeof scene);
     scene.conversation = id_of_name(ID_CONVERSATION, slice_of_text("garden"));
     scene.user = id_of_name(ID_USER, slice_of_text("bob"));
     struct race_options options = {.fanout_members_max = group_max,
                                    .recent_messages = 1024,
-                                   .log_retention_ms = RETENTION_MS,
+                                   .log_retention_ms = retention_ms,
                                    .answered = answered};
     for (uint16_t i = 0; i < RACE_NODES; i++) {
         options.handles[i] = i;
@@ -265,14 +265,20 @@ static int begin_with(uint32_t group_max)
 static int begin(void **state)
 {
     (void)state;
-    return begin_with(100);
+    return begin_with(100, RETENTION_MS);
+}
+
+static int begin_brief(void **state)
+{
+    (void)state;
+    return begin_with(100, HOUR_MS);
 }
 
 /* Two members are more than a message is fanned out to. */
 static int begin_channel(void **state)
 {
     (void)state;
-    return begin_with(1);
+    return begin_with(1, RETENTION_MS);
 }
 
 static int end(void **state)
@@ -657,6 +663,69 @@ static void a_device_that_was_away_too_long_is_told_of_the_gap(void **state)
     assert_got(&phone, 0, 13);
 }
 
+/* It has had everything; then comes more than it takes in hours, though it keeps asking. */
+static struct device device_left_behind(void)
+{
+    struct device bot = device_make(1);
+    bot.limit = 1;
+    bot.session = race_unix_ms(scene.world) << 16;
+    assert_true(device_ask(&bot, 0, false));
+    assert_true(bot.is_complete);
+    messages_send(200);
+    return bot;
+}
+
+static void device_plods(struct device *device, uint32_t minutes)
+{
+    for (uint32_t i = 0; i < 2 * minutes && !device->has_gap; i++) {
+        assert_true(device_ask(device, 0, false));
+        race_wait(scene.world, 30000);
+        race_settle(scene.world);
+    }
+}
+
+static void a_device_that_listens_and_lags_too_long_is_told_of_the_gap(void **state)
+{
+    (void)state;
+    uint64_t had_all_ms = race_unix_ms(scene.world);
+    struct device bot = device_left_behind();
+    device_plods(&bot, 59);
+    assert_false(bot.has_gap);
+    device_plods(&bot, 2);
+    assert_true(bot.has_gap);
+    assert_true(bot.gap_since_ms >= had_all_ms && bot.gap_since_ms < had_all_ms + 1000);
+    assert_true(device_ask(&bot, 0, false));
+    assert_false(bot.has_gap); /* so that the next one can be told */
+}
+
+static void the_time_that_a_device_lagged_counts_as_away(void **state)
+{
+    (void)state;
+    struct device bot = device_left_behind();
+    device_plods(&bot, 40);
+    struct device last = bot;
+    assert_true(device_ask(&last, 0, true));
+    time_pass(HOUR_MS - 60000);
+    device_sync(&bot, 1);
+    assert_true(bot.has_gap);
+}
+
+static void a_device_that_has_caught_up_again_has_no_gap(void **state)
+{
+    (void)state;
+    struct device bot = device_left_behind();
+    device_plods(&bot, 40);
+    bot.limit = 256;
+    while (device_ask(&bot, 0, false)) {
+    }
+    struct device last = bot;
+    assert_true(device_ask(&last, 0, true));
+    time_pass(HOUR_MS - 60000);
+    device_sync(&bot, 1);
+    assert_false(bot.has_gap);
+    assert_got(&bot, 0, 200);
+}
+
 /* From a backup, say: what it had confirmed is gone for it. */
 static void an_old_cursor_is_a_gap(void **state)
 {
@@ -886,6 +955,21 @@ static void a_session_that_comes_while_the_unlinking_waits_for_the_disk_ends_too
     assert_int_equal(sessions_at(0), 0);
 }
 
+/* Where the device of that name was in the channel is nothing to the new one. */
+static void a_device_linked_anew_gets_nothing_of_a_channel_that_was_left(void **state)
+{
+    (void)state;
+    struct device phone = device_make(1), again = device_make(1);
+    device_sync(&phone, 0);
+    assert_int_equal(unlink_ask(&phone), COLUMBA_OK);
+    messages_send(3);
+    member_change(ACT_REMOVE, slice_of_text("bob"));
+    race_wait(scene.world, 1000);
+    device_sync(&again, 1);
+    device_sync(&again, 0);
+    assert_got(&again, 0, 0);
+}
+
 /* It could be neither displaced nor unlinked. */
 static void a_session_from_the_future_is_refused(void **state)
 {
@@ -917,6 +1001,12 @@ int main(void)
         cmocka_unit_test_setup_teardown(what_every_device_has_is_kept_no_longer, begin, end),
         cmocka_unit_test_setup_teardown(a_node_that_is_never_up_for_long_keeps_no_more, begin, end),
         cmocka_unit_test_setup_teardown(a_device_that_was_away_too_long_is_told_of_the_gap, begin,
+                                        end),
+        cmocka_unit_test_setup_teardown(a_device_that_listens_and_lags_too_long_is_told_of_the_gap,
+                                        begin_brief, end),
+        cmocka_unit_test_setup_teardown(the_time_that_a_device_lagged_counts_as_away, begin_brief,
+                                        end),
+        cmocka_unit_test_setup_teardown(a_device_that_has_caught_up_again_has_no_gap, begin_brief,
                                         end),
         cmocka_unit_test_setup_teardown(an_old_cursor_is_a_gap, begin, end),
         cmocka_unit_test_setup_teardown(one_log_that_the_device_had_read_further_is_no_gap, begin,
@@ -951,6 +1041,10 @@ int main(void)
                                         begin_channel, end),
         cmocka_unit_test_setup_teardown(who_comes_back_to_a_channel_is_not_told_of_the_time_between,
                                         begin_channel, end),
+        cmocka_unit_test_setup_teardown(an_unlinked_device_hears_of_it_and_gets_nothing,
+                                        begin_channel, end),
+        cmocka_unit_test_setup_teardown(
+            a_device_linked_anew_gets_nothing_of_a_channel_that_was_left, begin_channel, end),
     };
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
     return failed + cmocka_run_group_tests(of_a_channel, NULL, NULL);

@@ -183,6 +183,7 @@ static void items_loaded(struct core *core, struct op *op)
         *position = sync->items[sync->wanted].before;
         log->unread |= bit_of(sync->reading);
         log->covered &= (uint16_t)~bit_of(sync->reading);
+        session->is_behind = true;
     } else if (sync->after.sequence >= position->sequence ||
                sync->after.incarnation != position->incarnation) {
         *position = sync->after;
@@ -335,6 +336,7 @@ static void page_take(struct core *core, struct op *op, struct session *session,
     }
     if (is_cut || log->more) {
         sync->log->unread |= bit_of(sync->reading);
+        session->is_behind = true;
     } else {
         sync->log->covered |= bit_of(sync->reading);
         session_log_read_to_end(core, session, sync->log);
@@ -532,6 +534,7 @@ static void sync_next(struct core *core, struct op *op)
     struct session_log *queued = session->must_store ? NULL : queue_log(core, session);
     int position;
     struct session_log *log = session_logs_choose(core, session, &position);
+    session->is_behind = session->is_behind && log != NULL;
     if (queued != NULL) {
         queue_take(core, op, session, queued);
     } else if (log != NULL) {
@@ -632,6 +635,7 @@ static void device_go_on(struct core *core, struct op *op, struct session *sessi
         session->has_gap = false; /* it has heard of it */
         device_store_aside(core, session);
     }
+    sync_gap_find(core, session);
     session_logs_compare(core, session);
     sync_next(core, op);
 }

@@ -91,6 +91,9 @@ struct message_sync_event *sync_content_show(struct core *core, const struct syn
 struct session *sync_session(struct core *core, const struct op *op);
 /* What the device's row knows, into the session; done with op->status, which may be UNLINKED. */
 void sync_device_load(struct core *core, struct op *op, op_next *done);
+/* With each question: has the device had everything within the time for which events are kept? One
+ * that listens may lag for longer, too. */
+void sync_gap_find(const struct core *core, struct session *session);
 /* Then which channels the session follows, and where the device is there; done with op->status. */
 void sync_channels_load(struct core *core, struct op *op, op_next *done);
 /* Where the device is, into its row, and that it was heard; done with op->status. */

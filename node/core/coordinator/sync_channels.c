@@ -15,6 +15,11 @@ static bool is_further(const struct session_position *told, const struct session
            (told->incarnation == known->incarnation && told->sequence > known->sequence);
 }
 
+static bool is_new(const struct sync *sync, const struct session *session)
+{
+    return session->must_store && !sync->has_cursor;
+}
+
 /* A device goes on where it says that it is, else where it was when that was written down last. One
  * that is new begins at the end; a channel that the user has come into since, at the beginning. */
 static void positions_take(struct core *core, const struct sync *sync, struct session *session,
@@ -27,12 +32,13 @@ static void positions_take(struct core *core, const struct sync *sync, struct se
         .position_count = (uint32_t)(sync->brought.size / sizeof(struct message_position))};
     for (unsigned i = 0; i < follow->log.position_count; i++) {
         const struct id *host = position_host(&core->cluster, &follow->log, i);
-        struct session_position known = {.sequence = session->must_store ? UINT64_MAX : 0};
+        const struct session_position first = {.sequence = session->must_store ? UINT64_MAX : 0};
+        struct session_position known = first;
         struct session_position told = position_told(&brought, &follow->log.owner, host);
         (void)position_confirmed(confirmed, host, &known);
-        /* It has left, and is in again. */
-        if (follow->is_in && known.sequence == SESSION_POSITION_DONE) {
-            known = (struct session_position){.sequence = 0};
+        /* It has left, and is in again; or that was an earlier device of this name. */
+        if (known.sequence == SESSION_POSITION_DONE ? follow->is_in : is_new(sync, session)) {
+            known = first;
         }
         follow->positions[i] = told.incarnation != 0 && is_further(&told, &known) ? told : known;
     }
@@ -53,7 +59,7 @@ static bool row_take(struct core *core, const struct sync *sync, struct session 
                                 : NULL;
     if (follow != NULL) {
         positions_take(core, sync, session, follow, row->confirmed);
-        follow->has_moved = row->confirmed.size == 0 && !follow->is_done;
+        follow->has_moved = (row->confirmed.size == 0 || is_new(sync, session)) && !follow->is_done;
     }
     return true;
 }

@@ -67,13 +67,21 @@ static bool positions_take(struct core *core, struct session *session, const str
     return sync->has_cursor && (confirmed.size == 0 || is_old);
 }
 
-/* Nothing is kept for longer than the retention, nor for a device that is not linked. */
-static void gap_find(struct core *core, struct session *session, const struct device_row *row)
+static bool has_everything(const struct session *session)
 {
-    uint64_t kept_ms = row->caught_up_ms + core->config.log_retention_ms;
-    if (row->caught_up_ms != 0 && core->unix_ms > kept_ms) {
+    return session->is_complete && !session->is_behind;
+}
+
+void sync_gap_find(const struct core *core, struct session *session)
+{
+    uint64_t kept_ms = session->caught_up_ms + core->config.log_retention_ms;
+    if (has_everything(session)) {
+        session->caught_up_ms = core->unix_ms;
+    } else if (session->caught_up_ms != 0 && core->unix_ms > kept_ms) {
+        /* One that it may not have heard of yet stays as long as it was. */
+        session->gap_since_ms = session->has_gap ? session->gap_since_ms : session->caught_up_ms;
         session->has_gap = true;
-        session->gap_since_ms = row->caught_up_ms;
+        session->caught_up_ms = core->unix_ms;
     }
 }
 
@@ -93,9 +101,8 @@ static void device_read(struct core *core, struct op *op)
         }
         session->has_gap =
             positions_take(core, session, sync, is_linked ? row.confirmed : slice_of(NULL, 0));
-        if (is_linked) {
-            gap_find(core, session, &row);
-        }
+        session->gap_since_ms = 0;
+        session->caught_up_ms = is_linked ? row.caught_up_ms : core->unix_ms;
         session->must_store = !is_linked;
     }
     sync->stored(core, op);
@@ -177,9 +184,9 @@ static struct slice row_make(struct core *core, const struct session *session, s
         row_writer_cell(&row, &(struct cell){.column = COLUMN_POSITION_NAME, .value = name});
     }
     /* One that is new lacks nothing either; it may never be stored again. */
-    bool is_caught_up = session->is_complete || (session->must_store && is_there);
+    bool is_caught_up = has_everything(session) || (session->must_store && is_there);
 #ifdef COLUMBA_BUG_short_visit_has_no_gap
-    is_caught_up = session->is_complete;
+    is_caught_up = has_everything(session);
 #endif
     if (is_caught_up) {
         bytes_put_u64_be(caught_up, core->unix_ms);

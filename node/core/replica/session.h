@@ -98,7 +98,9 @@ struct session {
     bool has_moved;   /* events of the user's log were handed out since its row was written */
     bool has_gap;     /* message_sync_events … */
     bool has_unfollowed;
+    bool is_behind; /* a log had more than an answer took, and not all have been read since */
     uint64_t gap_since_ms;
+    uint64_t caught_up_ms; /* when the device had everything last, or was told of a gap */
     struct session_event queue[SESSION_QUEUE_MAX];
     uint64_t recent[SESSION_RECENT_MAX]; /* hashes */
     struct session_signals signals;
