@@ -224,8 +224,8 @@ COLUMBA_API enum columba_error_code columba_store_react(struct columba_store *st
  * NOT_QUEUED: everything has left, or there is no such message. */
 COLUMBA_API enum columba_error_code columba_store_cancel(struct columba_store *store,
                                                          uint64_t number);
-/* Sends what has failed once more: a message at its old place, and changes of one. NOT_QUEUED:
- * nothing has failed. */
+/* Sends what has failed once more: a message at its old place (as a new one if it failed with
+ * MESSAGE_EXPIRED), and changes of one. NOT_QUEUED: nothing has failed. */
 COLUMBA_API enum columba_error_code columba_store_retry(struct columba_store *store,
                                                         uint64_t number);
 
@@ -341,9 +341,9 @@ COLUMBA_API void columba_list_set_limit(struct columba_list *list, uint32_t limi
 
 /* --- read: markers, and what the user chooses ------------------------------------------------- */
 
-/* Moves the user's read marker up to a message, or to the newest one here (NULL): at once in this
- * file, and in the cluster as soon as a node can be reached. It never moves back. Errors: as
- * columba_store_send's. */
+/* Moves the user's read marker up to a message, or to the newest one here that the nodes have
+ * (NULL): at once in this file, and in the cluster as soon as a node can be reached. It never moves
+ * back. Errors: as columba_store_send's. */
 COLUMBA_API enum columba_error_code columba_store_mark_read(struct columba_store *store,
                                                             const char *conversation,
                                                             const struct columba_id *up_to);

@@ -36,6 +36,18 @@ bool conversation_is_listed(struct database *database, const struct id *conversa
     return is_listed;
 }
 
+bool conversation_is_counted_at(struct database *database, const struct id *conversation,
+                                const struct id *message)
+{
+    sqlite3_stmt *found = database_ask(database,
+                                       "SELECT 1 FROM conversation WHERE id = ?1 AND marker < last"
+                                       " AND ?2 BETWEEN marker AND last",
+                                       VALUES(of_id(conversation), of_id(message)));
+    bool is_counted = database_row(database, found);
+    database_enough(found);
+    return is_counted;
+}
+
 void conversation_heard(struct database *database, const struct id *conversation,
                         enum secrecy secrecy)
 {

@@ -51,6 +51,27 @@ static void file_failed(struct columba_store *store)
 
 /* ---- pages ---- */
 
+/* The nodes' count of what is unread reaches up to the newest message that they knew of. Where
+ * something below that changes, of which the file may not have all, they are asked again. */
+static void unread_doubt(struct columba_store *store, const struct columba_session_event *event)
+{
+    struct id conversation = id_in(&event->conversation), message = id_in(&event->message.id);
+    if (store->follower.is_complete &&
+        conversation_is_counted_at(&store->database, &conversation, &message)) {
+        inbox_read_one(store, event->name);
+    }
+}
+
+/* Messages, what is unread and chosen, and titles may all be others than the file has. */
+static void gap_keep(struct columba_store *store)
+{
+    spans_forget(&store->database, NULL);
+    titles_forget(store);
+    if (store->follower.is_complete) {
+        inbox_read_one(store, "");
+    }
+}
+
 static void message_keep(struct columba_store *store, const struct columba_future *future,
                          const struct columba_session_event *event)
 {
@@ -70,6 +91,7 @@ static void message_keep(struct columba_store *store, const struct columba_futur
     }
     if (event->type == COLUMBA_SESSION_MESSAGE && !event->is_own) {
         direct_heard(store, &conversation, event->name, event->message.from);
+        unread_doubt(store, event);
     }
     if (event->type == COLUMBA_SESSION_MESSAGE && !event->is_own && store->follower.is_complete &&
         !conversation_is_listed(&store->database, &conversation)) {
@@ -85,6 +107,8 @@ static void event_keep(struct columba_store *store, const struct columba_future 
     struct id conversation = id_in(&event->conversation), message = id_in(&event->message.id);
     switch (event->type) {
     case COLUMBA_SESSION_GAP:
+        gap_keep(store);
+        return;
     case COLUMBA_SESSION_UNFOLLOWED: /* of some channels nothing is told: they are read anew */
         spans_forget(database, NULL);
         return;
@@ -107,12 +131,15 @@ static void event_keep(struct columba_store *store, const struct columba_future 
     switch (event->type) {
     case COLUMBA_SESSION_MARKER:
         conversation_mark(database, &conversation, &message);
+        unread_doubt(store, event);
         break;
     case COLUMBA_SESSION_CHOSEN:
         inbox_read_one(store, event->name);
         break;
     case COLUMBA_SESSION_HIDDEN:
-        post_hide(store, &conversation, &message);
+        if (!post_hide(store, &conversation, &message)) {
+            unread_doubt(store, event);
+        }
         break;
     case COLUMBA_SESSION_MEMBERS:
         title_forget(store, &conversation);

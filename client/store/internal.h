@@ -237,7 +237,7 @@ void inbox_begin(struct columba_store *store);
 void inbox_end(struct columba_store *store);
 /* From the first page on. */
 void inbox_read(struct columba_store *store);
-/* Of this conversation only. */
+/* Of this conversation only; "": of all. */
 void inbox_read_one(struct columba_store *store, const char *name);
 
 /* ---- undecided.c ---- */
@@ -278,6 +278,7 @@ void titles_end(struct columba_store *store);
 void titles_wake(struct columba_store *store);
 /* Inside a transaction: it may be another one now. */
 void title_forget(struct columba_store *store, const struct id *conversation);
+void titles_forget(struct columba_store *store);
 
 /* ---- trim.c ---- */
 
@@ -378,8 +379,8 @@ void post_unsave(struct database *database, const struct id *conversation, const
 void post_forget(struct columba_store *store, uint64_t number);
 /* Nothing is left of it but who sent it. */
 void post_delete(struct columba_store *store, uint64_t number);
-/* The user has deleted it for themselves. */
-void post_hide(struct columba_store *store, const struct id *conversation, const struct id *id);
+/* The user has deleted it for themselves. False: it was not in the file. */
+bool post_hide(struct columba_store *store, const struct id *conversation, const struct id *id);
 /* `failure`: NULL, or why. What a quorum has stays so. */
 void post_state(struct columba_store *store, uint64_t number, enum columba_message_state state,
                 const struct columba_error_info *failure);
@@ -418,6 +419,9 @@ void conversation_know(struct database *database, const struct id *conversation,
 void conversation_tell(struct database *database, const struct id *conversation, const char *name);
 /* Whether the nodes' list has named it with a message. */
 bool conversation_is_listed(struct database *database, const struct id *conversation);
+/* Whether the message lies in the stretch of unread ones that the nodes have counted. */
+bool conversation_is_counted_at(struct database *database, const struct id *conversation,
+                                const struct id *message);
 
 /* What was said in a conversation, as far as this file has seen it. It only ever grows. */
 enum secrecy { SECRECY_NOTHING_SAID, SECRECY_PLAIN, SECRECY_ENCRYPTED };

@@ -369,13 +369,15 @@ void post_delete(struct columba_store *store, uint64_t number)
     }
 }
 
-void post_hide(struct columba_store *store, const struct id *conversation, const struct id *id)
+bool post_hide(struct columba_store *store, const struct id *conversation, const struct id *id)
 {
     struct post post;
     post_unsave(&store->database, conversation, id, true);
-    if (post_find(store, conversation, id, &post)) {
+    bool is_here = post_find(store, conversation, id, &post);
+    if (is_here) {
         post_leave(store, &post);
     }
+    return is_here;
 }
 
 void post_state(struct columba_store *store, uint64_t number, enum columba_message_state state,

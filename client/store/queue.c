@@ -139,6 +139,46 @@ static bool is_here_only(const struct post *post)
     return post->state == COLUMBA_MESSAGE_QUEUED || post->state == COLUMBA_MESSAGE_FAILED;
 }
 
+/* Another text for a message that is nowhere but here; it goes out as if it had been written so. */
+static void rewrite(struct columba_store *store, const struct post *post, struct slice body)
+{
+    struct message_history_row row;
+    struct content content;
+    struct id waiting = post_waiting_id(post->number);
+    if (!row_decode(post->row, &store->scratch, &row) ||
+        content_decode(row.content, &content) != COLUMBA_OK) {
+        database_fail(&store->database, ERR_CORRUPT, "a queued message does not parse");
+        return;
+    }
+    content.body = body;
+    content.is_encrypted = false;
+    size_t size = content_size(&content);
+    uint8_t *bytes = arena_allocate(&store->scratch, size);
+    if (bytes == NULL) {
+        database_fail(&store->database, ERR_NO_MEMORY, error_text(ERR_NO_MEMORY));
+        return;
+    }
+    content_encode(&content, bytes);
+    post_rewrite(store, post, &waiting, slice_of(bytes, size));
+    post_state(store, post->number, COLUMBA_MESSAGE_QUEUED, NULL);
+}
+
+/* A lifetime counts from the time in the id: under the one that it has, it is refused for ever. */
+static void renew(struct columba_store *store, const struct post *post)
+{
+    struct columba_stored_message opened;
+    struct columba_future *desk = future_create(store->client);
+    if (desk == NULL || !post_open(store, desk, post, &opened)) {
+        database_fail(&store->database, ERR_NO_MEMORY, error_text(ERR_NO_MEMORY));
+    } else if (opened.message.problem != COLUMBA_ERROR_OK) {
+        database_fail(&store->database, (enum columba_error)opened.message.problem,
+                      opened.message.problem_text);
+    } else {
+        rewrite(store, post, slice_of(opened.message.body, opened.message.body_bytes));
+    }
+    columba_future_destroy(desk);
+}
+
 enum columba_error_code columba_store_cancel(struct columba_store *store, uint64_t number)
 {
     enum columba_error_code code;
@@ -168,7 +208,9 @@ enum columba_error_code columba_store_retry(struct columba_store *store, uint64_
     database_begin(&store->database, DATABASE_MAKE_SURE);
     bool is_found = post_of_number(store, number, &post);
     bool has_failed = is_found && post.state == COLUMBA_MESSAGE_FAILED;
-    if (has_failed) {
+    if (has_failed && post.failure == COLUMBA_ERROR_MESSAGE_EXPIRED) {
+        renew(store, &post);
+    } else if (has_failed) {
         post_state(store, number, COLUMBA_MESSAGE_QUEUED, NULL);
     }
     if (!is_found || (!changes_retry(&store->database, number) && !has_failed)) {
@@ -180,30 +222,6 @@ enum columba_error_code columba_store_retry(struct columba_store *store, uint64_
 }
 
 /* ---- edit, delete, react ---- */
-
-/* Another text for a message that is nowhere but here; it goes out as if it had been written so. */
-static void rewrite(struct columba_store *store, const struct post *post, struct slice body)
-{
-    struct message_history_row row;
-    struct content content;
-    struct id waiting = post_waiting_id(post->number);
-    if (!row_decode(post->row, &store->scratch, &row) ||
-        content_decode(row.content, &content) != COLUMBA_OK) {
-        database_fail(&store->database, ERR_CORRUPT, "a queued message does not parse");
-        return;
-    }
-    content.body = body;
-    content.is_encrypted = false;
-    size_t size = content_size(&content);
-    uint8_t *bytes = arena_allocate(&store->scratch, size);
-    if (bytes == NULL) {
-        database_fail(&store->database, ERR_NO_MEMORY, error_text(ERR_NO_MEMORY));
-        return;
-    }
-    content_encode(&content, bytes);
-    post_rewrite(store, post, &waiting, slice_of(bytes, size));
-    post_state(store, post->number, COLUMBA_MESSAGE_QUEUED, NULL);
-}
 
 /* What the nodes would refuse, as far as it is known here. */
 static enum columba_error change_problem(struct columba_store *store, const struct post *post,
@@ -296,15 +314,14 @@ static bool conversation_id(struct columba_store *store, const char *conversatio
     return is_name;
 }
 
-/* Zero: there is none. */
+/* Of those that the nodes have: they take no marker ahead of that. Zero: there is none. */
 static struct id newest_of(struct database *database, const struct id *conversation)
 {
-    const struct id waiting = post_waiting_id(0);
     struct id newest = {{0}};
     sqlite3_stmt *found = database_ask(database,
-                                       "SELECT id FROM message WHERE conversation = ?1 AND id < ?2"
-                                       " ORDER BY id DESC LIMIT 1",
-                                       VALUES(of_id(conversation), of_id(&waiting)));
+                                       "SELECT id FROM message WHERE conversation = ?1"
+                                       " AND state IN (0, 3) ORDER BY id DESC LIMIT 1",
+                                       VALUES(of_id(conversation)));
     if (database_row(database, found)) {
         newest = column_id(found, 0);
     }

@@ -129,6 +129,13 @@ void title_forget(struct columba_store *store, const struct id *conversation)
     titles_wake(store);
 }
 
+void titles_forget(struct columba_store *store)
+{
+    store->titles.is_old = true;
+    database_do(&store->database, "UPDATE conversation SET is_titled = 0", NO_VALUES);
+    titles_wake(store);
+}
+
 void titles_end(struct columba_store *store)
 {
     columba_future_destroy(store->titles.reading);

@@ -100,6 +100,7 @@ struct fake_node {
     _Atomic unsigned change_count; /* those that did not repeat the one before */
     struct id hidden;              /* the message that a user deleted for themselves last */
     struct id hides;               /* told of, this one was deleted by the user on another device */
+    struct id marker;              /* told of, the user has read up to this one on another device */
     bool has_gap;                  /* the next device to ask may have missed something */
     struct id bob_read;            /* up to where he has read */
     struct message_contact_row contact; /* the one that every user has; without a name none */
@@ -387,11 +388,13 @@ static inline struct message fake_sync(struct fake_node *node, const struct mess
             continue;
         }
         const struct fake_row *row = fake_row_of(node, told);
-        if (id_equal(told, &node->hides)) {
-            events[count++] = (struct message_sync_event){.kind = HAPPENED_HIDING,
-                                                          .conversation = row->conversation,
-                                                          .message = *told,
-                                                          .is_own = true};
+        bool is_marker = id_equal(told, &node->marker);
+        if (is_marker || id_equal(told, &node->hides)) {
+            events[count++] =
+                (struct message_sync_event){.kind = is_marker ? HAPPENED_MARKER : HAPPENED_HIDING,
+                                            .conversation = row->conversation,
+                                            .message = *told,
+                                            .is_own = true};
             continue;
         }
         rows[row_count++] = fake_history_row(row);

@@ -200,6 +200,28 @@ static void what_the_nodes_refuse_fails_and_may_be_sent_again(void **state)
     store_end();
 }
 
+/* It had its id when the network went, for longer than the conversation keeps messages. */
+static void what_was_over_when_it_arrived_is_sent_again_as_a_new_message(void **state)
+{
+    (void)state;
+    store_begin(FAKE_REFUSES);
+    node->refused_type = MESSAGE_SEND;
+    fake_refuse(node, (struct message_status){.error = ERR_MESSAGE_EXPIRED});
+    struct columba_list *garden = columba_store_messages(store, "garden", 0);
+    uint64_t number;
+    assert_int_equal(queue("too late", &number), COLUMBA_ERROR_OK);
+    send_all();
+    assert_string_equal(shown(garden), "too late! ");
+    const struct columba_id old = columba_list_message(garden, 0)->message.id;
+    node->fault = FAKE_WELL;
+    assert_int_equal(columba_store_retry(store, number), COLUMBA_ERROR_OK);
+    send_all();
+    assert_string_equal(shown(garden), "too latev ");
+    assert_memory_not_equal(&node->rows[0].message, &old, sizeof(old));
+    columba_list_destroy(garden);
+    store_end();
+}
+
 static void whose_identity_is_somebody_elses_is_told_so_and_asks_no_more(void **state)
 {
     (void)state;
@@ -982,6 +1004,109 @@ static void a_conversation_is_called_as_its_members_call_it(void **state)
     store_end();
 }
 
+/* ---- what the file cannot count by itself ---- */
+
+static void until_unread(struct columba_list *all, uint32_t unread)
+{
+    uint64_t patience_ms = fake_unix_ms() + 30000;
+    while (columba_list_conversation(all, 0)->unread != unread) {
+        assert_true(fake_unix_ms() < patience_ms);
+        columba_dispatch(client, 1000);
+        columba_list_update(all, NULL);
+    }
+}
+
+/* All that bob has written is unread; of more than a page, the oldest are not in the file. */
+static struct columba_list *garden_unread(uint32_t count)
+{
+    file_begin();
+    begin(FAKE_WELL, NULL);
+    bob_writes(count, false);
+    garden_is_known(count);
+    snprintf(node->title, sizeof(node->title), "Herbs");
+    store = opened(client);
+    struct columba_list *all = columba_store_conversations(store, 0);
+    until(all, 1);
+    until_unread(all, count);
+    until_titled(all, "Herbs");
+    return all;
+}
+
+/* The program has slept for longer than the nodes keep events. */
+static void after_a_gap_the_conversations_are_read_anew(void **state)
+{
+    (void)state;
+    struct columba_list *all = garden_unread(3);
+    pthread_mutex_lock(&node->lock);
+    node->inbox[0].unread = 1;
+    snprintf(node->title, sizeof(node->title), "Weeds");
+    node->has_gap = true;
+    pthread_mutex_unlock(&node->lock);
+    device_asks_again();
+    until_unread(all, 1);
+    until_titled(all, "Weeds");
+    columba_list_destroy(all);
+    store_end();
+}
+
+/* Of bob's message of this number a device is told; the nodes count so many then. */
+static void garden_tells(struct columba_list *all, size_t row, struct id *as, uint32_t unread)
+{
+    pthread_mutex_lock(&node->lock);
+    node->told[node->told_count++] = node->rows[row].message;
+    if (as != NULL) {
+        *as = node->rows[row].message;
+    }
+    node->inbox[0].marker = node->marker;
+    node->inbox[0].unread = unread;
+    pthread_mutex_unlock(&node->lock);
+    device_asks_again();
+    until_unread(all, unread);
+    columba_list_destroy(all);
+}
+
+static void a_message_that_comes_late_is_unread(void **state)
+{
+    (void)state;
+    garden_tells(garden_unread(120), 10, NULL, 121);
+    store_end();
+}
+
+static void what_is_unread_behind_a_marker_need_not_be_in_the_file(void **state)
+{
+    (void)state;
+    struct columba_list *all = garden_unread(120);
+    garden_tells(all, 9, &node->marker, 110);
+    store_end();
+}
+
+static void what_another_device_hides_need_not_be_in_the_file(void **state)
+{
+    (void)state;
+    struct columba_list *all = garden_unread(120);
+    garden_tells(all, 9, &node->hides, 119);
+    store_end();
+}
+
+/* The nodes would refuse a marker there, and never hear of what was read. */
+static void the_marker_does_not_go_to_a_message_that_is_not_stored(void **state)
+{
+    (void)state;
+    struct columba_list *all = garden_unread(2);
+    struct columba_list *garden = columba_store_messages(store, "garden", 0);
+    until(garden, 2);
+    node->refused_type = MESSAGE_SEND;
+    fake_refuse(node, (struct message_status){.error = ERR_NOT_ALLOWED});
+    assert_int_equal(queue("me too", NULL), COLUMBA_ERROR_OK);
+    send_all();
+    assert_int_equal(columba_store_mark_read(store, "garden", NULL), COLUMBA_ERROR_OK);
+    columba_list_update(all, NULL);
+    assert_memory_equal(&columba_list_conversation(all, 0)->marker, &node->rows[1].message, 16);
+    columba_list_destroy(garden);
+    columba_list_destroy(all);
+    store_end();
+}
+
 static void whoever_has_just_spoken_is_not_writing(void **state)
 {
     (void)state;
@@ -1416,6 +1541,7 @@ int main(void)
         cmocka_unit_test(what_was_queued_without_a_node_goes_out_in_order_and_once),
         cmocka_unit_test(a_message_may_change_its_text_or_go_before_it_leaves),
         cmocka_unit_test(what_the_nodes_refuse_fails_and_may_be_sent_again),
+        cmocka_unit_test(what_was_over_when_it_arrived_is_sent_again_as_a_new_message),
         cmocka_unit_test(whose_identity_is_somebody_elses_is_told_so_and_asks_no_more),
         cmocka_unit_test(what_may_have_been_stored_is_not_given_up),
         cmocka_unit_test(a_message_to_a_user_begins_their_conversation),
@@ -1433,6 +1559,11 @@ int main(void)
         cmocka_unit_test(what_the_nodes_cannot_tell_any_more_is_read_anew),
         cmocka_unit_test(what_another_device_deletes_for_the_user_goes_here_too),
         cmocka_unit_test(a_conversation_is_called_as_its_members_call_it),
+        cmocka_unit_test(after_a_gap_the_conversations_are_read_anew),
+        cmocka_unit_test(a_message_that_comes_late_is_unread),
+        cmocka_unit_test(what_is_unread_behind_a_marker_need_not_be_in_the_file),
+        cmocka_unit_test(what_another_device_hides_need_not_be_in_the_file),
+        cmocka_unit_test(the_marker_does_not_go_to_a_message_that_is_not_stored),
         cmocka_unit_test(whoever_has_just_spoken_is_not_writing),
         cmocka_unit_test(unread_messages_are_counted_as_the_nodes_count_them),
         cmocka_unit_test(what_a_user_chooses_is_told_and_heard),
