@@ -971,6 +971,26 @@ static void a_device_linked_anew_gets_nothing_of_a_channel_that_was_left(void **
 }
 
 /* It could be neither displaced nor unlinked. */
+static void confirming_what_was_never_told_is_refused_and_loses_nothing(void **state)
+{
+    (void)state;
+    struct device phone = device_make(1);
+    device_sync(&phone, 0);
+    messages_send(3);
+    struct device liar = phone;
+    for (uint32_t i = 0; i < liar.position_count; i++) {
+        liar.positions[i].sequence += 1000;
+    }
+    liar.session = race_unix_ms(scene.world) << 16;
+    assert_true(device_ask(&liar, 1, true));
+    assert_int_equal(liar.error, ERR_INVALID);
+    time_pass(HOUR_MS);
+    phone.has_cursor = false;
+    phone.position_count = 0;
+    device_sync(&phone, 0);
+    assert_got(&phone, 0, 3);
+}
+
 static void a_session_from_the_future_is_refused(void **state)
 {
     (void)state;
@@ -1023,6 +1043,8 @@ int main(void)
                                         end),
         cmocka_unit_test_setup_teardown(
             a_session_that_comes_while_the_unlinking_waits_for_the_disk_ends_too, begin, end),
+        cmocka_unit_test_setup_teardown(confirming_what_was_never_told_is_refused_and_loses_nothing,
+                                        begin, end),
         cmocka_unit_test_setup_teardown(a_session_from_the_future_is_refused, begin, end),
     };
     /* Of a channel, which its members' devices follow. */

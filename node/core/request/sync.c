@@ -2,11 +2,21 @@
  * SYNC: what a device has not got yet, now or as soon as there is something. The device says what
  * it has; nothing moves its positions but that.
  */
+#include "node/core/coordinator/position.h"
 #include "node/core/coordinator/sync.h"
 #include "node/core/machine/partition.h"
 #include "node/core/request/begin.h"
 #include "node/core/request/table.h"
 #include "node/core/state.h"
+
+/* Taken at its word, it would wait in silence for a place that the log may never reach. */
+static bool is_ahead_of_log(const struct core *core, const struct message_sync *request)
+{
+    const struct id *self = cluster_host_id(&core->cluster, core->config.self);
+    const struct session_position told = position_told(request, &(struct id){{0}}, self);
+    return told.incarnation == core->config.log_incarnation &&
+           told.sequence > core->user_log.sequence;
+}
 
 static const char *sync_problem(const struct core *core, const struct message_sync *request)
 {
@@ -24,7 +34,12 @@ static const char *sync_problem(const struct core *core, const struct message_sy
     if (request->is_last && !request->has_cursor) {
         return "a session ends with the positions of its device";
     }
-    return partition_is_here(&core->cluster, &user) ? NULL : "";
+    if (!partition_is_here(&core->cluster, &user)) {
+        return "";
+    }
+    return is_ahead_of_log(core, request)
+               ? "the cursor is ahead of all that was told: open the session without one"
+               : NULL;
 }
 
 void request_sync(struct core *core, const struct event *event)
