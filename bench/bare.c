@@ -50,13 +50,15 @@ bool bare_crowd_init(struct bare_crowd *crowd, struct tool *tool)
     return is_found;
 }
 
-void bare_crowd_clear(struct bare_crowd *crowd)
+void bare_crowd_close(struct bare_crowd *crowd)
 {
     for (uint32_t i = 0; i < crowd->count; i++) {
         close(crowd->connections[i].fd);
         channel_wipe(&crowd->connections[i].channel);
     }
     free(crowd->connections);
+    crowd->connections = NULL;
+    crowd->count = 0;
 }
 
 /* ---- one connection ---- */
@@ -71,20 +73,30 @@ static bool get(int fd, uint8_t *out, size_t size)
     return recv(fd, out, size, MSG_WAITALL) == (ssize_t)size;
 }
 
-bool bare_send(struct bare *bare, const struct message *message, unsigned times)
+/* `out`: SEND_MAX_BYTES. 0: errno. */
+static size_t frames_write(const struct message *message, unsigned times, uint8_t *out)
 {
-    uint8_t plain[SEND_MAX_BYTES];
-    uint8_t sealed[SEND_MAX_BYTES + CHANNEL_OVERHEAD_BYTES];
     struct codec_encoding encoding;
     size_t size = 0;
     for (unsigned i = 0; i < times; i++) {
         if (codec_prepare(message, &encoding) != COLUMBA_OK ||
-            size + FRAME_HEADER_BYTES + encoding.payload_bytes > sizeof(plain)) {
+            size + FRAME_HEADER_BYTES + encoding.payload_bytes > SEND_MAX_BYTES) {
             errno = EMSGSIZE;
-            return false;
+            return 0;
         }
-        codec_encode(&encoding, i + 1, 0, plain + size);
+        codec_encode(&encoding, i + 1, 0, out + size);
         size += FRAME_HEADER_BYTES + encoding.payload_bytes;
+    }
+    return size;
+}
+
+bool bare_send(struct bare *bare, const struct message *message, unsigned times)
+{
+    uint8_t plain[SEND_MAX_BYTES];
+    uint8_t sealed[SEND_MAX_BYTES + CHANNEL_OVERHEAD_BYTES];
+    size_t size = frames_write(message, times, plain);
+    if (size == 0) {
+        return false;
     }
     if (!bare->channel.is_open) {
         return put(bare->fd, plain, size);
@@ -104,12 +116,18 @@ static struct slice record_get(int fd, uint8_t *buffer)
     return slice_of(buffer, is_whole ? size : 0);
 }
 
-static bool handshake_begin(struct bare *bare, const struct identity *identity)
+static bool handshake_begin(struct bare *bare, const struct identity *identity, struct memo *memo,
+                            const struct message *hello)
 {
     uint8_t fresh[NOISE_KEY_BYTES];
+    uint8_t early[SEND_MAX_BYTES];
     uint8_t greeting[CHANNEL_GREETING_MAX_BYTES];
-    const struct channel_setup setup = {
-        .identity = identity, .is_initiator = true, .fresh_secret = fresh};
+    const struct channel_setup setup = {.identity = identity,
+                                        .is_initiator = true,
+                                        .fresh_secret = fresh,
+                                        .memo = memo,
+                                        .met = memo,
+                                        .early = slice_of(early, frames_write(hello, 1, early))};
     randombytes_buf(fresh, sizeof(fresh));
     return put(bare->fd, greeting, channel_begin(&bare->channel, &setup, greeting));
 }
@@ -121,8 +139,8 @@ static bool handshake_end(struct bare *bare)
     size_t size = 0;
     struct slice record = record_get(bare->fd, buffer);
     return record.size > 0 &&
-           channel_greet(&bare->channel, record, greeting, &size) == CHANNEL_FINE &&
-           bare->channel.is_open && put(bare->fd, greeting, size);
+           channel_greet(&bare->channel, record, greeting, &size, NULL) == CHANNEL_FINE &&
+           bare->channel.is_open && (size == 0 || put(bare->fd, greeting, size));
 }
 
 /* The next bytes that the node has said: a record's, or up to `wanted` plain ones. 0: none. */
@@ -183,6 +201,7 @@ static bool some_open(struct bare_crowd *crowd, uint32_t end, const struct addri
                                             .role = ROLE_CLIENT,
                                             .software = slice_of_text("columba-bench")}};
     struct bare *all = crowd->connections;
+    struct memo memo = {.rows = crowd->remembered, .count = MEMO_WAYS};
     const uint32_t begin = crowd->count;
     bool is_good = true;
     for (; is_good && crowd->count < end; crowd->count++) {
@@ -191,7 +210,7 @@ static bool some_open(struct bare_crowd *crowd, uint32_t end, const struct addri
             tool_say(crowd->tool, "connection %u: %s", crowd->count + 1, strerror(errno));
             return false;
         }
-        is_good = !identity || handshake_begin(&all[crowd->count], identity);
+        is_good = !identity || handshake_begin(&all[crowd->count], identity, &memo, &hello);
     }
     for (uint32_t i = begin; is_good && i < end; i++) {
         is_good = (!identity || handshake_end(&all[i])) && bare_send(&all[i], &hello, 1);

@@ -24,13 +24,15 @@ struct bare_crowd {
     char address[BARE_ADDRESS_BYTES]; /* of the node */
     struct bare *connections;
     uint32_t count;
+    struct memo_row remembered[MEMO_WAYS]; /* of the node, as the library does */
 };
 
-/* At the node that `tool` is connected to. False: said why. Either way bare_crowd_clear. */
+/* At the node that `tool` is connected to. False: said why. Either way bare_crowd_close. */
 bool bare_crowd_init(struct bare_crowd *crowd, struct tool *tool);
 /* `receive_bytes`: of the system's buffer for each; 0: as it likes. False: said why. */
 bool bare_crowd_open(struct bare_crowd *crowd, uint32_t count, int receive_bytes);
-void bare_crowd_clear(struct bare_crowd *crowd);
+/* All of them; it may be opened again. */
+void bare_crowd_close(struct bare_crowd *crowd);
 /* The node's `info`, the caller's; NULL: said why. */
 json_t *bare_crowd_info(const struct bare_crowd *crowd);
 

@@ -74,6 +74,7 @@
       "memory of a node whose clients ask for eight large pages each and take none")               \
     X("reconnect", run_reconnect, "[OPTION…]",                                                     \
       "clients a second that connect, shake hands and leave")                                      \
+    X("return", run_return, "[OPTION…]", "the same of clients that have met the node before")      \
     X("secure", secure_bench_command, "[talk|group|race|link] [OPTION…]",                          \
       "encrypted conversations: between two, adding one to 1000, 50 who add at once,\n"            \
       "linking a device to 2000 conversations")                                                    \
@@ -495,15 +496,26 @@ static enum tool_exit run_stalled(struct tool *tool, int argc, const char **argv
     return run_crowd(tool, argc, argv, CONNECTIONS_STALLED_DEFAULT, stalled_run);
 }
 
-static enum tool_exit run_reconnect(struct tool *tool, int argc, const char **argv)
+static enum tool_exit run_connecting(struct tool *tool, int argc, const char **argv,
+                                     bool (*run)(struct tool *tool, double seconds))
 {
     struct options options = defaults();
     enum tool_exit result;
     if (parse(tool, argc, argv, &options, &result) && tool_connect(tool, &result)) {
-        result = reconnect_run(tool, options.seconds) ? TOOL_DONE : TOOL_FAILED;
+        result = run(tool, options.seconds) ? TOOL_DONE : TOOL_FAILED;
     }
     options_clear(&options);
     return result;
+}
+
+static enum tool_exit run_reconnect(struct tool *tool, int argc, const char **argv)
+{
+    return run_connecting(tool, argc, argv, reconnect_run);
+}
+
+static enum tool_exit run_return(struct tool *tool, int argc, const char **argv)
+{
+    return run_connecting(tool, argc, argv, reconnect_again_run);
 }
 
 static enum tool_exit run_mls(struct tool *tool, int argc, const char **argv)

@@ -45,6 +45,6 @@ bool idle_run(struct tool *tool, uint32_t connections)
     if (after > 0) {
         print(tool, connections, before, after);
     }
-    bare_crowd_clear(&crowd);
+    bare_crowd_close(&crowd);
     return after > 0;
 }

@@ -2,6 +2,7 @@
 
 #include <poll.h>
 
+#include "bench/bare.h"
 #include "bench/report.h"
 
 /* Under way at once: enough that neither side waits for the other. */
@@ -71,17 +72,36 @@ static bool callers_run(struct tool *tool, double seconds, struct histogram *lat
     return is_good;
 }
 
-bool reconnect_run(struct tool *tool, double seconds)
+/* A client of the library cannot be told to connect again, so these are bare. They come together,
+ * and each counts as long as all take. */
+static bool returners_run(struct tool *tool, double seconds, struct histogram *latencies)
+{
+    struct bare_crowd crowd;
+    bool is_good = bare_crowd_init(&crowd, tool);
+    for (uint64_t end_us = load_now_us() + (uint64_t)(seconds * 1e6);
+         is_good && (load_now_us() < end_us || latencies->count == 0);) {
+        uint64_t began_us = load_now_us();
+        is_good = bare_crowd_open(&crowd, CALLERS, 0);
+        for (uint32_t i = 0; i < crowd.count; i++) {
+            histogram_add(latencies, load_now_us() - began_us);
+        }
+        bare_crowd_close(&crowd);
+    }
+    return is_good;
+}
+
+static bool measure(struct tool *tool, double seconds, const char *mode,
+                    bool (*run)(struct tool *tool, double seconds, struct histogram *latencies))
 {
     struct node_cpu before = {0}, after = {0};
     struct histogram latencies = {0};
     bool is_good = node_cpu_take(&before, tool->client, tool->program) &&
-                   callers_run(tool, seconds, &latencies) &&
+                   run(tool, seconds, &latencies) &&
                    node_cpu_take(&after, tool->client, tool->program);
     if (is_good) {
         const double count = (double)latencies.count;
         const struct report report = {
-            .mode = "reconnect",
+            .mode = mode,
             .ops = latencies.count,
             .seconds = seconds,
             .ops_per_s = count / seconds,
@@ -98,4 +118,14 @@ bool reconnect_run(struct tool *tool, double seconds)
     node_cpu_clear(&before);
     node_cpu_clear(&after);
     return is_good;
+}
+
+bool reconnect_run(struct tool *tool, double seconds)
+{
+    return measure(tool, seconds, "reconnect", callers_run);
+}
+
+bool reconnect_again_run(struct tool *tool, double seconds)
+{
+    return measure(tool, seconds, "return", returners_run);
 }

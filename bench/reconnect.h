@@ -9,5 +9,7 @@
 
 /* With tool->client. False: said. */
 bool reconnect_run(struct tool *tool, double seconds);
+/* The same with those who have met the node before, all at one node. */
+bool reconnect_again_run(struct tool *tool, double seconds);
 
 #endif

@@ -164,6 +164,6 @@ bool stalled_run(struct tool *tool, uint32_t connections)
     if (is_good && outcome.held > 0) {
         tool_say(tool, "%u connections were neither answered nor cut off", outcome.held);
     }
-    bare_crowd_clear(&crowd);
+    bare_crowd_close(&crowd);
     return is_good && outcome.held == 0;
 }

@@ -41,6 +41,8 @@
 #define NODE_EVENTS_MAX 64u
 /* Conversation names kept; a power of two. */
 #define NAME_CACHE_SIZE 4096u
+/* Of what handshakes remember: three rows for each node that was met, 64 bytes each. */
+#define HANDSHAKE_MEMO_ROWS 512u
 /* Lookups of names that one inbox page has under way at once. */
 #define NAME_LOOKUPS_MAX 64u
 
@@ -169,6 +171,7 @@ struct columba_client {
     void *log_user;
     struct seal_key *key;
     struct identity *identity; /* NULL: connections are plain */
+    struct memo memo;          /* has rows from the first handshake on */
     uint64_t connections_made;
     uint32_t consistency;
     uint32_t timeout_ms;

@@ -75,14 +75,20 @@ static struct socket *socket_at(const struct columba_client *client, uint32_t nu
     return number < client->socket_count ? client->sockets[number] : NULL;
 }
 
-static struct socket *socket_create(struct columba_client *client, uint32_t number)
+static struct socket *socket_create(struct columba_client *client, uint32_t number,
+                                    const char *host, uint16_t port)
 {
     struct socket *socket = calloc(1, sizeof(*socket));
     if (socket == NULL || !sockets_have_room(client, number)) {
         free(socket);
         return NULL;
     }
-    *socket = (struct socket){.fd = -1, .number = number, .is_connecting = true};
+    char called[CLIENT_HOST_MAX_BYTES + sizeof(":65535")];
+    snprintf(called, sizeof(called), "%s:%u", host, port);
+    *socket = (struct socket){.fd = -1,
+                              .number = number,
+                              .called = id_of_name(ID_HOST, slice_of_text(called)),
+                              .is_connecting = true};
     list_init(&socket->dirty);
     list_init(&socket->connecting);
     COLUMBA_ASSERT(client->sockets[number] == NULL);
@@ -166,7 +172,7 @@ void socket_open(struct columba_client *client, uint32_t number, struct slice ho
     COLUMBA_ASSERT(host.size < sizeof(name));
     memcpy(name, host.data, host.size);
     name[host.size] = '\0';
-    if (socket_create(client, number) == NULL) {
+    if (socket_create(client, number, name, port) == NULL) {
         client_closed(client->core, number, ERR_NO_MEMORY, error_text(ERR_NO_MEMORY));
     } else if (address_literal(name, port, &literal)) {
         socket_found(client, number, &literal);
@@ -243,6 +249,8 @@ void sockets_destroy(struct columba_client *client)
     }
     sockets_bury(client);
     free(client->sockets);
+    memo_wipe(&client->memo);
+    free(client->memo.rows);
 }
 
 static void socket_fail(struct columba_client *client, struct socket *socket,
@@ -386,13 +394,6 @@ static bool frames_take(struct columba_client *client, struct socket *socket)
     return true;
 }
 
-static void socket_ready_tell(struct columba_client *client, struct socket *socket)
-{
-    client->connections_made++;
-    client_connected(client->core, socket->number);
-    library_effects(client);
-}
-
 /* What has come sealed. False: the socket is gone. */
 static bool records_take(struct columba_client *client, struct socket *socket)
 {
@@ -405,11 +406,8 @@ static bool records_take(struct columba_client *client, struct socket *socket)
     }
     if (socket->channel->is_open && !was_open) {
         uint32_t number = socket->number;
+        client->connections_made++;
         socket_flush(client, socket);
-        if (client->sockets[number] != socket) {
-            return false;
-        }
-        socket_ready_tell(client, socket);
         if (client->sockets[number] != socket) {
             return false;
         }
@@ -444,6 +442,29 @@ static void socket_read(struct columba_client *client, struct socket *socket)
     }
 }
 
+/* The channel is there before the core says anything, so that nothing can leave unsealed. False:
+ * the socket is gone. */
+static bool socket_greet(struct columba_client *client, struct socket *socket)
+{
+    if (client->identity != NULL && !socket_channel_make(client, socket)) {
+        socket_fail(client, socket, ERR_NO_MEMORY, error_text(ERR_NO_MEMORY));
+        return false;
+    }
+    client_connected(client->core, socket->number);
+    library_effects(client);
+    if (socket->fd < 0) {
+        return false;
+    }
+    if (socket->channel == NULL) {
+        client->connections_made++;
+        return true;
+    }
+    socket_channel_begin(client, socket);
+    list_remove(&socket->dirty);
+    list_append(&client->dirty, &socket->dirty);
+    return true;
+}
+
 /* False: it could not be connected; it tries another address, or is gone. */
 static bool socket_connected(struct columba_client *client, struct socket *socket)
 {
@@ -463,16 +484,7 @@ static bool socket_connected(struct columba_client *client, struct socket *socke
     free(socket->addresses);
     socket->addresses = NULL;
     socket_watch(client, socket, false);
-    if (client->identity == NULL) {
-        socket_ready_tell(client, socket);
-        return true;
-    }
-    if (!socket_channel_begin(socket, client->identity)) {
-        socket_fail(client, socket, ERR_NO_MEMORY, error_text(ERR_NO_MEMORY));
-        return false;
-    }
-    list_append(&client->dirty, &socket->dirty);
-    return true;
+    return socket_greet(client, socket);
 }
 
 void socket_ready(struct columba_client *client, struct socket *socket, uint32_t events)

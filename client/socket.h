@@ -3,8 +3,10 @@
  * in is read in large chunks and taken apart where it lies. Whatever is wrong with it (closed,
  * refused, bytes that are no frame) closes it and tells the core why.
  *
- * With an identity all of it is sealed (trust/channel.h): the core hears of the connection when it
- * is certain that a node of the cluster is at its other end.
+ * With an identity all of it is sealed (trust/channel.h): what the core says waits until it is
+ * certain that a node of the cluster is at the other end. A node that was met at this address
+ * before gets a copy of the HELLO with the handshake's first message, and so answers a round trip
+ * sooner.
  */
 #ifndef COLUMBA_CLIENT_SOCKET_H
 #define COLUMBA_CLIENT_SOCKET_H
@@ -38,6 +40,7 @@ struct addresses {
 struct socket {
     int fd; /* -1: its name is being looked up, or closed and to be freed at the end of the turn */
     uint32_t number;
+    struct id called; /* stands for host and port */
     bool is_connecting;
     bool wants_write;
     struct addresses *addresses; /* while connecting */
@@ -57,7 +60,9 @@ void socket_found(struct columba_client *client, uint32_t number,
 void socket_not_found(struct columba_client *client, uint32_t number, const char *why);
 
 /* socket_channel.c: all false without memory. */
-bool socket_channel_begin(struct socket *socket, const struct identity *identity);
+bool socket_channel_make(struct columba_client *client, struct socket *socket);
+/* Once what the core says first is in socket->out. */
+void socket_channel_begin(struct columba_client *client, struct socket *socket);
 /* What is to leave; nothing yet while the handshake lasts. */
 bool socket_channel_seal(struct socket *socket);
 /* Whole records become bytes of socket->in. UNTRUSTED, NO_MEMORY: out_problem says what is wrong.

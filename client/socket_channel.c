@@ -8,23 +8,35 @@ static void added(struct socket_buffer *buffer, size_t size)
     buffer->end += size;
 }
 
-bool socket_channel_begin(struct socket *socket, const struct identity *identity)
+bool socket_channel_make(struct columba_client *client, struct socket *socket)
+{
+    if (client->memo.rows == NULL) {
+        client->memo = (struct memo){.rows = calloc(HANDSHAKE_MEMO_ROWS, sizeof(struct memo_row)),
+                                     .count = HANDSHAKE_MEMO_ROWS};
+    }
+    socket->channel = calloc(1, sizeof(*socket->channel));
+    return client->memo.rows != NULL && socket->channel != NULL &&
+           socket_buffer_reserve(&socket->sealed_out, CHANNEL_GREETING_MAX_BYTES);
+}
+
+void socket_channel_begin(struct columba_client *client, struct socket *socket)
 {
     uint8_t fresh[NOISE_KEY_BYTES];
     /* Without the time: the device's clock may be wrong by years, so whether a certificate is too
      * old is for nodes to judge. */
     const struct channel_setup setup = {
-        .identity = identity, .is_initiator = true, .fresh_secret = fresh};
-    socket->channel = malloc(sizeof(*socket->channel));
-    if (socket->channel == NULL ||
-        !socket_buffer_reserve(&socket->sealed_out, CHANNEL_GREETING_MAX_BYTES)) {
-        return false;
-    }
+        .identity = client->identity,
+        .is_initiator = true,
+        .fresh_secret = fresh,
+        .memo = &client->memo,
+        .met = &client->memo,
+        .whom = socket->called,
+        .early = slice_of(socket->out.data, socket->out.end), /* none of it has left */
+    };
     randombytes_buf(fresh, sizeof(fresh));
     added(&socket->sealed_out,
           channel_begin(socket->channel, &setup, socket->sealed_out.data + socket->sealed_out.end));
     sodium_memzero(fresh, sizeof(fresh));
-    return true;
 }
 
 void socket_channel_end(struct socket *socket)
@@ -71,7 +83,7 @@ static enum columba_error greeting_take(struct socket *socket, struct slice reco
         return ERR_NO_MEMORY;
     }
     enum channel_result result =
-        channel_greet(socket->channel, record, out->data + out->end, &size);
+        channel_greet(socket->channel, record, out->data + out->end, &size, NULL);
     if (result != CHANNEL_FINE) {
         return wrong(result, out_problem);
     }

@@ -1,5 +1,5 @@
 columba_library(columba_noise
-    SOURCES cipher.c handshake.c symmetric.c
+    SOURCES cipher.c handshake.c memo.c symmetric.c
     LIBS columba_base PkgConfig::SODIUM)
 
 columba_unit_test(noise LIBS columba_noise PkgConfig::JANSSON)

@@ -64,6 +64,7 @@ void noise_begin(struct noise_handshake *handshake, const struct noise_setup *se
     *handshake = (struct noise_handshake){
         .own = *setup->own,
         .fresh = *setup->fresh,
+        .memo = setup->memo,
         .step = pattern->steps,
         .is_initiator = setup->is_initiator,
         .is_writing = setup->is_initiator != pattern->responder_begins,
@@ -77,19 +78,42 @@ void noise_begin(struct noise_handshake *handshake, const struct noise_setup *se
 /* ---- tokens ---- */
 
 /* False: the other key is one of those few that agree on the same secret with everybody. */
-static bool secret_mix(struct noise_handshake *handshake, char token)
+static bool secret_agree(const struct noise_handshake *handshake, char token, uint8_t *out)
 {
     bool is_fresh = token == 'E' || token == (handshake->is_initiator ? 'i' : 'r');
     bool is_remote_fresh = token == 'E' || token == (handshake->is_initiator ? 'r' : 'i');
+    return crypto_scalarmult(out, is_fresh ? handshake->fresh.secret : handshake->own.secret,
+                             is_remote_fresh ? handshake->remote_fresh
+                                             : handshake->remote_static) == 0;
+}
+
+static bool static_secret_agree(const struct noise_handshake *handshake, uint8_t *out)
+{
+    const struct slice keys[] = {key_slice(handshake->own.public),
+                                 key_slice(handshake->remote_static)};
+    const struct memo_name name = memo_name_of(MEMO_SECRET, keys, 2);
+    const uint8_t *kept = memo_find(handshake->memo, &name);
+    if (kept != NULL) {
+        memcpy(out, kept, crypto_scalarmult_BYTES);
+        return true;
+    }
+    if (!secret_agree(handshake, 'S', out)) {
+        return false;
+    }
+    memo_keep(handshake->memo, &name, out);
+    return true;
+}
+
+static bool secret_mix(struct noise_handshake *handshake, char token)
+{
     uint8_t secret[crypto_scalarmult_BYTES];
-    int failed =
-        crypto_scalarmult(secret, is_fresh ? handshake->fresh.secret : handshake->own.secret,
-                          is_remote_fresh ? handshake->remote_fresh : handshake->remote_static);
-    if (failed == 0) {
+    bool is_agreed = token == 'S' ? static_secret_agree(handshake, secret)
+                                  : secret_agree(handshake, token, secret);
+    if (is_agreed) {
         noise_mix_key(&handshake->symmetric, slice_of(secret, sizeof secret));
     }
     sodium_memzero(secret, sizeof secret);
-    return failed == 0;
+    return is_agreed;
 }
 
 static size_t token_size(char token, bool is_sealed)

@@ -14,6 +14,7 @@
 #ifndef COLUMBA_NOISE_HANDSHAKE_H
 #define COLUMBA_NOISE_HANDSHAKE_H
 
+#include "noise/memo.h"
 #include "noise/symmetric.h"
 
 enum noise_pattern { NOISE_XX, NOISE_IK, NOISE_KK, NOISE_XX_FALLBACK, NOISE_PATTERNS };
@@ -32,6 +33,8 @@ struct noise_setup {
     /* What is known beforehand: the responder's static key in an IK, either's in a KK, the
      * initiator's fresh one in an XXfallback. Else NULL. */
     const uint8_t *remote;
+    struct memo
+        *memo; /* for the secret of the two static keys, which is always the same; or NULL */
 };
 
 struct noise_handshake {
@@ -40,6 +43,7 @@ struct noise_handshake {
     struct noise_pair fresh;
     uint8_t remote_static[NOISE_KEY_BYTES];
     uint8_t remote_fresh[NOISE_KEY_BYTES];
+    struct memo *memo;
     const char *const *step; /* the next message's tokens; at NULL it is done */
     bool is_initiator;
     bool is_writing; /* the next message is ours */

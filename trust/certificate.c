@@ -64,13 +64,24 @@ bool certificate_view(const uint8_t *bytes, struct certificate *out_certificate)
 
 /* ---- one certificate ---- */
 
-static bool signature_is_right(const uint8_t *bytes, const uint8_t *cluster_name,
-                               const uint8_t *signer_public)
+static bool signature_is_right(const uint8_t *bytes, const uint8_t *signer_public,
+                               const struct credentials_judge *judge)
 {
+    const struct slice all[] = {slice_of(bytes, CERTIFICATE_BYTES),
+                                slice_of(judge->cluster->name, SIGNING_PUBLIC_BYTES),
+                                slice_of(signer_public, SIGNING_PUBLIC_BYTES)};
+    const struct memo_name name = memo_name_of(MEMO_SIGNATURE, all, 3);
     uint8_t signed_bytes[SIGNED_BYTES];
-    signed_make(cluster_name, bytes, signed_bytes);
-    return crypto_sign_verify_detached(bytes + BODY_BYTES, signed_bytes, sizeof signed_bytes,
-                                       signer_public) == 0;
+    if (memo_find(judge->memo, &name) != NULL) {
+        return true;
+    }
+    signed_make(judge->cluster->name, bytes, signed_bytes);
+    if (crypto_sign_verify_detached(bytes + BODY_BYTES, signed_bytes, sizeof signed_bytes,
+                                    signer_public) != 0) {
+        return false;
+    }
+    memo_keep(judge->memo, &name, signer_public);
+    return true;
 }
 
 static enum certificate_flaw certificate_read(const uint8_t *bytes, uint64_t now_ms,
@@ -90,8 +101,7 @@ static enum certificate_flaw certificate_check(const uint8_t *bytes, const uint8
                                                struct certificate *out)
 {
     enum certificate_flaw flaw = certificate_read(bytes, judge->now_ms, out);
-    return flaw == CERTIFICATE_MALFORMED ||
-                   signature_is_right(bytes, judge->cluster->name, signer_public)
+    return flaw == CERTIFICATE_MALFORMED || signature_is_right(bytes, signer_public, judge)
                ? flaw
                : CERTIFICATE_FOREIGN;
 }
@@ -164,32 +174,12 @@ static bool chain_find(struct slice credentials, struct chain *out)
     return count <= 2;
 }
 
-static enum certificate_flaw issuer_check(const struct chain *chain,
-                                          const struct credentials_judge *judge,
-                                          struct certificate *out)
-{
-    const uint8_t *key = judge->cluster->key;
-    uint8_t *last = judge->last_issuer;
-    if (last != NULL && memcmp(chain->issuer, last, CERTIFICATE_BYTES) == 0) {
-        enum certificate_flaw flaw = certificate_read(chain->issuer, judge->now_ms, out);
-        authority_note(out, key);
-        return flaw;
-    }
-    enum certificate_flaw flaw = own_check(chain->issuer, chain->next, judge, out);
-    /* What follows from the key before ends at some time: that is looked at each time. */
-    if (flaw == CERTIFICATE_FLAWLESS && last != NULL &&
-        memcmp(out->authority, key, sizeof out->authority) == 0) {
-        memcpy(last, chain->issuer, CERTIFICATE_BYTES);
-    }
-    return flaw;
-}
-
 static enum certificate_flaw issued_check(const struct chain *chain,
                                           const struct credentials_judge *judge,
                                           struct certificate *out)
 {
     struct certificate issuer;
-    enum certificate_flaw flaw = issuer_check(chain, judge, &issuer);
+    enum certificate_flaw flaw = own_check(chain->issuer, chain->next, judge, &issuer);
     if (flaw != CERTIFICATE_FLAWLESS) {
         return flaw;
     }

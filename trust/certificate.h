@@ -20,6 +20,7 @@
 
 #include "base/id.h"
 #include "noise/cipher.h"
+#include "noise/memo.h"
 #include "trust/authority.h"
 
 #define CERTIFICATE_BYTES 130u
@@ -76,10 +77,9 @@ void certificate_sign(const struct certificate *certificate, const uint8_t *clus
 struct credentials_judge {
     const struct authority *cluster;
     uint64_t now_ms; /* 0: the time is not known, and not judged */
-    /* The issuer's certificate that was found good last, CERTIFICATE_BYTES: most users have one
-     * issuer, and its signature need not be verified for each. Zero it when the cluster's key
-     * changes. NULL: none is remembered. */
-    uint8_t *last_issuer;
+    /* Of signatures that were right, or NULL. Nothing else is remembered: times, and whether the
+     * signer still counts, are judged each time. */
+    struct memo *memo;
 };
 enum certificate_flaw credentials_check(struct slice credentials,
                                         const struct credentials_judge *judge,

@@ -40,7 +40,7 @@ endif()
 columba_fuzz_target(journal LIBS columba_shell)
 columba_fuzz_target(manifest LIBS columba_shell)
 foreach(noun shell_admin shell_cluster shell_gossip shell_hostile shell_limits shell_options
-        shell_peers shell_push shell_trust)
+        shell_peers shell_push shell_return shell_trust)
     columba_unit_test(${noun} LIBS columba_shell LABELS threads
         SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/shell_cluster.c
                 ${CMAKE_SOURCE_DIR}/tests/unit/shell_sealed.c)

@@ -84,7 +84,8 @@ static json_t *text_json(struct slice text)
 static json_t *line_begin(const struct node *node, const struct stream *stream, const char *act)
 {
     const struct channel *channel = stream->channel;
-    bool is_known = channel != NULL && channel->other.kind != CERTIFICATE_NONE;
+    bool is_known =
+        channel != NULL && channel->is_proven && channel->other.kind != CERTIFICATE_NONE;
     char time[LOG_TIME_BYTES], from[ADDRESS_TEXT_BYTES] = "?", id[ID_TEXT_BYTES];
     struct address address;
     if (stream_address(stream, &address)) {

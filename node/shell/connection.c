@@ -356,6 +356,19 @@ static void connection_frame(struct stream *stream, const struct frame *frame, s
     }
 }
 
+static void connection_foretold(struct stream *stream, const struct frame *frame,
+                                struct slice payload)
+{
+    struct connection *connection = connection_of(stream);
+    struct arena *arena = &connection->node->decode_arena;
+    struct message message;
+    if (frame->type == MESSAGE_HELLO &&
+        codec_decode(frame->type, payload, arena, &message) == COLUMBA_OK) {
+        connection->node->connections.foretold(connection, frame->request_id, &message.hello);
+    }
+    arena_reset(arena);
+}
+
 static void connection_broken(struct stream *stream, enum columba_error error, const char *text)
 {
     connection_refuse(connection_of(stream), 0, error, text);
@@ -405,6 +418,7 @@ static void connection_closed(struct stream *stream)
 
 static const struct stream_table connection_table = {
     .frame = connection_frame,
+    .foretold = connection_foretold,
     .broken = connection_broken,
     .ended = connection_ended,
     .drained = connection_drained,

@@ -3,7 +3,7 @@
  * Answers go back on it in whatever order they are ready.
  *
  *   HANDSHAKE  only HELLO is heard, and soon; it is answered with WELCOME, or with a STATUS that
- *              says why not
+ *              says why not. A client that foretells its HELLO may have the WELCOME before
  *   CLIENT     requests of clients, PING, ADMIN
  *   NODE       those of nodes, PING
  *   ADMINISTRATOR  ADMIN, PING
@@ -45,6 +45,7 @@ struct connection {
     uint16_t keyspace;  /* a client's, by number */
     struct id newcomer; /* as an administrator it may have this node taken in, and nothing else */
     enum connection_state state;
+    bool is_welcomed; /* ahead of its HELLO */
 };
 
 /* All of a node's. */
@@ -57,6 +58,9 @@ struct connections {
     /* HELLO has come: the owner settles who it is (connection_settle) or refuses. */
     void (*greeted)(struct connection *connection, uint64_t asked_id,
                     const struct message_hello *hello);
+    /* HELLO is foretold (stream.h). */
+    void (*foretold)(struct connection *connection, uint64_t asked_id,
+                     const struct message_hello *hello);
     /* ADMIN has come, and is to be answered (request_answer). */
     void (*asked)(struct node *node, struct request *request, const struct message_admin *admin);
 };

@@ -8,6 +8,9 @@
     X(connections_accepted, "connections accepted")                                                \
     X(connections_refused, "connections refused: connections_max was reached")                     \
     X(channels_refused, "connections closed: not encrypted as this cluster's are, or altered")     \
+    X(channels_by_known_keys, "connections that began with keys known before (IK, KK)")            \
+    X(welcomes_early, "clients that were greeted back a round trip sooner for that")               \
+    X(channels_fallen_back, "connections that began anew: a key had changed, or was unknown")      \
     X(handshakes_timed_out, "connections closed: no HELLO in time")                                \
     X(frames_timed_out, "connections closed: a frame did not arrive whole in time")                \
     X(frames_received, "frames received")                                                          \

@@ -179,9 +179,11 @@ static void settle(struct connection *connection, uint64_t asked_id, enum connec
                           "the node has as many connections as it takes (limits.connections_max)");
         return;
     }
-    struct message welcome =
-        greeting_welcome(node, keyspace_of(connection), state == CONNECTION_NODE);
-    connection_answer(connection, asked_id, &welcome);
+    if (!connection->is_welcomed) {
+        struct message welcome =
+            greeting_welcome(node, keyspace_of(connection), state == CONNECTION_NODE);
+        connection_answer(connection, asked_id, &welcome);
+    }
 }
 
 /* It finds out from what the others have agreed on, and ends. */
@@ -228,13 +230,19 @@ static void settle_newcomer(struct connection *connection, uint64_t asked_id,
     settle(connection, asked_id, CONNECTION_ADMINISTRATOR, NODE_NONE);
 }
 
+/* NULL: there is none of that name. */
+static const struct topology_keyspace *keyspace_asked(const struct topology *topology,
+                                                      const struct message_hello *hello)
+{
+    return hello->keyspace.size == 0 ? topology->keyspaces
+                                     : topology_keyspace_by_name(topology, hello->keyspace);
+}
+
 static void settle_client(struct connection *connection, uint64_t asked_id,
                           const struct message_hello *hello)
 {
     const struct topology *topology = connection->node->topology;
-    const struct topology_keyspace *keyspace =
-        hello->keyspace.size == 0 ? topology->keyspaces
-                                  : topology_keyspace_by_name(topology, hello->keyspace);
+    const struct topology_keyspace *keyspace = keyspace_asked(topology, hello);
     if (keyspace == NULL) {
         struct topology_problem text;
         keyspaces_name_all(topology, hello->keyspace, &text);
@@ -259,5 +267,21 @@ void handshake_hello(struct connection *connection, uint64_t asked_id,
         settle(connection, asked_id, CONNECTION_ADMINISTRATOR, NODE_NONE);
     } else {
         settle_client(connection, asked_id, hello);
+    }
+}
+
+void handshake_foretold(struct connection *connection, uint64_t asked_id,
+                        const struct message_hello *hello)
+{
+    struct node *node = connection->node;
+    const struct topology_keyspace *keyspace = keyspace_asked(node->topology, hello);
+    if (hello->role == ROLE_CLIENT && hello_version_is_known(hello) &&
+        hello_cluster_is_right(node, hello) && keyspace != NULL &&
+        passport_flaw(node, &connection->stream, ROLE_CLIENT) == NULL &&
+        intake_has_place(&node->intake, INTAKE_CLIENTS)) {
+        struct message welcome = greeting_welcome(node, keyspace, false);
+        connection->is_welcomed =
+            stream_send(&connection->stream, &welcome, asked_id) == COLUMBA_OK;
+        node->counters.welcomes_early += connection->is_welcomed;
     }
 }

@@ -22,5 +22,9 @@ enum handshake_stranger {
 /* Greets back, and the connection is a client's or a node's; or refuses and ends it. */
 void handshake_hello(struct connection *connection, uint64_t asked_id,
                      const struct message_hello *hello);
+/* Greets a client back at once if it is going to be let in, which saves it a round trip. It takes
+ * no place and is refused nothing: both wait for the HELLO itself. */
+void handshake_foretold(struct connection *connection, uint64_t asked_id,
+                        const struct message_hello *hello);
 
 #endif

@@ -22,7 +22,7 @@ static void connection_accepted(struct connection *connection)
     unsent_bound(&connection->stream.tcp);
     uv_tcp_keepalive(&connection->stream.tcp, 1, NODE_KEEPALIVE_SECONDS);
     turn_begin(node);
-    if (!stream_start(&connection->stream, false)) {
+    if (!stream_start(&connection->stream, NULL)) {
         stream_close(&connection->stream);
         return;
     }

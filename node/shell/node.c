@@ -579,6 +579,7 @@ enum columba_error node_create(const struct node_options *options, struct node *
     list_init(&node->connections.nodes);
     list_init(&node->connections.resumable);
     node->connections.greeted = handshake_hello;
+    node->connections.foretold = handshake_foretold;
     node->connections.asked = admin_handle;
     signal(SIGPIPE, SIG_IGN);
     enum columba_error error = node_open(node, options, out_text);

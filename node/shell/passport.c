@@ -93,7 +93,7 @@ static bool identity_look(struct node *node)
         return false;
     }
     node->streams.options.identity = passport_of(node);
-    memset(node->streams.last_issuer, 0, sizeof node->streams.last_issuer);
+    memo_wipe(&node->streams.memo);
     log_info(node->log, "identity", "%s: read anew", node->config->identity);
     return true;
 }

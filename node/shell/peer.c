@@ -96,7 +96,7 @@ static void connected(uv_connect_t *connect, int status)
     uv_tcp_keepalive(&peer->stream.tcp, 1, NODE_KEEPALIVE_SECONDS);
     peer->state = PEER_GREETING;
     turn_begin(node);
-    if (!stream_start(&peer->stream, true)) {
+    if (!stream_start(&peer->stream, &node->topology->nodes[peer->index].host_id)) {
         peer_lost(peer, "out of memory, or it closed the connection");
         return;
     }

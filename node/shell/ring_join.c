@@ -157,7 +157,7 @@ static enum columba_error channel_open(struct talk *talk)
             return error;
         }
         enum channel_result result =
-            channel_greet(&talk->channel, slice_of(record, record_bytes), said, &size);
+            channel_greet(&talk->channel, slice_of(record, record_bytes), said, &size, NULL);
         if (result != CHANNEL_FINE) {
             return fail(talk, ERR_UNTRUSTED, channel_result_text(result));
         }

@@ -6,6 +6,19 @@
 
 #include "node/shell/stream_parts.h"
 
+static bool memo_make(struct memo *memo, uint32_t count)
+{
+    *memo = (struct memo){.rows = calloc(count, sizeof *memo->rows), .count = count};
+    return memo->rows != NULL;
+}
+
+static void memo_free(struct memo *memo)
+{
+    memo_wipe(memo);
+    free(memo->rows);
+    *memo = (struct memo){0};
+}
+
 enum columba_error stream_shared_init(struct stream_shared *shared,
                                       const struct stream_options *options)
 {
@@ -14,7 +27,9 @@ enum columba_error stream_shared_init(struct stream_shared *shared,
     list_init(&shared->watched);
     list_init(&shared->stalled);
     shared->read_buffer = malloc(STREAM_COPIED_BYTES + STREAM_READ_BYTES);
-    return shared->read_buffer == NULL ? ERR_NO_MEMORY : COLUMBA_OK;
+    bool has_memos = options->identity == NULL || (memo_make(&shared->memo, STREAM_MEMO_ROWS) &&
+                                                   memo_make(&shared->met, STREAM_MET_ROWS));
+    return shared->read_buffer != NULL && has_memos ? COLUMBA_OK : ERR_NO_MEMORY;
 }
 
 void stream_shared_clear(struct stream_shared *shared)
@@ -23,6 +38,8 @@ void stream_shared_clear(struct stream_shared *shared)
         return;
     }
     free(shared->read_buffer);
+    memo_free(&shared->memo);
+    memo_free(&shared->met);
     buffer_pool_clear(&shared->buffers);
     shared->read_buffer = NULL;
 }
@@ -37,9 +54,9 @@ enum columba_error stream_init(struct stream *stream, struct stream_shared *shar
     return uv_tcp_init(shared->options.loop, &stream->tcp) == 0 ? COLUMBA_OK : ERR_NO_MEMORY;
 }
 
-bool stream_start(struct stream *stream, bool is_initiator)
+bool stream_start(struct stream *stream, const struct id *called)
 {
-    if (stream->shared->options.identity != NULL && !stream_channel_begin(stream, is_initiator)) {
+    if (stream->shared->options.identity != NULL && !stream_channel_begin(stream, called)) {
         return false;
     }
     stream_reading_start(stream);

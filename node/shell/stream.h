@@ -43,6 +43,10 @@
 /* A partial frame that will be no longer than this is copied in front of the next read. */
 #define STREAM_COPIED_BYTES (8u * KIB)
 _Static_assert(CHANNEL_RECORD_MAX_BYTES <= STREAM_COPIED_BYTES, "a partial record is copied, too");
+/* Rows of the memos, 64 bytes each. A device that comes back takes two: its signature, and the
+ * secret of its key and ours. Nodes have room to spare, so that none is forgotten. */
+#define STREAM_MEMO_ROWS 32768u
+#define STREAM_MET_ROWS (4u * NODES_MAX)
 /* How long the other side has for reading our last words. */
 #define STREAM_LINGER_MS 2000u
 
@@ -53,6 +57,9 @@ enum stream_state { STREAM_OPEN, STREAM_FLUSHING, STREAM_LINGERING, STREAM_CLOSE
 struct stream_table {
     /* A whole frame with a right checksum; the payload is valid until this returns. */
     void (*frame)(struct stream *stream, const struct frame *frame, struct slice payload);
+    /* A frame that the other side says it is going to send first. That may be a recording: it may
+     * be answered, and nothing else. May be NULL. */
+    void (*foretold)(struct stream *stream, const struct frame *frame, struct slice payload);
     /* The input makes no sense any more (malformed, too large, another format, …), or it timed out:
      * the owner answers and ends the stream. */
     void (*broken)(struct stream *stream, enum columba_error error, const char *text);
@@ -118,8 +125,9 @@ struct stream_options {
 /* What all streams of a node share. */
 struct stream_shared {
     struct stream_options options;
-    uint8_t *read_buffer;                   /* STREAM_COPIED_BYTES + STREAM_READ_BYTES */
-    uint8_t last_issuer[CERTIFICATE_BYTES]; /* trust/certificate.h */
+    uint8_t *read_buffer; /* STREAM_COPIED_BYTES + STREAM_READ_BYTES */
+    struct memo memo; /* both as in struct channel_setup; without an identity they have no rows */
+    struct memo met;
     struct buffer_pool buffers;
     struct list dirty;
     struct list watched;
@@ -135,8 +143,9 @@ void stream_shared_clear(struct stream_shared *shared);
  * called. */
 enum columba_error stream_init(struct stream *stream, struct stream_shared *shared,
                                const struct stream_table *table, enum intake_side side);
-/* The socket is connected. False: there is no memory, or it was lost at once. */
-bool stream_start(struct stream *stream, bool is_initiator);
+/* The socket is connected: by us to this host, or (NULL) by the other side. False: there is no
+ * memory, or it was lost at once. */
+bool stream_start(struct stream *stream, const struct id *called);
 /* It has turned out to be another side's. */
 void stream_side_set(struct stream *stream, enum intake_side side);
 

@@ -18,17 +18,19 @@ static bool greeting_send(struct stream *stream, const uint8_t *bytes, size_t si
     return uv_try_write((uv_stream_t *)&stream->tcp, &all, 1) == (int)size;
 }
 
-bool stream_channel_begin(struct stream *stream, bool is_initiator)
+bool stream_channel_begin(struct stream *stream, const struct id *called)
 {
     const struct stream_options *options = &stream->shared->options;
     uint8_t fresh[NOISE_KEY_BYTES];
     uint8_t greeting[CHANNEL_GREETING_MAX_BYTES];
     const struct channel_setup setup = {
         .identity = options->identity,
-        .is_initiator = is_initiator,
+        .is_initiator = called != NULL,
         .now_ms = *options->unix_ms,
         .fresh_secret = fresh,
-        .last_issuer = stream->shared->last_issuer,
+        .memo = &stream->shared->memo,
+        .met = &stream->shared->met,
+        .whom = called != NULL ? *called : (struct id){{0}},
     };
     COLUMBA_ASSERT(stream->channel == NULL);
     stream->channel = malloc(sizeof *stream->channel);
@@ -47,7 +49,7 @@ static void channel_refuse(struct stream *stream, enum channel_result result)
     const char *text = channel_result_text(result);
     stream_counters(stream)->channels_refused++;
     if (!stream->channel->is_open) {
-        if (result == CHANNEL_PLAIN && !stream->channel->handshake.is_initiator) {
+        if (result == CHANNEL_PLAIN && !stream->channel->is_initiator) {
             text = "this node takes encrypted connections only: name the cluster's identity in "
                    "COLUMBA_IDENTITY, or with --identity";
         }
@@ -56,16 +58,41 @@ static void channel_refuse(struct stream *stream, enum channel_result result)
     stream->table->broken(stream, ERR_UNTRUSTED, text);
 }
 
+/* What is not one whole frame is left aside: if it is ever said, it is refused then. */
+static void early_take(struct stream *stream, const struct channel_early *early)
+{
+    struct frame frame;
+    if (stream->table->foretold == NULL || early->size < FRAME_HEADER_BYTES ||
+        frame_header_decode(early->bytes, &frame) != COLUMBA_OK ||
+        frame.payload_bytes != early->size - FRAME_HEADER_BYTES) {
+        return;
+    }
+    stream->table->foretold(stream, &frame,
+                            slice_of(early->bytes + FRAME_HEADER_BYTES, frame.payload_bytes));
+}
+
+static void channel_opened(struct stream *stream, const struct channel_early *early)
+{
+    enum noise_pattern pattern = stream->channel->pattern;
+    stream_counters(stream)->channels_by_known_keys += pattern == NOISE_IK || pattern == NOISE_KK;
+    stream_counters(stream)->channels_fallen_back += pattern == NOISE_XX_FALLBACK;
+    if (stream->output.size > 0 && list_is_empty(&stream->dirty)) {
+        list_append(&stream->shared->dirty, &stream->dirty);
+    }
+    early_take(stream, early);
+}
+
 static enum channel_result greeting_take(struct stream *stream, struct slice record)
 {
     uint8_t answer[CHANNEL_GREETING_MAX_BYTES];
+    struct channel_early early;
     size_t size;
-    enum channel_result result = channel_greet(stream->channel, record, answer, &size);
+    enum channel_result result = channel_greet(stream->channel, record, answer, &size, &early);
     if (result == CHANNEL_FINE && !greeting_send(stream, answer, size)) {
         return CHANNEL_UNKNOWN;
     }
-    if (stream->channel->is_open && stream->output.size > 0 && list_is_empty(&stream->dirty)) {
-        list_append(&stream->shared->dirty, &stream->dirty);
+    if (stream->channel->is_open) {
+        channel_opened(stream, &early);
     }
     return result;
 }

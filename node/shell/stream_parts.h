@@ -44,7 +44,7 @@ void stream_fail(struct stream *stream, int uv_error);
 /* ---- stream_channel.c ---- */
 
 /* False: it cannot be begun. */
-bool stream_channel_begin(struct stream *stream, bool is_initiator);
+bool stream_channel_begin(struct stream *stream, const struct id *called);
 /* Opens the whole records among `size` bytes where they lie and keeps what is left. What they said
  * lies together. False: the stream has ended. */
 bool stream_unseal(struct stream *stream, uint8_t *bytes, size_t size, struct slice *out_plain);

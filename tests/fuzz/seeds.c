@@ -19,8 +19,7 @@
 #include "proto/codec.h"
 #include "proto/content.h"
 #include "tests/unit/message_samples.h"
-#include "tests/unit/trust_cast.h"
-#include "trust/channel.h"
+#include "tests/unit/channel_line.h"
 #include "trust/enrolment.h"
 
 #define SEED_MAX_BYTES 8192u
@@ -260,19 +259,27 @@ static void seeds_of_the_core(void)
     seed("core", 4, slice_of(spoils, sizeof spoils));
 }
 
-/* channel: what comes first says fuzz_channel.c; identity: a file's text; enrolment: a line. */
+/* Each true message, behind the byte that fuzz_channel.c takes for its place. */
+static void seeds_of_channels(void)
+{
+    for (enum line_way way = 0; way < LINE_WAYS; way++) {
+        struct line line;
+        line_prepare(&line, way);
+        for (line_begin(&line); line.size > 0; line_pass(&line)) {
+            uint8_t bytes[1 + CHANNEL_GREETING_MAX_BYTES] = {
+                (uint8_t)(way * LINE_STEPS + line.passed)};
+            memcpy(bytes + 1, line.bytes, line.size);
+            seed("channel", bytes[0], slice_of(bytes, 1 + line.size));
+        }
+    }
+}
+
+/* identity: a file's text; enrolment: a line. */
 static void seeds_of_trust(void)
 {
     struct identity cluster = trust_cluster(1);
     struct identity ada = trust_somebody(&cluster, CERTIFICATE_USER, "ada", 0);
-    const uint8_t fresh[NOISE_KEY_BYTES] = {8};
-    const struct channel_setup setup = {
-        .identity = &ada, .is_initiator = true, .fresh_secret = fresh};
-    struct channel channel;
-    uint8_t bytes[1 + CHANNEL_GREETING_MAX_BYTES] = {0};
     char text[IDENTITY_FILE_MAX_BYTES];
-    size_t size = channel_begin(&channel, &setup, bytes + 1);
-    seed("channel", 0, slice_of(bytes, 1 + size));
     identity_format(&ada, "ada", text);
     seed("identity", 0, slice_of_text(text));
     struct identity next = trust_next(&cluster, 9000);
@@ -326,6 +333,7 @@ int main(int argc, char **argv)
     seeds_of_manifests();
     seeds_of_file_headers();
     seeds_of_the_core();
+    seeds_of_channels();
     seeds_of_trust();
     return 0;
 }

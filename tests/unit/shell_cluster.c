@@ -327,7 +327,7 @@ void shell_client_adopt(struct shell_client *client, int connected)
     setsockopt(client->socket, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
 }
 
-void shell_client_open(struct shell_client *client, uint16_t port)
+void shell_client_open_plainly(struct shell_client *client, uint16_t port)
 {
     struct sockaddr_in address = {
         .sin_family = AF_INET, .sin_port = htons(port), .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
@@ -335,6 +335,11 @@ void shell_client_open(struct shell_client *client, uint16_t port)
     assert_true(client->socket >= 0);
     assert_int_equal(
         connect(client->socket, (struct sockaddr *)&address, (socklen_t)sizeof address), 0);
+}
+
+void shell_client_open(struct shell_client *client, uint16_t port)
+{
+    shell_client_open_plainly(client, port);
     if (sealed_is_on()) {
         struct identity tester = sealed_tester();
         client->sealed = sealed_begin(client->socket, &tester);

@@ -82,6 +82,8 @@ struct shell_client {
 int shell_socket_bound(uint32_t host, uint16_t port);
 /* Takes over a socket that is connected. */
 void shell_client_adopt(struct shell_client *client, int connected);
+/* Connects, and does not shake hands either. */
+void shell_client_open_plainly(struct shell_client *client, uint16_t port);
 /* Connects without a greeting. */
 void shell_client_open(struct shell_client *client, uint16_t port);
 /* Connects and greets. */

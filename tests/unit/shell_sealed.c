@@ -9,13 +9,14 @@
 #include <cmocka.h>
 
 #include "tests/unit/trust_cast.h"
-#include "trust/channel.h"
 
 struct sealed {
     struct channel channel;
     uint8_t opened[CHANNEL_RECORD_MAX_BYTES]; /* of one record, and how much of it was taken */
     size_t size;
     size_t taken;
+    uint8_t recording[CHANNEL_GREETING_MAX_BYTES];
+    size_t recorded;
 };
 
 bool sealed_is_on(void)
@@ -66,25 +67,35 @@ struct identity sealed_tester(void)
     return trust_somebody(&cluster, CERTIFICATE_OPERATOR, "tester", 0);
 }
 
+static void sent_note(struct sealed *sealed, const uint8_t *bytes, size_t size)
+{
+    if (size <= sizeof sealed->recording - sealed->recorded) {
+        memcpy(sealed->recording + sealed->recorded, bytes, size);
+        sealed->recorded += size;
+    }
+}
+
 /* What is there to say next, and the answer to it. */
 static bool greeting_pass(struct sealed *sealed, int socket, uint8_t *record, size_t *size)
 {
     uint8_t answer[CHANNEL_GREETING_MAX_BYTES];
     assert_int_equal(send(socket, record, *size, MSG_NOSIGNAL), *size);
+    sent_note(sealed, record, *size);
     if (record_receive(socket, record, size) != 1 ||
-        channel_greet(&sealed->channel, slice_of(record, *size), answer, size) != CHANNEL_FINE) {
+        channel_greet(&sealed->channel, slice_of(record, *size), answer, size, NULL) !=
+            CHANNEL_FINE) {
         return false;
     }
     memcpy(record, answer, *size);
     return true;
 }
 
-struct sealed *sealed_begin(int socket, const struct identity *identity)
+struct sealed *sealed_begin_with(int socket, struct channel_setup setup)
 {
     struct sealed *sealed = calloc(1, sizeof *sealed);
     uint8_t fresh[NOISE_KEY_BYTES], record[CHANNEL_RECORD_MAX_BYTES];
-    const struct channel_setup setup = {
-        .identity = identity, .is_initiator = true, .fresh_secret = fresh};
+    setup.is_initiator = true;
+    setup.fresh_secret = fresh;
     assert_non_null(sealed);
     randombytes_buf(fresh, sizeof fresh);
     size_t size = channel_begin(&sealed->channel, &setup, record);
@@ -95,7 +106,23 @@ struct sealed *sealed_begin(int socket, const struct identity *identity)
         }
     }
     assert_int_equal(send(socket, record, size, MSG_NOSIGNAL), size);
+    sent_note(sealed, record, size);
     return sealed;
+}
+
+struct sealed *sealed_begin(int socket, const struct identity *identity)
+{
+    return sealed_begin_with(socket, (struct channel_setup){.identity = identity});
+}
+
+enum noise_pattern sealed_pattern(const struct sealed *sealed)
+{
+    return sealed->channel.pattern;
+}
+
+struct slice sealed_recording(const struct sealed *sealed)
+{
+    return slice_of(sealed->recording, sealed->recorded);
 }
 
 void sealed_end(struct sealed *sealed)
@@ -110,6 +137,7 @@ void sealed_write(struct sealed *sealed, int socket, const void *bytes, size_t s
     const uint8_t *at = record;
     assert_non_null(record);
     channel_seal(&sealed->channel, slice_of(bytes, size), record);
+    sent_note(sealed, record, left);
     while (left > 0) {
         ssize_t written = send(socket, at, left, MSG_NOSIGNAL);
         if (written <= 0) {

@@ -10,7 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "trust/identity.h"
+#include "trust/channel.h"
 
 struct sealed;
 
@@ -22,6 +22,11 @@ void sealed_node_make(const char *name, const char *path);
 struct identity sealed_tester(void);
 /* On a socket that is connected. NULL: the other end did not take part. */
 struct sealed *sealed_begin(int socket, const struct identity *identity);
+/* The same, of one who remembers; `setup` needs no fresh secret. */
+struct sealed *sealed_begin_with(int socket, struct channel_setup setup);
+enum noise_pattern sealed_pattern(const struct sealed *sealed);
+/* What it has sent, as far as the first few hundred bytes go. */
+struct slice sealed_recording(const struct sealed *sealed);
 void sealed_end(struct sealed *sealed);
 void sealed_write(struct sealed *sealed, int socket, const void *bytes, size_t size);
 /* What recv would return. */

@@ -130,28 +130,35 @@ static void an_issuer_speaks_for_users_only(void **state)
     assert_int_equal(check(&ada, NOW_MS, &shown), CERTIFICATE_FOREIGN);
 }
 
-/* Its signature is verified once; its time is judged always. */
-static void an_issuer_is_remembered(void **state)
+/* A signature is verified once; all else is judged always. */
+static void only_signatures_are_remembered(void **state)
 {
     (void)state;
-    uint8_t last[CERTIFICATE_BYTES] = {0};
+    struct memo_row rows[MEMO_WAYS] = {0};
+    struct memo memo = {.rows = rows, .count = MEMO_WAYS};
     struct identity short_lived = trust_somebody(&cluster, CERTIFICATE_ISSUER, "short", NOW_MS + 2);
     struct identity ada = trust_somebody(&short_lived, CERTIFICATE_USER, "ada", 0);
-    struct credentials_judge judge = {
-        .cluster = &cluster.cluster, .now_ms = NOW_MS, .last_issuer = last};
+    const struct slice credentials = identity_credentials(&ada);
+    struct authority authority = cluster.cluster;
+    struct credentials_judge judge = {.cluster = &authority, .now_ms = NOW_MS, .memo = &memo};
     struct certificate shown;
     for (unsigned i = 0; i < 2; i++) {
-        assert_int_equal(credentials_check(identity_credentials(&ada), &judge, &shown),
-                         CERTIFICATE_FLAWLESS);
-        assert_memory_equal(last, ada.credentials + CERTIFICATE_BYTES, sizeof last);
+        assert_int_equal(credentials_check(credentials, &judge, &shown), CERTIFICATE_FLAWLESS);
+        assert_false(sodium_is_zero(rows[1].name.bytes, sizeof rows[1].name));
+        assert_true(sodium_is_zero(rows[2].name.bytes, sizeof rows[2].name));
     }
     judge.now_ms += 2;
-    assert_int_equal(credentials_check(identity_credentials(&ada), &judge, &shown),
-                     CERTIFICATE_EXPIRED);
+    assert_int_equal(credentials_check(credentials, &judge, &shown), CERTIFICATE_EXPIRED);
     judge.now_ms = NOW_MS;
-    ada.credentials[CERTIFICATE_BYTES + 20] ^= 1; /* one that is only like it */
-    assert_int_equal(credentials_check(identity_credentials(&ada), &judge, &shown),
-                     CERTIFICATE_FOREIGN);
+    /* One that is only like it, another signer, another cluster; twice, as a failure is not kept.
+     */
+    uint8_t *const changed[] = {&ada.credentials[20], &ada.credentials[CERTIFICATE_BYTES - 1],
+                                authority.key, authority.name};
+    for (unsigned i = 0; i < 2 * 4; i++) {
+        *changed[i / 2] ^= 1;
+        assert_int_equal(credentials_check(credentials, &judge, &shown), CERTIFICATE_FOREIGN);
+        *changed[i / 2] ^= 1;
+    }
 }
 
 /* ---- when the cluster's key is changed ---- */
@@ -254,7 +261,7 @@ int main(void)
         cmocka_unit_test(another_clusters_do_not_count),
         cmocka_unit_test(a_certificate_ends),
         cmocka_unit_test(an_issuer_speaks_for_users_only),
-        cmocka_unit_test(an_issuer_is_remembered),
+        cmocka_unit_test(only_signatures_are_remembered),
         cmocka_unit_test(who_may_not_sign_is_told),
         cmocka_unit_test(who_knows_one_of_the_keys_takes_the_other),
         cmocka_unit_test(a_stolen_key_counts_at_once_no_more),

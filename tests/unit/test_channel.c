@@ -7,150 +7,259 @@
 
 #include <cmocka.h>
 
-#include "tests/unit/trust_cast.h"
-#include "trust/channel.h"
+#include "tests/unit/channel_line.h"
 
-#define NOW_MS 5000u
-
-static struct identity cluster, node, ada, anybody;
+#define NOW_MS LINE_NOW_MS
+#define PATTERN_AT (CHANNEL_HEADER_BYTES + 8u)
 
 static int setup(void **state)
 {
     (void)state;
-    cluster = trust_cluster(1);
-    node = trust_somebody(&cluster, CERTIFICATE_NODE, "node1", 0);
-    ada = trust_somebody(&cluster, CERTIFICATE_USER, "ada", NOW_MS + 1);
-    anybody = trust_anybody(&cluster);
     return sodium_init() < 0 ? -1 : 0;
 }
 
-/* Two ends, and what is on the way from the one that spoke last. */
-struct line {
-    struct channel client, server;
-    uint8_t bytes[CHANNEL_GREETING_MAX_BYTES];
+/* What one seals, the other opens. */
+static bool is_heard(struct channel *from, struct channel *to)
+{
+    uint8_t record[CHANNEL_OVERHEAD_BYTES + 2];
     size_t size;
-};
-
-static void line_begin(struct line *line, const struct identity *client,
-                       const struct identity *server, uint64_t now_ms)
-{
-    const uint8_t one[NOISE_KEY_BYTES] = {8, 1, 1}, two[NOISE_KEY_BYTES] = {8, 1, 2};
-    struct channel_setup begin = {.identity = server, .now_ms = now_ms, .fresh_secret = two};
-    assert_int_equal(channel_begin(&line->server, &begin, line->bytes), 0);
-    begin = (struct channel_setup){.identity = client, .is_initiator = true, .fresh_secret = one};
-    line->size = channel_begin(&line->client, &begin, line->bytes);
+    channel_seal(from, slice_of_text("hi"), record);
+    return channel_unseal(to, slice_of(record, sizeof record), record + CHANNEL_HEADER_BYTES,
+                          &size) == CHANNEL_FINE;
 }
 
-static enum channel_result line_pass(struct line *line, struct channel *to)
+static void line_open(struct line *line, enum line_way way)
 {
-    uint8_t answer[CHANNEL_GREETING_MAX_BYTES];
-    size_t size;
-    struct slice record = slice_of(line->bytes, line->size);
-    assert_int_equal(channel_record_bytes(record), record.size);
-    enum channel_result result = channel_greet(to, record, answer, &size);
-    if (result == CHANNEL_FINE) {
-        memcpy(line->bytes, answer, size);
-        line->size = size;
-    }
-    return result;
+    line_prepare(line, way);
+    assert_int_equal(line_shake(line), CHANNEL_FINE);
 }
 
-static void line_open(struct line *line, const struct identity *client)
+static void is_shown(const struct channel *channel, const struct identity *identity)
 {
-    line_begin(line, client, &node, NOW_MS);
-    assert_int_equal(line_pass(line, &line->server), CHANNEL_FINE);
-    assert_int_equal(line_pass(line, &line->client), CHANNEL_FINE);
-    assert_int_equal(line_pass(line, &line->server), CHANNEL_FINE);
-    assert_true(line->client.is_open && line->server.is_open);
-    assert_int_equal(line->size, 0);
+    struct certificate own;
+    assert_true(certificate_view(identity->credentials, &own));
+    assert_int_equal(channel->flaw, CERTIFICATE_FLAWLESS);
+    assert_int_equal(channel->other.kind, own.kind);
+    assert_true(id_equal(&channel->other.subject, &own.subject));
 }
 
-static void both_ends_know_each_other(void **state)
+static void both_ends_know_each_other_in_every_way(void **state)
 {
     (void)state;
+    for (enum line_way way = 0; way < LINE_WAYS; way++) {
+        struct line line;
+        line_open(&line, way);
+        assert_int_equal(line.client.channel.pattern, line_patterns[way]);
+        assert_int_equal(line.server.channel.pattern, line_patterns[way]);
+        assert_int_equal(line.passed, way == LINE_IK || way == LINE_KK ? 2 : 3);
+        is_shown(&line.client.channel, &line.server.identity);
+        is_shown(&line.server.channel, &line.client.identity);
+        assert_true(is_heard(&line.client.channel, &line.server.channel));
+        assert_true(is_heard(&line.server.channel, &line.client.channel));
+        assert_true(line.client.channel.is_proven && line.server.channel.is_proven);
+    }
+}
+
+static void a_key_that_was_shown_is_used_the_next_time(void **state)
+{
+    (void)state;
+    for (enum line_way way = 0; way < LINE_WAYS; way++) {
+        struct line line;
+        line_open(&line, way);
+        assert_int_equal(line_shake(&line), CHANNEL_FINE);
+        assert_int_equal(line.client.channel.pattern, way < LINE_KK ? NOISE_IK : NOISE_KK);
+        assert_true(is_heard(&line.client.channel, &line.server.channel));
+    }
+}
+
+static void only_an_ik_says_anything_early(void **state)
+{
+    (void)state;
+    static const uint8_t longest[CHANNEL_EARLY_MAX_BYTES + 1];
     struct line line;
-    struct id host = id_of_name(ID_HOST, slice_of_text("node1"));
-    struct id user = id_of_name(ID_USER, slice_of_text("ada"));
-    line_open(&line, &ada);
-    assert_int_equal(line.client.other.kind, CERTIFICATE_NODE);
-    assert_true(id_equal(&line.client.other.subject, &host));
-    assert_int_equal(line.server.other.kind, CERTIFICATE_USER);
-    assert_true(id_equal(&line.server.other.subject, &user));
+    for (enum line_way way = 0; way < LINE_WAYS; way++) {
+        line_prepare(&line, way);
+        line_begin(&line);
+        assert_null(memmem(line.bytes, line.size, line.early.data, line.early.size));
+        assert_int_equal(line_pass(&line), CHANNEL_FINE);
+        assert_int_equal(line.heard.size, way == LINE_IK ? line.early.size : 0);
+        assert_memory_equal(line.heard.bytes, line.early.data, line.heard.size);
+    }
+    for (size_t size = CHANNEL_EARLY_MAX_BYTES; size <= sizeof longest; size++) {
+        line_prepare(&line, LINE_IK);
+        line.early = slice_of(longest, size);
+        line.client.identity.credentials_bytes = CREDENTIALS_MAX_BYTES;
+        line_begin(&line);
+        assert_int_equal(line_pass(&line), CHANNEL_FINE);
+        assert_int_equal(line.heard.size, size == sizeof longest ? 0 : size);
+    }
 }
 
 static void one_may_stay_unknown(void **state)
 {
     (void)state;
     struct line line;
-    line_open(&line, &anybody);
-    assert_int_equal(line.server.other.kind, CERTIFICATE_NONE);
-    assert_int_equal(line.server.flaw, CERTIFICATE_FLAWLESS);
+    line_prepare(&line, LINE_XX);
+    line.client.identity.credentials_bytes = 0;
+    assert_int_equal(line_shake(&line), CHANNEL_FINE);
+    assert_int_equal(line.server.channel.other.kind, CERTIFICATE_NONE);
+    assert_int_equal(line.server.channel.flaw, CERTIFICATE_FLAWLESS);
 }
 
+/* Also where the certificate itself is remembered as a good one. */
 static void somebody_elses_certificate_is_worth_nothing(void **state)
 {
     (void)state;
-    struct line line;
-    struct identity thief = ada;
-    thief.pair = anybody.pair;
-    line_open(&line, &thief);
-    assert_int_equal(line.server.other.kind, CERTIFICATE_NONE);
-    assert_int_equal(line.server.flaw, CERTIFICATE_FOREIGN);
+    for (enum line_way way = 0; way < LINE_WAYS; way++) {
+        struct line line;
+        line_prepare(&line, way);
+        noise_pair_init(&line.client.identity.pair, (const uint8_t[NOISE_KEY_BYTES]){8, 6, 6});
+        assert_int_equal(line_shake(&line), CHANNEL_FINE);
+        assert_int_equal(line.server.channel.other.kind, CERTIFICATE_NONE);
+        assert_int_equal(line.server.channel.flaw, CERTIFICATE_FOREIGN);
+    }
 }
 
-static void an_expired_certificate_is_told_apart(void **state)
+/* Both were good when the two met last. */
+static void certificates_end_in_every_way(void **state)
+{
+    (void)state;
+    for (enum line_way way = 0; way < LINE_WAYS; way++) {
+        struct line line;
+        line_prepare(&line, way);
+        line.now_ms = NOW_MS + 1;
+        assert_int_equal(line_shake(&line), CHANNEL_FINE);
+        assert_int_equal(line.server.channel.flaw, CERTIFICATE_EXPIRED);
+        assert_int_equal(line.server.channel.other.kind, CERTIFICATE_NONE);
+        assert_non_null(strstr(channel_node_flaw(&line.client.channel), "expired"));
+    }
+}
+
+static void who_is_no_node_is_not_remembered(void **state)
 {
     (void)state;
     struct line line;
-    line_begin(&line, &ada, &node, NOW_MS + 1);
-    assert_int_equal(line_pass(&line, &line.server), CHANNEL_FINE);
-    assert_int_equal(line_pass(&line, &line.client), CHANNEL_FINE);
-    assert_int_equal(line_pass(&line, &line.server), CHANNEL_FINE);
-    assert_int_equal(line.server.flaw, CERTIFICATE_EXPIRED);
-    assert_int_equal(line.server.other.kind, CERTIFICATE_NONE);
+    line_prepare(&line, LINE_XX);
+    line.server.identity = line.client.identity;
+    for (unsigned i = 0; i < 2; i++) {
+        assert_int_equal(line_shake(&line), CHANNEL_FINE);
+        assert_int_equal(line.client.channel.pattern, NOISE_XX);
+    }
 }
 
-/* Whoever sits between and passes the connection on to a cluster of his own. */
+/* Whoever sits between and passes the connection on to another cluster; even to a node that has the
+ * very same key there. */
 static void another_cluster_cannot_answer(void **state)
 {
     (void)state;
+    const struct identity other = trust_cluster(2);
     struct line line;
-    struct identity other = trust_cluster(2);
-    struct identity foreign = trust_somebody(&other, CERTIFICATE_NODE, "node1", 0);
-    line_begin(&line, &ada, &foreign, NOW_MS);
-    assert_int_equal(line_pass(&line, &line.server), CHANNEL_FINE);
-    assert_int_equal(line_pass(&line, &line.client), CHANNEL_NOT_GENUINE);
-    /* Not even if it knows the key that is asked for: it has no certificate by it. */
-    foreign.cluster = cluster.cluster;
-    line_begin(&line, &ada, &foreign, NOW_MS);
-    assert_int_equal(line_pass(&line, &line.server), CHANNEL_FINE);
-    assert_int_equal(line_pass(&line, &line.client), CHANNEL_FINE);
-    assert_int_equal(line.client.flaw, CERTIFICATE_FOREIGN);
-    assert_int_equal(line.client.other.kind, CERTIFICATE_NONE);
+    for (enum line_way way = 0; way < LINE_WAYS; way++) {
+        line_prepare(&line, way);
+        line.server.identity.cluster = other.cluster;
+        assert_int_equal(line_shake(&line), CHANNEL_NOT_GENUINE);
+        assert_false(line.client.channel.is_open || line.server.channel.is_open);
+        assert_int_equal(line.heard.size, 0);
+        /* Nor if it knows the name that is asked for: it has no certificate by it. */
+        line_prepare(&line, way);
+        memcpy(line.server.identity.credentials,
+               trust_somebody(&other, CERTIFICATE_NODE, "node1", 0).credentials, CERTIFICATE_BYTES);
+        assert_int_equal(line_shake(&line), CHANNEL_FINE);
+        assert_int_equal(line.client.channel.flaw, CERTIFICATE_FOREIGN);
+        assert_int_equal(line.client.channel.other.kind, CERTIFICATE_NONE);
+    }
 }
 
-static void another_version_is_not_spoken(void **state)
+/* One byte of the message with this number is set to something else on its way. */
+static void is_noticed(const struct line *prepared, unsigned message, size_t at, uint8_t value)
+{
+    struct line line = *prepared;
+    enum channel_result result = CHANNEL_FINE;
+    line_begin(&line);
+    while (result == CHANNEL_FINE && line.size > 0) {
+        if (line.passed == message) {
+            if (at >= line.size || line.bytes[at] == value) {
+                return;
+            }
+            line.bytes[at] = value;
+        }
+        result = line_pass(&line);
+    }
+    if (line.passed > message && (result == CHANNEL_FINE || line.server.channel.is_proven)) {
+        fail_msg("byte %zu of message %u can be set to %u", at, message, value);
+    }
+}
+
+static void no_other_version_or_pattern_can_be_forced(void **state)
+{
+    (void)state;
+    for (enum line_way way = 0; way < LINE_WAYS; way++) {
+        struct line line;
+        line_prepare(&line, way);
+        for (uint8_t number = 0; number <= 5; number++) {
+            is_noticed(&line, 0, PATTERN_AT - 1, number);
+            is_noticed(&line, 0, PATTERN_AT, number);
+            is_noticed(&line, 1, CHANNEL_HEADER_BYTES, number);
+        }
+    }
+}
+
+/* Who cuts a first message down to an XX gets an answer that is nearly a fallback's. */
+static void an_xx_does_not_pass_for_a_fallback(void **state)
 {
     (void)state;
     struct line line;
-    line_begin(&line, &ada, &node, NOW_MS);
-    line.bytes[CHANNEL_HEADER_BYTES + 7]++;
-    assert_int_equal(line_pass(&line, &line.server), CHANNEL_UNKNOWN);
+    line_prepare(&line, LINE_IK);
+    line_begin(&line);
+    line.size = PATTERN_AT + 1 + NOISE_KEY_BYTES;
+    memcpy(line.bytes, (const uint8_t[]){0x80, (uint8_t)(line.size - CHANNEL_HEADER_BYTES)}, 2);
+    line.bytes[PATTERN_AT] = 1;
+    assert_int_equal(line_pass(&line), CHANNEL_FINE);
+    line.bytes[CHANNEL_HEADER_BYTES] = 4;
+    assert_int_equal(line_pass(&line), CHANNEL_NOT_GENUINE);
 }
 
+/* A first message that was spoilt makes the responder fall back, and the initiator sees why. The
+ * step is shorter than any part of a message. */
 static void what_is_altered_in_the_handshake_ends_it(void **state)
 {
     (void)state;
-    for (size_t at = CHANNEL_HEADER_BYTES;; at++) {
+    for (enum line_way way = 0; way < LINE_WAYS; way++) {
         struct line line;
-        line_begin(&line, &ada, &node, NOW_MS);
-        assert_int_equal(line_pass(&line, &line.server), CHANNEL_FINE);
-        assert_int_equal(line_pass(&line, &line.client), CHANNEL_FINE);
-        if (at == line.size) {
-            return;
+        line_prepare(&line, way);
+        for (unsigned message = 0; message < 3; message++) {
+            for (size_t at = CHANNEL_HEADER_BYTES; at < 260; at += 15) {
+                is_noticed(&line, message, at, 0x55);
+            }
         }
-        line.bytes[at] ^= 1;
-        assert_int_equal(line_pass(&line, &line.server), CHANNEL_NOT_GENUINE);
+    }
+}
+
+/* All that the initiator said is said again, to a responder that has another fresh key. */
+static void a_recording_proves_nobody(void **state)
+{
+    (void)state;
+    for (enum line_way way = 0; way < LINE_WAYS; way++) {
+        struct line line, again;
+        uint8_t third[CHANNEL_GREETING_MAX_BYTES];
+        size_t size;
+        line_prepare(&line, way);
+        line_begin(&line);
+        again = line;
+        again.server.fresh[1]++;
+        line_end_begin(&again, &again.server, third);
+        assert_int_equal(line_pass(&line), CHANNEL_FINE);
+        assert_int_equal(line_pass(&line), CHANNEL_FINE);
+        assert_int_equal(line_pass(&again), CHANNEL_FINE);
+        if (again.server.channel.is_open) {
+            assert_false(is_heard(&line.client.channel, &again.server.channel));
+            assert_false(is_heard(&again.server.channel, &line.client.channel));
+        } else {
+            assert_int_equal(channel_greet(&again.server.channel, slice_of(line.bytes, line.size),
+                                           third, &size, NULL),
+                             CHANNEL_NOT_GENUINE);
+        }
+        assert_false(again.server.channel.is_proven);
     }
 }
 
@@ -158,13 +267,15 @@ static void plain_speech_is_recognised(void **state)
 {
     (void)state;
     struct line line;
-    line_begin(&line, &ada, &node, NOW_MS);
+    line_prepare(&line, LINE_XX);
+    line_begin(&line);
     static const uint8_t frame[] = {0, 0, 0, 20, 1, 1};
     uint8_t answer[CHANNEL_GREETING_MAX_BYTES];
     size_t size, record = channel_record_bytes(slice_of(frame, sizeof frame));
     assert_int_equal(record, 2);
-    assert_int_equal(channel_greet(&line.server, slice_of(frame, record), answer, &size),
-                     CHANNEL_PLAIN);
+    assert_int_equal(
+        channel_greet(&line.server.channel, slice_of(frame, record), answer, &size, NULL),
+        CHANNEL_PLAIN);
 }
 
 static size_t pass_sealed(struct channel *from, struct channel *to, struct slice plain,
@@ -191,14 +302,16 @@ static void long_and_short_speech_passes_both_ways(void **state)
     (void)state;
     struct line line;
     static uint8_t plain[100000], sealed[110000];
-    randombytes_buf_deterministic(plain, sizeof plain, cluster.signing);
-    line_open(&line, &ada);
+    randombytes_buf_deterministic(plain, sizeof plain, (const uint8_t[randombytes_SEEDBYTES]){0});
+    line_open(&line, LINE_XX);
     static const size_t sizes[] = {0, 1, CHANNEL_PIECE_MAX_BYTES, CHANNEL_PIECE_MAX_BYTES + 1,
                                    sizeof plain};
     for (unsigned i = 0; i < sizeof sizes / sizeof sizes[0]; i++) {
         struct slice speech = slice_of(plain, sizes[i]);
-        assert_int_equal(pass_sealed(&line.client, &line.server, speech, sealed), sizes[i]);
-        assert_int_equal(pass_sealed(&line.server, &line.client, speech, sealed), sizes[i]);
+        assert_int_equal(pass_sealed(&line.client.channel, &line.server.channel, speech, sealed),
+                         sizes[i]);
+        assert_int_equal(pass_sealed(&line.server.channel, &line.client.channel, speech, sealed),
+                         sizes[i]);
     }
 }
 
@@ -207,24 +320,29 @@ static void keys_change_on_the_way(void **state)
     (void)state;
     struct line line;
     uint8_t first[NOISE_KEY_BYTES], sealed[64];
-    line_open(&line, &ada);
-    memcpy(first, line.client.sending.key, sizeof first);
+    line_open(&line, LINE_XX);
+    memcpy(first, line.client.channel.sending.key, sizeof first);
     for (uint64_t i = 0; i < CHANNEL_KEY_RECORDS + 1; i++) {
-        pass_sealed(&line.client, &line.server, slice_of_text("hello"), sealed);
+        pass_sealed(&line.client.channel, &line.server.channel, slice_of_text("hello"), sealed);
     }
-    assert_memory_not_equal(first, line.client.sending.key, sizeof first);
+    assert_memory_not_equal(first, line.client.channel.sending.key, sizeof first);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(both_ends_know_each_other),
+        cmocka_unit_test(both_ends_know_each_other_in_every_way),
+        cmocka_unit_test(a_key_that_was_shown_is_used_the_next_time),
+        cmocka_unit_test(only_an_ik_says_anything_early),
         cmocka_unit_test(one_may_stay_unknown),
         cmocka_unit_test(somebody_elses_certificate_is_worth_nothing),
-        cmocka_unit_test(an_expired_certificate_is_told_apart),
+        cmocka_unit_test(certificates_end_in_every_way),
+        cmocka_unit_test(who_is_no_node_is_not_remembered),
         cmocka_unit_test(another_cluster_cannot_answer),
-        cmocka_unit_test(another_version_is_not_spoken),
+        cmocka_unit_test(no_other_version_or_pattern_can_be_forced),
+        cmocka_unit_test(an_xx_does_not_pass_for_a_fallback),
         cmocka_unit_test(what_is_altered_in_the_handshake_ends_it),
+        cmocka_unit_test(a_recording_proves_nobody),
         cmocka_unit_test(plain_speech_is_recognised),
         cmocka_unit_test(long_and_short_speech_passes_both_ways),
         cmocka_unit_test(keys_change_on_the_way),

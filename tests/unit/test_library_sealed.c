@@ -4,6 +4,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 #include <columba.h>
@@ -148,12 +149,49 @@ static void a_token_gives_its_users_identity_once(void **state)
     ends(columba_token(service, &wish, &patient), COLUMBA_ERROR_INVALID, "there is none");
 }
 
+/* The node starts anew with the key of this number, and has answered the service. */
+static void node_return(uint8_t key)
+{
+    char text[IDENTITY_FILE_MAX_BYTES];
+    const struct identity signer = trust_cluster(1);
+    const struct identity node = trust_keyed(&signer, CERTIFICATE_NODE, "node0", 0, key);
+    shell_node_stop(&cluster.nodes[0]);
+    FILE *file = fopen(cluster.nodes[0].config.identity, "w");
+    identity_format(&node, "", text);
+    assert_true(file != NULL && fputs(text, file) >= 0 && fclose(file) == 0);
+    shell_node_start(&cluster.nodes[0]);
+    for (unsigned i = 0;; i++) {
+        struct columba_future *read = columba_cas_read(service, "any", &patient);
+        bool is_answered = columba_future_wait(read) == COLUMBA_ERROR_OK;
+        columba_future_destroy(read);
+        if (is_answered) {
+            return;
+        }
+        assert_true(i < 6000);
+        usleep(10000);
+    }
+}
+
+static void a_node_that_was_met_answers_sooner_and_may_change_its_key(void **state)
+{
+    (void)state;
+    const uint16_t port = cluster.nodes[0].port;
+    ends(columba_connect(service, &patient), COLUMBA_ERROR_OK, "");
+    node_return(1);
+    assert_true(shell_counter(port, "channels_fallen_back") > 0);
+    node_return(1);
+    assert_int_equal(shell_counter(port, "channels_fallen_back"), 0);
+    assert_true(shell_counter(port, "welcomes_early") > 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(what_takes_several_records_comes_back_whole, make, destroy),
         cmocka_unit_test_setup_teardown(a_node_of_another_cluster_is_told_nothing, make, destroy),
         cmocka_unit_test_setup_teardown(a_token_gives_its_users_identity_once, make, destroy),
+        cmocka_unit_test_setup_teardown(a_node_that_was_met_answers_sooner_and_may_change_its_key,
+                                        make, destroy),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

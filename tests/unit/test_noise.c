@@ -353,6 +353,32 @@ static void both_sides_change_the_key_together(void **state)
     assert_true(noise_open(&receiving, slice_of(NULL, 0), slice_of(sealed, 20), opened));
 }
 
+static void a_memo_forgets_one_for_each_that_has_no_room(void **state)
+{
+    (void)state;
+    struct memo_row rows[MEMO_WAYS] = {0};
+    struct memo memo = {.rows = rows, .count = MEMO_WAYS};
+    struct memo_name kept[MEMO_WAYS + 3];
+    unsigned found = 0;
+    for (uint8_t i = 0; i < MEMO_WAYS + 3; i++) {
+        const struct slice part = slice_of(&i, 1);
+        kept[i] = memo_name_of(MEMO_KEY, &part, 1);
+        memo_keep(&memo, &kept[i], (const uint8_t[MEMO_VALUE_BYTES]){0});
+        memo_keep(&memo, &kept[i], (const uint8_t[MEMO_VALUE_BYTES]){i});
+        assert_non_null(memo_find(&memo, &kept[i]));
+        const struct memo_name for_else = memo_name_of(MEMO_SECRET, &part, 1);
+        assert_null(memo_find(&memo, &for_else));
+    }
+    for (uint8_t i = 0; i < MEMO_WAYS + 3; i++) {
+        const uint8_t *value = memo_find(&memo, &kept[i]);
+        assert_true(value == NULL || value[0] == i);
+        found += value != NULL;
+    }
+    assert_int_equal(found, MEMO_WAYS);
+    memo_wipe(&memo);
+    assert_true(sodium_is_zero((const uint8_t *)rows, sizeof rows));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -365,6 +391,7 @@ int main(void)
         cmocka_unit_test(what_is_left_out_doubled_or_altered_is_noticed),
         cmocka_unit_test(the_longest_message_passes_in_place),
         cmocka_unit_test(both_sides_change_the_key_together),
+        cmocka_unit_test(a_memo_forgets_one_for_each_that_has_no_room),
     };
     return cmocka_run_group_tests(tests, setup, NULL);
 }

@@ -38,19 +38,10 @@ static int stop(void **state)
     return 0;
 }
 
-static void connect_plainly(struct shell_client *client)
-{
-    struct sockaddr_in address = {.sin_family = AF_INET,
-                                  .sin_port = htons(cluster.nodes[0].port),
-                                  .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-    shell_client_adopt(client, socket(AF_INET, SOCK_STREAM, 0));
-    assert_int_equal(connect(client->socket, (struct sockaddr *)&address, sizeof address), 0);
-}
-
 /* False: there is no channel between them. */
 static bool connect_as(struct shell_client *client, const struct identity *identity)
 {
-    connect_plainly(client);
+    shell_client_open_plainly(client, cluster.nodes[0].port);
     client->sealed = sealed_begin(client->socket, identity);
     return client->sealed != NULL;
 }
@@ -77,7 +68,7 @@ static void who_speaks_plainly_is_told_so(void **state)
 {
     (void)state;
     struct shell_client client;
-    connect_plainly(&client);
+    shell_client_open_plainly(&client, cluster.nodes[0].port);
     struct message answer = greet(&client, ROLE_CLIENT, 0);
     answer_is(&answer, ERR_UNTRUSTED, "COLUMBA_IDENTITY");
     shell_client_close(&client);

@@ -37,12 +37,11 @@ static inline struct identity trust_anybody(const struct identity *cluster)
     return made;
 }
 
-/* One whom `signer` has certified until then (0: for ever). */
-static inline struct identity trust_somebody(const struct identity *signer,
-                                             enum certificate_kind kind, const char *name,
-                                             uint64_t expires_ms)
+/* One whom `signer` has certified until then (0: for ever), with the key of this number … */
+static inline struct identity trust_keyed(const struct identity *signer, enum certificate_kind kind,
+                                          const char *name, uint64_t expires_ms, uint8_t key)
 {
-    const uint8_t seed[CERTIFY_SEED_BYTES] = {8, (uint8_t)kind, 2, (uint8_t)name[0]};
+    const uint8_t seed[CERTIFY_SEED_BYTES] = {8, (uint8_t)kind, 2, (uint8_t)name[0], key};
     const struct certify_wish wish = {.kind = kind,
                                       .name = slice_of_text(name),
                                       .issued_ms = TRUST_ISSUED_MS,
@@ -51,6 +50,14 @@ static inline struct identity trust_somebody(const struct identity *signer,
     bool is_made = certify(signer, &wish, seed, &made);
     COLUMBA_ASSERT(is_made);
     return made;
+}
+
+/* … or with its usual one. */
+static inline struct identity trust_somebody(const struct identity *signer,
+                                             enum certificate_kind kind, const char *name,
+                                             uint64_t expires_ms)
+{
+    return trust_keyed(signer, kind, name, expires_ms, 0);
 }
 
 #endif

@@ -24,14 +24,18 @@ void intake_greeting_give_back(struct intake *intake)
     intake->greetings--;
 }
 
-bool intake_place_take(struct intake *intake, enum intake_side side)
+bool intake_has_place(const struct intake *intake, enum intake_side side)
 {
     COLUMBA_ASSERT(side < INTAKE_SIDES);
-    struct intake_totals *now = &intake->sides[side];
-    if (now->connections >= intake->limits.sides[side].connections) {
+    return intake->sides[side].connections < intake->limits.sides[side].connections;
+}
+
+bool intake_place_take(struct intake *intake, enum intake_side side)
+{
+    if (!intake_has_place(intake, side)) {
         return false;
     }
-    now->connections++;
+    intake->sides[side].connections++;
     return true;
 }
 

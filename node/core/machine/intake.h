@@ -93,6 +93,7 @@ bool intake_greeting_take(struct intake *intake);
 void intake_greeting_give_back(struct intake *intake);
 /* It has said whose it is. False: that side has no place left, and the connection is refused. */
 bool intake_place_take(struct intake *intake, enum intake_side side);
+bool intake_has_place(const struct intake *intake, enum intake_side side);
 void intake_place_give_back(struct intake *intake, enum intake_side side);
 
 /* A request of `bytes` has come. COLUMBA_OK: it is under way, and the ticket is to be given back
