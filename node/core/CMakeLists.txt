@@ -26,6 +26,7 @@ function(columba_race_test name)
 endfunction()
 
 columba_unit_test(act_clock LIBS columba_core)
+columba_race_test(act_turns)
 columba_unit_test(cluster_view LIBS columba_core
     SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/ring_cluster.c)
 columba_race_test(first_wins)

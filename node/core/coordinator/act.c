@@ -90,6 +90,34 @@ static void channel_tell(struct core *core, struct op *op)
     fanout_begin(core, op, &order, NULL);
 }
 
+static void turn_end(struct core *core, struct op *op)
+{
+    op->ending = NULL;
+    latch_release(core, &op->act->turn);
+}
+
+/* What has waited for long is refused as it was: its asker may have asked for the opposite since.
+ */
+static void turn_begin(struct core *core, struct op *op)
+{
+    op->ending = turn_end;
+    if (core->now_ms > op->act->waits_until_ms) {
+        op_finish(core, op);
+    } else {
+        act_begin(core, op);
+    }
+}
+
+/* False: too many wait. */
+static bool turn_await(struct core *core, struct op *op)
+{
+    /* Not the conversation's own latch, which this node's replica takes for what it writes. */
+    struct id latch = op->act->conversation;
+    latch.bytes[0] ^= 0xffu;
+    op->act->waits_until_ms = core->now_ms + core->config.write_timeout_ms;
+    return latch_take(core, &op->act->turn, op, &latch, turn_begin);
+}
+
 /* Others changed the members since they were read: it is judged anew. False: often enough, or
  * nobody waits for it any more. */
 static bool act_again(struct core *core, struct op *op)
@@ -102,6 +130,9 @@ static bool act_again(struct core *core, struct op *op)
     op->may_be_applied = op->may_be_applied || op->status.outcome_unknown;
     act->rows_after = (struct id){{0}};
     act->heir = (struct act_subject){.name = {0}};
+    if (op->ending == NULL) {
+        return turn_await(core, op);
+    }
     act_begin(core, op);
     return true;
 }
@@ -114,6 +145,9 @@ static bool act_answer(struct core *core, struct op *op)
     members_cache_drop(&core->members, &op->act->conversation);
     if (error == ERR_STALE_MEMBERS && act_again(core, op)) {
         return false;
+    }
+    if (op->ending != NULL) {
+        turn_end(core, op);
     }
     op_reply_status(core, op);
     if (error != COLUMBA_OK) {

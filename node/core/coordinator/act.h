@@ -13,6 +13,9 @@
  * an act that was refused may come through (its outcome is unknown); then the greater version wins,
  * whole, for everybody. No two acts have one version.
  *
+ * The acts of one conversation that a coordinator has to judge anew take turns: side by side all
+ * but one would be refused again, each having read all members.
+ *
  * An act that makes a conversation larger than what is fanned out to makes it a channel, for good:
  * the row says since which version, and every member's inbox is told so. Members who come later are
  * told in the same way. Messages that were sent to the group still reach those who were in it
@@ -22,7 +25,7 @@
 #define COLUMBA_NODE_CORE_COORDINATOR_ACT_H
 
 #include "node/core/coordinator/member_row.h"
-#include "node/core/machine/op.h"
+#include "node/core/machine/latch.h"
 #include "proto/act.h"
 
 /* Somebody whom the act concerns. */
@@ -70,6 +73,8 @@ struct act {
     bool is_told;
     bool was_channel; /* or is a new one: of it those are told whom the act brought in */
     uint8_t tries;
+    struct latch_claim turn; /* among those that are judged anew */
+    uint64_t waits_until_ms; /* for it */
     struct invitations *invitations;
     /* An owner goes (heir.h). */
     bool takes_owner; /* by this attempt, or by an earlier one that may have come through */

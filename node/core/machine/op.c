@@ -125,6 +125,11 @@ struct op *op_begin_coordinated(struct core *core)
 
 void op_end(struct core *core, struct op *op)
 {
+    if (op->ending != NULL) {
+        op_next *ending = op->ending;
+        op->ending = NULL;
+        ending(core, op);
+    }
     if (op->parting != NULL) {
         op_next *parting = op->parting;
         op->parting = NULL;

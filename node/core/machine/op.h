@@ -89,6 +89,7 @@ struct op {
     void (*read_done)(struct core *core, struct op *op, const struct event *event);
     op_next *committed; /* op->status.error says how */
     op_next *parting;   /* called once in place of its end; tail.h */
+    op_next *ending;    /* called once when its work is over, however that comes about */
     struct tail *tails; /* the oldest first */
 
     uint64_t connection; /* the asker; 0: nobody waits */
