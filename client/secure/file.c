@@ -28,7 +28,7 @@
 static const char schema[] =
     "CREATE TABLE owner (only_one INTEGER PRIMARY KEY CHECK (only_one = 1), user TEXT NOT NULL,"
     " device TEXT NOT NULL, seed BLOB NOT NULL, batches INTEGER NOT NULL DEFAULT 0,"
-    " reads INTEGER NOT NULL DEFAULT 0,"
+    " reads INTEGER NOT NULL DEFAULT 0," /* unused: goes with the next format */
     /* rollback.c */
     " uses INTEGER NOT NULL DEFAULT 0, was_restored INTEGER NOT NULL DEFAULT 0);"
     "CREATE TABLE renewed (conversation BLOB PRIMARY KEY) WITHOUT ROWID;"
@@ -651,12 +651,9 @@ enum columba_error file_texts_again(struct device *device)
     return database_end(&device->database);
 }
 
-/* Whatever was written before is on the disk with it. */
 enum columba_error file_make_sure(struct device *device)
 {
-    database_begin(&device->database, DATABASE_MAKE_SURE);
-    database_do(&device->database, "UPDATE owner SET reads = reads + 1", NO_VALUES);
-    return database_end(&device->database);
+    return database_make_sure(&device->database);
 }
 
 /* ---- files ---- */

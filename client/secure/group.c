@@ -246,7 +246,9 @@ static void commit_read(struct device *device, struct slice commit)
         return;
     }
     device->step.commit = commit;
+    device->can_wait = true; /* it is only staged: the disk has it with the merge */
     enum mls_error error = mls_group_process(group, commit, &event);
+    device->can_wait = false;
     enum mls_event_type type = event.type;
     mls_event_clear(&event);
     if (error == MLS_ERR_NO_MEMORY || error == MLS_ERR_STORAGE) {

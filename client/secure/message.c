@@ -257,13 +257,29 @@ static enum mls_error message_open(struct device *device)
     return error;
 }
 
+/* We have taken all commits that the nodes show us. What does not open proves nothing about who
+ * wrote it, so the user is told what it may mean, and no more. */
+static const char *unopened_text(enum mls_error error)
+{
+    switch (error) {
+    case MLS_ERR_BAD_CIPHERTEXT:
+        return "it was altered, or the nodes have shown its sender another change of the group "
+               "than this device: if that goes on, ask the sender some other way who is in it";
+    case MLS_ERR_FUTURE_EPOCH:
+        return "it was made up, or the nodes have shown its sender a change of the group that they "
+               "keep from this device: if that goes on, ask the sender some other way who is in it";
+    default:
+        return mls_error_text(error);
+    }
+}
+
 static void message_opened(struct device *device, enum mls_error error)
 {
     struct task *task = device_task(device);
     if (error == MLS_ERR_NO_MEMORY || error == MLS_ERR_STORAGE) {
         task_is_well(device, error, "reading a message");
     } else if (error != MLS_OK) {
-        unreadable(device, ERR_WRONG_KEY, mls_error_text(error));
+        unreadable(device, ERR_WRONG_KEY, unopened_text(error));
     } else if (!file_text(device, task)) {
         unreadable(device, ERR_WRONG_KEY,
                    "it is another member's message, or another one, than the nodes say");

@@ -333,3 +333,19 @@ enum columba_error database_end(struct database *database)
     }
     return error;
 }
+
+/* All that SQLite does more for DATABASE_MAKE_SURE is this sync of its log; a transaction for its
+ * sake alone would write a page, and change a setting there and back. */
+enum columba_error database_make_sure(struct database *database)
+{
+    sqlite3_file *log = NULL;
+    database->error = COLUMBA_OK;
+    damage_check(database);
+    if (is_well(database, sqlite3_file_control(database->handle, "main",
+                                               SQLITE_FCNTL_JOURNAL_POINTER, &log)) &&
+        log != NULL && log->pMethods != NULL &&
+        log->pMethods->xSync(log, SQLITE_SYNC_NORMAL) != SQLITE_OK) {
+        database_fail_errno(database);
+    }
+    return database->error;
+}

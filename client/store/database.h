@@ -51,6 +51,8 @@ void database_close(struct database *database);
 void database_begin(struct database *database, enum database_use use);
 /* COLUMBA_OK, or what went wrong, with database->text. */
 enum columba_error database_end(struct database *database);
+/* Between transactions: all before are on the disk. Fails as database_end. */
+enum columba_error database_make_sure(struct database *database);
 /* As if a step had failed. */
 void database_fail(struct database *database, enum columba_error error, const char *text);
 void database_fail_errno(struct database *database);

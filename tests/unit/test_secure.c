@@ -1,5 +1,7 @@
 /* Encrypted conversations: whoever is in reads, whoever is not does not, and neither races, deaths
  * nor lying nodes change that. */
+#include <errno.h>
+
 #include "secure_world.h"
 #include "tests/unit/trust_cast.h"
 
@@ -304,6 +306,29 @@ static void a_device_that_ends_while_it_joins_joins_again(void **state)
     }
 }
 
+static int sync_refuse(sqlite3_file *file, int flags)
+{
+    (void)file;
+    (void)flags;
+    errno = ENOSPC;
+    return SQLITE_IOERR_FSYNC;
+}
+
+static void what_was_read_is_not_sure_before_the_disk_says_so(void **state)
+{
+    (void)state;
+    sqlite3_file *log;
+    assert_string_equal(hear(bob, say(ann, "hello")), "hello");
+    sqlite3_file_control(bob->database.handle, "main", SQLITE_FCNTL_JOURNAL_POINTER, &log);
+    const sqlite3_io_methods *own = log->pMethods;
+    sqlite3_io_methods failing = *own;
+    failing.xSync = sync_refuse;
+    log->pMethods = &failing;
+    assert_int_equal(file_make_sure(bob), ERR_DISK_FULL);
+    log->pMethods = own;
+    assert_int_equal(file_make_sure(bob), COLUMBA_OK);
+}
+
 static void a_text_comes_again_until_it_was_taken(void **state)
 {
     (void)state;
@@ -525,6 +550,24 @@ static void rubbish_in_place_of_a_commit_stops_nobody(void **state)
     }
 }
 
+/* The nodes let two commits win one epoch, and show each device its own. */
+static void a_group_that_is_split_is_told_on_both_sides(void **state)
+{
+    (void)state;
+    member_set("carl", true);
+    assert_string_equal(hear(bob, say(ann, "before")), "before");
+    assert_string_equal(change(ann, members_remove, "carl"), "");
+    size_t of_ann = say(ann, "in one half");
+    struct entry *entry = epoch_of(1, false), anns = *entry;
+    entry->value = NULL;
+    entry->revision = 0;
+    size_t of_bob = say(bob, "in the other");
+    assert_non_null(strstr(hear(bob, of_ann), "another change of the group"));
+    free(entry->value);
+    *entry = anns;
+    assert_non_null(strstr(hear(ann, of_bob), "another change of the group"));
+}
+
 static void a_withheld_commit_is_told_and_taken_later(void **state)
 {
     (void)state;
@@ -534,7 +577,7 @@ static void a_withheld_commit_is_told_and_taken_later(void **state)
     struct entry *entry = epoch_of(1, false), kept = *entry;
     entry->value = NULL;
     entry->revision = 0;
-    assert_int_equal(hear(bob, behind)[0], '[');
+    assert_non_null(strstr(hear(bob, behind), "that they keep from this device"));
     *entry = kept;
     assert_string_equal(hear(bob, behind), "behind it");
 }
@@ -1043,6 +1086,7 @@ int main(void)
         TEST(whoever_sends_before_reading_loses_nothing),
         TEST(whenever_a_program_ends_nothing_is_lost),
         TEST(a_device_that_ends_while_it_joins_joins_again),
+        TEST(what_was_read_is_not_sure_before_the_disk_says_so),
         TEST(a_text_comes_again_until_it_was_taken),
         TEST(a_file_of_an_older_version_says_so),
         TEST(edits_and_reactions_are_read_by_all),
@@ -1054,6 +1098,7 @@ int main(void)
         TEST(a_device_without_any_good_package_keeps_no_other_out),
         TEST(a_message_is_taken_once_and_as_it_was_sent),
         TEST(rubbish_in_place_of_a_commit_stops_nobody),
+        TEST(a_group_that_is_split_is_told_on_both_sides),
         TEST(a_withheld_commit_is_told_and_taken_later),
         TEST(a_linked_device_is_in_all_groups_and_an_unlinked_one_in_none),
         TEST(a_linked_device_needs_no_other_ones_help),
