@@ -2,8 +2,8 @@
 
 #include "client/secure/device.h"
 
-/* The nodes take one change of members at a time, and send others away. These come again at a
- * random moment within a time that fifty changes fit into. */
+/* The nodes take one change of members at a time, and send away what has waited or lost too often.
+ * That comes again at a random moment within a time that fifty changes fit into. */
 #define AGAIN_WITHIN_MS 500u
 /* A commit for many waits until the members have not changed for so long, but not for as long as
  * the others wait for it. */
