@@ -17,3 +17,18 @@ foreach(scene IN LISTS scenes)
     get_filename_component(name ${scene} NAME_WE)
     add_test(NAME golden_${name} COMMAND columba-golden ${scene})
 endforeach()
+
+columba_program(columba-mishaps
+    SOURCES abuse.c mishap.c scene.c stage.c sweep.c
+    LIBS columba_sim_parts columba_core columba_store columba_proto columba_ring columba_base)
+foreach(name arena_allocate arena_allocate_array arena_allocate_zero arena_copy core_batch_close
+        core_create core_step stage_ask stage_destroy)
+    target_link_options(columba-mishaps PRIVATE -Wl,--wrap=${name})
+endforeach()
+# To fork takes long with a sanitizer's memory.
+if(COLUMBA_SANITIZE)
+    set(some --every 40)
+endif()
+# Who is back before anybody saw to the removal has nothing unread of before: time decides there.
+list(FILTER scenes EXCLUDE REGEX channel_return)
+add_test(NAME golden_mishaps COMMAND columba-mishaps ${some} ${scenes})

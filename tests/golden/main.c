@@ -14,25 +14,6 @@
 #include "tests/golden/scene.h"
 #include "tests/golden/stage.h"
 
-static char *file_read(const char *path)
-{
-    FILE *file = fopen(path, "r");
-    if (file == NULL) {
-        perror(path);
-        return NULL;
-    }
-    char *text = NULL;
-    size_t size = 0;
-    FILE *out = open_memstream(&text, &size);
-    COLUMBA_ASSERT(out != NULL);
-    for (int c = getc(file); c != EOF; c = getc(file)) {
-        putc(c, out);
-    }
-    fclose(out);
-    fclose(file);
-    return text;
-}
-
 static int file_write(const char *path, const char *text)
 {
     FILE *file = fopen(path, "w");
@@ -64,7 +45,7 @@ static int compare(const char *path, const char *expected, const char *played)
 
 static int scene_run(const char *path, bool is_update)
 {
-    char *script = file_read(path);
+    char *script = scene_read(path);
     if (script == NULL) {
         return 2;
     }

@@ -738,3 +738,22 @@ int scene_play(const char *name, const char *script, FILE *out)
     }
     return result;
 }
+
+char *scene_read(const char *path)
+{
+    FILE *file = fopen(path, "r");
+    if (file == NULL) {
+        perror(path);
+        return NULL;
+    }
+    char *text = NULL;
+    size_t size = 0;
+    FILE *out = open_memstream(&text, &size);
+    COLUMBA_ASSERT(out != NULL);
+    for (int c = getc(file); c != EOF; c = getc(file)) {
+        putc(c, out);
+    }
+    fclose(out);
+    fclose(file);
+    return text;
+}

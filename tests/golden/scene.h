@@ -68,5 +68,7 @@
 /* Plays the script (its old results are passed over) and writes the scene with its results. 0, or
  * -1 for a command that is none, which is told on stderr. */
 int scene_play(const char *name, const char *script, FILE *out);
+/* A scene's file, to be freed; NULL: stderr says why. */
+char *scene_read(const char *path);
 
 #endif

@@ -577,9 +577,14 @@ void stage_keyspace(struct stage *stage, uint16_t keyspace)
 
 void stage_wait(struct stage *stage, uint64_t ms)
 {
-    for (uint64_t i = 0; i < ms; i++) {
-        stage->now_ms++;
-        play(stage);
+    for (uint64_t until_ms = stage->now_ms + ms; stage->now_ms < until_ms; play(stage)) {
+        uint64_t next_ms = until_ms;
+        for (uint16_t node = 0; node < STAGE_NODES; node++) {
+            const struct player *player = &stage->players[node];
+            uint64_t due_ms = core_next_deadline_ms(player->core) - 1;
+            next_ms = !player->is_dead && due_ms < next_ms ? due_ms : next_ms;
+        }
+        stage->now_ms = next_ms > stage->now_ms ? next_ms : stage->now_ms + 1;
     }
 }
 
