@@ -1,5 +1,6 @@
 #include "tests/golden/scene.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -718,6 +719,18 @@ static int line_play(struct scene *scene, const char *name, unsigned number, cha
     return 0;
 }
 
+/* Operators go by them; and work that is done in vain shows here where no frame tells of it. */
+static void counters_print(FILE *out, const struct core_counters *before)
+{
+    const struct core_counters *now = stage_counted();
+#define X(name, text)                                                                              \
+    if (now->name != before->name && strcmp(#name, "operation_bytes") != 0) {                      \
+        fprintf(out, "  all nodes count " #name ": %" PRIu64 "\n", now->name - before->name);      \
+    }
+    CORE_COUNTERS(X)
+#undef X
+}
+
 int scene_play(const char *name, const char *script, FILE *out)
 {
     struct scene scene = {.out = out, .limits.group_max = FANOUT_MEMBERS_DEFAULT};
@@ -734,7 +747,9 @@ int scene_play(const char *name, const char *script, FILE *out)
     }
     free(lines);
     if (scene.stage != NULL) {
+        const struct core_counters before = *stage_counted();
         stage_destroy(scene.stage);
+        counters_print(out, &before);
     }
     return result;
 }

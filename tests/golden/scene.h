@@ -7,6 +7,8 @@
  *     > send n1 alice lunch "soup?" QUORUM as m1 # why
  *       n1 -> n2: WRITE …                        what follows, as it is played
  *
+ * Its last lines are what the nodes have counted.
+ *
  * Commands (N a node: n1, n2, n3; M a name for a message id):
  *
  *     group-max COUNT                first, if at all: more members make a channel

@@ -6,7 +6,8 @@
  *
  *   - the request has the same answer, one that tells of trouble, or one that is counted as
  * dropped;
- *   - if it has the same answer, histories, members and inboxes end up the same;
+ *   - if it has the same answer, histories, members and inboxes end up the same, and devices are
+ *     woken as well;
  *   - no request is left waiting, no message in an outbox, and all memory is given back.
  *
  *     columba-mishaps [--every N] SCENE…      N: only each Nth place
@@ -41,6 +42,7 @@ struct outcome {
     char answer[TEXT_BYTES];
     char stored[TEXT_BYTES]; /* as clients read it */
     char left[128];
+    bool has_woken;   /* a device */
     bool has_dropped; /* an answer or a request, for want of memory */
 };
 
@@ -116,6 +118,7 @@ static void outcome_get(struct stage *stage, struct outcome *out)
 {
     calm_down(stage);
     answers_copy(scene.asked_at, out->answer);
+    out->has_woken = strstr(scene.text + scene.asked_at, " wakes the ") != NULL;
     size_t read_at = scene.size;
     unsigned long long waiting = 0, untold = 0;
     for (uint16_t node = 0; node < STAGE_NODES; node++) {
@@ -169,7 +172,8 @@ static bool outcome_holds(const struct outcome *outcome)
     }
     bool is_excused = scene.is_rough && strcmp(lucky->answer, outcome->answer) != 0;
     return is_excused || (is_alike("answered", lucky->answer, outcome->answer) &&
-                          is_alike("stored", lucky->stored, outcome->stored));
+                          is_alike("stored", lucky->stored, outcome->stored) &&
+                          (outcome->has_woken || !lucky->has_woken));
 }
 
 /* A child lives until the scene's next request, or its end. */

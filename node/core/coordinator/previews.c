@@ -37,7 +37,7 @@ static void part_show(struct core *core, struct op *part, struct slice rows,
     struct message_history_row row;
     packed_reader_init(&reader, rows);
     if (op != NULL && packed_reader_next(&reader, &packed) &&
-        (times == NULL || reader_may_see(part, times, &packed)) &&
+        (times == NULL || reader_may_see(part, times, &packed) == COLUMBA_OK) &&
         message_row_show(&packed, &op->previews->view, &row)) {
         preview_keep(op, row, state->part.index);
     }

@@ -52,29 +52,32 @@ static bool text_is_lost(struct slice windows, struct slice row)
            edit_decode(cell.value, &edit) == COLUMBA_OK && edit.number > 1;
 }
 
-bool reader_sees(struct op *op, struct slice windows, struct packed_row *row)
+enum columba_error reader_sees(struct op *op, struct slice windows, struct packed_row *row)
 {
 #ifdef COLUMBA_BUG_removed_members_read
-    return true;
+    return COLUMBA_OK;
 #endif
     if (windows.size == 0) {
-        return true; /* in since ever */
+        return COLUMBA_OK; /* in since ever */
     }
     if (!reading_includes(windows, reader_message_stamp(row))) {
-        return false;
+        return ERR_UNKNOWN_MESSAGE;
     }
     if (row_is_whole(windows, row->row)) {
-        return true;
+        return COLUMBA_OK;
     }
     if (text_is_lost(windows, row->row)) {
-        return false;
+        return ERR_UNKNOWN_MESSAGE;
     }
     uint8_t *buffer = op_allocate(op, row->row.size);
     struct row_reader reader;
     struct row_writer shown;
     struct cell cell;
-    if (buffer == NULL || !row_reader_init(&reader, row->row)) {
-        return false;
+    if (buffer == NULL) {
+        return ERR_NO_MEMORY;
+    }
+    if (!row_reader_init(&reader, row->row)) {
+        return ERR_UNKNOWN_MESSAGE;
     }
     row_writer_init(&shown, buffer, row->row.size);
     while (row_reader_next(&reader, &cell)) {
@@ -83,12 +86,13 @@ bool reader_sees(struct op *op, struct slice windows, struct packed_row *row)
         }
     }
     row->row = row_writer_done(&shown);
-    return true;
+    return COLUMBA_OK;
 }
 
-bool reader_may_see(struct op *op, const struct reader_times *times, struct packed_row *row)
+enum columba_error reader_may_see(struct op *op, const struct reader_times *times,
+                                  struct packed_row *row)
 {
-    return times->is_known && reader_sees(op, times->windows, row);
+    return times->is_known ? reader_sees(op, times->windows, row) : ERR_UNKNOWN_MESSAGE;
 }
 
 static struct id id_at(uint64_t unix_ms)

@@ -33,11 +33,12 @@ bool reader_rows_are_as_sent(struct slice packed);
 
 /* When the message was taken; where its content does not say so, the time in its id. */
 uint64_t reader_message_stamp(const struct packed_row *row);
-/* Is the reader shown the message? Then *row is left with what it may see of it. False as well
- * without memory. */
-bool reader_sees(struct op *op, struct slice windows, struct packed_row *row);
+/* OK: the reader is shown the message, and *row is left with what it may see of it.
+ * UNKNOWN_MESSAGE: it is not. NO_MEMORY: that is no reason to pass over the message. */
+enum columba_error reader_sees(struct op *op, struct slice windows, struct packed_row *row);
 /* The same, of somebody who may never have been there. */
-bool reader_may_see(struct op *op, const struct reader_times *times, struct packed_row *row);
+enum columba_error reader_may_see(struct op *op, const struct reader_times *times,
+                                  struct packed_row *row);
 /* No message that the windows include has an id outside of these; zero: no bound. */
 void reader_bounds(struct slice windows, struct id *out_after, struct id *out_before);
 

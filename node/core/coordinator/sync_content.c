@@ -101,7 +101,12 @@ static bool message_take(const struct core *core, struct op *op, const struct pa
     struct message_history_row row;
     bool is_told = false;
     const struct message_view view = {.user = sync->user, .now_ms = clock_message_ms(core)};
-    bool is_seen = !times_are_known(sync, group) || reader_may_see(op, &sync->times, &seen);
+    const enum columba_error sight =
+        times_are_known(sync, group) ? reader_may_see(op, &sync->times, &seen) : COLUMBA_OK;
+    if (sight == ERR_NO_MEMORY) {
+        return false;
+    }
+    bool is_seen = sight == COLUMBA_OK;
     if (sync->is_channel) {
         items_hide(sync, packed, group, is_seen);
     }

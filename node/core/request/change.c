@@ -500,10 +500,13 @@ static void times_were_read(struct core *core, struct op *op)
     struct reader_times times;
     if (op->status.error != COLUMBA_OK) {
         op_finish(core, op);
-    } else if (!reader_times_take(op, &change->conversation, &times)) {
-        op_refuse(core, op, ERR_NO_MEMORY, NULL);
-    } else if (!reader_may_see(op, &times, &seen)) {
-        op_refuse(core, op, ERR_UNKNOWN_MESSAGE, NULL);
+        return;
+    }
+    const enum columba_error error = reader_times_take(op, &change->conversation, &times)
+                                         ? reader_may_see(op, &times, &seen)
+                                         : ERR_NO_MEMORY;
+    if (error != COLUMBA_OK) {
+        op_refuse(core, op, error, NULL);
     } else {
         message_judge(core, op, change->row.row);
     }

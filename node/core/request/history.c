@@ -73,8 +73,8 @@ static bool row_is_wanted(const struct message_history_read *asked,
            (asked->type == 0 || content.type == asked->type);
 }
 
-/* The rows that are shown; *out_next: the last one that was looked at. */
-static void rows_show(const struct core *core, struct op *op, struct message_history *page,
+/* The rows that are shown; page->next: the last one that was looked at. False: no memory. */
+static bool rows_show(const struct core *core, struct op *op, struct message_history *page,
                       struct message_history_row *rows)
 {
     const struct history *history = op->request;
@@ -88,11 +88,15 @@ static void rows_show(const struct core *core, struct op *op, struct message_his
         COLUMBA_ASSERT(page->row_count <= op->read->row_count);
         struct message_history_row *row = &rows[page->row_count];
         struct id message = clustering_to_id(TABLE_MESSAGE, packed.clustering.data);
-        if (reader_sees(op, history->reads, &packed) && message_row_show(&packed, &view, row) &&
+        const enum columba_error sight = reader_sees(op, history->reads, &packed);
+        if (sight == ERR_NO_MEMORY) {
+            return false;
+        }
+        if (sight == COLUMBA_OK && message_row_show(&packed, &view, row) &&
             row_is_wanted(&history->asked, row)) {
             if (page->row_count == history->limit) {
                 page->more = true;
-                return;
+                return true;
             }
             page->row_count++;
         }
@@ -101,6 +105,7 @@ static void rows_show(const struct core *core, struct op *op, struct message_his
     if (page->more && !id_is_zero(&history->next)) {
         page->next = history->next;
     }
+    return true;
 }
 
 static void history_existence_known(struct core *core, struct op *op)
@@ -152,12 +157,11 @@ static void history_page_read(struct core *core, struct op *op)
     }
     struct message_history_row *rows =
         effects_allocate(&core->effects, (op->read->row_count + 1) * sizeof(rows[0]));
-    if (rows == NULL) {
+    struct message_history page = {.rows = rows, .more = op->read->more};
+    if (rows == NULL || !rows_show(core, op, &page, rows)) {
         op_refuse(core, op, ERR_NO_MEMORY, NULL);
         return;
     }
-    struct message_history page = {.rows = rows, .more = op->read->more};
-    rows_show(core, op, &page, rows);
     if (history->asked.only_pinned && !page.more) {
         page.more = op->pins->more;
         page.next = op->pins->next;
