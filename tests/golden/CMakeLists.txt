@@ -7,6 +7,10 @@ columba_program(columba-golden
     LIBS columba_sim_parts columba_core columba_store columba_proto columba_ring columba_base)
 columba_unit_test(request_bounds SOURCES stage.c
     LIBS columba_sim_parts columba_core columba_store columba_proto columba_ring columba_base)
+columba_unit_test(inbox_import SOURCES stage.c
+    LIBS columba_sim_parts columba_core columba_store columba_proto columba_ring columba_base)
+columba_unit_test(signals SOURCES stage.c
+    LIBS columba_sim_parts columba_core columba_store columba_proto columba_ring columba_base)
 columba_unit_test(any_request SOURCES stage.c
     LIBS columba_sim_parts columba_core columba_store columba_proto columba_ring columba_base)
 columba_unit_test(channels SOURCES stage.c

@@ -258,6 +258,8 @@ static void play_history(struct scene *scene)
     if (reader != NULL) {
         request.history_read.reader = user(reader);
     }
+    const char *limit = word_behind(scene, "limit");
+    request.history_read.limit = limit == NULL ? 0 : (uint32_t)strtoul(limit, NULL, 10);
     request.history_read.only_pinned = word_behind(scene, "pinned") != NULL;
     const char *living = word_behind(scene, "living");
     if (living != NULL) {

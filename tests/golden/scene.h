@@ -42,6 +42,7 @@
  *     import N CONVERSATION SENDER "TEXT" [as M | again M]
  *     history N CONVERSATION [LEVEL] [reader USER] [pinned YES]     get N CONVERSATION
  *             … [living COUNT]           the oldest so many that are not deleted
+ *             … [limit COUNT]
  *     inbox N USER [LEVEL] [limit COUNT] [after M CONVERSATION] [list unread|main|pinned|archived]
  *         [list requests] [previews]
  *     choose N USER CONVERSATION [muted|archived|pinned|marked|drafted|accepted|not-…]…

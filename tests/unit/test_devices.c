@@ -507,6 +507,18 @@ static void of_a_long_log_is_told_what_came_since_the_user_did(void **state)
     assert_got(&phone, 400, 5);
 }
 
+static void who_has_left_a_channel_is_not_told_of_later_changes(void **state)
+{
+    (void)state;
+    struct device phone = device_make(1);
+    device_sync(&phone, 0);
+    messages_send(1);
+    member_change(ACT_REMOVE, slice_of_text("bob"));
+    message_change(0, CHANGE_DELETION, slice_of_text("alice"), slice_of(NULL, 0));
+    device_sync(&phone, 0);
+    assert_int_equal(phone.changes, 0);
+}
+
 static void who_leaves_a_channel_is_told_what_came_before(void **state)
 {
     (void)state;
@@ -654,13 +666,18 @@ static void a_device_that_was_away_too_long_is_told_of_the_gap(void **state)
     assert_true(device_ask(&laptop, 1, false)); /* before what follows it */
     assert_true(laptop.has_gap);
     assert_true(laptop.gap_since_ms <= left_ms && laptop.gap_since_ms + 1000 > left_ms);
-    device_sync(&laptop, 1);
+    while (!laptop.is_complete) {
+        assert_true(device_ask(&laptop, 1, false));
+    }
     assert_got(&laptop, 10, 3);
+    messages_send(1);
+    assert_true(device_ask(&laptop, 1, false));
+    assert_false(laptop.has_gap); /* once is enough: an application reads everything anew */
     device_sync(&laptop, 1);
     assert_false(laptop.has_gap);
     device_sync(&phone, 0);
     assert_false(phone.has_gap);
-    assert_got(&phone, 0, 13);
+    assert_got(&phone, 0, 14);
 }
 
 /* It has had everything; then comes more than it takes in hours, though it keeps asking. */
@@ -1058,6 +1075,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(the_log_of_a_channel_goes_by_its_age_alone, begin_channel,
                                         end),
         cmocka_unit_test_setup_teardown(of_a_long_log_is_told_what_came_since_the_user_did,
+                                        begin_channel, end),
+        cmocka_unit_test_setup_teardown(who_has_left_a_channel_is_not_told_of_later_changes,
                                         begin_channel, end),
         cmocka_unit_test_setup_teardown(who_leaves_a_channel_is_told_what_came_before,
                                         begin_channel, end),

@@ -16,69 +16,14 @@
 #include "proto/change.h"
 #include "proto/content.h"
 #include "ring/token.h"
-#include "tests/golden/stage.h"
+#include "tests/unit/stage_world.h"
 
 #define PINS 50u
-
-static struct stage *stage;
-static FILE *transcript;
-static char *said;
-static size_t said_bytes;
-static size_t heard_bytes; /* of them, before what is listened to */
-static struct id ann;
-static struct id club;
-
-static int open_stage_for(uint32_t group_max)
-{
-    transcript = open_memstream(&said, &said_bytes);
-    stage = stage_create(transcript,
-                         &(struct stage_limits){.group_max = group_max, .wakes_devices = true});
-    ann = id_of_name(ID_USER, slice_of_text("ann"));
-    club = id_of_name(ID_CONVERSATION, slice_of_text("club"));
-    const struct message_member members[] = {{.name = slice_of_text("ann")}};
-    struct message create = {.type = MESSAGE_CONVERSATION_CREATE};
-    create.conversation_create.name = slice_of_text("club");
-    create.conversation_create.members = members;
-    create.conversation_create.member_count = 1;
-    stage_ask(stage, 0, &create);
-    return 0;
-}
-
-static int open_stage(void **state)
-{
-    (void)state;
-    return open_stage_for(100);
-}
 
 static int open_stage_for_large_groups(void **state)
 {
     (void)state;
     return open_stage_for(FANOUT_GROUP_MAX);
-}
-
-static int close_stage(void **state)
-{
-    (void)state;
-    stage_destroy(stage);
-    fclose(transcript);
-    free(said);
-    return 0;
-}
-
-static void listen_from_here(void)
-{
-    fflush(transcript);
-    heard_bytes = said_bytes;
-}
-
-static unsigned times_said(const char *text)
-{
-    unsigned times = 0;
-    fflush(transcript);
-    for (const char *at = said + heard_bytes; (at = strstr(at, text)) != NULL; at++) {
-        times++;
-    }
-    return times;
 }
 
 /* To all replicas, as if another one had coordinated it. */

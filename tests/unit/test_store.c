@@ -456,6 +456,27 @@ static void null_is_refused_by(struct columba_store *whose)
     columba_store_set_callback(whose, NULL, NULL);
 }
 
+static void the_queue_takes_as_much_as_it_says(void **state)
+{
+    (void)state;
+    char sql[300];
+    file_begin();
+    struct columba_client *alone = client_to(1, NULL);
+    columba_store_close(opened(alone));
+    snprintf(sql, sizeof(sql),
+             "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < %d)"
+             " INSERT INTO change (post, conversation, behind, kind, value, at_ms, state)"
+             " SELECT i, zeroblob(16), 0, 1, x'', 0, 1 FROM n",
+             COLUMBA_QUEUE_MAX - 1);
+    file_do(sql);
+    store = opened(alone);
+    assert_int_equal(queue("the last one", NULL), COLUMBA_ERROR_OK);
+    assert_int_equal(queue("one too many", NULL), COLUMBA_ERROR_OVERLOADED);
+    columba_store_close(store);
+    columba_client_destroy(alone);
+    file_end();
+}
+
 static void null_is_invalid_and_never_a_crash(void **state)
 {
     (void)state;
@@ -1550,6 +1571,7 @@ int main(void)
         cmocka_unit_test(a_change_that_is_refused_is_not_shown_and_may_be_repeated),
         cmocka_unit_test(what_is_being_deleted_is_not_changed_any_more),
         cmocka_unit_test(what_cannot_be_sent_is_not_accepted),
+        cmocka_unit_test(the_queue_takes_as_much_as_it_says),
         cmocka_unit_test(null_is_invalid_and_never_a_crash),
         cmocka_unit_test(words_are_found_from_their_beginning),
         cmocka_unit_test(what_is_being_changed_is_found_as_it_is_shown),
