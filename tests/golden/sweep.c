@@ -89,6 +89,7 @@ static void calm_down(struct stage *stage)
         stage_node_speaks(stage, node);
         stage_node_full(stage, node, false);
         stage_node_release(stage, node);
+        stage_disk_stalls(stage, node, false);
         stage_node_returns(stage, node);
     }
     stage_wait(stage, CALM_MS);
@@ -282,7 +283,8 @@ void __wrap_stage_destroy(struct stage *stage)
 
 static void scene_sweep(const char *path)
 {
-    static const char *const rough[] = {"> silent", "> cut", "> hold", "> restart", NULL};
+    static const char *const rough[] = {"> silent",  "> cut",   "> hold",
+                                        "> restart", "> stall", NULL};
     unsigned before = failures;
     char *script = scene_read(path);
     memset(&scene, 0, sizeof scene);
