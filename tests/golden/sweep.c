@@ -11,6 +11,9 @@
  *   - no request is left waiting, no message in an outbox, and all memory is given back.
  *
  *     columba-mishaps [--every N] SCENE…      N: only each Nth place
+ *
+ * It ends at the first one that does not hold; with TRACE in the environment it shows what
+ * followed.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -47,6 +50,7 @@ struct outcome {
 };
 
 static struct {
+    const char *path;
     FILE *out;
     char *text;
     size_t size;
@@ -57,9 +61,9 @@ static struct {
     struct known users, conversations;
 } scene;
 
-static enum { PARENT, LUCKY_CHILD, UNLUCKY_CHILD } role;
+static enum role { PARENT, LUCKY_CHILD, UNLUCKY_CHILD } role;
 static struct outcome *lucky; /* shared by all processes */
-static unsigned every = 1, places, failures;
+static unsigned every = 1, places;
 
 /* ---- the children ---- */
 
@@ -195,7 +199,7 @@ static void child_end(struct stage *stage)
 /* ---- the parent ---- */
 
 /* True in the child; the parent goes on when that has ended. */
-static bool child_begin(int child_role, const char *what)
+static bool child_begin(enum role child_role, const char *what)
 {
     pid_t child = fork();
     COLUMBA_ASSERT(child >= 0);
@@ -207,8 +211,8 @@ static bool child_begin(int child_role, const char *what)
     int status;
     if (waitpid(child, &status, 0) != child || status != 0) {
         fflush(scene.out);
-        fprintf(stderr, "FAILED: %s, after\n%s\n", what, scene.text + scene.asked_at);
-        failures++;
+        fprintf(stderr, "%s: %s, after\n%s\n", scene.path, what, scene.text + scene.asked_at);
+        _exit(1);
     }
     return false;
 }
@@ -285,17 +289,15 @@ static void scene_sweep(const char *path)
 {
     static const char *const rough[] = {"> silent",  "> cut",   "> hold",
                                         "> restart", "> stall", NULL};
-    unsigned before = failures;
     char *script = scene_read(path);
     memset(&scene, 0, sizeof scene);
+    scene.path = path;
     scene.out = open_memstream(&scene.text, &scene.size);
     COLUMBA_ASSERT(script != NULL && scene.out != NULL);
     scene.is_rough = has_any(script, rough);
     bool is_stopped = strstr(script, "> fail-commits") != NULL; /* a shell would end that node */
-    if (!is_stopped && (scene_play(path, script, scene.out) != 0 || failures > before)) {
-        fprintf(stderr, "… in %s\n", path);
-        failures++;
-    }
+    int result = is_stopped ? 0 : scene_play(path, script, scene.out);
+    COLUMBA_ASSERT(result == 0);
     fclose(scene.out);
     free(scene.text);
     free(script);
@@ -310,6 +312,6 @@ int main(int argc, char **argv)
     for (int i = first; i < argc; i++) {
         scene_sweep(argv[i]);
     }
-    printf("%u places, %u failures\n", places, failures);
-    return failures == 0 && places > 0 ? 0 : 1;
+    printf("%u places\n", places);
+    return places > 0 ? 0 : 1;
 }

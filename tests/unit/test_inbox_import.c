@@ -9,7 +9,7 @@
 #define AT_ONCE 100u
 
 /* From this number on. They are stored in front of the club, which is number 0. */
-static void rows_import(uint32_t first, uint32_t count)
+static void rows_ask(uint32_t first, uint32_t count)
 {
     struct message_inbox_import_row rows[AT_ONCE];
     for (uint32_t i = 0, number = first; i < count; i++, number++) {
@@ -22,6 +22,11 @@ static void rows_import(uint32_t first, uint32_t count)
     stage_ask(stage, 0,
               &(struct message){.type = MESSAGE_INBOX_IMPORT,
                                 .inbox_import = {.rows = rows, .row_count = count}});
+}
+
+static void rows_import(uint32_t first, uint32_t count)
+{
+    rows_ask(first, count);
     assert_int_equal(times_said("client: STATUS OK"), 1);
     assert_true(stage_has_answered_all(stage));
 }
@@ -34,10 +39,16 @@ static void inbox_read(enum activity_list list)
         &(struct message){.type = MESSAGE_INBOX_READ, .inbox_read = {.user = ann, .list = list}});
 }
 
-static void an_import_is_answered_once(void **state)
+static void an_import_is_answered_when_a_quorum_has_it(void **state)
 {
     (void)state;
-    rows_import(1, 1);
+    stage_node_hold(stage, 1);
+    stage_node_hold(stage, 2);
+    rows_ask(1, 1);
+    assert_int_equal(times_said("-> client"), 0);
+    stage_node_release(stage, 1);
+    stage_node_release(stage, 2);
+    assert_int_equal(times_said("client: STATUS OK"), 1);
     rows_import(2, 3);
     inbox_read(ACTIVITY_ALL);
     assert_int_equal(times_said("client: INBOX 4 rows;"), 1);
@@ -62,7 +73,8 @@ static void a_pin_is_found_behind_more_conversations_than_a_page_holds(void **st
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(an_import_is_answered_once, open_stage, close_stage),
+        cmocka_unit_test_setup_teardown(an_import_is_answered_when_a_quorum_has_it, open_stage,
+                                        close_stage),
         cmocka_unit_test_setup_teardown(a_pin_is_found_behind_more_conversations_than_a_page_holds,
                                         open_stage, close_stage),
     };
