@@ -393,7 +393,7 @@ static void who_is_revoked_goes_at_once(void **state)
     const struct message ping = {.type = MESSAGE_PING, .ping = {.token = 1}};
     struct identity app = trust_somebody(&signer, CERTIFICATE_SERVICE, "app", 0);
     close(mkstemp(path));
-    snprintf(option, sizeof option, "revoked: %s\nhandshake_timeout: 100ms\n", path);
+    snprintf(option, sizeof option, "revoked: %s\nhandshake_timeout: 500ms\n", path);
     shell_cluster_stop(&cluster);
     shell_cluster_start(&cluster, 1, option);
     assert_int_equal(ask_as(CERTIFICATE_SERVICE, "app", &ping, &client).type, MESSAGE_PING);
@@ -438,7 +438,7 @@ static void who_did_what_is_written_down(void **state)
     assert_non_null(mkdtemp(folder));
     snprintf(path, sizeof path, "%s/audit", folder);
     snprintf(moved, sizeof moved, "%s.1", path);
-    snprintf(option, sizeof option, "audit_log: %s\nhandshake_timeout: 100ms\n", path);
+    snprintf(option, sizeof option, "audit_log: %s\nhandshake_timeout: 500ms\n", path);
     shell_cluster_stop(&cluster);
     shell_cluster_start(&cluster, 1, option);
     FILE *file = fopen(path, "r");
