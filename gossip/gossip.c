@@ -291,6 +291,14 @@ void gossip_hint_unreachable(struct gossip *gossip, uint64_t now_ms, const struc
     }
 }
 
+void gossip_hurry(struct gossip *gossip, uint64_t now_ms)
+{
+    time_note(gossip, now_ms);
+    if (gossip->sync_at_ms > gossip->now_ms) {
+        gossip->sync_at_ms = gossip->now_ms;
+    }
+}
+
 void gossip_leave(struct gossip *gossip, uint64_t now_ms)
 {
     time_note(gossip, now_ms);

@@ -185,6 +185,9 @@ enum columba_error gossip_state_set(struct gossip *gossip, enum gossip_key key, 
 /* A connection to the host broke: it is probed at once instead of in its turn. */
 void gossip_hint_unreachable(struct gossip *gossip, uint64_t now_ms, const struct id *host);
 
+/* News are waited for: the next exchange is due now instead of in its turn. */
+void gossip_hurry(struct gossip *gossip, uint64_t now_ms);
+
 /* Says goodbye: puts packets for several members, who spread it. The object keeps answering, as a
  * member that left; it is final. */
 void gossip_leave(struct gossip *gossip, uint64_t now_ms);

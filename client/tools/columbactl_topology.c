@@ -8,7 +8,7 @@
 #include "client/tools/columbactl_tables.h"
 #include "client/tools/columbactl_tasks.h"
 
-#define ASK_INTERVAL_NS 500000000
+#define ASK_INTERVAL_NS 200000000
 
 static json_int_t number_of(const json_t *object, const char *key)
 {

@@ -62,6 +62,30 @@ static void away_note(struct keeper *keeper, const struct member_view *views, ui
     }
 }
 
+void keeper_absences_get(const struct keeper *keeper, uint64_t now_ms,
+                         struct keeper_absences *out_absences)
+{
+    out_absences->count = 0;
+    for (uint16_t i = 0; i < keeper->topology->node_count; i++) {
+        if (keeper->away_ms[i] != 0) {
+            out_absences->hosts[out_absences->count] = keeper->topology->nodes[i].host_id;
+            out_absences->for_ms[out_absences->count++] = now_ms - keeper->away_ms[i];
+        }
+    }
+}
+
+void keeper_absences_set(struct keeper *keeper, const struct keeper_absences *absences,
+                         uint64_t now_ms)
+{
+    for (uint16_t i = 0; i < absences->count; i++) {
+        uint16_t index = topology_node_by_host(keeper->topology, &absences->hosts[i]);
+        if (index != TOPOLOGY_NODE_NONE) {
+            keeper->away_ms[index] =
+                now_ms > absences->for_ms[i] ? now_ms - absences->for_ms[i] : 1;
+        }
+    }
+}
+
 static bool is_away_for(const struct keeper *keeper, uint16_t index, uint64_t now_ms, uint64_t ms)
 {
     return keeper->away_ms[index] != 0 && now_ms >= keeper->away_ms[index] + ms;
@@ -189,6 +213,9 @@ bool keeper_is_quiet(const struct keeper *keeper)
 enum keeper_act keeper_look(struct keeper *keeper, struct member_view *views, uint64_t now_ms)
 {
     away_note(keeper, views, now_ms);
+    if (keeper_is_quiet(keeper)) {
+        return KEEPER_REST;
+    }
     if (keeper->newer != 0) {
         return newer_look(keeper, views, now_ms);
     }

@@ -28,9 +28,11 @@
 
 /* A node that is there, but does not take its turn, holds up the next one no longer than this. */
 #define KEEPER_TURN_MS 30000u
+/* While it is not quiet it looks so often, and asks gossip for news. */
+#define KEEPER_LOOK_MS 100u
 /* Whom this node sees, others may see a little later: so long it has been its turn before it takes
  * it. */
-#define KEEPER_QUIET_MS 1000u
+#define KEEPER_QUIET_MS (3u * KEEPER_LOOK_MS)
 /* One that cannot be reached for so long is not just starting again: its turn is the next one's,
  * and the part of one that leaves is nobody's then. */
 #define KEEPER_GONE_MS 10000u
@@ -66,6 +68,17 @@ struct keeper {
 /* `refuses`, `settled`: as they were made durable. */
 void keeper_init(struct keeper *keeper, struct core *core, const struct topology *topology,
                  uint16_t self, uint64_t refuses, uint64_t settled);
+/* Who has been away for how long goes from the keeper of one version to that of the next. Else each
+ * version would wait anew for a node that has long been gone. */
+struct keeper_absences {
+    uint16_t count;
+    struct id hosts[NODES_MAX];
+    uint64_t for_ms[NODES_MAX];
+};
+void keeper_absences_get(const struct keeper *keeper, uint64_t now_ms,
+                         struct keeper_absences *out_absences);
+void keeper_absences_set(struct keeper *keeper, const struct keeper_absences *absences,
+                         uint64_t now_ms);
 /* Somebody works by this version. */
 void keeper_heard(struct keeper *keeper, uint64_t version);
 /* A version that the nodes have agreed on. */
@@ -77,7 +90,7 @@ struct keeper_news {
 /* `views` by position, this node's own among them. */
 void keeper_learn(struct keeper *keeper, const struct keeper_news *news,
                   const struct member_view *views, uint64_t now_ms);
-/* Nothing is to be looked after. */
+/* Nothing is to be done: it is enough to look once a second, to note who is away. */
 bool keeper_is_quiet(const struct keeper *keeper);
 /* `views` are changed. */
 enum keeper_act keeper_look(struct keeper *keeper, struct member_view *views, uint64_t now_ms);

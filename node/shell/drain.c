@@ -139,7 +139,8 @@ static void poll_fired(uv_timer_t *timer)
         uv_timer_stop(timer);
     } else if (!node->drain.is_finishing) {
         node->drain.is_finishing = true;
-        node->drain.output_until_ms = now_ms + DRAIN_OUTPUT_MS;
+        node->drain.output_until_ms =
+            now_ms + (node->ring.is_due ? DRAIN_OUTPUT_SHORT_MS : DRAIN_OUTPUT_MS);
         connections_finish(node);
     } else if (list_is_empty(&node->connections.all) || now_ms >= node->drain.output_until_ms) {
         node->drain.table->end(node);

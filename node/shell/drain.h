@@ -23,6 +23,9 @@
 /* How long the last answers have to leave, and the other sides to close: closing with unread input
  * would reset the connection and take the answers with it. */
 #define DRAIN_OUTPUT_MS 500u
+/* … where the node starts again at once: a client that is busy with something else does not close,
+ * and would keep it away from all others. Who loses an answer asks again. */
+#define DRAIN_OUTPUT_SHORT_MS 50u
 
 struct node;
 struct request;

@@ -420,6 +420,14 @@ void gossiper_unreachable(struct node *node, uint16_t index)
     }
 }
 
+void gossiper_hurry(struct node *node)
+{
+    if (node->gossiper.is_open) {
+        gossip_hurry(node->gossiper.gossip, node_now_ms(node));
+        timer_set(node);
+    }
+}
+
 /* ---- what is known ---- */
 
 static enum gossiper_view view_of_status(enum gossip_status status)

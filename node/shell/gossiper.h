@@ -62,6 +62,9 @@ void gossiper_turn(struct node *node);
 /* The connection to a node was lost: it is looked at sooner. */
 void gossiper_unreachable(struct node *node, uint16_t index);
 
+/* News of the others are waited for: one of them is asked now. */
+void gossiper_hurry(struct node *node);
+
 /* Tells the others whether this node takes requests. */
 void gossiper_status_set(struct node *node);
 /* Tells the others how far this node is with the ring (ring_watch.h). */

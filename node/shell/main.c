@@ -136,7 +136,8 @@ static int arguments_read(int argc, const char **argv, struct arguments *out_arg
 }
 
 /* From its start to its end. True: it goes on then, as the options say. */
-static bool node_live(struct node_options *options, int *out_code)
+static bool node_live(struct node_options *options, struct keeper_absences *out_absences,
+                      int *out_code)
 {
     struct node *node;
     char text[CONFIG_PROBLEM_BYTES];
@@ -151,6 +152,8 @@ static bool node_live(struct node_options *options, int *out_code)
     options->mends = node_needs_mending(node);
     bool goes_on = options->mends || node_goes_on(node);
     options->engine = node_engine_leave(node);
+    keeper_absences_get(&node->ring.keeper, node_now_ms(node), out_absences);
+    options->absences = out_absences;
     node_destroy(node);
     *out_code = error == COLUMBA_OK ? EXIT_DONE : EXIT_FAILED;
     return goes_on;
@@ -196,7 +199,8 @@ static int node_serve(struct config *config, const struct arguments *arguments)
                                    .accepts_data_loss = arguments->accept_data_loss != 0,
                                    .rebuilds = arguments->rebuild != 0};
     int code = EXIT_DONE;
-    while (node_live(&options, &code)) {
+    struct keeper_absences absences;
+    while (node_live(&options, &absences, &code)) {
     }
     return code;
 }

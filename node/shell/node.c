@@ -344,7 +344,7 @@ static enum columba_error handles_open(struct node *node, const struct node_opti
     ring_proposal_open(node);
     uv_timer_init(&node->loop, &node->sweep);
     node->sweep.data = node->stop.data = node;
-    ring_watch_open(node);
+    ring_watch_open(node, options->absences);
     pusher_open(node);
     uv_timer_start(&node->sweep, sweep_fired, interval_ms, interval_ms);
     if (options->handles_signals) {

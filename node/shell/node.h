@@ -146,6 +146,8 @@ struct node_options {
     bool mends;             /* its store is damaged: written anew, and what is lost is rebuilt */
     struct engine *engine;  /* NULL: as the configuration says; else the node's from now on */
     struct runner *runner;  /* must be there if the configuration has a push_command */
+    /* As the node before it in this process knew them; NULL: there was none. */
+    const struct keeper_absences *absences;
     /* 0: NODE_REQUEST_PATIENCE_MS. */
     uint32_t request_patience_ms;
 };

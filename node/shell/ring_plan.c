@@ -10,7 +10,7 @@
  * (docs/decisions/streaming.md). */
 #define GAIN_PACE_BYTES_PER_S (20.0 * MIB)
 /* Every node starts again for each of the two versions of a change, one after the other. */
-#define START_S 1.5
+#define START_S 0.7
 
 /* What one copy of everything takes, as far as the nodes' loads are known; 0: none is. */
 static double copy_bytes(const struct node *node)

@@ -8,9 +8,6 @@
 #include "ring/document.h"
 #include "ring/ring_difference.h"
 
-/* While the ring changes: steps depend on what gossip brings, which takes some of these. */
-#define LOOK_MS 100u
-
 /* ---- what is known of the others ---- */
 
 void ring_views(const struct node *node, struct member_view *out_views)
@@ -77,6 +74,8 @@ bool ring_awaits(const struct node *node, const struct member_view *views, char 
 
 /* ---- a newer version ---- */
 
+static void timer_fired(uv_timer_t *timer);
+
 void ring_heard(struct node *node, uint64_t version)
 {
     keeper_heard(&node->ring.keeper, version);
@@ -115,6 +114,9 @@ bool ring_learn(struct node *node, struct slice document, bool is_first)
     ring->news = said;
     ring_views(node, views);
     keeper_learn(&ring->keeper, &news, views, node_now_ms(node));
+    if (node->mode == NODE_NORMAL) {
+        uv_timer_start(&ring->timer, timer_fired, 0, 0);
+    }
     log_info(node->log, "ring", "the ring has a newer version, %" PRIu64 ": %s", news.version,
              said.text);
     return true;
@@ -176,14 +178,25 @@ static void timer_fired(uv_timer_t *timer)
     ring_look(node);
 }
 
+/* Somebody who is there has not told yet that it has done its part. */
+static bool is_news_due(const struct topology *topology, const struct member_view *views)
+{
+    bool is = false;
+    for (uint16_t i = 0; i < topology->node_count && !is; i++) {
+        is = views[i].is_there && views[i].settled < topology->version;
+    }
+    return is;
+}
+
 void ring_look(struct node *node)
 {
     struct member_view views[NODES_MAX];
     struct ring_watch *ring = &node->ring;
-    if (keeper_is_quiet(&ring->keeper) || node->mode != NODE_NORMAL) {
+    if (node->mode != NODE_NORMAL) {
         return;
     }
     ring_views(node, views);
+    const bool is_busy = !keeper_is_quiet(&ring->keeper) || is_news_due(node->topology, views);
     switch (keeper_look(&ring->keeper, views, node_now_ms(node))) {
     case KEEPER_REST:
         break;
@@ -200,14 +213,15 @@ void ring_look(struct node *node)
         ring->propose(node, RING_ABORT);
         break;
     }
-    if (node->mode == NODE_NORMAL) {
-        uv_timer_start(&ring->timer, timer_fired, LOOK_MS, 0);
+    if (is_busy && node->mode == NODE_NORMAL) {
+        gossiper_hurry(node); /* each step waits for what the others say of themselves */
+        uv_timer_start(&ring->timer, timer_fired, KEEPER_LOOK_MS, 0);
     }
 }
 
 /* ---- starting and stopping ---- */
 
-void ring_watch_open(struct node *node)
+void ring_watch_open(struct node *node, const struct keeper_absences *absences)
 {
     struct ring_watch *ring = &node->ring;
     uint64_t version = node->topology->version;
@@ -218,6 +232,12 @@ void ring_watch_open(struct node *node)
     }
     keeper_init(&ring->keeper, node->core, node->topology, node->self, ring->record.refuses,
                 ring->record.settled);
+    if (absences != NULL) {
+        keeper_absences_set(&ring->keeper, absences, uv_hrtime() / 1000000u); /* no turn yet */
+    }
+    if (!keeper_is_quiet(&ring->keeper)) {
+        uv_timer_start(&ring->timer, timer_fired, KEEPER_LOOK_MS, 0);
+    }
 }
 
 void ring_watch_close(struct node *node)

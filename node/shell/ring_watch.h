@@ -32,8 +32,8 @@ struct ring_watch {
     void (*propose)(struct node *node, enum ring_change_kind kind);
 };
 
-/* With the record of the ring in its place: empty, where there is none. */
-void ring_watch_open(struct node *node);
+/* With the record of the ring in its place: empty, where there is none. `absences` may be NULL. */
+void ring_watch_open(struct node *node, const struct keeper_absences *absences);
 void ring_watch_close(struct node *node);
 void ring_watch_clear(struct node *node);
 

@@ -9,7 +9,7 @@
 
 #define VERSIONS_MAX 16u
 #define ARENA_BYTES (4u * MIB)
-#define LOOK_US 100000u
+#define LOOK_US (KEEPER_LOOK_MS * MICROSECONDS_PER_MS)
 #define OPERATOR_US 500000u
 #define BACK_MIN_US 50000u
 #define BACK_MAX_US 1000000u
@@ -26,6 +26,7 @@ struct rings {
     struct version versions[VERSIONS_MAX]; /* from 1 on */
     uint64_t newest;
     struct random random;
+    struct keeper_absences absences[HOSTS_MAX]; /* while a host takes a version up */
     enum { GOAL_NONE, GOAL_JOIN, GOAL_LEAVE, GOAL_REPLACE, GOAL_MOVE, GOAL_ALTER } goal;
     uint16_t host;                      /* whose it is */
     uint16_t gone;                      /* REPLACE: whose place it takes */
@@ -320,6 +321,8 @@ static void take_up(struct host *host)
     struct world *world = host->world;
     host->disk->ring = host->ring.keeper.newer;
     bool is_out = host->ring.keeper.is_out;
+    keeper_absences_get(&host->ring.keeper, host_monotonic_ms(host),
+                        &world->rings->absences[host->index]);
     host_crash(host, false);
     if (is_out) {
         trace_note(&world->trace, "host %u has left the ring", host->index);
@@ -341,9 +344,7 @@ static void look(struct host *host)
     if (ring->must_read) {
         propose(host, NULL);
     }
-    if (keeper_is_quiet(&ring->keeper)) {
-        return;
-    }
+    const bool is_quiet = keeper_is_quiet(&ring->keeper);
     views_make(host, views);
     switch (keeper_look(&ring->keeper, views, host_monotonic_ms(host))) {
     case KEEPER_REST:
@@ -362,7 +363,9 @@ static void look(struct host *host)
         propose(host, &take_back);
         break;
     }
-    host_turn_soon(host);
+    if (!is_quiet) {
+        host_turn_soon(host);
+    }
 }
 
 static void look_due(void *context, uint64_t life)
@@ -386,6 +389,9 @@ void rings_started(struct host *host)
     keeper_init(&host->ring.keeper, host->core, host->ring.topology,
                 topology_node_by_host(host->ring.topology, id), host->disk->refuses,
                 host->disk->settled);
+    keeper_absences_set(&host->ring.keeper, &host->world->rings->absences[host->index],
+                        host_monotonic_ms(host));
+    host->world->rings->absences[host->index].count = 0; /* a kill leaves none */
     schedule_after(&host->world->schedule, LOOK_US, look_due, host, host->life);
 }
 

@@ -320,6 +320,24 @@ static void a_change_of_state_reaches_all_within_three_intervals(void **state)
     network_clear(&network);
 }
 
+static void who_hurries_hears_of_a_change_within_an_interval(void **state)
+{
+    (void)state;
+    struct network network = network_peaceful(5, 3);
+    for (size_t load = 1; load < 50; load++) {
+        set_load(&network, 1, load);
+        for (unsigned round = 0; round < 8; round++) {
+            for (size_t i = 0; i < 5; i++) {
+                gossip_hurry(network.nodes[i].gossip, network.now_ms);
+                network_drain(&network, i);
+            }
+            network_run(&network, INTERVAL_MS / 10);
+        }
+        assert_true(all_hold_load(&network, load));
+    }
+    network_clear(&network);
+}
+
 static void a_change_of_state_is_reported_once_with_its_newest_value(void **state)
 {
     (void)state;
@@ -548,6 +566,7 @@ int main(void)
         cmocka_unit_test(a_restart_with_a_clock_set_back_still_wins_over_its_earlier_life),
         cmocka_unit_test(a_partition_kills_on_both_sides_and_heals),
         cmocka_unit_test(a_change_of_state_reaches_all_within_three_intervals),
+        cmocka_unit_test(who_hurries_hears_of_a_change_within_an_interval),
         cmocka_unit_test(a_change_of_state_is_reported_once_with_its_newest_value),
         cmocka_unit_test(states_set_before_a_node_is_known_arrive_with_it),
         cmocka_unit_test(loss_repetition_disorder_and_damage_only_slow_things_down),

@@ -96,7 +96,7 @@ static void who_dies_in_its_turn_holds_up_the_next_for_ten_seconds(void **state)
     assert_int_equal(look(NODES, 1, 101 * SECOND), KEEPER_REST);
     assert_int_equal(look(1, 3, 102 * SECOND), KEEPER_REST);
     assert_int_equal(look(1, 3, 111 * SECOND), KEEPER_REST);
-    assert_int_equal(look(1, 3, 112 * SECOND), KEEPER_REST); /* for a second it is its turn */
+    assert_int_equal(look(1, 3, 112 * SECOND), KEEPER_REST); /* for a moment it is its turn */
     assert_int_equal(look(1, 3, 113 * SECOND), KEEPER_TAKE_UP);
 }
 
@@ -212,6 +212,21 @@ static void older_versions_are_taken_while_somebody_may_come_back(void **state)
     assert_int_equal(look_among(1, 1, 3, 110 * SECOND), KEEPER_KEEP);
 }
 
+/* It was noted while nothing changed, and is known to the keeper of the next version. */
+static void who_has_long_been_away_is_not_waited_for_again(void **state)
+{
+    static struct keeper_absences absences;
+    (void)state;
+    keeper_make(0, NODES);
+    assert_true(keeper_is_quiet(&keeper));
+    assert_int_equal(look(3, 0, 100 * SECOND), KEEPER_REST);
+    keeper_absences_get(&keeper, 108 * SECOND, &absences);
+    keeper_init(&keeper, core, topology, 0, 1, 1);
+    keeper_absences_set(&keeper, &absences, 108 * SECOND);
+    assert_int_equal(look_among(1, 1, 3, 109 * SECOND), KEEPER_REST);
+    assert_int_equal(look_among(1, 1, 3, 110 * SECOND), KEEPER_KEEP);
+}
+
 static void it_has_settled_when_its_core_has(void **state)
 {
     (void)state;
@@ -280,6 +295,7 @@ int main(void)
         cmocka_unit_test_teardown(an_empty_batch_waits_for_the_one_before_it_alone, keeper_clear),
         cmocka_unit_test_teardown(older_versions_are_taken_while_somebody_may_come_back,
                                   keeper_clear),
+        cmocka_unit_test_teardown(who_has_long_been_away_is_not_waited_for_again, keeper_clear),
         cmocka_unit_test_teardown(it_has_settled_when_its_core_has, keeper_clear),
         cmocka_unit_test_teardown(the_end_is_proposed_when_all_have_settled, keeper_clear),
         cmocka_unit_test_teardown(who_is_out_stays_until_nobody_counts_on_it, keeper_clear),
