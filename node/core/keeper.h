@@ -28,6 +28,9 @@
 
 /* A node that is there, but does not take its turn, holds up the next one no longer than this. */
 #define KEEPER_TURN_MS 30000u
+/* Who could not read what the nodes have agreed on tries again within this time, by chance: between
+ * far data centres readers that go on and on make each other fail for ever. */
+#define KEEPER_READ_AGAIN_MS 8000u
 /* While it is not quiet it looks so often, and asks gossip for news. */
 #define KEEPER_LOOK_MS 100u
 /* Whom this node sees, others may see a little later: so long it has been its turn before it takes

@@ -151,6 +151,10 @@ static void register_read(struct node *node)
 {
     struct ring_proposal *proposal = &node->proposal;
     if (proposal->status.error != COLUMBA_OK) {
+        if (proposal->status.error != ERR_UNAVAILABLE) { /* else it has disturbed nobody */
+            proposal->again_ms =
+                node_now_ms(node) + random_below(&node->random, KEEPER_READ_AGAIN_MS);
+        }
         if (!is_taken_back(node)) {
             quorum_missed(node);
         }
@@ -331,6 +335,7 @@ void ring_proposal_look(struct node *node)
 {
     const struct ring_proposal *proposal = &node->proposal;
     bool is_due = proposal->must_read || node_now_ms(node) >= proposal->read_ms + RING_READ_MS;
+    is_due = is_due && node_now_ms(node) >= proposal->again_ms;
     if (proposal->state == PROPOSAL_IDLE && is_due && node->mode == NODE_NORMAL) {
         reading_begin(node, NULL);
     }

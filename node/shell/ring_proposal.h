@@ -37,6 +37,7 @@ struct ring_proposal {
     bool must_read;     /* nobody knows what became of the last one, if there was one */
     bool may_be_first;  /* … and it may have been this node's: the others hear of it from here */
     uint64_t read_ms;   /* when the register was read last */
+    uint64_t again_ms;  /* it is not read unasked before this */
     uint64_t failed_ms; /* when a change last was; 0: the last one was made */
     struct ring_change change;
     struct topology_node_spec node;

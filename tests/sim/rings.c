@@ -238,6 +238,10 @@ void rings_answered(struct host *host, const struct message *message)
         return;
     }
     ring->is_refused = !is_state;
+    if (message->type == MESSAGE_STATUS && message->status.error != ERR_UNAVAILABLE) {
+        ring->again_us = world_now_us(host->world) +
+                         random_below(&host->random, KEEPER_READ_AGAIN_MS) * MICROSECONDS_PER_MS;
+    }
     if (is_state) {
         ring->revision = message->register_state.revision;
         ring->found = version_read(host->world, message->register_state.value);
@@ -341,7 +345,7 @@ static void look(struct host *host)
     struct host_ring *ring = &host->ring;
     core_now(host->core, host_monotonic_ms(host), host_unix_ms(host));
     answer_take(host);
-    if (ring->must_read) {
+    if (ring->must_read && world_now_us(host->world) >= ring->again_us) {
         propose(host, NULL);
     }
     const bool is_quiet = keeper_is_quiet(&ring->keeper);

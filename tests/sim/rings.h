@@ -25,6 +25,7 @@ struct host_ring {
     /* What it asks of the register that says who is in the ring. */
     enum { RING_IDLE, RING_READING, RING_READ, RING_CHANGING, RING_CHANGED } asking;
     uint64_t asked_us;
+    uint64_t again_us; /* it is not read unasked before this */
     struct ring_change change;
     bool must_read; /* whoever proposed something may have fallen before anybody heard of it */
     bool reads_only;
