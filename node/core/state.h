@@ -108,4 +108,10 @@ struct core {
     struct core_counters counters;
 };
 
+/* They may still work by an older topology, and be answered (core_settle). */
+static inline bool others_may_be_late(const struct core *core)
+{
+    return core->config.is_unsettled && core->settle_ms == 0;
+}
+
 #endif

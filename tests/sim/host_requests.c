@@ -2,9 +2,10 @@
 #include "tests/sim/host.h"
 
 /* A send that is compared first has three steps, each of which may come to its timeout after the
- * other; a read that finds differences reads again, and repairs. Beside them, what stands between
+ * other; a read that finds differences reads again, and repairs; an inbox reads the
+ * newest messages after that. Beside them, what stands between
  * a deadline and the turn that sees it. */
-#define READS_IN_A_ROW 3u
+#define READS_IN_A_ROW 4u
 #define WRITES_IN_A_ROW 2u
 #define LATE_TURN_US (1u * (uint64_t)MICROSECONDS_PER_SECOND)
 

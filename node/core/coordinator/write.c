@@ -25,8 +25,8 @@ static void late_heard(struct core *core, struct tail *tail, uint16_t node,
 }
 
 /* As what others hold already (a replica that found its time to be ahead would keep all later hints
- * waiting for that), and without an outbox entry: the fan-out has happened, or those who have the
- * message see to it. */
+ * waiting for that), and without an outbox entry where the fan-out has happened. Else
+ * those who have the message see to it, but give it up if its range moves before this arrives. */
 static void missed(struct core *core, struct op *op, struct tail *tail)
 {
     const struct coordinated_write *write = container_of(tail, struct coordinated_write, tail);
@@ -37,7 +37,10 @@ static void missed(struct core *core, struct op *op, struct tail *tail)
         return; /* what nobody has must not show up later */
     }
     struct message hint = {.type = MESSAGE_WRITE, .write = write->message->write};
+    hint.write.has_outbox = hint.write.has_outbox && write->has_failed;
+#ifdef COLUMBA_BUG_hint_is_never_told
     hint.write.has_outbox = false;
+#endif
     hint.write.membership_version = 0;
     hint.write.is_repair = true;
     for (unsigned i = 0; i < write->partition.replicas->count; i++) {
@@ -62,6 +65,7 @@ static void tail_begin(struct op *op, enum columba_error error)
     struct coordinated_write *write = op->write;
     if (is_spread(write, error)) {
         write->tail.awaited = (uint16_t)__builtin_popcount(write->awaited);
+        write->has_failed = error != COLUMBA_OK;
         write->tail.heard = late_heard;
         write->tail.over = missed;
         tail_add(op, &write->tail);

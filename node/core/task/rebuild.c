@@ -95,13 +95,6 @@ static void task_close(struct core *core)
     }
 }
 
-/* One that works by an older topology may still have things acknowledged without this node, by
- * whoever had its place. What is compared before that is over does not count (core_settle). */
-static bool may_others_be_late(const struct core *core)
-{
-    return core->config.is_unsettled && core->settle_ms == 0;
-}
-
 void rebuild_look(struct core *core)
 {
     struct rebuild *rebuild = &core->rebuild;
@@ -120,8 +113,9 @@ void rebuild_look(struct core *core)
     struct task *task = task_get(core);
     rebuild->looked_ms = core->now_ms;
     const struct rebuild_pieces pieces = rebuild_measure(core, false);
+    /* Who is late may have things acknowledged without this node, by whoever had its place. */
     core->is_rebuilding = pieces.compared < pieces.total || !logs_take_is_done(&core->logs_take) ||
-                          may_others_be_late(core);
+                          others_may_be_late(core);
 #ifdef COLUMBA_BUG_restored_counts_at_once
     core->is_rebuilding = false;
 #endif

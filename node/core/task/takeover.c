@@ -79,14 +79,15 @@ static void takeover_fanned_out(struct core *core, struct op *op, bool reached_a
 }
 
 /* Its ranges have moved, and a quorum of those that have them now knows nothing of it: so it was
- * never acknowledged, and what this node had of it is a replica's no more. It will not be found
- * later either, and whoever leaves waits for its last entry. */
+ * never acknowledged, and what this node had of it is a replica's no more. Once nobody reads here
+ * by the older version it comes to the others only as a hint, with an entry of its own; and whoever
+ * leaves waits for its last entry. */
 static bool is_gone_with_range(const struct core *core, const struct op *op)
 {
     const struct fanout_order *order = op->request;
     const struct partition partition = partition_conversation(&core->cluster, &order->conversation);
     return op->status.error == COLUMBA_OK && op->read->row_count == 0 &&
-           !partition_is_here(&core->cluster, &partition);
+           !others_may_be_late(core) && !partition_is_here(&core->cluster, &partition);
 }
 
 static void takeover_give_up(struct core *core, struct op *op)
