@@ -36,6 +36,7 @@ struct send {
     uint64_t stamp;          /* of the message; 0: none yet */
     uint32_t own_lifetime_s; /* what the content says, whatever the retention is */
     uint8_t tries;
+    bool was_taken; /* by a replica, in an attempt that the others refused */
 };
 
 static void send_admitted(struct core *core, struct op *op);
@@ -52,9 +53,10 @@ static bool send_again(struct core *core, struct op *op)
         return false;
     }
     op->may_be_applied = op->may_be_applied || op->status.outcome_unknown;
-    send->stamp = op->write->acked != 0 ? send->stamp : 0;
+    send->was_taken = send->was_taken || op->write->acked != 0;
+    send->stamp = send->was_taken ? send->stamp : 0;
 #ifndef COLUMBA_BUG_refused_retention_is_told
-    send->order.lifetime_s = op->may_be_applied ? send->order.lifetime_s : send->own_lifetime_s;
+    send->order.lifetime_s = send->was_taken ? send->order.lifetime_s : send->own_lifetime_s;
 #endif
     members_cache_drop(&core->members, &send->order.conversation);
     admission_begin(core, op, &send->order.conversation, &send->order.sender, ADMIT_SENDING,
