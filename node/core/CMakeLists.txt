@@ -8,7 +8,7 @@ columba_library(columba_core
         replica/log_rows.c replica/log_tail.c replica/session.c replica/signal.c replica/inbox_page.c replica/dead_runs.c replica/dead_runs_kept.c replica/living_page.c replica/newest.c replica/news.c
         replica/outbox.c replica/read.c replica/recent.c replica/relay.c replica/user_log.c replica/version_cache.c replica/look.c replica/write.c
         coordinator/act.c coordinator/act_rows.c coordinator/act_rules.c coordinator/act_tell.c coordinator/contact.c coordinator/invitation.c coordinator/throttle.c
-        coordinator/admission.c coordinator/device_row.c coordinator/channel_leave.c coordinator/channel_news.c coordinator/channel_rows.c coordinator/fanout.c coordinator/followed.c coordinator/heir.c coordinator/hints.c coordinator/levels.c coordinator/members.c
+        coordinator/admission.c coordinator/device_row.c coordinator/channel_leave.c coordinator/channel_news.c coordinator/channel_rows.c coordinator/done.c coordinator/fanout.c coordinator/followed.c coordinator/heir.c coordinator/hints.c coordinator/levels.c coordinator/members.c
         coordinator/member_row.c coordinator/members_cache.c coordinator/message_row.c coordinator/pins.c coordinator/position.c coordinator/peer_answer.c coordinator/read.c
         coordinator/read_activity.c coordinator/read_living.c coordinator/reader.c coordinator/reading.c coordinator/read_merge.c coordinator/register_state.c coordinator/registers.c coordinator/session_logs.c coordinator/settle.c coordinator/shared_read.c coordinator/sync.c coordinator/previews.c coordinator/receipt.c coordinator/watermark.c
         coordinator/sync_channels.c coordinator/sync_content.c coordinator/sync_store.c coordinator/wide_row.c coordinator/write.c

@@ -1,7 +1,7 @@
 #include "node/core/core.h"
 
 #include "base/assert.h"
-#include "node/core/coordinator/fanout.h"
+#include "node/core/coordinator/done.h"
 #include "node/core/coordinator/read.h"
 #include "node/core/coordinator/sync.h"
 #include "node/core/machine/answer.h"
@@ -267,7 +267,7 @@ void core_step(struct core *core, const struct event *event)
 void core_turn_end(struct core *core)
 {
     step_begin(core);
-    fanout_done_flush(core);
+    done_flush(core);
     if (core->sessions.has_news) {
         sync_go_on(core);
     }

@@ -338,13 +338,9 @@ static void print_sync_events(FILE *out, const struct message_sync_events *event
     }
 }
 
-void transcript_message(FILE *out, const struct message *message)
+static void print_request(FILE *out, const struct message *message)
 {
-    fprintf(out, " %s", message_type_name(message->type));
     switch (message->type) {
-    case MESSAGE_STATUS:
-        print_status(out, &message->status);
-        break;
     case MESSAGE_SEND:
         print_send(out, &message->send);
         break;
@@ -361,27 +357,9 @@ void transcript_message(FILE *out, const struct message *message)
         print_id(out, &message->history_read.conversation);
         print_level(out, message->history_read.consistency);
         break;
-    case MESSAGE_HISTORY:
-        print_history(out, &message->history);
-        break;
     case MESSAGE_INBOX_READ:
         print_id(out, &message->inbox_read.user);
         print_level(out, message->inbox_read.consistency);
-        break;
-    case MESSAGE_INBOX:
-        print_inbox(out, &message->inbox);
-        break;
-    case MESSAGE_CONTACTS:
-        print_contacts(out, &message->contacts);
-        break;
-    case MESSAGE_MEMBERS:
-        print_members(out, &message->members);
-        break;
-    case MESSAGE_CONVERSATION:
-        if (message->conversation.title.size > 0) {
-            fprintf(out, " titled \"%.*s\"", (int)message->conversation.title.size,
-                    (const char *)message->conversation.title.data);
-        }
         break;
     case MESSAGE_MARK_DELIVERED:
         fprintf(out, " of");
@@ -398,6 +376,56 @@ void transcript_message(FILE *out, const struct message *message)
         print_id(out, &message->mark_read.up_to);
         print_level(out, message->mark_read.consistency);
         break;
+    case MESSAGE_REGISTER_CHANGE:
+        fprintf(out, " from revision %llu%s", (unsigned long long)message->register_change.revision,
+                message->register_change.takes ? ", takes it" : "");
+        break;
+    default:
+        break;
+    }
+}
+
+static void print_answer(FILE *out, const struct message *message)
+{
+    switch (message->type) {
+    case MESSAGE_STATUS:
+        print_status(out, &message->status);
+        break;
+    case MESSAGE_HISTORY:
+        print_history(out, &message->history);
+        break;
+    case MESSAGE_INBOX:
+        print_inbox(out, &message->inbox);
+        break;
+    case MESSAGE_CONTACTS:
+        print_contacts(out, &message->contacts);
+        break;
+    case MESSAGE_MEMBERS:
+        print_members(out, &message->members);
+        break;
+    case MESSAGE_CONVERSATION:
+        if (message->conversation.title.size > 0) {
+            fprintf(out, " titled \"%.*s\"", (int)message->conversation.title.size,
+                    (const char *)message->conversation.title.data);
+        }
+        break;
+    case MESSAGE_REGISTER_STATE:
+        print_register_state(out, &message->register_state);
+        break;
+    case MESSAGE_WIDE_PAGE:
+        print_wide_page(out, &message->wide_page);
+        break;
+    case MESSAGE_SYNC_EVENTS:
+        print_sync_events(out, &message->sync_events);
+        break;
+    default:
+        break;
+    }
+}
+
+static void print_between_nodes(FILE *out, const struct message *message)
+{
+    switch (message->type) {
     case MESSAGE_WRITE:
         print_write(out, &message->write);
         break;
@@ -417,16 +445,6 @@ void transcript_message(FILE *out, const struct message *message)
                 : message->compare.wants_rows ? ", the rows"
                                               : "");
         break;
-    case MESSAGE_REGISTER_CHANGE:
-        fprintf(out, " from revision %llu%s", (unsigned long long)message->register_change.revision,
-                message->register_change.takes ? ", takes it" : "");
-        break;
-    case MESSAGE_REGISTER_STATE:
-        print_register_state(out, &message->register_state);
-        break;
-    case MESSAGE_WIDE_PAGE:
-        print_wide_page(out, &message->wide_page);
-        break;
     case MESSAGE_BALLOT:
         print_ballot(out, &message->ballot);
         break;
@@ -442,10 +460,15 @@ void transcript_message(FILE *out, const struct message *message)
     case MESSAGE_OUTBOX_DONE:
         print_done(out, &message->outbox_done);
         break;
-    case MESSAGE_SYNC_EVENTS:
-        print_sync_events(out, &message->sync_events);
-        break;
     default:
         break;
     }
+}
+
+void transcript_message(FILE *out, const struct message *message)
+{
+    fprintf(out, " %s", message_type_name(message->type));
+    print_request(out, message);
+    print_answer(out, message);
+    print_between_nodes(out, message);
 }

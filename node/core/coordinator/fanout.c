@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "node/core/coordinator/done.h"
 #include "node/core/coordinator/hints.h"
 #include "node/core/coordinator/levels.h"
 #include "node/core/coordinator/members.h"
@@ -11,9 +12,6 @@
 #include "node/core/state.h"
 #include "proto/change.h"
 #include "proto/content.h"
-
-/* Told in one message; more go in the next one. */
-#define PEER_DONE_MAX 512u
 
 /* A node, alive or not, and the members that live on it. */
 struct target {
@@ -76,68 +74,13 @@ static bool is_signal(const struct fanout_order *order)
     return happening_about(order->kind) == ABOUT_SIGNAL;
 }
 
-static void done_to_peer(struct core *core, uint16_t node, const struct fanout_order *order)
-{
-    COLUMBA_ASSERT(node < core->cluster.peer_count);
-    COLUMBA_ASSERT(core->cluster.peers_with_done <= core->cluster.peer_count);
-    struct peer *peer = &core->cluster.peers[node];
-    if (peer->done == NULL) {
-        peer->done = memory_allocate(core->memory, PEER_DONE_MAX * sizeof(*peer->done));
-        if (peer->done == NULL) {
-            core->counters.effects_dropped++;
-            return;
-        }
-    }
-    if (peer->done_count == PEER_DONE_MAX) {
-        fanout_done_flush(core);
-    }
-    COLUMBA_ASSERT(peer->done_count < PEER_DONE_MAX);
-    if (peer->done_count++ == 0) {
-        core->cluster.peers_with_done++;
-    }
-    peer->done[peer->done_count - 1] = (struct message_outbox_entry){
-        .conversation = order->conversation,
-        .message = id_is_zero(&order->outbox_message) ? order->message : order->outbox_message};
-}
-
-/* A `done` that is lost costs a take-over, which is idempotent; so it needs no answer. */
-static void done_tell(struct core *core, const struct fanout_order *order)
+static void fanout_is_done(struct core *core, const struct fanout_order *order)
 {
     COLUMBA_ASSERT(!is_signal(order)); /* no outbox knows it */
-    struct partition partition = partition_conversation(&core->cluster, &order->conversation);
-    for (unsigned i = 0; i < partition.replicas->count; i++) {
-        uint16_t node = partition_node(&core->cluster, &partition, i);
-        if (cluster_is_alive(&core->cluster, node)) {
-            done_to_peer(core, node, order);
-        }
-    }
-    /* This node was a replica once, and has seen to what its outbox still held. */
-    if (core->takeovers.under_way > 0 && !partition_is_here(&core->cluster, &partition)) {
-        done_to_peer(core, core->config.self, order);
-    }
-}
-
-void fanout_done_flush(struct core *core)
-{
-    struct cluster *cluster = &core->cluster;
-    for (uint16_t node = 0; cluster->peers_with_done > 0 && node < cluster->peer_count; node++) {
-        struct peer *peer = &cluster->peers[node];
-        if (peer->done_count == 0) {
-            continue;
-        }
-        struct message *message = effects_message(&core->effects, MESSAGE_OUTBOX_DONE);
-        size_t bytes = peer->done_count * sizeof(*peer->done);
-        struct message_outbox_entry *entries = effects_allocate(&core->effects, bytes);
-        if (message != NULL && entries != NULL) {
-            memcpy(entries, peer->done, bytes);
-            message->outbox_done.entries = entries;
-            message->outbox_done.entry_count = peer->done_count;
-            mail_ask(core, node, 0, message);
-        }
-        peer->done_count = 0;
-        cluster->peers_with_done--;
-    }
-    COLUMBA_ASSERT(cluster->peers_with_done == 0);
+    const struct id *message =
+        id_is_zero(&order->outbox_message) ? &order->message : &order->outbox_message;
+    done_tell(core, &(struct message_outbox_entry){.conversation = order->conversation,
+                                                   .message = *message});
 }
 
 /* ---- what a node is asked ---- */
@@ -274,7 +217,7 @@ static void fanout_end(struct core *core, struct op *op, bool reached_all)
 {
     const struct fanout *fanout = op->fanout;
     if (reached_all && !is_signal(&fanout->order)) {
-        done_tell(core, &fanout->order);
+        fanout_is_done(core, &fanout->order);
     }
     if (fanout->done != NULL) {
         fanout->done(core, op, reached_all);

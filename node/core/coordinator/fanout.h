@@ -66,7 +66,5 @@ typedef void fanout_done(struct core *core, struct op *op, bool reached_all);
  */
 void fanout_begin(struct core *core, struct op *op, const struct fanout_order *order,
                   fanout_done *at_end);
-/* Sends what was gathered for each peer. */
-void fanout_done_flush(struct core *core);
 
 #endif

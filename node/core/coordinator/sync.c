@@ -1,7 +1,5 @@
 #include "node/core/coordinator/sync.h"
 
-#include <xxhash.h>
-
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "node/core/coordinator/peer_answer.h"
@@ -61,37 +59,6 @@ static void sync_refuse(struct core *core, struct op *op, struct session *sessio
     op_finish(core, op);
 }
 
-/* ---- what was handed out ---- */
-
-static uint64_t event_hash(const struct core *core, const struct session_event *event)
-{
-    uint8_t bytes[2 * ID_BYTES + 1];
-    memcpy(bytes, event->conversation.bytes, ID_BYTES);
-    memcpy(bytes + ID_BYTES, event->message.bytes, ID_BYTES);
-    bytes[2 * ID_BYTES] = event->kind;
-    return XXH3_64bits_withSeed(bytes, sizeof(bytes), core->config.seed);
-}
-
-static bool is_recent(const struct core *core, const struct session *session,
-                      const struct session_event *event)
-{
-    uint64_t hash = event_hash(core, event);
-    for (unsigned i = 0; i < SESSION_RECENT_MAX; i++) {
-        if (session->recent[i] == hash) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static void recent_add(struct core *core, struct session *session,
-                       const struct session_event *event)
-{
-    COLUMBA_ASSERT(session->recent_next < SESSION_RECENT_MAX);
-    session->recent[session->recent_next] = event_hash(core, event);
-    session->recent_next = (uint8_t)((session->recent_next + 1u) % SESSION_RECENT_MAX);
-}
-
 /* ---- answers ---- */
 
 /* What the user hears of coming and going says which channels are followed from here on. Without
@@ -141,7 +108,7 @@ static void sync_answer(struct core *core, struct op *op, struct session *sessio
         uint64_t its_ms = message_id_unix_ms(&sync->items[i].event.message);
         session->gap_since_ms = its_ms > session->gap_since_ms ? its_ms : session->gap_since_ms;
 #endif
-        recent_add(core, session, &sync->items[i].event);
+        session_tells(core, session, &sync->items[i].event);
     }
     message->sync_events = answer;
     acts_note(core, session, sync, count);
@@ -251,7 +218,7 @@ static void queue_take(struct core *core, struct op *op, struct session *session
         const struct session_log *its = session_log_of(session, event);
         if (its != NULL && (i >= ready || its != log)) {
             session->queue[left++] = *event;
-        } else if (its != NULL && !is_recent(core, session, event)) {
+        } else if (its != NULL && !session_has_told(core, session, event)) {
             sync->items[sync->item_count++] =
                 (struct sync_item){.event = *event, .before = log->positions[sync->reading]};
         }
@@ -323,7 +290,7 @@ static void page_take(struct core *core, struct op *op, struct session *session,
 #ifdef COLUMBA_BUG_cursor_by_clock
         is_had = is_had || message_id_unix_ms(&shown.message) < session->gap_since_ms;
 #endif
-        if (is_had || is_recent(core, session, &shown)) {
+        if (is_had || session_has_told(core, session, &shown)) {
             continue;
         }
         if (sync->item_count == session->limit) {

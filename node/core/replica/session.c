@@ -1,5 +1,7 @@
 #include "node/core/replica/session.h"
 
+#include <xxhash.h>
+
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "node/core/machine/answer.h"
@@ -394,4 +396,35 @@ uint8_t session_ready_events(const struct core *core, const struct session *sess
         ready++;
     }
     return ready == session->queue_count ? ready : durable;
+}
+
+/* ---- what was handed out ---- */
+
+static uint64_t event_hash(const struct core *core, const struct session_event *event)
+{
+    uint8_t bytes[2 * ID_BYTES + 1];
+    memcpy(bytes, event->conversation.bytes, ID_BYTES);
+    memcpy(bytes + ID_BYTES, event->message.bytes, ID_BYTES);
+    bytes[2 * ID_BYTES] = event->kind;
+    return XXH3_64bits_withSeed(bytes, sizeof(bytes), core->config.seed);
+}
+
+bool session_has_told(const struct core *core, const struct session *session,
+                      const struct session_event *event)
+{
+    uint64_t hash = event_hash(core, event);
+    for (unsigned i = 0; i < SESSION_RECENT_MAX; i++) {
+        if (session->recent[i] == hash) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void session_tells(const struct core *core, struct session *session,
+                   const struct session_event *event)
+{
+    COLUMBA_ASSERT(session->recent_next < SESSION_RECENT_MAX);
+    session->recent[session->recent_next] = event_hash(core, event);
+    session->recent_next = (uint8_t)((session->recent_next + 1u) % SESSION_RECENT_MAX);
 }

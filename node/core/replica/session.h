@@ -182,4 +182,10 @@ void sessions_batch_durable(struct core *core, uint64_t batch);
  */
 uint8_t session_ready_events(const struct core *core, const struct session *session);
 
+/* The last few that were handed out are known again, when another replica's log brings them. */
+void session_tells(const struct core *core, struct session *session,
+                   const struct session_event *event);
+bool session_has_told(const struct core *core, const struct session *session,
+                      const struct session_event *event);
+
 #endif
