@@ -1,0 +1,219 @@
+/* The device's store: whose a file is, and that one that cannot be opened says why. */
+#include "store_world.h"
+
+#include <sys/stat.h>
+#include <sys/wait.h>
+
+static void refused(const struct columba_store_new *open, enum columba_error_code code,
+                    const char *text)
+{
+    struct columba_error_info error;
+    assert_null(columba_store_open(client, open, &error));
+    assert_int_equal(error.code, code);
+    assert_non_null(strstr(error.text, text));
+}
+
+static void a_file_is_for_one_process_and_one_device(void **state)
+{
+    (void)state;
+    store_begin(FAKE_WELL);
+    struct columba_store_new open = alices();
+    struct stat about;
+    assert_int_equal(stat(path, &about), 0);
+    assert_int_equal(about.st_mode & 0777, 0600);
+    refused(&open, COLUMBA_ERROR_IN_USE, "another process");
+    assert_int_equal(queue("hello", NULL), COLUMBA_ERROR_OK);
+    open.is_read_only = true;
+    struct columba_store *reader = columba_store_open(client, &open, NULL);
+    assert_non_null(reader);
+    struct columba_list *garden = columba_store_messages(reader, "garden", 0);
+    columba_list_update(garden, NULL);
+    assert_int_equal(columba_list_count(garden), 1);
+    columba_list_destroy(garden);
+    assert_int_equal(columba_store_set_draft(reader, "garden", "x"), COLUMBA_ERROR_INVALID);
+    columba_store_close(reader);
+    columba_store_close(store);
+
+    open = (struct columba_store_new){.path = path, .user = "bob", .device = "phone"};
+    refused(&open, COLUMBA_ERROR_WRONG_STORE, "\"alice\"");
+    open = (struct columba_store_new){.path = path, .user = "alice", .device = "tablet"};
+    refused(&open, COLUMBA_ERROR_WRONG_STORE, "\"phone\"");
+    open = (struct columba_store_new){.path = path, .user = "", .device = "tablet"};
+    refused(&open, COLUMBA_ERROR_INVALID, "user");
+    open = (struct columba_store_new){.path = "/nowhere/at/all", .user = "a", .device = "b"};
+    refused(&open, COLUMBA_ERROR_NOT_FOUND, "/nowhere/at/all");
+    store = opened(client);
+    store_end();
+}
+
+static void after_a_fork_the_store_is_the_parents(void **state)
+{
+    (void)state;
+    store_begin(FAKE_WELL);
+    struct columba_list *garden = columba_store_messages(store, "garden", 0);
+    pid_t child = fork();
+    if (child == 0) {
+        bool is_refused = queue("from the child", NULL) == COLUMBA_ERROR_INVALID &&
+                          columba_store_messages(store, "garden", 0) == NULL &&
+                          columba_list_update(garden, NULL) == 0;
+        columba_list_destroy(garden);
+        columba_store_close(store);
+        columba_client_destroy(client);
+        _exit(is_refused ? 0 : 1);
+    }
+    int status;
+    assert_int_equal(waitpid(child, &status, 0), child);
+    assert_int_equal(status, 0);
+    const struct columba_store_new open = alices();
+    refused(&open, COLUMBA_ERROR_IN_USE, "another process");
+    assert_int_equal(queue("from the parent", NULL), COLUMBA_ERROR_OK);
+    send_all();
+    assert_string_equal(shown(garden), "from the parentv ");
+    columba_list_destroy(garden);
+    store_end();
+}
+
+static void a_file_that_is_no_store_is_left_alone(void **state)
+{
+    (void)state;
+    store_begin(FAKE_WELL);
+    columba_store_close(store);
+    const struct columba_store_new open = alices();
+    file_do("PRAGMA user_version = 99");
+    refused(&open, COLUMBA_ERROR_NEWER_FORMAT, "99");
+    file_do("PRAGMA user_version = 2");
+    refused(&open, COLUMBA_ERROR_OLDER_FORMAT, "an older version");
+    file_do("PRAGMA user_version = 5; PRAGMA application_id = 7");
+    refused(&open, COLUMBA_ERROR_WRONG_STORE, "another program");
+    FILE *text = fopen(path, "w");
+    for (unsigned i = 0; i < 1000; i++) {
+        fputs("dear diary, ", text);
+    }
+    fclose(text);
+    refused(&open, COLUMBA_ERROR_WRONG_STORE, "no store");
+    struct stat about;
+    assert_int_equal(stat(path, &about), 0);
+    assert_int_equal(about.st_size, 12000);
+    unlink(path);
+    store = opened(client);
+    store_end();
+}
+
+/* Everything behind the first page, where the tables' names stand. */
+static void file_damage(void)
+{
+    FILE *file = fopen(path, "r+");
+    assert_int_equal(fseek(file, 0, SEEK_END), 0);
+    long size = ftell(file);
+    fseek(file, 4096, SEEK_SET);
+    for (long at = 4096; at < size; at++) {
+        fputc((int)(at * 7 % 251), file);
+    }
+    fclose(file);
+}
+
+static void a_damaged_file_says_so_and_is_not_written(void **state)
+{
+    (void)state;
+    store_begin(FAKE_WELL);
+    assert_int_equal(queue("hello", NULL), COLUMBA_ERROR_OK);
+    send_all();
+    columba_store_close(store);
+    file_damage();
+    const struct columba_store_new open = alices();
+    refused(&open, COLUMBA_ERROR_CORRUPT, ".recover");
+    unlink(path);
+    store = opened(client);
+    store_end();
+}
+
+static void any_path_is_that_of_a_file(void **state)
+{
+    (void)state;
+    file_begin();
+    char *before = getcwd(NULL, 0);
+    assert_int_equal(chdir(folder), 0);
+    snprintf(path, sizeof(path), ":memory:");
+    begin(FAKE_WELL, NULL);
+    store = opened(client);
+    assert_int_equal(queue("kept", NULL), COLUMBA_ERROR_OK);
+    columba_store_close(store);
+    store = opened(client);
+    struct columba_list *garden = columba_store_messages(store, "garden", 0);
+    columba_list_update(garden, NULL);
+    assert_int_equal(columba_list_count(garden), 1);
+    columba_list_destroy(garden);
+    store_end();
+    assert_int_equal(chdir(before), 0);
+    free(before);
+}
+
+/* Whatever stands in a row: what is shown has a state that there is, and nothing is deleted. */
+static void values_that_no_store_writes_are_harmless(void **state)
+{
+    (void)state;
+    static const char *const damages[] = {
+        "UPDATE message SET state = 77",
+        "UPDATE message SET state = -1",
+        "UPDATE message SET state = 'x', failure = 4000000000, failure_text = x'ff00'",
+        "UPDATE message SET conversation = x'00', id = 7",
+        "UPDATE message SET conversation = zeroblob(17), state = 1",
+        "UPDATE message SET id = x'', gone_ms = -1",
+        "UPDATE message SET row = zeroblob(100000)",
+        "UPDATE message SET row = ''",
+        "UPDATE change SET kind = 99, state = 1",
+        "UPDATE change SET kind = -1, state = 1",
+        "UPDATE change SET conversation = zeroblob(17), state = 1",
+        "UPDATE change SET state = 77",
+        "UPDATE change SET value = zeroblob(100000), state = 1",
+        "UPDATE change SET post = 99999, state = 1",
+        "UPDATE conversation SET name = x'ff1b5b', activity = 7, last = 'x', marker = 1.5",
+        "UPDATE conversation SET unread = -5, draft = x'00ff', seen = 'z', delivered = ''",
+        "UPDATE span SET low = 7, high = x''",
+        "UPDATE owner SET cursor = zeroblob(100000)",
+        "UPDATE owner SET cursor = 'x', old_words = -7",
+    };
+    for (size_t i = 0; i < sizeof(damages) / sizeof(damages[0]); i++) {
+        uint64_t number;
+        store_begin(FAKE_WELL);
+        assert_int_equal(queue("hello", &number), COLUMBA_ERROR_OK);
+        send_all();
+        assert_int_equal(columba_store_react(store, number, "!"), COLUMBA_ERROR_OK);
+        columba_store_close(store);
+        file_do(damages[i]);
+        store = opened(client);
+        struct columba_list *lists[] = {columba_store_conversations(store, 0),
+                                        columba_store_messages(store, "garden", 0),
+                                        columba_store_search(store, "hello", NULL, 0)};
+        for (unsigned turn = 0; turn < 30; turn++) {
+            columba_dispatch(client, 10);
+            for (unsigned l = 0; l < 3; l++) {
+                columba_list_update(lists[l], NULL);
+                for (size_t row = 0; l > 0 && row < columba_list_count(lists[l]); row++) {
+                    const struct columba_stored_message *message =
+                        columba_list_message(lists[l], row);
+                    assert_in_range(message->state, 0, COLUMBA_MESSAGE_FAILED);
+                    assert_in_range(message->change, 0, COLUMBA_MESSAGE_FAILED);
+                    assert_false(message->message.is_deleted);
+                }
+            }
+        }
+        for (unsigned l = 0; l < 3; l++) {
+            columba_list_destroy(lists[l]);
+        }
+        store_end();
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_file_is_for_one_process_and_one_device),
+        cmocka_unit_test(after_a_fork_the_store_is_the_parents),
+        cmocka_unit_test(a_file_that_is_no_store_is_left_alone),
+        cmocka_unit_test(a_damaged_file_says_so_and_is_not_written),
+        cmocka_unit_test(any_path_is_that_of_a_file),
+        cmocka_unit_test(values_that_no_store_writes_are_harmless),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
