@@ -140,7 +140,6 @@ takeover_mentions_nobody 200 0 whoever takes a fan-out over does not tell who is
 signals_wait_for_news 200 0 a receipt is told with the next message only
 dead_run_stays 200 0 a page jumps over a message that was written among deleted ones
 expired_is_unread 50 0 a message whose lifetime is over still counts as unread
-hint_is_never_told scene change_retried a hint brings what nobody was told of, after its outbox entries were given up
 hint_gone_when_sent 200 0 what a node missed is forgotten when it is sent, not when the node has it
 hints_forgotten 200 0 … or when its coordinator starts anew
 hint_is_an_acknowledgement 50 0 … or counts as if the node had it

@@ -38,9 +38,6 @@ static void missed(struct core *core, struct op *op, struct tail *tail)
     }
     struct message hint = {.type = MESSAGE_WRITE, .write = write->message->write};
     hint.write.has_outbox = hint.write.has_outbox && write->has_failed;
-#ifdef COLUMBA_BUG_hint_is_never_told
-    hint.write.has_outbox = false;
-#endif
     hint.write.membership_version = 0;
     hint.write.is_repair = true;
     for (unsigned i = 0; i < write->partition.replicas->count; i++) {

@@ -64,10 +64,17 @@ static bool clock_is_behind_store(const struct core *core)
     return clock_is_alone(core) && clock_message_ms(core) <= core->config.ids_bound_ms;
 }
 
+/* Most clocks were set back together, so none is called wrong. What is written now would look older
+ * than what came before it. */
+static bool clock_went_back(const struct core *core)
+{
+    return clock_message_ms(core) + CLOCK_WRONG_MS < core->clock_watch.latest_ms;
+}
+
 uint64_t clock_known_ms(const struct core *core)
 {
-    bool is_unknown =
-        core->clock_is_wrong || core->clock_is_unconfirmed || clock_is_behind_store(core);
+    bool is_unknown = core->clock_is_wrong || core->clock_is_unconfirmed ||
+                      clock_is_behind_store(core) || clock_went_back(core);
     return is_unknown ? 0 : clock_message_ms(core);
 }
 
@@ -109,6 +116,10 @@ void clock_prove(struct core *core)
 {
     struct clock_watch *watch = &core->clock_watch;
     bool is_watched = watch->since_ms != 0 && !core->clock_is_wrong && clock_is_steady(core);
+    if (is_watched && core->now_ms - watch->since_ms >= CLOCK_WRONG_MS &&
+        core->unix_ms > watch->latest_ms) {
+        watch->latest_ms = core->unix_ms;
+    }
     if (is_watched && core->now_ms - watch->since_ms < core->config.forget_after_ms) {
         return;
     }

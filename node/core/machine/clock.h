@@ -47,6 +47,7 @@ struct clock_watch {
     uint64_t since_ms; /* monotonic; 0: nothing is watched */
     uint64_t unix_ms;  /* told then */
     uint64_t proved_ms;
+    uint64_t latest_ms; /* that it told when it had been steady for some seconds */
 };
 /* When the time was set. */
 void clock_prove(struct core *core);

@@ -179,6 +179,9 @@ static bool message_renew(struct core *core, uint16_t node, struct message *mess
     COLUMBA_ASSERT(message->type == MESSAGE_WRITE || message->type == MESSAGE_FANOUT);
     if (message->type == MESSAGE_WRITE) {
         struct message_write *write = &message->write;
+        /* While no range has moved, those who have the row still have their outbox entries. */
+        write->has_outbox =
+            write->has_outbox && write->topology_version != core->cluster.topology->version;
         write->topology_version = core->cluster.topology->version;
         *out_is_wanted = is_its_own(core, node, write->partition_kind, &write->partition);
         return true;
