@@ -33,6 +33,7 @@
 struct scene {
     struct race_world *world;
     struct id conversation;
+    enum columba_error expected;
     uint32_t acknowledged;
     uint32_t ahead_ms; /* the clocks of those who are not away */
     struct id newest;
@@ -43,11 +44,11 @@ static void answered(void *context, uint64_t call, const struct message *message
     struct scene *scene = context;
     (void)call;
     assert_int_equal(message->type, MESSAGE_STATUS);
-    assert_int_equal(message->status.error, COLUMBA_OK);
+    assert_int_equal(message->status.error, scene->expected);
     scene->acknowledged++;
 }
 
-static void message_send(struct scene *scene, uint32_t number)
+static void message_ask(struct scene *scene, uint32_t number)
 {
     uint8_t buffer[128];
     const struct id alice = id_of_name(ID_USER, slice_of_text("alice"));
@@ -62,6 +63,11 @@ static void message_send(struct scene *scene, uint32_t number)
                                              .message = scene->newest,
                                              .content = slice_of(buffer, content_size(&content))}};
     race_ask(scene->world, COORDINATOR, number, &message);
+}
+
+static void message_send(struct scene *scene, uint32_t number)
+{
+    message_ask(scene, number);
     race_settle(scene->world);
 }
 
@@ -409,6 +415,42 @@ static void a_node_is_given_only_what_is_still_its_own(void **state)
     }
 }
 
+/* Whoever had the row gives its entry up when its range has moved and the replicas know nothing of
+ * it. */
+static void after_a_move_what_was_never_acknowledged_comes_with_its_outbox_entry(void **state)
+{
+    (void)state;
+    for (uint64_t version = 1; version <= 2; version++) {
+        struct scene scene;
+        struct core_counters counters;
+        begin(&scene);
+        scene.expected = ERR_TIMEOUT;
+        message_ask(&scene, MESSAGES + 2);
+        for (uint32_t i = race_parcels(scene.world); i-- > 0;) {
+            race_lose(scene.world, i);
+        }
+        time_passes(&scene);
+        time_passes(&scene);
+        static const uint64_t tokens[RACE_NODES] = {UINT64_C(1) << 62, UINT64_C(2) << 62,
+                                                    UINT64_C(3) << 62};
+        struct ring_cluster *cluster = ring_cluster_create(RACE_NODES);
+        for (unsigned i = 0; i < RACE_NODES; i++) {
+            ring_cluster_tokens(cluster, i, &tokens[i], 1);
+        }
+        ring_cluster_factor(cluster, "dc1", RACE_NODES);
+        cluster->spec.version = version;
+        race_ring_set(scene.world, ring_cluster_topology(cluster));
+        ring_cluster_destroy(cluster);
+        for (unsigned i = 0; i < 3; i++) {
+            time_passes(&scene);
+        }
+        race_counters(scene.world, AWAY, &counters);
+        assert_int_equal(messages_at(&scene, AWAY), MESSAGES + 1);
+        assert_int_equal(counters.takeovers, version - 1);
+        race_world_destroy(scene.world);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -419,6 +461,7 @@ int main(void)
         cmocka_unit_test(a_row_that_is_too_large_is_refused_and_holds_up_no_other),
         cmocka_unit_test(hints_that_nobody_counts_are_found),
         cmocka_unit_test(what_others_hold_is_taken_before_its_time),
+        cmocka_unit_test(after_a_move_what_was_never_acknowledged_comes_with_its_outbox_entry),
         cmocka_unit_test(a_node_is_given_only_what_is_still_its_own),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

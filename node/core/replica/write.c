@@ -469,8 +469,21 @@ static void message_expect(struct core *core, const struct message_write *write)
     prefetch(dead_runs_place(&core->dead_runs, &write->partition));
 }
 
+/* A hint's entry is a precaution (coordinator/write.c). It must neither take the room of clients'
+ * messages nor hold up the hints behind it, for which a rebuild may wait. */
+static bool entry_is_left_out(const struct core *core, const struct message_write *write)
+{
+    return write->is_repair && write->has_outbox && core->outbox.count >= core->outbox.capacity / 2;
+}
+
 void replica_write(struct core *core, const struct message_write *write, const struct answer_to *to)
 {
+    struct message_write rows_alone;
+    if (entry_is_left_out(core, write)) {
+        rows_alone = *write;
+        rows_alone.has_outbox = false;
+        write = &rows_alone;
+    }
     if (write->has_outbox) {
         message_expect(core, write);
     }
