@@ -3,6 +3,7 @@
 #include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/uio.h>
 
 static const char *const call_names[] = {
 #define X(name, text) text,
@@ -113,7 +114,10 @@ bool record_write(const struct record *record, FILE *history)
     json_t *object = record_json(record);
     char *line = json_dumps(object, JSON_COMPACT);
     json_decref(object);
-    bool is_written = line && fprintf(history, "%s\n", line) > 0 && fflush(history) == 0;
+    /* In one piece, however long: the nemesis appends to the same file. */
+    struct iovec parts[] = {{line, line ? strlen(line) : 0}, {"\n", 1}};
+    bool is_written = line && fflush(history) == 0 &&
+                      writev(fileno(history), parts, 2) == (ssize_t)parts[0].iov_len + 1;
     free(line);
     return is_written;
 }
