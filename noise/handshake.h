@@ -33,8 +33,8 @@ struct noise_setup {
     /* What is known beforehand: the responder's static key in an IK, either's in a KK, the
      * initiator's fresh one in an XXfallback. Else NULL. */
     const uint8_t *remote;
-    struct memo
-        *memo; /* for the secret of the two static keys, which is always the same; or NULL */
+    /* For the secret of the two static keys, which is always the same; or NULL. */
+    struct memo *memo;
 };
 
 struct noise_handshake {

@@ -74,7 +74,7 @@ static bool is_signal(const struct fanout_order *order)
     return happening_about(order->kind) == ABOUT_SIGNAL;
 }
 
-static void fanout_is_done(struct core *core, const struct fanout_order *order)
+static void outboxes_tell(struct core *core, const struct fanout_order *order)
 {
     COLUMBA_ASSERT(!is_signal(order)); /* no outbox knows it */
     const struct id *message =
@@ -217,7 +217,7 @@ static void fanout_end(struct core *core, struct op *op, bool reached_all)
 {
     const struct fanout *fanout = op->fanout;
     if (reached_all && !is_signal(&fanout->order)) {
-        fanout_is_done(core, &fanout->order);
+        outboxes_tell(core, &fanout->order);
     }
     if (fanout->done != NULL) {
         fanout->done(core, op, reached_all);

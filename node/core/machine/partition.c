@@ -64,6 +64,17 @@ bool partition_is_held(const struct cluster *cluster, const struct id *id,
     return false;
 }
 
+enum columba_error partition_check(const struct cluster *cluster, const struct partition *partition,
+                                   uint64_t version)
+{
+    if (!cluster_takes(cluster, version)) {
+        return ERR_STALE_TOPOLOGY;
+    }
+    return partition_is_held(cluster, &partition->id, partition->replicas, version)
+               ? COLUMBA_OK
+               : cluster_disowns(cluster, version);
+}
+
 uint16_t replicas_bit(const struct cluster *cluster, const struct replica_set *replicas,
                       uint16_t node)
 {

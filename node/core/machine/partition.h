@@ -49,6 +49,10 @@ bool partition_is_here(const struct cluster *cluster, const struct partition *pa
  * up, or given up. */
 bool partition_is_held(const struct cluster *cluster, const struct id *id,
                        const struct replica_set *replicas, uint64_t version);
+/* Is it answered here, to who asks under that version of the topology? Else what that one is told.
+ */
+enum columba_error partition_check(const struct cluster *cluster, const struct partition *partition,
+                                   uint64_t version);
 /* The node's position as a bit; 0: it is none of them. */
 uint16_t replicas_bit(const struct cluster *cluster, const struct replica_set *replicas,
                       uint16_t node);

@@ -190,12 +190,9 @@ static enum columba_error ballot_check(const struct core *core, const struct mes
     if (core->mode == NODE_FAILED) {
         return ERR_SHUTTING_DOWN;
     }
-    if (!cluster_takes(&core->cluster, ballot->topology_version)) {
-        return ERR_STALE_TOPOLOGY;
-    }
-    if (!partition_is_held(&core->cluster, &partition->id, partition->replicas,
-                           ballot->topology_version)) {
-        return cluster_disowns(&core->cluster, ballot->topology_version);
+    enum columba_error error = partition_check(&core->cluster, partition, ballot->topology_version);
+    if (error != COLUMBA_OK) {
+        return error;
     }
     if (core->is_rebuilding) {
         return ERR_UNAVAILABLE; /* what it promised and accepted is not known to it */

@@ -234,12 +234,9 @@ static void log_fold(struct core *core, struct op *op)
 static enum columba_error log_read_check(struct core *core, const struct message_log_read *query,
                                          const struct partition *partition)
 {
-    if (!cluster_takes(&core->cluster, query->topology_version)) {
-        return ERR_STALE_TOPOLOGY;
-    }
-    if (!partition_is_held(&core->cluster, &partition->id, partition->replicas,
-                           query->topology_version)) {
-        return cluster_disowns(&core->cluster, query->topology_version);
+    enum columba_error error = partition_check(&core->cluster, partition, query->topology_version);
+    if (error != COLUMBA_OK) {
+        return error;
     }
     if (!session_meets(core, &query->user, &query->device, query->session)) {
         return ERR_DISPLACED;

@@ -220,12 +220,9 @@ static bool keys_are_valid(const struct message_read *query)
 static enum columba_error read_check(const struct core *core, const struct message_read *query,
                                      const struct partition *partition)
 {
-    if (!cluster_takes(&core->cluster, query->topology_version)) {
-        return ERR_STALE_TOPOLOGY;
-    }
-    if (!partition_is_held(&core->cluster, &partition->id, partition->replicas,
-                           query->topology_version)) {
-        return cluster_disowns(&core->cluster, query->topology_version);
+    enum columba_error error = partition_check(&core->cluster, partition, query->topology_version);
+    if (error != COLUMBA_OK) {
+        return error;
     }
     if (core->is_rebuilding && (query->flags & READ_FROM_ALL) == 0) {
         return ERR_UNAVAILABLE;

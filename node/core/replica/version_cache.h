@@ -22,8 +22,8 @@ struct version_slot {
 struct version_cache {
     struct version_slot *slots; /* each set: the one that was asked for last comes first */
     uint32_t sets;
-    uint64_t
-        written[VERSION_CACHE_STRIPES]; /* the last batch with a version of such a conversation */
+    /* The last batch with a version of a conversation of that stripe. */
+    uint64_t written[VERSION_CACHE_STRIPES];
 };
 
 /* `slots`: 2^n, at least VERSION_CACHE_WAYS. */

@@ -136,8 +136,8 @@ static void history_answer(struct core *core, struct op *op, const struct messag
 static bool is_short_read(const struct op *op, const struct message_history *page)
 {
     const struct history *history = op->request;
-    return op->read->repaired_rows > 0 && page->more && page->row_count < history->limit &&
-           history->looks < LOOKS_MAX;
+    return op->read->repaired_rows > 0 && page->more && page->row_count > 0 &&
+           page->row_count < history->limit && history->looks < LOOKS_MAX;
 }
 
 static void history_page_read(struct core *core, struct op *op)
@@ -166,7 +166,7 @@ static void history_page_read(struct core *core, struct op *op)
         page.more = op->pins->more;
         page.next = op->pins->next;
     }
-    if (page.row_count > 0 && is_short_read(op, &page)) {
+    if (is_short_read(op, &page)) {
         history_look(core, op);
         return;
     }
