@@ -79,41 +79,19 @@ static bool sets_unite(const struct replica_set *first, const struct replica_set
     return true;
 }
 
-/* So many of those that stay may lack what a quorum had that the others are no quorum afterwards.
- * That each quorum has one of them is not enough: the next change, or a rebuild, relies on a whole
- * one. */
-static bool thins_out(unsigned before, unsigned staying, unsigned factor_before,
-                      unsigned factor_after)
+/* Does a data centre keep fewer replicas afterwards? Then some go for whom nobody comes. */
+static bool is_thinned(const struct topology *topology)
 {
-    unsigned leaving = before - staying;
-    unsigned quorum = consistency_quorum_of(factor_before);
-    unsigned knowing = quorum > leaving ? quorum - leaving : 0;
-    unsigned may_lack = factor_after - consistency_quorum_of(factor_after);
+    unsigned spare = 0;
 #ifdef COLUMBA_BUG_one_of_two_has_it
-    may_lack = consistency_quorum_of(factor_after) - 1;
+    spare = 1;
 #endif
-    return staying > knowing + may_lack;
-}
-
-/* … of all, or of a data centre, which may be read by itself; one that keeps nothing any more has
- * what was acknowledged there alone. */
-static bool is_thinned(const struct topology *topology, const struct replica_set *set)
-{
-    unsigned before[DATACENTERS_MAX] = {0}, staying[DATACENTERS_MAX] = {0}, stay = 0;
-    for (unsigned i = 0; i < set->settled; i++) {
-        uint8_t datacenter = topology->nodes[set->node[i]].datacenter;
-        unsigned stays = set->after >> i & 1u;
-        before[datacenter]++;
-        staying[datacenter] += stays;
-        stay += stays;
+    for (uint8_t i = 0; i < topology->datacenter_count; i++) {
+        if (topology->datacenters[i].factor > topology->datacenters[i].other_factor + spare) {
+            return true;
+        }
     }
-    bool is = thins_out(set->settled, stay, topology->factor_total, topology->other_factor_total);
-    for (uint8_t i = 0; i < topology->datacenter_count && !is; i++) {
-        unsigned factor = topology->datacenters[i].factor;
-        unsigned other = topology->datacenters[i].other_factor;
-        is = factor > 0 && (other == 0 || thins_out(before[i], staying[i], factor, other));
-    }
-    return is;
+    return false;
 }
 
 static uint16_t holders_of(const struct replica_set *set, const struct replica_set *after)
@@ -136,7 +114,7 @@ static bool set_make(const struct topology *topology, const struct replica_set *
     out_set->settled = first->count;
     if (topology->is_changing) {
         out_set->after = holders_of(out_set, after);
-        out_set->is_thinned = is_thinned(topology, out_set);
+        out_set->is_thinned = is_thinned(topology);
     } else {
         out_set->former = (uint8_t)(out_set->count - after->count);
         out_set->count = after->count;

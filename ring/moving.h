@@ -8,10 +8,10 @@
  * under this topology meets those under the one before and those under the one after, which do not
  * meet each other; and so many nodes may be down as before and afterwards, whichever is less.
  *
- * Whoever is new is given what it lacks. Mostly that is enough: of a quorum that had something so
- * many stay that, with the new ones, they are a quorum afterwards. Where too many go
- * (two of five, or one of three) they would not be, and those that stay are given what they lack as
- * well (replica_set.is_thinned).
+ * Whoever is new is given what it lacks, also what only those have that go. Where one comes for
+ * each that goes that is enough: of a quorum that had something so many stay that, with the new
+ * ones, they are a quorum afterwards. Where a factor falls, those that stay are given what they
+ * lack as well (replica_set.is_thinned).
  *
  * When the change is over the range has its new replicas, and those that were replicas until then
  * stand behind them (replica_set.former): a coordinator that still knows of both rings may ask

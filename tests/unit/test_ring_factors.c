@@ -288,8 +288,9 @@ static void one_that_is_only_to_get_something_does_not_stop_registers(void **sta
 
 /* ---- what is refused ---- */
 
-/* Else a single disk that is lost afterwards takes with it what a quorum had acknowledged. */
-static void what_a_quorum_had_is_on_a_whole_quorum_afterwards(void **state)
+/* Else a single disk that is lost afterwards takes with it what a quorum had acknowledged, and what
+ * was acknowledged at ONE goes with the clean-up. */
+static void those_that_stay_get_what_those_have_that_go(void **state)
 {
     (void)state;
     for (unsigned from = 2; from <= 5; from++) {
@@ -298,8 +299,7 @@ static void what_a_quorum_had_is_on_a_whole_quorum_afterwards(void **state)
             struct topology *before =
                 cluster_of((struct counts){{5, 0}}, (struct counts){{from, 0}});
             struct topology *meanwhile = ring_cluster_next(before, &change, &arena);
-            bool is_enough = consistency_quorum_of(from) >= from - to + consistency_quorum_of(to);
-            assert_int_equal(placement_replicas(meanwhile, 1)->is_thinned, !is_enough);
+            assert_true(placement_replicas(meanwhile, 1)->is_thinned);
             topology_destroy(before);
             topology_destroy(meanwhile);
         }
@@ -462,7 +462,7 @@ int main(void)
         cmocka_unit_test(a_data_centre_gets_replicas_and_gives_them_back),
         cmocka_unit_test(so_many_may_be_down_as_before_or_afterwards),
         cmocka_unit_test(one_that_is_only_to_get_something_does_not_stop_registers),
-        cmocka_unit_test(what_a_quorum_had_is_on_a_whole_quorum_afterwards),
+        cmocka_unit_test(those_that_stay_get_what_those_have_that_go),
         cmocka_unit_test(what_cannot_be_is_refused),
         cmocka_unit_test(other_levels_move_nothing),
         cmocka_unit_test(a_document_knows_the_factors_on_both_sides),
