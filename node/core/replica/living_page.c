@@ -32,6 +32,7 @@ struct living_page {
     /* The row before that was passed over, and nothing behind it was shown. */
     struct id passed;
     bool has_passed;
+    bool is_next; /* to that row lies the scan under way: no earlier one has seen what is between */
     /* Of the scan under way. */
     struct bound stop; /* where it ends … */
     bool ends_at_run;  /* … and not the page */
@@ -173,11 +174,11 @@ static void rows_take(struct core *core, struct living_page *page, struct slice 
             page->has_passed = false;
             continue;
         }
-        if (page->has_passed) {
+        if (page->has_passed && page->is_next) {
             run_note(core, page, &page->passed, &clustering);
         }
         page->passed = clustering;
-        page->has_passed = true;
+        page->has_passed = page->is_next = true;
     }
 }
 
@@ -215,6 +216,7 @@ static void page_scanned(struct core *core, struct op *op, const struct event *e
     rows_take(core, page, event->read_done.packed);
     if (!event->read_done.more) {
         *(is_backwards(page) ? &page->end : &page->begin) = page->stop;
+        page->is_next = false;
     }
     if (!event->read_done.more && !page->ends_at_run) {
         page_done(core, op, page->out.failed ? ERR_CORRUPT : COLUMBA_OK);
@@ -286,7 +288,7 @@ static void page_go_on(struct core *core, struct op *op)
         is_there = run != NULL && range_is_empty(&begin, &end);
         if (is_there) {
             page->passed = is_backwards(page) ? run->first : run->last;
-            page->has_passed = true;
+            page->has_passed = page->is_next = true;
             page_pass(page, &page->passed);
         }
     } while (is_there);
@@ -302,7 +304,7 @@ static void page_go_on(struct core *core, struct op *op)
 static void page_start(struct living_page *page)
 {
     bool goes_on = is_backwards(page) ? page->query.end.size > 0 : page->query.begin.size > 0;
-    page->has_passed = goes_on;
+    page->has_passed = page->is_next = goes_on;
     page->passed = is_backwards(page) ? clustering_step(page->end.at, false) : page->begin.at;
 }
 
