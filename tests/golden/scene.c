@@ -581,9 +581,9 @@ static void play_clock_right(struct scene *scene)
     stage_clock_judged(stage_of(scene), node_at(scene, 1), true);
 }
 
-static void play_clocks_back(struct scene *scene)
+static void play_clocks(struct scene *scene)
 {
-    stage_clocks_set_back(stage_of(scene), strtoull(word_at(scene, 1), NULL, 10));
+    stage_clocks_jump(stage_of(scene), strtoll(word_at(scene, 1), NULL, 10));
 }
 
 static void play_hints(struct scene *scene)
@@ -671,7 +671,7 @@ static const struct {
     {"wait", play_wait},
     {"clock-wrong", play_clock_wrong},
     {"clock-right", play_clock_right},
-    {"clocks-back", play_clocks_back},
+    {"clocks", play_clocks},
 };
 
 /* Splits in place at spaces, "…" is one word, # ends the command. */

@@ -60,7 +60,7 @@
  *     hints N pause|resume|truncate      what it keeps for others
  *     repair N                           all of its rows are to be compared with the others' now
  *     clock-wrong N    clock-right N     what a comparison with the others' clocks says
- *     clocks-back MS                     all wall clocks had been ahead, and are set back
+ *     clocks +MS|-MS                     all wall clocks jump
  *     wait MS
  */
 #ifndef COLUMBA_GOLDEN_SCENE_H

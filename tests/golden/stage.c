@@ -71,7 +71,7 @@ struct stage {
     bool is_cut[STAGE_NODES][STAGE_NODES];
     struct stage_limits limits;
     uint64_t now_ms;
-    uint64_t set_back_ms; /* the wall clocks */
+    int64_t jumped_ms; /* the wall clocks */
     uint64_t ids;
     uint64_t requests;
     uint64_t answers, answered_sum; /* to clients: how many, and their requests' ids */
@@ -86,12 +86,12 @@ static const char *player_name(const struct stage *stage, uint16_t node)
 
 uint64_t stage_unix_ms(const struct stage *stage)
 {
-    return START_UNIX_MS + stage->now_ms - stage->set_back_ms;
+    return START_UNIX_MS + stage->now_ms + (uint64_t)stage->jumped_ms;
 }
 
-void stage_clocks_set_back(struct stage *stage, uint64_t ms)
+void stage_clocks_jump(struct stage *stage, int64_t ms)
 {
-    stage->set_back_ms += ms;
+    stage->jumped_ms += ms;
 }
 
 static void note(const struct stage *stage, const char *format, ...)
@@ -659,7 +659,7 @@ static void core_begin(struct stage *stage, uint16_t node)
     enum columba_error error = id_bound_get(player->engine, memory_system(), &config.ids_bound_ms);
     COLUMBA_ASSERT(error == COLUMBA_OK);
     config.seed = node;
-    config.trim_first_ms = config.trim_round_ms; /* no scene is about it */
+    config.trim_first_ms = config.trim_round_ms; /* few scenes are about it */
     config.fanout_members_max = stage->limits.group_max;
     config.wakes_devices = stage->limits.wakes_devices;
     if (stage->limits.followed_max != 0) {

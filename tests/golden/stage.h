@@ -85,7 +85,7 @@ const struct core_counters *stage_counted(void);
 /* A message id that the stage's clock and a counter make. */
 struct id stage_message_id(struct stage *stage, const struct id *sender);
 uint64_t stage_unix_ms(const struct stage *stage);
-/* All wall clocks, as if they had been ahead until now. */
-void stage_clocks_set_back(struct stage *stage, uint64_t ms);
+/* All wall clocks: forward, or back. */
+void stage_clocks_jump(struct stage *stage, int64_t ms);
 
 #endif

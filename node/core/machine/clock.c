@@ -112,9 +112,28 @@ static bool clock_is_steady(const struct core *core)
     return off_ms <= CLOCK_WRONG_MS;
 }
 
+static void jumps_watch(struct core *core)
+{
+    struct clock_watch *watch = &core->clock_watch;
+    uint64_t ahead_ms = core->unix_ms - core->now_ms;
+    uint64_t jump_ms =
+        ahead_ms > watch->ahead_ms ? ahead_ms - watch->ahead_ms : watch->ahead_ms - ahead_ms;
+    if (core->clock_is_wrong || jump_ms > CLOCK_WRONG_MS) {
+        watch->ahead_ms = ahead_ms;
+        watch->steady_ms = core->now_ms;
+    }
+}
+
+bool clock_has_settled(const struct core *core)
+{
+    COLUMBA_ASSERT(core->now_ms >= core->clock_watch.steady_ms);
+    return !core->clock_is_wrong && core->now_ms - core->clock_watch.steady_ms >= CLOCK_SETTLES_MS;
+}
+
 void clock_prove(struct core *core)
 {
     struct clock_watch *watch = &core->clock_watch;
+    jumps_watch(core);
     bool is_watched = watch->since_ms != 0 && !core->clock_is_wrong && clock_is_steady(core);
     if (is_watched && core->now_ms - watch->since_ms >= CLOCK_WRONG_MS &&
         core->unix_ms > watch->latest_ms) {

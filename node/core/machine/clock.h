@@ -48,9 +48,15 @@ struct clock_watch {
     uint64_t unix_ms;  /* told then */
     uint64_t proved_ms;
     uint64_t latest_ms; /* that it told when it had been steady for some seconds */
+    uint64_t ahead_ms;  /* of the monotonic clock … */
+    uint64_t steady_ms; /* … nearly the same since then */
 };
 /* When the time was set. */
 void clock_prove(struct core *core);
+/* Nothing goes by its age before the clock was right for so long without a jump: others say by then
+ * if it is wrong. */
+#define CLOCK_SETTLES_MS 60000u
+bool clock_has_settled(const struct core *core);
 
 /* EVENT_CLOCK. */
 void clock_judged(struct core *core, const struct event *event);

@@ -4,6 +4,7 @@
 #include "base/cursor.h"
 #include "node/core/coordinator/hints.h"
 #include "node/core/coordinator/peer_answer.h"
+#include "node/core/machine/clock.h"
 #include "node/core/machine/mail.h"
 #include "node/core/state.h"
 #include "node/store/key.h"
@@ -198,7 +199,16 @@ static bool is_outlived(const struct core *core, const struct replay_row *row)
     return core->unix_ms > row->unix_ms + core->config.hint_life_ms;
 }
 
-/* The next message of the page, in the effects' memory; NULL: there is none, or no memory
+/* The row that is being sent stays, and is begun again later. */
+static void row_fail(struct replay *replay)
+{
+    COLUMBA_ASSERT(replay->begun_count > 0);
+    uint32_t row = replay->begun_count - 1;
+    replay->has_failed = true;
+    replay->failed_from = row < replay->failed_from ? row : replay->failed_from;
+}
+
+/* The next message of the page, in the effects' memory; NULL: there is none, or it has to wait
  * (has_failed). */
 static struct message *message_next(struct core *core, struct replay *replay, uint32_t *out_bytes)
 {
@@ -221,6 +231,10 @@ static struct message *message_next(struct core *core, struct replay *replay, ui
             COLUMBA_ASSERT(replay->begun_count > 0);
             struct replay_row *row = &replay->begun[replay->begun_count - 1];
             row->messages++;
+            if (is_outlived(core, row) && !clock_has_settled(core)) {
+                row_fail(replay);
+                return NULL;
+            }
             if (is_outlived(core, row)) {
                 core->counters.hints_dropped++;
                 continue;
@@ -228,8 +242,7 @@ static struct message *message_next(struct core *core, struct replay *replay, ui
             *out_bytes = FRAME_HEADER_BYTES + frame.payload_bytes;
             bool is_wanted;
             if (!message_renew(core, replay->node, message, &is_wanted)) {
-                replay->has_failed = true;
-                replay->failed_from = replay->begun_count - 1;
+                row_fail(replay);
                 return NULL;
             }
             if (is_wanted) {
@@ -346,8 +359,7 @@ static void replay_go_on(struct core *core, struct op *op)
         } else if (message_send(core, op, message)) {
             pace(core, target, bytes);
         } else {
-            replay->has_failed = true;
-            replay->failed_from = replay->begun_count - 1;
+            row_fail(replay);
         }
     }
     if (replay->under_way == 0 && (is_over || replay->has_failed)) {

@@ -7,9 +7,9 @@
  *      |---------------------------- rows removed <-----------------------------------|
  *
  * A row is removed when the node has said of all of its messages that they are durable, or that it
- * will never take them. One that cannot be read, or is older than hint_life_ms, is passed over and
- * counted. What a node is sent is hint_bytes_per_s at most, for it has to catch up with what comes
- * meanwhile, too; after a failure less is under way at once.
+ * will never take them. One that cannot be read, or is older than hint_life_ms by a clock that has
+ * settled, is passed over and counted. What a node is sent is hint_bytes_per_s at most, for it has
+ * to catch up with what comes meanwhile, too; after a failure less is under way at once.
  */
 #ifndef COLUMBA_NODE_CORE_TASK_HINT_REPLAY_H
 #define COLUMBA_NODE_CORE_TASK_HINT_REPLAY_H

@@ -5,6 +5,7 @@
 #include "node/core/coordinator/device_row.h"
 #include "node/core/coordinator/read.h"
 #include "node/core/coordinator/position.h"
+#include "node/core/machine/clock.h"
 #include "node/core/machine/partition.h"
 #include "node/core/replica/log_rows.h"
 #include "node/core/state.h"
@@ -12,9 +13,6 @@
 
 /* Between two users: a million of them take a day. */
 #define TRIM_STEP_MS 90u
-/* By age nothing goes before the clock was right for so long without a jump: others say by then if
- * it is wrong. */
-#define TRIM_STEADY_MS 60000u
 #define TRIM_ROWS 256u
 #define TRIM_BYTES (64u * KIB)
 
@@ -44,10 +42,8 @@ static void trim_end(struct core *core, struct op *op, uint32_t pause_ms)
 /* A quarter more than what devices are promised: whoever tells them of a gap has another clock. */
 static bool is_long_ago(const struct core *core, uint64_t unix_ms)
 {
-    COLUMBA_ASSERT(core->now_ms >= core->trim.steady_ms);
     uint64_t kept_ms = core->config.log_retention_ms + core->config.log_retention_ms / 4;
-    return core->now_ms - core->trim.steady_ms >= TRIM_STEADY_MS &&
-           core->unix_ms > unix_ms + kept_ms;
+    return clock_has_settled(core) && core->unix_ms > unix_ms + kept_ms;
 }
 
 static bool is_given_up(const struct core *core, const struct device_row *device)
@@ -206,22 +202,9 @@ static void trim_begin(struct core *core)
     }
 }
 
-static void clock_watch(struct core *core)
-{
-    struct trim *trim = &core->trim;
-    uint64_t ahead_ms = core->unix_ms - core->now_ms;
-    uint64_t jump_ms =
-        ahead_ms > trim->ahead_ms ? ahead_ms - trim->ahead_ms : trim->ahead_ms - ahead_ms;
-    if (core->clock_is_wrong || jump_ms > CLOCK_WRONG_MS) {
-        trim->ahead_ms = ahead_ms;
-        trim->steady_ms = core->now_ms;
-    }
-}
-
 void trim_tick(struct core *core)
 {
     struct trim *trim = &core->trim;
-    clock_watch(core);
     if (trim->due_ms == 0) {
         const struct core_config *config = &core->config;
         trim->due_ms =

@@ -23,8 +23,6 @@ struct trim {
     struct id user;
     uint64_t after; /* a sequence of that user's */
     uint64_t due_ms;
-    uint64_t ahead_ms;  /* the wall clock, of the monotonic one … */
-    uint64_t steady_ms; /* … nearly the same since then */
     bool is_running;
 };
 
