@@ -9,6 +9,7 @@
 
 #define ATTEMPTS_MAX 4u
 #define TRIES_MAX 8u /* to find a message of one's own */
+#define NEIGHBOURS_MAX 60u
 #define BACKOFF_MIN_US 10000u
 #define BACKOFF_MAX_US 1500000u
 #define DELETIONS_PERMILLE 300u
@@ -112,13 +113,35 @@ static void attempt(struct changing *changing)
     actor_ask(actor, &request, attempt_done, changing);
 }
 
-/* One that is known, of one body alone, and was not imported; NULL: none was found. */
+/* It is known, of one body alone, and was not imported. */
+static bool may_change(const struct model_message *message)
+{
+    return message->known_at_us != NEVER && !message->is_imported && !message->has_rival &&
+           message->other == NULL;
+}
+
+/* NULL: none was found. */
 static struct model_message *message_choose(struct actor *actor, uint32_t conversation, bool is_own)
 {
     for (unsigned i = 0; i < TRIES_MAX; i++) {
         struct model_message *message = actor_recent_message(actor, &actor->changes, conversation);
-        if (message != NULL && (message->sender == actor->user) == is_own &&
-            !message->is_imported && !message->has_rival && message->other == NULL) {
+        if (message != NULL && (message->sender == actor->user) == is_own && may_change(message)) {
+            return message;
+        }
+    }
+    return NULL;
+}
+
+/* Its newest own message next to a deleted one, so that there are runs of them; NULL: none is. */
+static struct model_message *neighbour_choose(const struct actor *actor, uint32_t index)
+{
+    const struct model_conversation *conversation = &actor->world->model->conversations[index];
+    struct model_message *const *messages = conversation->messages;
+    for (uint32_t i = conversation->message_count, left = NEIGHBOURS_MAX; i > 2 && left > 0;
+         i--, left--) {
+        struct model_message *message = messages[i - 2];
+        if (message->sender == actor->user && may_change(message) && !message->deletion.is_asked &&
+            (messages[i - 1]->deletion.is_asked || messages[i - 3]->deletion.is_asked)) {
             return message;
         }
     }
@@ -139,7 +162,12 @@ static void edit_begin(struct changing *changing)
 void actor_change(struct actor *actor, uint32_t conversation)
 {
     bool is_wrong = random_chance(&actor->changes, WRONG_PERMILLE);
-    struct model_message *message = message_choose(actor, conversation, !is_wrong);
+    bool is_deletion = random_chance(&actor->changes, DELETIONS_PERMILLE);
+    struct model_message *message =
+        is_deletion && !is_wrong ? neighbour_choose(actor, conversation) : NULL;
+    if (message == NULL) {
+        message = message_choose(actor, conversation, !is_wrong);
+    }
     if (message == NULL) {
         actor_is_done(actor);
         return;
@@ -154,7 +182,6 @@ void actor_change(struct actor *actor, uint32_t conversation)
         .level = actor_level(actor),
         .attempts_left = 1 + (uint32_t)random_below(&actor->changes, ATTEMPTS_MAX),
     };
-    bool is_deletion = random_chance(&actor->changes, DELETIONS_PERMILLE);
     if (!is_wrong && is_deletion) {
         changing->change = &message->deletion;
     } else if (!is_wrong) {

@@ -75,7 +75,7 @@ no_takeover 10 0 nobody takes over the fan-out of a coordinator that died
 takeover_before_commit scene takeover_slow_disk … or somebody does before the message can be read
 outbox_forgotten 10 0 a replica does not go through its outbox at start
 tail_forgotten 20 0 a replica does not read back at start what is not folded yet
-fanout_to_one 30 0 a fan-out is done when one replica of each member has it
+fanout_to_one 200 0 a fan-out is done when one replica of each member has it
 counter_counts_retry 10 0 a retry counts as another unread message
 marker_goes_back 10 0 the last read marker to arrive wins
 stale_members 30 0 a fan-out trusts the cached members whatever the replicas say
@@ -115,7 +115,7 @@ confirmed_by_sending 100 0 a device is taken to have what was sent to it
 cursor_by_clock 200 0 a device is told of nothing that is older than what it has
 log_read_before_listening 100 0 … or of nothing that came while its log was read
 lone_clock_is_believed 100 1 a node that is alone dates its logs by a clock that was set back while it was down
-open_rows_are_told 450 0 a device is told the newest place of a log, of which it has not got all
+open_rows_are_told 200 0 a device is told the newest place of a log, of which it has not got all
 choice_stamped_by_clock 200 0 what a user chooses is stamped by the clock, below what was chosen before
 choice_is_not_told 30 0 a user's other devices do not hear what was chosen on one
 repair_without_places 200 0 a repaired inbox row is not noted among the newest
@@ -160,7 +160,7 @@ late_add_stays with secure who is added to the group after being removed from th
 lost_commit_is_taken with secure a device goes on with its own commit, though another one has won
 undecided_stays with secure a text that came while nobody knew which of its ciphertexts stays is never read
 short_visit_has_no_gap with short-logs a device that was never there for long comes back after the retention, and hears of no gap
-device_given_up_early with short-logs what was kept for a device goes by one clock before another one tells it of a gap
+device_given_up_early scene clocks_leap what was kept for a device goes as soon as one clock says that it was away for too long
 restored_counts_at_once with healing a replica that was restored or salvaged counts before it was compared
 streams_by_one_word race streaming a replica that is rebuilt takes one of two bodies from whoever sends the rows
 disputes_are_left race streaming what one giver has and another has not is not streamed, and counts as compared

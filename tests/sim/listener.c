@@ -290,7 +290,8 @@ static void live(struct listener *listener, const struct message_sync_events *an
         rest(listener, listener->world->plan.has_lone_logs ? AWAY_US / 20 : AWAY_US);
         return;
     }
-    if (listener->is_complete && random_chance(random, 200)) {
+    bool may_move = listener->is_complete || listener->world->plan.has_lone_logs;
+    if (may_move && random_chance(random, 200)) {
         session_open(listener); /* another network, another connection */
     }
     rest(listener, random_chance(random, 100) ? SLOW_US : AGAIN_US / 8);

@@ -17,6 +17,7 @@
 #define SLOW_COMMIT_MEAN_US 10000u
 #define REPAIR_PAUSE_MS 2000u
 #define DOUBLES_MAX_PERMILLE 30u
+#define READS_FAIL_MAX_PERMILLE 60u
 #define GARBAGE_ROUND_MS 10000u
 #define RECORDS_KEPT_MS 40000u
 #define HINT_WINDOW_MS 5000u
@@ -78,6 +79,10 @@ static void plan_core(struct world *world)
         config->hint_bytes_max = 16u * KIB;
         config->hints_bytes_max = 24u * KIB;
     }
+    /* No promise rests on hints, and they would hide one that does. */
+    if (world->options.seed % 7 == 3) {
+        config->hint_window_ms = 0;
+    }
     /* Users who are refused now and then, because they send too much, and devices that are woken:
      * not drawn, so that what other seeds are stays as it is. */
     if (world->options.seed % 11 == 0) {
@@ -96,7 +101,8 @@ static bool plan_has_absence(const struct world *world)
     const struct world_plan *plan = &world->plan;
     bool has_room = plan->core.operations_max >= 2048 && plan->core.outbox_entries_max >= 8192 &&
                     plan->core.operations_bytes_max >= 512u * MIB &&
-                    plan->core.hints_bytes_max >= 1u * MIB && plan->intake.batch_bytes >= 64u * MIB;
+                    plan->core.hints_bytes_max >= 1u * MIB && plan->core.hint_window_ms > 0 &&
+                    plan->intake.batch_bytes >= 64u * MIB;
     return world_has(world, EXTRA_ABSENCE) && plan->replication_factor >= 3 && has_room &&
            world->options.seed % 4 == 2;
 }
@@ -162,12 +168,14 @@ static void plan_lone_logs(struct world *world)
     }
 }
 
-/* A single node forgets what it has judged a write by before that is on the disk. Not drawn, so
- * that what the other seeds draw stays as it is. */
+/* A single node forgets what it has judged a write by before that is on the disk, and may not be
+ * able to read it again. Not drawn, so that what the other seeds draw stays as it is. */
 static void plan_short_memory(struct world *world)
 {
     if (world->plan.node_count == 1 && world->plan.climate == CLIMATE_FOUL) {
         world->plan.core.versions_cached = VERSION_CACHE_WAYS;
+        world->plan.reads_fail =
+            world->options.seed % 2 == 0 ? READS_FAIL_MAX_PERMILLE : world->plan.reads_fail;
         world->plan.commit_mean_us = SLOW_COMMIT_MEAN_US;
     }
 }
@@ -210,7 +218,7 @@ static void plan_short_hints(struct world *world)
         return;
     }
     config->hint_life_ms = config->remains_kept_ms = RECORDS_KEPT_MS / 2;
-    if (world->options.seed % 4 < 2) {
+    if (world->options.seed % 4 < 2 && config->hint_window_ms > 0) {
         config->hint_window_ms = HINT_WINDOW_MS;
     }
 }
@@ -260,7 +268,8 @@ void world_plan_draw(struct world *world)
     plan->inline_reads = (uint32_t)random_between(random, 300, 1000);
     plan->skew_max_ms = random_below(random, 4) == 0 ? 5000 : random_below(random, 300);
     plan->buggify = (uint32_t)random_below(random, 8);
-    plan->reads_fail = random_chance(random, 400) ? (uint32_t)random_below(random, 60) : 0;
+    plan->reads_fail =
+        random_chance(random, 400) ? (uint32_t)random_below(random, READS_FAIL_MAX_PERMILLE) : 0;
     plan->weak_calls = random_chance(random, 250) ? 500 : 150;
     uint32_t lies = (uint32_t)random_below(random, 30);
     plan->lies = world_has(world, EXTRA_LIES) && random_chance(random, 700) ? lies : 0;
