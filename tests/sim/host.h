@@ -79,6 +79,8 @@ struct host_link {
 struct host_send {
     uint64_t connection;
     uint64_t request_id;
+    struct id conversation;
+    struct id message;
 };
 
 /* A client's request that the core has and has not answered. */

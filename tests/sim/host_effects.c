@@ -69,14 +69,17 @@ static void peer_frame_sent(struct host *host, uint64_t connection, uint64_t req
     }
 }
 
-static bool was_send(const struct host *host, uint64_t connection, uint64_t request_id)
+/* NULL: the request was no send, or is too long ago. */
+static const struct host_send *send_of(const struct host *host, const struct effect *reply)
 {
     for (uint32_t i = 0; i < HOST_SENDS_REMEMBERED; i++) {
-        if (host->sends[i].connection == connection && host->sends[i].request_id == request_id) {
-            return true;
+        const struct host_send *send = &host->sends[i];
+        if (send->connection == reply->reply.connection &&
+            send->request_id == reply->reply.request_id) {
+            return send;
         }
     }
-    return false;
+    return NULL;
 }
 
 /* A lie in place of the answer, or before it. True: in its place. */
@@ -120,8 +123,12 @@ static void carry_reply(struct host *host, const struct effect *effect)
     if (message->type == MESSAGE_SYNC_EVENTS) {
         told_check(host, &message->sync_events);
     }
-    if (message->type == MESSAGE_STATUS && message->status.error == COLUMBA_OK &&
-        was_send(host, effect->reply.connection, effect->reply.request_id) && buggify(host)) {
+    bool is_done = message->type == MESSAGE_STATUS && message->status.error == COLUMBA_OK;
+    const struct host_send *send = is_done ? send_of(host, effect) : NULL;
+    if (send != NULL) {
+        told_check_acknowledged(host, send);
+    }
+    if (send != NULL && buggify(host)) {
         trace_note(&host->world->trace, "host %u: struck after an acknowledgement", host->index);
         host->orphaned++;
         host->is_dying = true;

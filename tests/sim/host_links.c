@@ -287,10 +287,6 @@ static void step_request(struct host *host, struct host_link *link, const struct
     if (refuse_as_full(host, link, frame) || !host_intake_take(host, link, frame)) {
         return;
     }
-    if (message->type == MESSAGE_SEND) {
-        host->sends[host->send_next++ % HOST_SENDS_REMEMBERED] =
-            (struct host_send){.connection = link->connection, .request_id = frame->request_id};
-    }
     /* SYNC waits for something to tell. */
     if (link->node == NODE_NONE && frame->type != MESSAGE_SYNC) {
         host_request_came(host, link->connection, frame->request_id);
@@ -300,6 +296,13 @@ static void step_request(struct host *host, struct host_link *link, const struct
     event.request.request_id = frame->request_id;
     event.request.node = link->node;
     keyspace_enter(message, link->keyspace);
+    if (message->type == MESSAGE_SEND) {
+        host->sends[host->send_next++ % HOST_SENDS_REMEMBERED] =
+            (struct host_send){.connection = link->connection,
+                               .request_id = frame->request_id,
+                               .conversation = message->send.conversation,
+                               .message = message->send.message};
+    }
     event.request.keyspace = link->keyspace;
     event.request.message = message;
     core_step(host->core, &event);

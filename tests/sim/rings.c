@@ -122,17 +122,20 @@ void rings_destroy(struct rings *rings)
     free(rings);
 }
 
-struct replica_set rings_replicas(const struct world *world, uint64_t token)
+struct replica_set rings_replicas_by(const struct world *world, uint64_t number, uint64_t token)
 {
-    if (world->rings == NULL) {
-        return *placement_replicas(world->topology, token);
-    }
-    const struct version *version = &world->rings->versions[world->rings->newest];
+    const struct version *version = &world->rings->versions[number];
     struct replica_set set = *placement_replicas(version->topology, token);
     for (unsigned i = 0; i < set.count; i++) {
         set.node[i] = version->handles[set.node[i]];
     }
     return set;
+}
+
+struct replica_set rings_replicas(const struct world *world, uint64_t token)
+{
+    return world->rings == NULL ? *placement_replicas(world->topology, token)
+                                : rings_replicas_by(world, world->rings->newest, token);
 }
 
 /* ---- a host's process ---- */

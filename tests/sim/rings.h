@@ -63,5 +63,7 @@ void rings_answered(struct host *host, const struct message *message);
 
 /* Who holds the token by the newest version: hosts by index. */
 struct replica_set rings_replicas(const struct world *world, uint64_t token);
+/* … and by this one, where there are rings. */
+struct replica_set rings_replicas_by(const struct world *world, uint64_t number, uint64_t token);
 
 #endif

@@ -9,6 +9,7 @@
 #include "ring/consistency.h"
 #include "ring/placement.h"
 #include "ring/token.h"
+#include "tests/sim/rings.h"
 
 /* An event's conversation and message, as they stand side by side in every row of a log. */
 struct search {
@@ -66,6 +67,16 @@ static bool has_row(const struct host *host, struct slice key)
     return has;
 }
 
+static struct row_key key_of(const struct id *conversation, enum table table, const struct id *id)
+{
+    struct row_key key = {.token = token_of_partition(PARTITION_CONVERSATION, conversation),
+                          .partition = *conversation,
+                          .table = table,
+                          .clustering_size = ID_BYTES};
+    clustering_of_id(table, id, key.clustering);
+    return key;
+}
+
 /* The message or the change that it tells of: whoever reads that at a quorum finds it. */
 static bool is_on_a_quorum(const struct world *world, const struct message_sync_event *event)
 {
@@ -76,11 +87,9 @@ static bool is_on_a_quorum(const struct world *world, const struct message_sync_
     if (about != ABOUT_MESSAGE && about != ABOUT_CHANGE) {
         return false;
     }
-    struct row_key key = {.token = token_of_partition(PARTITION_CONVERSATION, &event->conversation),
-                          .partition = event->conversation,
-                          .table = about == ABOUT_MESSAGE ? TABLE_MESSAGE : TABLE_CHANGE,
-                          .clustering_size = ID_BYTES};
-    clustering_of_id((enum table)key.table, &event->message, key.clustering);
+    struct row_key key =
+        key_of(&event->conversation, about == ABOUT_MESSAGE ? TABLE_MESSAGE : TABLE_CHANGE,
+               &event->message);
     struct key_bytes bytes = row_key_encode(&key);
     const struct replica_set *replicas = placement_replicas(world->topology, key.token);
     /* What was sent at ONE may be named when one disk has it; its text comes from a quorum. */
@@ -120,5 +129,28 @@ void told_check(const struct host *host, const struct message_sync_events *event
             findings_add(&host->world->findings, "host %u tells a device of what is on no disk",
                          host->index);
         }
+    }
+}
+
+/* A data centre may keep nothing afterwards, and acknowledge all the same what is local to it. */
+void told_check_acknowledged(const struct host *host, const struct host_send *send)
+{
+    const struct topology *topology = rings_of(host);
+    if (topology == NULL || !topology->is_changing || host->world->plan.has_centres) {
+        return;
+    }
+    const struct row_key key = key_of(&send->conversation, TABLE_MESSAGE, &send->message);
+    const struct key_bytes bytes = row_key_encode(&key);
+    const struct replica_set replicas =
+        rings_replicas_by(host->world, topology->version, key.token);
+    bool is_kept = replicas.after == 0;
+    for (unsigned i = 0; i < replicas.count && !is_kept; i++) {
+        is_kept = (replicas.after >> i & 1u) != 0 &&
+                  has_row(host->world->hosts[replicas.node[i]], key_slice(&bytes));
+    }
+    if (!is_kept) {
+        findings_add(&host->world->findings,
+                     "host %u acknowledges a message that only replicas have that give it up",
+                     host->index);
     }
 }

@@ -8,5 +8,7 @@
 #include "tests/sim/host.h"
 
 void told_check(const struct host *host, const struct message_sync_events *events);
+/* … and a sender: while its range moves, a replica that stays has the message on its disk. */
+void told_check_acknowledged(const struct host *host, const struct host_send *send);
 
 #endif
