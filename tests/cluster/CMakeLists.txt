@@ -77,9 +77,13 @@ set_tests_properties(cluster_chaos cluster_hints cluster_backup cluster_rot clus
 # Large, long, or about scripts: with sanitizers lighter ones go the same ways through the programs.
 #   chaos: crash, power_loss, drain     hints: repair, crash
 #   real_zulip: import, import_files    script, quickstart, examples: each of the others
-#   topology, centres: replace, factors
+#   topology, centres: replace, factors     restore: restore_until, backup
 set_property(TEST cluster_centres cluster_topology cluster_chaos cluster_hints cluster_real_zulip cluster_script cluster_quickstart
-    cluster_examples APPEND PROPERTY LABELS heavy)
+    cluster_examples cluster_restore APPEND PROPERTY LABELS heavy)
+# The other way round: these ask nothing of the kernel or of the clock that others do not, so that after a run with
+# sanitizers one as released tells nothing new.
+set_property(TEST cluster_replace cluster_keyspaces cluster_factors cluster_complete cluster_listen
+    APPEND PROPERTY LABELS once)
 # The judge is judged: what power loss takes from a cluster that does not sync is seen.
 if(NOT COLUMBA_SANITIZE)
     columba_cluster_test(chaos_judge SCRIPT chaos
