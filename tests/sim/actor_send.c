@@ -177,16 +177,20 @@ static bool is_gone(const struct model_message *message)
 }
 
 /* An id between two messages that are next to each other and deleted; false: there are none. */
-static bool id_between(const struct actor *actor, uint32_t index, struct id *out_id)
+static bool id_between(struct actor *actor, uint32_t index, struct id *out_id)
 {
     const struct model *model = actor->world->model;
     const struct model_conversation *conversation = &model->conversations[index];
     for (uint32_t i = conversation->message_count; i > 1; i--) {
         const struct model_message *older = conversation->messages[i - 2];
         const struct model_message *newer = conversation->messages[i - 1];
-        struct id id = message_id_next(&older->id, &model->users[actor->user].id);
-        if (is_gone(older) && is_gone(newer) && id_compare(&id, &newer->id) < 0) {
-            *out_id = id;
+        if (!is_gone(older) || !is_gone(newer)) {
+            continue;
+        }
+        /* By chance, as every device's: no two have the same time and number (base/id.h). */
+        *out_id = message_id_make(message_id_unix_ms(&older->id), random_u64(&actor->changes),
+                                  &model->users[actor->user].id);
+        if (id_compare(&older->id, out_id) < 0 && id_compare(out_id, &newer->id) < 0) {
             return true;
         }
     }

@@ -7,9 +7,9 @@
 #include "ring/token.h"
 #include "tests/sim/host.h"
 
-/* The unread ids that a host has stored; empty: no row, or none unread. */
-static struct slice unread_of_host(const struct host *host, const struct id *conversation,
-                                   const struct id *user, struct arena *arena)
+/* A set of the inbox row that a host has stored; empty: no row, or nothing in it. */
+static struct slice set_of_host(const struct host *host, const struct id *conversation,
+                                const struct id *user, uint8_t column, struct arena *arena)
 {
     struct row_key key = {
         .token = token_of_partition(PARTITION_USER, user),
@@ -23,7 +23,7 @@ static struct slice unread_of_host(const struct host *host, const struct id *con
     struct cell cell;
     if (host->engine->table->get(host->engine, SPACE_ROWS, TIER_ALL, key_slice(&bytes), arena,
                                  &row) != COLUMBA_OK ||
-        !row_find(row, COLUMN_INBOX_UNREAD, &cell)) {
+        !row_find(row, column, &cell)) {
         return slice_of(NULL, 0);
     }
     return cell.value;
@@ -40,14 +40,14 @@ static bool holds(struct slice ids, const struct id *id)
 }
 
 static void report(struct world *world, const struct model_conversation *conversation,
-                   uint32_t user, uint16_t host, const struct id *id)
+                   uint32_t user, uint16_t host, const char *what, const struct id *id)
 {
     char text[ID_TEXT_BYTES];
     const struct model_message *message = model_message(conversation, id);
     id_to_text(id, text);
     findings_add(&world->findings,
-                 "host %u lacks %s in %s for user %u: sent by user %u at %.6f s, known at %.6f s",
-                 host, text, conversation->name, user, message->sender,
+                 "host %u %s %s in %s for user %u: sent by user %u at %.6f s, known at %.6f s",
+                 host, what, text, conversation->name, user, message->sender,
                  (double)message->asked_at_us / 1e6,
                  message->known_at_us == NEVER ? -1.0 : (double)message->known_at_us / 1e6);
 }
@@ -65,11 +65,18 @@ void diagnose_unread(struct world *world, uint32_t index, uint32_t user, const s
     arena_init(&arena, memory_system(), DECODE_ARENA_MAX_BYTES);
     for (unsigned k = 0; k < replicas->count; k++) {
         uint16_t host = replicas->node[k];
+        const struct host *its = world->hosts[host];
         struct slice unread =
-            unread_of_host(world->hosts[host], &conversation_id, &user_id, &arena);
+            set_of_host(its, &conversation_id, &user_id, COLUMN_INBOX_UNREAD, &arena);
+        const struct inbox_sets sets = {
+            .deleted = set_of_host(its, &conversation_id, &user_id, COLUMN_INBOX_DELETED, &arena),
+            .lives = set_of_host(its, &conversation_id, &user_id, COLUMN_INBOX_LIVES, &arena),
+            .now_ms = host_unix_ms(its)};
         for (uint32_t i = 0; i < count; i++) {
             if (!holds(unread, &ids[i])) {
-                report(world, conversation, user, host, &ids[i]);
+                report(world, conversation, user, host, "lacks", &ids[i]);
+            } else if (inbox_unread_count(slice_of(ids[i].bytes, ID_BYTES), &sets) == 0) {
+                report(world, conversation, user, host, "takes for deleted or over", &ids[i]);
             }
         }
     }
