@@ -173,6 +173,7 @@ old_quorum_while_moving with ring a range that moves has one replica more, and t
 silent_joiner_is_done with ring a change ends without a node that gossip has lost sight of
 leaves_with_outbox with ring a node leaves before its outbox is worked off
 former_takes_newer race cluster_view a former replica takes a write of a version that it does not know, by which it is one again
+former_keeps_its_rows race moved … or gives up telling of an act that only it took, though a read may have copied some of it
 weak_write_is_cleaned_up with ring a write is acknowledged only by replicas that give its range up
 BUGS
 xargs -r -P "$(nproc)" -L 1 "$0" run <"$programs/list" || failed=1

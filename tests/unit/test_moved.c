@@ -16,17 +16,21 @@
 #include "node/core/replica/outbox.h"
 #include "node/store/engine.h"
 #include "node/store/key.h"
+#include "proto/act.h"
 #include "proto/content.h"
 #include "race_world.h"
+#include "ring/token.h"
 #include "ring_cluster.h"
 
 #define LEAVER 2u
+
+static uint32_t inbox_rows; /* of the last one that was read */
 
 static void answered(void *context, uint64_t call, const struct message *message)
 {
     (void)context;
     (void)call;
-    (void)message;
+    inbox_rows = message->type == MESSAGE_INBOX ? message->inbox.row_count : 0;
 }
 
 static struct race_world *world_make(void)
@@ -168,6 +172,65 @@ static void who_leaves_gives_others_what_they_missed(void **state)
     race_world_destroy(world);
 }
 
+/* Three replicas have become two. */
+static struct topology *ring_thinned(struct arena *arena)
+{
+    const struct topology_factor_spec two = {.datacenter = slice_of_text("dc1"), .factor = 2};
+    const struct ring_change alter = {.kind = RING_ALTER, .factors = &two, .factor_count = 1};
+    struct ring_cluster *cluster = ring_of(RACE_NODES);
+    cluster->factors[0].factor = RACE_NODES;
+    struct topology *before = ring_cluster_topology(cluster);
+    struct topology *meanwhile = ring_cluster_next(before, &alter, arena);
+    struct topology *after =
+        ring_cluster_next(meanwhile, &(struct ring_change){.kind = RING_FINISH}, arena);
+    topology_destroy(meanwhile);
+    topology_destroy(before);
+    ring_cluster_destroy(cluster);
+    return after;
+}
+
+/* A read may have copied the new member's row to the others, and not the act's record. */
+static void what_only_a_former_replica_took_is_told_before_it_goes(void **state)
+{
+    (void)state;
+    struct arena arena;
+    arena_init(&arena, memory_system(), 1u << 20);
+    const struct id garden = id_of_name(ID_CONVERSATION, slice_of_text("garden"));
+    const struct message_member member = {slice_of_text("newcomer")};
+    const struct message add = {
+        .type = MESSAGE_MEMBERS_CHANGE,
+        .members_change = {
+            .conversation = garden, .kind = ACT_ADD, .members = &member, .member_count = 1}};
+    const struct message inbox = {.type = MESSAGE_INBOX_READ,
+                                  .inbox_read = {.user = id_of_name(ID_USER, member.name)}};
+    struct race_world *world = world_make();
+    struct topology *after = ring_thinned(&arena);
+    const uint16_t former =
+        placement_replicas(after, token_of_partition(PARTITION_CONVERSATION, &garden))->node[2];
+    club_make(world);
+    race_ask(world, former, 2, &add);
+    while (!race_commit(world, former)) {
+        race_deliver(world, 0);
+    }
+    race_ring_set(world, after); /* what was under way to the others is lost */
+    race_settle(world);
+    race_ask(world, former, 3, &inbox);
+    race_settle(world);
+    assert_int_equal(inbox_rows, 0);
+    core_settle(race_core(world, former));
+    for (unsigned passed = 0; passed < 400 && !core_has_settled(race_core(world, former));
+         passed++) {
+        race_wait(world, 50);
+        race_settle(world);
+    }
+    assert_true(core_has_settled(race_core(world, former)));
+    race_ask(world, former, 4, &inbox);
+    race_settle(world);
+    assert_int_equal(inbox_rows, 1);
+    race_world_destroy(world);
+    arena_clear(&arena);
+}
+
 static bool row_visit(void *context, struct slice key, struct slice value)
 {
     (void)key;
@@ -263,6 +326,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(what_only_a_leaver_had_does_not_hold_it_up),
         cmocka_unit_test(who_leaves_gives_others_what_they_missed),
+        cmocka_unit_test(what_only_a_former_replica_took_is_told_before_it_goes),
         cmocka_unit_test(no_row_comes_after_the_clearing),
         cmocka_unit_test(hints_for_who_has_left_go),
     };

@@ -643,7 +643,8 @@ static bool read_query_keep(struct core *core, struct op *op, const struct messa
 static bool read_make(struct core *core, struct op *op, const struct partition *partition,
                       const struct message_read *query)
 {
-    size_t size = sizeof(*op->read) + partition->replicas->count * sizeof(op->read->answers[0]);
+    unsigned answers = partition->replicas->count + (op->hands_on ? 1u : 0u);
+    size_t size = sizeof(*op->read) + answers * sizeof(op->read->answers[0]);
     op->read = op_allocate(op, size);
     if (op->read == NULL) {
         return false;
@@ -656,6 +657,34 @@ static bool read_make(struct core *core, struct op *op, const struct partition *
         op->read = NULL;
     }
     return op->read != NULL;
+}
+
+/* This node is asked besides those that the level needs, like one that is being given the range:
+ * what only it has is written to them, and it has no say in which of two bodies stays. False: no
+ * memory. */
+static bool read_former_too(const struct core *core, struct op *op)
+{
+    struct coordinated_read *read = op->read;
+    int former = partition_former_position(&core->cluster, &read->partition);
+#ifdef COLUMBA_BUG_former_keeps_its_rows
+    former = -1;
+#endif
+    if (former < 0 || read->plan.group_count == DATACENTERS_MAX) {
+        return true;
+    }
+    struct replica_set *replicas = op_allocate(op, sizeof(*replicas));
+    if (replicas == NULL) {
+        return false;
+    }
+    *replicas = *read->partition.replicas;
+    read->plan.groups[read->plan.group_count++] =
+        (struct consistency_group){.members = bit_of(replicas->count), .needed = 1};
+    read->plan.needed++;
+    replicas->node[replicas->count] = replicas->node[former];
+    replicas->count++;
+    replicas->former = 0;
+    read->partition.replicas = replicas;
+    return true;
 }
 
 void read_start(struct core *core, struct op *op, const struct partition *partition,
@@ -678,7 +707,13 @@ void read_start(struct core *core, struct op *op, const struct partition *partit
     read->done = done;
     consistency_plan_init(&read->plan, core->cluster.topology, partition->replicas, level,
                           cluster_datacenter(&core->cluster));
-    uint16_t alive = partition_alive(&core->cluster, partition);
+    if (op->hands_on && !read_former_too(core, op)) {
+        sm_move(&read->state, moves, READ_DONE);
+        op->status.error = ERR_NO_MEMORY;
+        done(core, op);
+        return;
+    }
+    uint16_t alive = partition_alive(&core->cluster, &read->partition);
     if ((query->flags & READ_FROM_ALL) != 0) {
         uint8_t all = (uint8_t)__builtin_popcount(alive);
         read->plan = (struct consistency_plan){

@@ -81,6 +81,8 @@ struct op {
     uint8_t state; /* enum op_state */
     /* Something of it may be stored, whatever the last stage says: no failure is a definite one. */
     bool may_be_applied;
+    /* Where this node was a replica until now, its reads hand on what only this node has. */
+    bool hands_on;
     /* Free list, the deadline list of its class, user_log.waiting, or who waits for one read. */
     struct list link;
     uint64_t deadline_ms;

@@ -45,6 +45,17 @@ bool partition_is_here(const struct cluster *cluster, const struct partition *pa
     return partition_position(cluster, partition, cluster->self) >= 0;
 }
 
+int partition_former_position(const struct cluster *cluster, const struct partition *partition)
+{
+    const struct replica_set *replicas = partition->replicas;
+    for (unsigned i = replicas->count; i < replicas->count + replicas->former; i++) {
+        if (cluster->handles[replicas->node[i]] == cluster->self) {
+            return (int)i;
+        }
+    }
+    return -1;
+}
+
 bool partition_is_held(const struct cluster *cluster, const struct id *id,
                        const struct replica_set *replicas, uint64_t version)
 {

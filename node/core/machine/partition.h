@@ -44,9 +44,11 @@ static inline uint16_t partition_node(const struct cluster *cluster,
 int partition_position(const struct cluster *cluster, const struct partition *partition,
                        uint16_t node);
 bool partition_is_here(const struct cluster *cluster, const struct partition *partition);
-/* … or was until now: whoever does not know yet that it moved is answered. Not who asks under a
- * newer `version`, by which it comes back or its keyspace is made: what it brought would be cleaned
- * up, or given up. */
+/* Where this node stands behind the replicas, because it was one until now; -1: it does not. */
+int partition_former_position(const struct cluster *cluster, const struct partition *partition);
+/* It is a replica, or was until now: whoever does not know yet that it moved is answered. Not who
+ * asks under a newer `version`, by which it comes back or its keyspace is made: what it brought
+ * would be cleaned up, or given up. */
 bool partition_is_held(const struct cluster *cluster, const struct id *id,
                        const struct replica_set *replicas, uint64_t version);
 /* Is it answered here, to who asks under that version of the topology? Else what that one is told.

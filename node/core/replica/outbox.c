@@ -466,6 +466,23 @@ void outbox_tick(struct core *core)
     }
 }
 
+bool outbox_has_former(const struct core *core)
+{
+    for (unsigned i = 0; i <= OUTBOX_QUEUES; i++) {
+        list_for_each(link, &core->outbox.queues[i])
+        {
+            const struct outbox_entry *entry = container_of(link, struct outbox_entry, in_queue);
+            const struct partition partition =
+                partition_conversation(&core->cluster, &entry->conversation);
+            if (entry->kind != HAPPENED_PUSH &&
+                partition_former_position(&core->cluster, &partition) >= 0) {
+                return true;
+            }
+        }
+    }
+    return !recovery_is_whole(&core->outbox.recovery);
+}
+
 uint64_t outbox_next_due_ms(const struct outbox *outbox)
 {
     uint64_t due_ms = UINT64_MAX;

@@ -136,6 +136,9 @@ void outbox_batch_close(struct core *core);
 /* Reads the rows back; called once at start. */
 void outbox_recover(struct core *core);
 void outbox_tick(struct core *core);
+/* Of a conversation of which this node was a replica until now, something may still be to be told.
+ */
+bool outbox_has_former(const struct core *core);
 /* When the first entry is due; UINT64_MAX: none. */
 uint64_t outbox_next_due_ms(const struct outbox *outbox);
 

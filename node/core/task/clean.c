@@ -6,10 +6,14 @@
 #include "node/core/task/hint_replay.h"
 
 #define FOLD_USERS 256u
+/* An entry of the outbox may wait for a node that is gone, and so for the next change. */
+#define OUTBOX_PATIENCE_MS 30000u
+#define OUTBOX_LOOK_MS 100u
 
 void clean_begin(struct core *core)
 {
-    core->clean = (struct clean){.is_begun = true};
+    core->clean =
+        (struct clean){.is_begun = true, .patient_until_ms = core->now_ms + OUTBOX_PATIENCE_MS};
 }
 
 static void clean_end(struct core *core)
@@ -208,10 +212,23 @@ static bool step_begin(struct core *core, uint64_t last)
     return core->clean.is_running;
 }
 
+static bool waits_for_outbox(struct core *core)
+{
+    struct clean *clean = &core->clean;
+    if (core->now_ms < clean->patient_until_ms && core->now_ms >= clean->look_ms) {
+        clean->look_ms = core->now_ms + OUTBOX_LOOK_MS;
+        clean->patient_until_ms = outbox_has_former(core) ? clean->patient_until_ms : 0;
+    }
+    return core->now_ms < clean->patient_until_ms;
+}
+
 void clean_tick(struct core *core)
 {
     struct clean *clean = &core->clean;
     const struct cluster *cluster = &core->cluster;
+    if (waits_for_outbox(core)) {
+        return;
+    }
     while (clean->is_begun && !clean->is_done && !clean->is_running) {
         const struct ring_range range = placement_range_at(cluster->topology, clean->token);
         bool is_at_rows = clean->are_folded && !is_at_hints(core);

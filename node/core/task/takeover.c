@@ -78,10 +78,10 @@ static void takeover_fanned_out(struct core *core, struct op *op, bool reached_a
     }
 }
 
-/* Its ranges have moved, and a quorum of those that have them now knows nothing of it: so it was
- * never acknowledged, and what this node had of it is a replica's no more. Once nobody reads here
- * by the older version it comes to the others only as a hint, which brings an entry of its own
- * unless their outbox is half full. Whoever leaves waits for its last entry. */
+/* Its ranges have moved, and neither a quorum of those that have them now knows of it, nor this
+ * node any more (clean.h): so it was never acknowledged. Once nobody reads here by the older
+ * version it comes to the others only as a hint, which brings an entry of its own unless their
+ * outbox is half full. Whoever leaves waits for its last entry. */
 static bool is_gone_with_range(const struct core *core, const struct op *op)
 {
     const struct fanout_order *order = op->request;
@@ -256,6 +256,7 @@ static bool takeover_begin(struct core *core, const struct outbox_entry *entry)
                                    .sender = entry->sender,
                                    .membership_version = MEMBERSHIP_VERSION_UNREAD};
     op->request = order;
+    op->hands_on = true;
     core->counters.takeovers++;
     core->takeovers.under_way++;
     switch (entry->kind) {
