@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/wall_clock.h"
 #include "node/shell/node.h"
@@ -12,6 +13,7 @@
 #include "node/shell/storage.h"
 #include "node/shell/store_mark.h"
 #include "node/shell/tree.h"
+#include "node/store/disk_space.h"
 #include "node/store/id_bound.h"
 #include "node/store/salvage.h"
 
@@ -33,6 +35,27 @@ bool mending_is_possible(const struct node *node)
 }
 
 /* ---- when ---- */
+
+/* For a second store beside the reserve; what is in its memtables is in its logs as well. */
+static bool has_room(struct node *node)
+{
+    const struct config *config = node->config;
+    const struct disk_space disk = {.directory = node->directory.path,
+                                    .reserve_bytes = config->disk_reserve_bytes,
+                                    .least_bytes = OPENING_MEMTABLES_MAX * config->memtable_bytes};
+    uint64_t store = tree_bytes(node->directory.store_path);
+    uint64_t logs = store < config->memtable_bytes ? store : config->memtable_bytes;
+    int64_t needed = (int64_t)(store + logs), room = disk_space_room(&disk, true);
+    if (room < needed && !node->mending.lacks_room) {
+        log_error(node->log, "mending_waits",
+                  "%s is damaged, and its disk lacks %" PRIu64
+                  " MiB to write it anew: the node waits. "
+                  "Make room, or empty the data directory and start the node once with --rebuild",
+                  node->directory.store_path, (uint64_t)(needed - room) / MIB + 1);
+    }
+    node->mending.lacks_room = room < needed;
+    return !node->mending.lacks_room;
+}
 
 static bool others_are_whole(const struct node *node)
 {
@@ -57,7 +80,7 @@ void mending_look(struct node *node)
     mending->found_ms = mending->found_ms == 0 ? now_ms : mending->found_ms;
     uint64_t turn_ms = mending->found_ms + (node->self + UINT64_C(1)) * MENDING_TURN_MS;
     if (now_ms < turn_ms || !list_is_empty(&node->jobs) || core_is_rebuilding(node->core) ||
-        !others_are_whole(node)) {
+        !others_are_whole(node) || !has_room(node)) {
         return;
     }
     log_warning(node->log, "mending",
@@ -170,7 +193,7 @@ static enum columba_error stores_exchange(const struct node *node, const char *p
     return COLUMBA_OK;
 }
 
-enum columba_error mending_run(struct node *node, char *out_text)
+static enum columba_error mending_try(struct node *node, char *out_text)
 {
     struct engine *damaged;
     char path[DIRECTORY_PATH_BYTES + 16];
@@ -191,5 +214,18 @@ enum columba_error mending_run(struct node *node, char *out_text)
         error = stores_exchange(node, path, out_text);
     }
     (void)tree_remove(path);
+    return error;
+}
+
+/* The disk may fill up while it is written; if it has not, trying again would not help. */
+enum columba_error mending_run(struct node *node, char *out_text)
+{
+    enum columba_error error;
+    do {
+        while (!has_room(node)) {
+            sleep(1);
+        }
+        error = mending_try(node, out_text);
+    } while (error == ERR_DISK_FULL && !has_room(node));
     return error;
 }

@@ -8,6 +8,8 @@
  *   a commit fails for it                --------------------------------------^
  *   the store cannot be opened for it    ----------------------------------------> mend, start
  *
+ * Without room for a second store it goes on serving, where it can, and waits for some.
+ *
  * Where no other node has the data there is nothing to rebuild from: then it is told, and left to
  * people.
  */
@@ -27,7 +29,8 @@ struct engine;
 struct node;
 
 struct mending {
-    bool is_due; /* the node ends to be mended */
+    bool is_due;     /* the node ends to be mended */
+    bool lacks_room; /* that was told */
     uint64_t found_ms;
 };
 
@@ -38,9 +41,10 @@ void mending_look(struct node *node);
 /* Can the two rows be read that every start needs? A store opens although blocks of its tables have
  * rotted. ERR_CORRUPT: no. */
 enum columba_error mending_probe(struct engine *engine);
-/* Before the store is opened: writes it anew, and has the node rebuilt. An error: the store is as
- * it was. ERR_DISK_FULL, …: out_text (CONFIG_PROBLEM_BYTES) says what to do; it is left as it is
- * where the store cannot even be read in part, so that what its opening said stays. */
+/* Before the store is opened: waits for room, writes it anew, and has the node rebuilt. An error:
+ * the store is as it was. ERR_DISK_FULL, …: out_text (CONFIG_PROBLEM_BYTES) says what to do; it is
+ * left as it is where the store cannot even be read in part, so that what its opening said stays.
+ */
 enum columba_error mending_run(struct node *node, char *out_text);
 
 #endif

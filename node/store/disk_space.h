@@ -24,6 +24,9 @@ int64_t disk_space_room(const struct disk_space *disk, bool was_short);
 /* All that is free, the reserve included; 0 where the file system does not tell. */
 uint64_t disk_space_free(const struct disk_space *disk);
 
+/* Beside what is not flushed yet, a store needs this much to open: a new log is made as large as a
+ * memtable, and so was the last one of the store that crashed; the rest is for its small files. */
+#define OPENING_MEMTABLES_MAX 4u
 #define DISK_RESERVE_MAX_BYTES (UINT64_C(1) << 30)
 
 #endif

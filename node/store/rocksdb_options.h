@@ -18,9 +18,6 @@
 #define MEMTABLES_MAX 3u
 /* Of both spaces. */
 #define UNFLUSHED_MEMTABLES_MAX (2u * MEMTABLES_MAX)
-/* Beside what is not flushed yet, a store needs this much to open: a new log is made as large as a
- * memtable, and so was the last one of the store that crashed; the rest is for its small files. */
-#define OPENING_MEMTABLES_MAX 4u
 
 struct rocksdb_setup {
     rocksdb_options_t *rows; /* also the options of the database itself */
