@@ -36,20 +36,29 @@ void keeper_heard(struct keeper *keeper, uint64_t version)
     }
 }
 
+static bool is_part_of(const struct keeper *keeper, uint16_t index, const struct topology *newer)
+{
+    return topology_node_by_host(newer, &keeper->topology->nodes[index].host_id) !=
+           TOPOLOGY_NODE_NONE;
+}
+
 void keeper_learn(struct keeper *keeper, const struct keeper_news *news,
                   const struct member_view *views, uint64_t now_ms)
 {
-    COLUMBA_ASSERT(news->version > keeper->topology->version && news->version > keeper->newer);
-    keeper->newer = news->version;
+    const uint64_t version = news->topology->version;
+    COLUMBA_ASSERT(version > keeper->topology->version && version > keeper->newer);
+    keeper->newer = version;
     keeper->is_first = news->is_first;
-    keeper->is_out = news->is_out;
+    keeper->is_out = !is_part_of(keeper, keeper->self, news->topology);
     keeper->learned_ms = now_ms;
-    /* Who is away now was so before anybody took it up: nobody has to wait for them. */
-    memset(keeper->was_away, 0, sizeof(keeper->was_away));
+    /* Who is away now was so before anybody took it up, and who is not part of it waits for all the
+     * others: nobody has to wait for them. */
+    memset(keeper->has_no_turn, 0, sizeof(keeper->has_no_turn));
     for (uint16_t i = 0; i < keeper->topology->node_count; i++) {
-        keeper->was_away[i / 8] |= (uint8_t)(views[i].is_there ? 0u : 1u << (i % 8));
+        bool has_turn = views[i].is_there && is_part_of(keeper, i, news->topology);
+        keeper->has_no_turn[i / 8] |= (uint8_t)(has_turn ? 0u : 1u << (i % 8));
     }
-    keeper_heard(keeper, news->version);
+    keeper_heard(keeper, version);
 }
 
 /* ---- who is away ---- */
@@ -110,8 +119,8 @@ static bool is_turn(const struct keeper *keeper, struct member_view *views, uint
         return !is_needed(keeper, views);
     }
     for (uint16_t i = 0; i < keeper->topology->node_count; i++) {
-        bool was_away = (keeper->was_away[i / 8] >> (i % 8) & 1) != 0;
-        if (was_away || is_away_for(keeper, i, now_ms, KEEPER_GONE_MS)) {
+        bool has_no_turn = (keeper->has_no_turn[i / 8] >> (i % 8) & 1) != 0;
+        if (has_no_turn || is_away_for(keeper, i, now_ms, KEEPER_GONE_MS)) {
             views[i] = (struct member_view){.is_there = true, .version = keeper->newer};
         } else if (keeper->is_first) {
             views[i].version = keeper->newer;

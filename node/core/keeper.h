@@ -60,12 +60,12 @@ struct keeper {
     uint64_t learned_ms;
     uint64_t turn_ms; /* it is this node's turn since then; 0: it is not */
     bool is_first;    /* the others hear of it from this node */
-    bool is_out;      /* this node is not part of it */
+    bool is_out;      /* this node is not part of it: it stays until nobody needs it any more */
     bool is_refusing; /* older versions; what came of them lies in `batch` or before */
     bool is_settling;
     uint64_t batch;
-    uint8_t was_away[NODES_MAX / 8]; /* by position: when `newer` was learned */
-    uint64_t away_ms[NODES_MAX];     /* by position: cannot be reached since then; 0: it can */
+    uint8_t has_no_turn[NODES_MAX / 8]; /* by position: with `newer` */
+    uint64_t away_ms[NODES_MAX];        /* by position: cannot be reached since then; 0: it can */
 };
 
 /* `refuses`, `settled`: as they were made durable. */
@@ -86,9 +86,8 @@ void keeper_absences_set(struct keeper *keeper, const struct keeper_absences *ab
 void keeper_heard(struct keeper *keeper, uint64_t version);
 /* A version that the nodes have agreed on. */
 struct keeper_news {
-    uint64_t version;
-    bool is_first; /* it was proposed here */
-    bool is_out;   /* this node is not part of it: it stays until nobody needs it any more */
+    const struct topology *topology; /* not kept */
+    bool is_first;                   /* it was proposed here */
 };
 /* `views` by position, this node's own among them. */
 void keeper_learn(struct keeper *keeper, const struct keeper_news *news,

@@ -81,45 +81,46 @@ void ring_heard(struct node *node, uint64_t version)
     keeper_heard(&node->ring.keeper, version);
 }
 
-bool ring_learn(struct node *node, struct slice document, bool is_first)
+/* False: it is not newer than what is known, or cannot be kept. */
+static bool newer_keep(struct node *node, struct slice document, const struct keeper_news *news)
 {
     struct ring_watch *ring = &node->ring;
-    struct topology *topology;
     struct ring_record record;
     struct member_view views[NODES_MAX];
-    char text[CONFIG_PROBLEM_BYTES];
-    if (document.size == 0) {
-        return false;
-    }
-    enum columba_error error = cluster_topology(document, &topology, text);
-    if (error != COLUMBA_OK) {
-        log_error(node->log, "ring", "%s", text);
-        return false;
-    }
-    const struct id *host = &node->topology->nodes[node->self].host_id;
-    const struct keeper_news news = {.version = topology->version,
-                                     .is_first = is_first,
-                                     .is_out = topology_node_by_host(topology, host) ==
-                                               TOPOLOGY_NODE_NONE};
-    bool is_ours = slice_equal(topology->cluster_name, node->topology->cluster_name);
-    struct topology_problem said;
-    ring_difference(node->topology, topology, &said);
-    topology_destroy(topology);
-    if (!is_ours || news.version <= node->topology->version || news.version <= ring->keeper.newer ||
+    const uint64_t version = news->topology->version;
+    if (!slice_equal(news->topology->cluster_name, node->topology->cluster_name) ||
+        version <= node->topology->version || version <= ring->keeper.newer ||
         ring_record_make(document, &record) != COLUMBA_OK) {
         return false;
     }
     ring_record_clear(&ring->newer);
     ring->newer = record;
-    ring->news = said;
+    ring_difference(node->topology, news->topology, &ring->news);
     ring_views(node, views);
-    keeper_learn(&ring->keeper, &news, views, node_now_ms(node));
+    keeper_learn(&ring->keeper, news, views, node_now_ms(node));
     if (node->mode == NODE_NORMAL) {
         uv_timer_start(&ring->timer, timer_fired, 0, 0);
     }
-    log_info(node->log, "ring", "the ring has a newer version, %" PRIu64 ": %s", news.version,
-             said.text);
+    log_info(node->log, "ring", "the ring has a newer version, %" PRIu64 ": %s", version,
+             ring->news.text);
     return true;
+}
+
+bool ring_learn(struct node *node, struct slice document, bool is_first)
+{
+    struct topology *topology;
+    char text[CONFIG_PROBLEM_BYTES];
+    if (document.size == 0) {
+        return false;
+    }
+    if (cluster_topology(document, &topology, text) != COLUMBA_OK) {
+        log_error(node->log, "ring", "%s", text);
+        return false;
+    }
+    const struct keeper_news news = {.topology = topology, .is_first = is_first};
+    const bool is_newer = newer_keep(node, document, &news);
+    topology_destroy(topology);
+    return is_newer;
 }
 
 bool ring_welcomed(struct node *node, const struct message_welcome *welcome)

@@ -184,15 +184,11 @@ static void learn(struct host *host, uint64_t version, bool is_first)
     struct member_view views[HOSTS_MAX];
     const struct rings *rings = host->world->rings;
     struct host_ring *ring = &host->ring;
-    const struct id *id = &host->world->topology->nodes[host->index].host_id;
     if (version <= ring->topology->version || version <= ring->keeper.newer) {
         return;
     }
-    const struct keeper_news news = {
-        .version = version,
-        .is_first = is_first,
-        .is_out =
-            topology_node_by_host(rings->versions[version].topology, id) == TOPOLOGY_NODE_NONE};
+    const struct keeper_news news = {.topology = rings->versions[version].topology,
+                                     .is_first = is_first};
     views_make(host, views);
     keeper_learn(&ring->keeper, &news, views, host_monotonic_ms(host));
 }

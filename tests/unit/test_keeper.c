@@ -78,13 +78,39 @@ static enum keeper_act look(unsigned away, unsigned taken, uint64_t now_ms)
     return keeper_look(&keeper, views, now_ms);
 }
 
-static void learn(uint64_t now_ms)
+/* All are there. `out`: a node that is not part of the newer version; NODES: none. */
+static void learn_of(unsigned out, bool is_first, uint64_t now_ms)
 {
     struct member_view views[NODES];
+    struct ring_cluster *cluster = ring_cluster_create(NODES);
+    uint64_t tokens[NODES];
     for (unsigned i = 0; i < NODES; i++) {
         views[i] = (struct member_view){.is_there = true, .version = 2};
+        tokens[i] = i;
+        ring_cluster_tokens(cluster, i, &tokens[i], 1);
+        cluster->nodes[i].state = i == out ? MEMBER_LEFT : MEMBER_NORMAL;
     }
-    keeper_learn(&keeper, &(struct keeper_news){.version = 3}, views, now_ms);
+    ring_cluster_factor(cluster, "dc1", 3);
+    cluster->spec.version = 3;
+    struct topology *newer = ring_cluster_topology(cluster);
+    ring_cluster_destroy(cluster);
+    keeper_learn(&keeper, &(struct keeper_news){newer, is_first}, views, now_ms);
+    topology_destroy(newer);
+}
+
+static void learn(uint64_t now_ms)
+{
+    learn_of(NODES, false, now_ms);
+}
+
+/* That it joins is taken back: it waits until all others work without it. */
+static void who_is_out_has_no_turn(void **state)
+{
+    (void)state;
+    keeper_make(1, 0);
+    learn_of(0, false, SECOND);
+    assert_int_equal(look(NODES, 0, 2 * SECOND), KEEPER_REST);
+    assert_int_equal(look(NODES, 0, 3 * SECOND), KEEPER_TAKE_UP);
 }
 
 /* The last node waits for the second, which has ended to start again, and does not come back. */
@@ -256,7 +282,7 @@ static void who_is_out_stays_until_nobody_counts_on_it(void **state)
     (void)state;
     struct member_view views[NODES] = {[0] = {.is_there = true}, [3] = {.is_there = true}};
     keeper_make(0, NODES);
-    keeper_learn(&keeper, &(struct keeper_news){.version = 3, .is_out = true}, views, SECOND);
+    learn_of(0, false, SECOND);
     assert_int_equal(keeper_look(&keeper, views, 2 * SECOND), KEEPER_REST);
     assert_int_equal(keeper_look(&keeper, views, 4 * SECOND), KEEPER_REST);
     views[3].is_there = false;
@@ -268,12 +294,8 @@ static void who_is_out_stays_until_nobody_counts_on_it(void **state)
 static void who_has_proposed_it_goes_first(void **state)
 {
     (void)state;
-    struct member_view views[NODES];
-    for (unsigned i = 0; i < NODES; i++) {
-        views[i] = (struct member_view){.is_there = true, .version = 2};
-    }
     keeper_make(3, NODES);
-    keeper_learn(&keeper, &(struct keeper_news){.version = 3, .is_first = true}, views, SECOND);
+    learn_of(NODES, true, SECOND);
     assert_int_equal(look(NODES, 0, 2 * SECOND), KEEPER_REST);
     assert_int_equal(look(NODES, 0, 3 * SECOND), KEEPER_TAKE_UP);
 }
@@ -283,6 +305,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(who_dies_in_its_turn_holds_up_the_next_for_ten_seconds,
                                   keeper_clear),
+        cmocka_unit_test_teardown(who_is_out_has_no_turn, keeper_clear),
         cmocka_unit_test_teardown(who_comes_back_has_its_turn, keeper_clear),
         cmocka_unit_test_teardown(a_joining_node_that_stays_away_is_given_up, keeper_clear),
         cmocka_unit_test_teardown(one_node_alone_proposes_it, keeper_clear),
