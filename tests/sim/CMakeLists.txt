@@ -1,6 +1,6 @@
 # What needs no cluster: chance, time, network, model.
 columba_library(columba_sim_parts
-    SOURCES counted_memory.c findings.c found.c model.c model_change.c model_marks.c model_reads.c network.c random.c register_history.c schedule.c shrink.c trace.c
+    SOURCES counted_memory.c findings.c found.c linearity.c model.c model_change.c model_marks.c model_reads.c network.c random.c register_history.c schedule.c shrink.c trace.c
             transcript.c wide_history.c
     LIBS columba_proto columba_base m PkgConfig::XXHASH)
 target_link_libraries(columba_sim_parts PUBLIC columba_ring columba_store)
@@ -8,6 +8,9 @@ target_link_libraries(columba_sim_parts PUBLIC columba_ring columba_store)
 columba_unit_test(sim_network LIBS columba_sim_parts)
 columba_unit_test(sim_shrink LIBS columba_sim_parts)
 columba_unit_test(sim_model LIBS columba_sim_parts)
+columba_unit_test(linearity LIBS columba_sim_parts)
+target_compile_definitions(test_linearity PRIVATE
+    LINEARITY_PUBLISHED="${CMAKE_SOURCE_DIR}/../shared/vectors")
 
 if(NOT TARGET columba_core)
     return()

@@ -3,7 +3,9 @@
 #include <stdlib.h>
 
 #include "base/assert.h"
+#include "base/bytes.h"
 #include "tests/sim/caller.h"
+#include "tests/sim/linearity.h"
 #include "tests/sim/register_history.h"
 
 #define PLAYERS 5u
@@ -17,6 +19,7 @@ struct player {
     struct register_players *players;
     struct register_history *history;
     struct register_question question;
+    uint64_t began_us; /* when it was asked first */
     uint32_t tries;
     uint16_t host;
     bool is_busy;
@@ -29,6 +32,7 @@ struct register_players {
     struct player players[PLAYERS];
     struct id ids[REGISTERS];
     struct register_history histories[REGISTERS];
+    struct linearity steps[REGISTERS];
     uint32_t audits; /* under way */
 };
 
@@ -56,6 +60,9 @@ void registers_destroy(struct register_players *players)
 {
     if (players != NULL) {
         caller_clear(&players->caller);
+        for (uint32_t i = 0; i < REGISTERS; i++) {
+            linearity_clear(&players->steps[i]);
+        }
         free(players);
     }
 }
@@ -67,6 +74,24 @@ bool registers_are_done(const struct register_players *players)
         is_busy = is_busy || players->players[i].is_busy;
     }
     return !is_busy;
+}
+
+/* The last word on a question; NULL: there is none. */
+static void steps_add(const struct player *player, const struct message_register_state *state)
+{
+    struct register_players *players = player->players;
+    struct linearity *steps = &players->steps[player->history - players->histories];
+    const struct register_question *question = &player->question;
+    const uint64_t now_us = world_now_us(players->world);
+    if (state != NULL) {
+        linearity_add_seen(steps, player->began_us, now_us, state->revision,
+                           state->value.size == 4 ? bytes_get_u32_be(state->value.data) : 0);
+    }
+    const bool is_done = state != NULL && state->was_changed;
+    if (question->change != 0 && (is_done || state == NULL || state->is_unsure)) {
+        linearity_add_change(steps, player->began_us, is_done ? now_us : LINEARITY_NEVER,
+                             question->revision, question->change);
+    }
 }
 
 /* True: the answer tells what the register is. */
@@ -99,6 +124,7 @@ static void answered(void *context, const struct message *answer)
         ask(player); /* what became of it? */
         return;
     }
+    steps_add(player, is_told ? &answer->register_state : NULL);
     player->is_busy = false;
     schedule_after(&players->world->schedule,
                    1 + random_exponential(&players->random, PAUSE_MEAN_US), turn, player, 0);
@@ -133,6 +159,7 @@ static void turn(void *context, uint64_t argument)
     player->question = register_question_make(history, &players->ids[place], revision,
                                               random_chance(random, 600) ? &operation : NULL);
     player->history = history;
+    player->began_us = world_now_us(players->world);
     player->tries = 0;
     player->is_busy = true;
     ask(player);
@@ -153,7 +180,9 @@ static void audit_answered(void *context, const struct message *answer)
 {
     struct player *player = context;
     struct world *world = player->players->world;
-    if (!answer_check(player, answer)) {
+    if (answer_check(player, answer)) {
+        steps_add(player, &answer->register_state);
+    } else {
         if (++player->tries < AUDIT_TRIES) {
             schedule_after(&world->schedule, MICROSECONDS_PER_SECOND, audit_ask, player, 0);
             return;
@@ -184,8 +213,21 @@ void registers_audit(struct register_players *players)
         player->history = &players->histories[i % REGISTERS];
         player->question =
             register_question_make(player->history, &players->ids[i % REGISTERS], 0, NULL);
+        player->began_us = world_now_us(players->world);
         player->host = (uint16_t)(i / REGISTERS);
         players->audits++;
         audit_ask(player, 0);
+    }
+}
+
+void registers_check(struct register_players *players)
+{
+    for (uint32_t i = 0; players != NULL && i < REGISTERS; i++) {
+        const struct linearity_step *step = linearity_find_break(&players->steps[i]);
+        if (step != NULL) {
+            findings_add(&players->world->findings,
+                         "a register's history is not linearizable: the answer at %llu us",
+                         (unsigned long long)step->end);
+        }
     }
 }

@@ -1,7 +1,8 @@
 /*
  * Values that change by compare-and-set, whatever goes wrong: some players read and change the same
  * few registers through all hosts, and repeat what got no answer under the same id. What they are
- * told has to be linearizable (register_history.h).
+ * told has to be linearizable: each answer is held against those before it
+ * (register_history.h), and in the end an order of all is searched for (linearity.h).
  */
 #ifndef COLUMBA_SIM_REGISTERS_H
 #define COLUMBA_SIM_REGISTERS_H
@@ -20,6 +21,8 @@ void registers_destroy(struct register_players *players);
 void registers_start(struct register_players *players);
 /* When all is calm: each register is read through each host. */
 void registers_audit(struct register_players *players);
+/* When that is done. */
+void registers_check(struct register_players *players);
 bool registers_are_done(const struct register_players *players);
 
 #endif

@@ -684,6 +684,9 @@ static void run_audit(struct world *world)
     }
     settle(world);
     run_until(world, world_now_us(world) + SETTLE_STEP_US);
+    for (uint16_t i = 0; i < WORLD_KEYSPACES; i++) {
+        registers_check(world->registers[i]);
+    }
     replicas_compare(world);
     check_counters(world);
     pushes_check(world->pushes, pushes_dropped(world));
