@@ -2,10 +2,10 @@
 # and the nemesis are in tests/cluster/chaos.
 columba_library(columba_chaos_verdict
     SOURCES crowd.c ledger.c record.c verdict.c verdict_device.c verdict_inbox.c verdict_page.c
-            watermark.c
-    LIBS libcolumba PkgConfig::JANSSON)
+            verdict_value.c watermark.c
+    LIBS columba_sim_parts libcolumba PkgConfig::JANSSON)
 columba_program(columba-chaos
-    SOURCES app.c app_ask.c app_listen.c collect.c crew.c main.c work.c
+    SOURCES app.c app_ask.c app_listen.c app_value.c collect.c crew.c main.c work.c
     LIBS columba_chaos_verdict columba_sim_parts)
 columba_unit_test(chaos_verdict LIBS columba_chaos_verdict)
 

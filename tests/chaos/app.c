@@ -20,6 +20,7 @@ bool app_open(struct app *app, size_t place, const char *contacts, uint64_t seed
 {
     struct columba_error_info error = {.code = COLUMBA_ERROR_OK};
     memset(app, 0, sizeof *app);
+    app->place = place;
     app->user = crowd_users[place / CROWD_DEVICES];
     app->device = crowd_devices[place % CROWD_DEVICES];
     app->notes = notes;

@@ -38,6 +38,7 @@ struct app_message {
 };
 
 struct app {
+    size_t place;
     const char *user;
     const char *device;
     struct app_notes *notes;
@@ -49,6 +50,8 @@ struct app {
     enum record_call asked;
     uint64_t asked_ms;
     struct app_message about;
+    struct record_value value;
+    bool is_outdone; /* it had another revision: the change is tried again */
     /* What is to be sent again. */
     bool has_doubt;
     struct app_message doubt;
@@ -58,6 +61,7 @@ struct app {
     struct app_message own[APP_OWN_MAX];
     uint32_t own_count;
     struct columba_id newest[CROWD_CONVERSATIONS]; /* that it has read */
+    uint64_t revisions[CROWD_VALUES];              /* that it was told last */
 
     struct columba_session *session;
     struct columba_future *page; /* that the session is asked for */
@@ -81,6 +85,11 @@ bool app_is_idle(const struct app *app);
 void app_listen(struct app *app);
 /* Ends the session in order, so that the device goes on there. */
 void app_leave(struct app *app);
+
+/* app_value.c: reads a value, or changes it by the revision that it was told last. */
+struct columba_future *app_value_ask(struct app *app);
+struct columba_future *app_value_read(struct app *app, uint32_t place);
+void app_value_note(struct app *app, struct record *record, const struct columba_future *future);
 
 /* app_ask.c */
 struct columba_future *app_ask(struct app *app);

@@ -10,6 +10,7 @@
 #define MARKS 8u
 #define EDITS 8u
 #define DELETES 5u
+#define VALUES 12u
 /* Of a thousand sends with unknown outcome, those that are repeated. */
 #define REPEATED_PERMILLE 800u
 
@@ -134,13 +135,17 @@ struct columba_future *app_ask(struct app *app)
     if (app->has_doubt) {
         return ask_send_again(app);
     }
+    if (app->is_outdone) {
+        return app_value_ask(app);
+    }
     struct {
         uint32_t weight;
         struct columba_future *(*ask)(struct app *app);
         bool is_change;
     } choices[] = {{READS, ask_read, false},        {INBOXES, ask_inbox, false},
                    {RECEIPTS, ask_receipts, false}, {MARKS, ask_mark, false},
-                   {EDITS, ask_edit, true},         {DELETES, ask_delete, true}};
+                   {EDITS, ask_edit, true},         {DELETES, ask_delete, true},
+                   {VALUES, app_value_ask, false}};
     uint64_t drawn = random_below(&app->random, 100);
     for (size_t i = 0; i < sizeof choices / sizeof choices[0]; i++) {
         if (drawn < choices[i].weight && (app->own_count > 0 || !choices[i].is_change)) {
@@ -236,7 +241,9 @@ void app_note(struct app *app, const struct columba_future *future)
     record_set(record->user, sizeof record->user, app->user);
     record_set(record->device, sizeof record->device, app->device);
     record_set(record->text, sizeof record->text, app->about.text);
-    if (app->asked != RECORD_INBOX) {
+    if (app->asked == RECORD_VALUE) {
+        app_value_note(app, record, future);
+    } else if (app->asked != RECORD_INBOX) {
         record_set(record->conversation, sizeof record->conversation,
                    conversation_of(&app->about)->name);
     }

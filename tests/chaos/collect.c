@@ -102,6 +102,19 @@ static bool collect_conversations(struct app *app)
     return true;
 }
 
+static bool collect_values(struct app *app)
+{
+    bool is_read = true;
+    for (uint32_t i = 0; i < CROWD_VALUES && is_read; i++) {
+        app->asked_ms = app_now_ms();
+        struct columba_future *read = app_value_read(app, i);
+        is_read = is_answered(read, "a value", "all");
+        app_note(app, read);
+        columba_future_destroy(read);
+    }
+    return is_read;
+}
+
 static bool collect_inboxes(struct crew *crew)
 {
     for (size_t i = 0; i < CROWD_APPS; i += CROWD_DEVICES) {
@@ -120,7 +133,7 @@ bool collect_run(const char *contacts, FILE *history)
         crew.apps[i].session_number = UINT32_MAX / 2; /* behind those of the work */
     }
     is_good = is_good && collect_conversations(&crew.apps[0]) && collect_inboxes(&crew) &&
-              crew_catch_up(&crew, DEVICES_MS);
+              collect_values(&crew.apps[0]) && crew_catch_up(&crew, DEVICES_MS);
     crew_close(&crew);
     record_begin(&crew.notes.record, RECORD_END);
     return is_good && write_now(&crew.notes);

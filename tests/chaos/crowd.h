@@ -11,6 +11,7 @@
 #define CROWD_DEVICES 2u /* of each user */
 #define CROWD_APPS (CROWD_USERS * CROWD_DEVICES)
 #define CROWD_CONVERSATIONS 8u
+#define CROWD_VALUES 4u /* that all change by compare-and-set */
 
 struct crowd_conversation {
     const char *name;

@@ -12,6 +12,9 @@
 
 enum { EXIT_USAGE = 1, EXIT_FAILED = 2 };
 
+/* Applications send about five for each change of a value that is done. */
+#define MESSAGES_PER_CHANGE 20u
+
 static int usage(void)
 {
     fputs("usage: columba-chaos work HISTORY CONTACTS SEED   applications, until SIGTERM\n"
@@ -29,6 +32,11 @@ static int check(FILE *history, uint64_t least)
     if (verdict.acknowledged < least) {
         printf("no result: fewer than %llu messages were acknowledged\n",
                (unsigned long long)least);
+        is_good = false;
+    }
+    if (verdict.changes < least / MESSAGES_PER_CHANGE) {
+        printf("no result: values were changed fewer than %llu times\n",
+               (unsigned long long)(least / MESSAGES_PER_CHANGE));
         is_good = false;
     }
     verdict_clear(&verdict);

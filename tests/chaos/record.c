@@ -67,6 +67,16 @@ static void put_id(json_t *object, const char *key, const struct columba_id *id)
     }
 }
 
+static void put_value(json_t *object, const struct record_value *value)
+{
+    put_number(object, "place", value->place);
+    put_number(object, "given", value->given);
+    put_number(object, "expected", value->expected);
+    put_number(object, "revision", value->revision);
+    put_number(object, "found", value->found);
+    put_number(object, "changed", value->was_changed);
+}
+
 static json_t *row_json(const struct record_row *row)
 {
     json_t *object = json_object();
@@ -103,6 +113,7 @@ static json_t *record_json(const struct record *record)
     put_id(object, "message", &record->message);
     put_text(object, "text", record->text);
     put_text(object, "error", record->error);
+    put_value(object, &record->value);
     if (record->row_count > 0) {
         json_object_set_new(object, "rows", rows_json(record));
     }
@@ -157,6 +168,16 @@ static size_t taken_name(const json_t *object, const char *key, const char *cons
     return place;
 }
 
+static struct record_value taken_value(const json_t *object)
+{
+    return (struct record_value){.place = (uint32_t)taken_number(object, "place"),
+                                 .given = (uint32_t)taken_number(object, "given"),
+                                 .expected = taken_number(object, "expected"),
+                                 .revision = taken_number(object, "revision"),
+                                 .found = (uint32_t)taken_number(object, "found"),
+                                 .was_changed = taken_number(object, "changed") != 0};
+}
+
 static bool take_row(const json_t *object, struct record_row *row)
 {
     if (!row || !json_is_object(object)) {
@@ -200,6 +221,7 @@ static bool take_record(const json_t *object, struct record *record)
     take_id(object, "message", &record->message);
     take_text(object, "text", record->text, sizeof record->text);
     take_text(object, "error", record->error, sizeof record->error);
+    record->value = taken_value(object);
     return take_rows(json_object_get(object, "rows"), record);
 }
 

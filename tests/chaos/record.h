@@ -28,6 +28,7 @@
     X(READ, "read")   /* rows: the conversation's messages from `message` on, newest first */      \
     X(MARK, "mark")   /* as read, up to `message` */                                               \
     X(INBOX, "inbox") /* rows: conversations */                                                    \
+    X(VALUE, "value") /* value: it is read, or changed by compare-and-set */                       \
     X(MARKS, "marks") /* rows: members, read up to `marker`, delivered up to `message` */          \
     X(TOLD, "told")   /* rows: messages that a session handed to the device */                     \
     X(GAP, "gap")     /* a session said that something may be missing */                           \
@@ -55,6 +56,16 @@ struct record_row {
     bool is_deleted;
 };
 
+struct record_value {
+    uint32_t place;    /* among the crowd's */
+    uint32_t given;    /* 0: it is read */
+    uint64_t expected; /* the revision that it is to have for that */
+    /* The answer. */
+    uint64_t revision;
+    uint32_t found;
+    bool was_changed;
+};
+
 struct record {
     enum record_call call;
     enum record_outcome outcome;
@@ -67,6 +78,7 @@ struct record {
     struct columba_id message;
     char text[RECORD_TEXT_BYTES];
     char error[RECORD_NAME_BYTES]; /* "TIMEOUT" */
+    struct record_value value;
     size_t row_count;
     struct record_row rows[RECORD_ROWS_MAX];
 };

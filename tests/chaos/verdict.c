@@ -46,6 +46,9 @@ uint64_t verdict_fault_count(const struct verdict *verdict)
 void verdict_clear(struct verdict *verdict)
 {
     ledger_clear(&verdict->ledger);
+    for (size_t i = 0; i < CROWD_VALUES; i++) {
+        linearity_clear(&verdict->values[i]);
+    }
 }
 
 static void judge_fault(struct verdict *verdict, const struct record *record)
@@ -59,6 +62,7 @@ static void judge_end(struct verdict *verdict, const struct record *record)
     verdict->has_end = true;
     verdict_all_kept(verdict, record);
     verdict_all_told(verdict, record);
+    verdict_all_values(verdict, record);
 }
 
 static void count_call(struct verdict *verdict, const struct record *record)
@@ -82,6 +86,8 @@ static void judge(struct verdict *verdict, const struct record *record)
     count_call(verdict, record);
     if (record->call == RECORD_GAP) {
         verdict_blame(verdict, VERDICT_GAP, record, "%s", record->device);
+    } else if (record->call == RECORD_VALUE) {
+        verdict_value(verdict, record);
     } else if (judges[record->call] && record->outcome == RECORD_DONE) {
         judges[record->call](verdict, record);
     }
@@ -112,9 +118,9 @@ static void say_sum(const struct verdict *verdict)
 {
     fprintf(verdict->out,
             "%" PRIu64 " calls: %" PRIu64 " done, %" PRIu64 " refused, %" PRIu64
-            " unknown; %" PRIu64 " messages acknowledged\n",
+            " unknown; %" PRIu64 " messages acknowledged, %" PRIu64 " changes of values\n",
             verdict->calls, verdict->outcomes[RECORD_DONE], verdict->outcomes[RECORD_REFUSED],
-            verdict->outcomes[RECORD_UNKNOWN], verdict->acknowledged);
+            verdict->outcomes[RECORD_UNKNOWN], verdict->acknowledged, verdict->changes);
     for (size_t i = 0; i < VERDICT_FAULT_COUNT; i++) {
         fprintf(verdict->out, "%s%" PRIu64 " %s", i > 0 ? ", " : "", verdict->faults[i],
                 fault_names[i]);

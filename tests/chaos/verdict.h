@@ -15,6 +15,7 @@
 #include "tests/chaos/ledger.h"
 #include "tests/chaos/record.h"
 #include "tests/chaos/watermark.h"
+#include "tests/sim/linearity.h"
 
 #define VERDICT_FAULTS(X)                                                                          \
     X(LOST, "lost", "acknowledged or shown, and not there in the end")                             \
@@ -27,6 +28,7 @@
     X(UNREAD, "unread", "a count in the end that is not what is there above the marker")           \
     X(UNTOLD, "untold", "a device that was never told of a message")                               \
     X(TWICE, "twice", "a session that handed over a message twice")                                \
+    X(VALUE, "value", "reads and changes of a value that are not linearizable")                    \
     X(GAP, "gap", "a device that was told that something may be missing")
 
 enum verdict_fault {
@@ -43,6 +45,8 @@ struct verdict {
     uint64_t calls;
     uint64_t outcomes[3];  /* of calls, by enum record_outcome */
     uint64_t acknowledged; /* sends */
+    uint64_t changes;      /* of values, that were done */
+    struct linearity values[CROWD_VALUES];
     uint64_t pages;
     bool has_end;
     struct verdict_marks {
@@ -80,5 +84,8 @@ void verdict_count(struct verdict *verdict, const struct record *record);
 /* verdict_device.c: TOLD. */
 void verdict_told(struct verdict *verdict, const struct record *record);
 void verdict_all_told(struct verdict *verdict, const struct record *record);
+/* verdict_value.c: VALUE, whatever its outcome. */
+void verdict_value(struct verdict *verdict, const struct record *record);
+void verdict_all_values(struct verdict *verdict, const struct record *record);
 
 #endif

@@ -224,6 +224,25 @@ static void a_history_without_an_end_or_with_a_torn_line_is_no_result(void **sta
     }
 }
 
+#define VALUE(times, outcome, rest) CALL("value", times, outcome) "," rest "}\n"
+#define GIVES_7 "\"given\":7"
+#define FINDS_7 "\"revision\":1,\"found\":7"
+#define FINDS_NONE "\"revision\":0"
+
+static void values_are_linearizable(void **state)
+{
+    (void)state;
+    judged(VALUE(BETWEEN(1, 2), "done", GIVES_7 "," FINDS_7 ",\"changed\":1")
+               VALUE(BETWEEN(3, 4), "done", FINDS_NONE) END,
+           VERDICT_VALUE, 1);
+    judged(VALUE(BETWEEN(1, 2), "refused", GIVES_7) VALUE(BETWEEN(3, 4), "done", FINDS_7) END,
+           VERDICT_VALUE, 1);
+    judged(VALUE(BETWEEN(1, 2), "done", GIVES_7 "," FINDS_7) END, VERDICT_VALUE, 1);
+    judged(VALUE(BETWEEN(1, 2), "done", GIVES_7 "," FINDS_NONE) END, VERDICT_VALUE, 1);
+    judged_good(VALUE(BETWEEN(1, 2), "unknown", GIVES_7) VALUE(BETWEEN(3, 4), "done", FINDS_NONE)
+                    VALUE(BETWEEN(5, 6), "done", FINDS_7) END);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -240,6 +259,7 @@ int main(void)
         cmocka_unit_test(markers_do_not_go_back),
         cmocka_unit_test(unread_is_exact_in_the_end),
         cmocka_unit_test(every_device_is_told_once_in_a_session),
+        cmocka_unit_test(values_are_linearizable),
         cmocka_unit_test(a_history_without_an_end_or_with_a_torn_line_is_no_result),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
