@@ -308,9 +308,21 @@ void move_run(const struct call *call)
 
 /* ---- how it is ---- */
 
-void topology_run(const struct call *call)
+static void abort_run(const struct call *call)
 {
     static const struct ring_change take_back = {.kind = RING_ABORT};
+    if (call->node->topology->nodes[call->node->self].state == MEMBER_JOINING) {
+        /* The others hear of a version from who has proposed it, and it would not be part of that.
+         */
+        request_refuse(call->node, call->request, ERR_INVALID,
+                       "this node is still joining: ask another one (--node)");
+    } else {
+        ring_propose(call->node, &take_back, call->request);
+    }
+}
+
+void topology_run(const struct call *call)
+{
     if (call->argument_count == 0 || (call->argument_count == 1 && call_says(call, 0, "show"))) {
         answer_json(call->node, call->request, ring_report(call->node));
     } else if (call->argument_count == 1 && call_says(call, 0, "agreed")) {
@@ -320,7 +332,7 @@ void topology_run(const struct call *call)
     } else if (call_says(call, 0, "join")) {
         join_run(call);
     } else if (call->argument_count == 1 && call_says(call, 0, "abort")) {
-        ring_propose(call->node, &take_back, call->request);
+        abort_run(call);
     } else {
         answer_usage(call);
     }

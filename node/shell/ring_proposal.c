@@ -85,8 +85,8 @@ static void quorum_missed(struct node *node)
 {
     proposal_end(node, node->proposal.status.error,
                  "what the nodes have agreed on about the ring cannot be read now: a quorum of "
-                 "its replicas is needed. One that is gone for good can be started again under "
-                 "its name and at its address, on an empty data directory, with --rebuild");
+                 "its replicas is needed. If they are gone for good, start one again under its "
+                 "name and at its address, on an empty data directory, with --accept-data-loss");
 }
 
 /* ---- what the register holds ---- */
