@@ -19,7 +19,7 @@ disk_make() {
         disk_mount "$1"
 }
 
-# disks_make NODES
+# disks_make PLACES
 disks_make() {
     local i
     for ((i = 1; i <= $1; i++)); do
@@ -30,7 +30,7 @@ disks_make() {
 
 disks_away() {
     local i
-    for ((i = 1; i <= nodes; i++)); do
+    for ((i = 1; i <= places; i++)); do
         ! mountpoint -q "$(disk "$i")" || umount "$(disk "$i")" 2>/dev/null || return 1
     done
 }

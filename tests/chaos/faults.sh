@@ -2,7 +2,7 @@
 # from RANDOM, whose seed is the run's. Needs nodes.sh.
 # shellcheck shell=bash disable=SC2154
 
-any_node() { chosen=$((RANDOM % nodes + 1)); }
+any_node() { chosen=${members[RANDOM % ${#members[@]}]}; }
 
 # hold TENTHS…: for a while between these tenths of a second.
 hold() {
@@ -80,12 +80,12 @@ network_back() {
 
 # Two sides, each with some of the nodes; the applications reach both.
 fault_split() {
-    local sides=$((RANDOM % ((1 << nodes) - 2) + 1)) one other some=
-    for ((one = 1; one <= nodes; one++)); do
-        ((sides >> (one - 1) & 1)) || continue
-        some+=" $one"
-        for ((other = 1; other <= nodes; other++)); do
-            ((sides >> (other - 1) & 1)) || cut "$one" "$other"
+    local sides=$((RANDOM % ((1 << ${#members[@]}) - 2) + 1)) one other some=
+    for one in "${!members[@]}"; do
+        ((sides >> one & 1)) || continue
+        some+=" ${members[one]}"
+        for other in "${!members[@]}"; do
+            ((sides >> other & 1)) || cut "${members[one]}" "${members[other]}"
         done
     done
     note "split:$some | the others"
@@ -104,7 +104,10 @@ fault_isolate() {
 # any_two: another one than `chosen` is $other.
 any_two() {
     any_node
-    other=$(((chosen + RANDOM % (nodes - 1)) % nodes + 1))
+    other=$chosen
+    while ((other == chosen)); do
+        other=${members[RANDOM % ${#members[@]}]}
+    done
 }
 
 fault_partial() {
@@ -147,10 +150,9 @@ fault_power() {
 fault_blackout() {
     local i
     note "power off all nodes"
-    # shellcheck disable=SC2046
-    power_off $(seq "$nodes")
+    power_off "${members[@]}"
     note "power on all nodes"
-    for ((i = 1; i <= nodes; i++)); do
+    for i in "${members[@]}"; do
         node_start "$i"
     done
 }
@@ -229,6 +231,7 @@ fault_wipe() {
     note "wipe node $chosen"
     node_end "$chosen" KILL
     rm -rf "$(disk "$chosen")/data"
+    ((changes_made == 0)) || node_configure_joining "$chosen"
     hold 0 30
     note "rebuild node $chosen"
     node_start "$chosen" --rebuild

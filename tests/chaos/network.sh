@@ -35,7 +35,7 @@ place_make() {
         ip -n "place$1" route add default via "10.7.$1.1"
 }
 
-# network_make NODES: for the namespaces that unshare has made for this process.
+# network_make PLACES: for the namespaces that unshare has made for this process.
 network_make() {
     local i
     mount -t tmpfs tmpfs /run && mkdir /run/netns && ip link set lo up || return

@@ -1,55 +1,77 @@
 # The nodes of the cluster under faults. Needs network.sh, and a folder $work.
 # shellcheck shell=bash disable=SC2154
 
-nodes=0
+# A node goes by the number of its place, which gives it its address, rack and disk.
+places=0
+members=() # the places that have one
+names=()   # by place
 preload=$COLUMBA_BUILD_DIR/lib/libcolumba_chaos_preload.so
-pids=() # by node; empty: it is not to run
+pids=() # by place; empty: it is not to run
 
 node_folder() { echo "$work/node$1"; }
 
+# contacts [I]: all places, but that one.
 contacts() {
     local i list=
-    for ((i = 1; i <= nodes; i++)); do
-        list+=${list:+,}$(address "$i"):$port
+    for ((i = 1; i <= places; i++)); do
+        [[ $i == "${1:-}" ]] || list+=${list:+,}$(address "$i"):$port
     done
     echo "$list"
 }
 
-# Who the nodes are, and the applications, who may do all.
+# The cluster's key, and the identity of the applications, who may do all.
 keys_make() {
-    local n
     mkdir "$work/keys"
-    {
-        columbactl keys init --in "$work/keys" && columbactl keys operator chaos --in "$work/keys"
-        for ((n = 1; n <= nodes; n++)); do
-            columbactl keys node "node$n" --in "$work/keys"
-        done
-    } >/dev/null || fail "no keys"
+    { columbactl keys init --in "$work/keys" && columbactl keys operator chaos --in "$work/keys"; } \
+        >/dev/null || fail "no keys"
     export COLUMBA_IDENTITY=$work/keys/chaos.operator
 }
 
-# node_configure I LINE…: with these lines besides.
+# node_name I NAME: who is in place I from now on.
+node_name() {
+    names[$1]=$2
+    must columbactl keys node "$2" --in "$work/keys" >/dev/null
+}
+
+# node_configure I: with the lines of standard input, and those of `config`.
 node_configure() {
-    local n folder
-    folder=$(node_folder "$1")
-    mkdir -p "$folder"
+    mkdir -p "$(node_folder "$1")"
     {
         echo "cluster_name: chaos"
-        echo "node_name: node$1"
+        echo "node_name: ${names[$1]}"
         echo "data_directory: \"$(disk "$1")/data\""
-        echo "identity: \"$work/keys/node$1.node\""
+        echo "identity: \"$work/keys/${names[$1]}.node\""
         echo "probe_interval: 200ms"
         echo "memtable_size: 8MiB" # tables are written and merged during the run
+        cat
+        printf '%s\n' "${config[@]}"
+    } >"$(node_folder "$1")/columbad.yaml"
+    disturb "$1" 0 0 0
+}
+
+# node_configure_first I: one of those that the cluster begins with.
+node_configure_first() {
+    local n
+    {
         echo "nodes:"
-        for ((n = 1; n <= nodes; n++)); do
+        for n in "${members[@]}"; do
             echo "  - {name: node$n, address: \"$(address "$n"):$port\", datacenter: dc1, rack: rack$n}"
         done
         echo "keyspace:"
         echo "  name: chat"
         echo "  replication: {dc1: 3}"
-        printf '%s\n' "${@:2}"
-    } >"$folder/columbad.yaml"
-    disturb "$1" 0 0 0
+    } | node_configure "$1"
+}
+
+# node_configure_joining I [GONE]: it asks the others who is in the ring; to replace node GONE.
+node_configure_joining() {
+    {
+        echo "listen: \"$(address "$1"):$port\""
+        echo "datacenter: dc1"
+        echo "rack: rack$1"
+        echo "join: \"$(contacts "$1")\""
+        [[ -z ${2:-} ]] || echo "replace: $2"
+    } | node_configure "$1"
 }
 
 # disturb I AHEAD_MS SYNC_TAKES_MS SYNC_FAILS: what the system does to node I (preload.c).
@@ -87,21 +109,21 @@ ask_node() { # ask_node I COMMAND…: columbactl's answer in JSON
 }
 
 sees_all() {
-    ask_node "$1" status | jq -e --argjson nodes "$nodes" \
+    ask_node "$1" status | jq -e --argjson nodes "${#members[@]}" \
         '[.nodes[] | select(.state == "up" and (.is_self or .connected))] | length == $nodes' \
         >/dev/null 2>&1
 }
 
 nodes_see_each_other() {
     local i
-    for ((i = 1; i <= nodes; i++)); do
+    for i in "${members[@]}"; do
         sees_all "$i" || return
     done
 }
 
 # Nothing of what it has is damaged.
 is_sound() {
-    columbactl --contact "$(address "$1"):$port" verify --node "node$1" >/dev/null 2>&1
+    columbactl --contact "$(address "$1"):$port" verify --node "${names[$1]}" >/dev/null 2>&1
 }
 
 answers() { ask_node "$1" version >/dev/null; }
@@ -109,7 +131,7 @@ answers() { ask_node "$1" version >/dev/null; }
 # No node is being rebuilt, as far as any says.
 nodes_are_whole() {
     local i
-    for ((i = 1; i <= nodes; i++)); do
+    for i in "${members[@]}"; do
         ask_node "$i" status | jq -e '[.nodes[] | select(.rebuilding)] == []' \
             >/dev/null 2>&1 || return
     done
@@ -118,7 +140,7 @@ nodes_are_whole() {
 # Nothing is under way any more: deliveries, hints, events for inboxes.
 nodes_are_quiet() {
     local i
-    for ((i = 1; i <= nodes; i++)); do
+    for i in "${members[@]}"; do
         [[ $(ask_node "$i" info | jq '.counters | .outbox_entries + .hints') == 0 ]] || return
     done
 }
@@ -126,7 +148,7 @@ nodes_are_quiet() {
 # How many rows all comparisons so far have found to differ.
 differences() {
     local i sum=0 found
-    for ((i = 1; i <= nodes; i++)); do
+    for i in "${members[@]}"; do
         found=$(ask_node "$i" info | jq .counters.comparison_differences) || return
         sum=$((sum + found))
     done
@@ -136,7 +158,7 @@ differences() {
 # Each node compares all that it has with the others.
 nodes_repair() {
     local i
-    for ((i = 1; i <= nodes; i++)); do
+    for i in "${members[@]}"; do
         columbactl --contact "$(address "$i"):$port" repair --wait >/dev/null || return
     done
 }
