@@ -2,10 +2,8 @@
 # of that a node is killed and started again. Needs faults.sh.
 # shellcheck shell=bash disable=SC2154
 
-spare_places=3
 replicas=3
 change_seconds=180 # for each, the kill included
-changes_made=0
 kills_in_time=0 # that met a change that was not over
 slowest_agreement_ms=0
 
