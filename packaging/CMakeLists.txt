@@ -14,6 +14,8 @@ set_target_properties(${programs} PROPERTIES INSTALL_RPATH "$ORIGIN/${lib_from_b
 install(TARGETS ${programs} RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT program)
 install(PROGRAMS ${CMAKE_SOURCE_DIR}/cluster-scripts/columba-cluster
     DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT program)
+install(DIRECTORY ${CMAKE_SOURCE_DIR}/cluster-scripts/cluster-parts
+    DESTINATION share/columba COMPONENT program)
 
 # --- manual pages, out of the programs' own tables
 set(pages)
