@@ -44,7 +44,7 @@
     X(DISPLACED,            33, 0, "a later session of the same device has taken the place of this one") \
     X(NOT_ALLOWED,          34, 0, "the user's role in the conversation does not allow this")         \
     X(STALE_MEMBERS,        35, 1, "the conversation's members have changed meanwhile; try again")     \
-    X(UNLINKED,             36, 0, "the device was unlinked; open a session without a cursor to link it anew") \
+    X(UNLINKED,             36, 0, "the device was unlinked, for good; to use it again give it another name") \
     X(MESSAGE_EXPIRED,      37, 0, "the message's lifetime is over")                                   \
     X(TOO_MANY_PINS,        38, 0, "as many messages are pinned as may be: unpin one first")           \
     X(FORBIDDEN,            39, 0, "the identity that asks does not give this right")                  \

@@ -115,16 +115,10 @@ struct columba_future *columba_devices(struct columba_client *client, const char
     return call_end(future);
 }
 
-static void device_unlinked(struct part *part, const struct message *answer)
-{
-    sessions_ended(part->future->client);
-    call_done_plain(part, answer);
-}
-
 struct columba_future *columba_device_unlink(struct columba_client *client, const char *user,
                                              const char *device, const struct columba_call *call)
 {
-    struct columba_future *future = call_begin(client, call, device_unlinked);
+    struct columba_future *future = call_begin(client, call, call_done_plain);
     struct id id;
     struct slice name;
     struct message *message = call_is_begun(future) && call_name(future, "device", device, &name)

@@ -598,15 +598,12 @@ static bool events_keep(struct columba_future *future, const struct message_sync
     return !future->is_done;
 }
 
-/* A session that has just been opened is the later one: that it is called an earlier one, or one
- * from before its device was unlinked, is the fault of clocks that differ. It is opened anew until
- * time has made up for that. */
+/* A session that has just been opened is the later one: that it is called an earlier one is the
+ * fault of clocks that differ. It is opened anew until time has made up for that. */
 static bool session_renew(struct columba_session *session, enum columba_error error)
 {
     uint64_t now_ms = library_now(session->client);
-    bool is_taken_for_earlier =
-        error == ERR_DISPLACED || (error == ERR_UNLINKED && !session->has_cursor);
-    if (!is_taken_for_earlier || session->was_answered ||
+    if (error != ERR_DISPLACED || session->was_answered ||
         now_ms - session->asked_ms > RENEW_FOR_MS) {
         return false;
     }
@@ -651,7 +648,7 @@ static void last_answered(struct part *part, const struct message *answer)
 }
 
 /* The later one of a device's sessions has the greater number: by the nodes' time, and above all
- * that this client opened or ended before. Of two clients in one millisecond chance decides. */
+ * that this client opened before. Of two clients in one millisecond chance decides. */
 static void number_make(struct columba_session *session)
 {
     struct columba_client *client = session->client;
@@ -665,13 +662,6 @@ static void number_make(struct columba_session *session)
         session->number = last + 1;
     }
     client->last_session = session->number;
-}
-
-void sessions_ended(struct columba_client *client)
-{
-    uint64_t heard = client_clock(client->core);
-    uint64_t last = client->last_session;
-    client->last_session = (heard > last ? heard : last) | 0xffff;
 }
 
 static void page_ask(struct columba_future *future)

@@ -404,8 +404,6 @@ void call_mark_delivered(struct columba_future *future, struct slice user,
 
 /* call_session.c: nothing is under way any more. */
 void session_forget(struct columba_session *session);
-/* A node has just ended a device's sessions, up to the millisecond in which it was asked. */
-void sessions_ended(struct columba_client *client);
 /* Who opens the messages of a session's pages before these are handed out. */
 struct session_opener {
     /* Ends with session_opened, or with session_unopened: then the page comes again. */

@@ -137,7 +137,8 @@ struct columba_session_page {
 
 /* The next events, as soon as there are some (or after a while none); confirms the page before. It
  * has no timeout unless the call says one. When a node goes, another one is asked. One at a time
- * (INVALID). DISPLACED, UNLINKED; NO_NODE, UNAVAILABLE and other errors pass: ask again. */
+ * (INVALID). DISPLACED and UNLINKED (columba_device_unlink) end the session; NO_NODE, UNAVAILABLE
+ * and other errors pass: ask again. */
 COLUMBA_API struct columba_future *columba_session_next(struct columba_session *session,
                                                         const struct columba_call *call);
 /* Of a columba_session_next that is done; NULL otherwise. */
@@ -198,9 +199,9 @@ COLUMBA_API struct columba_future *columba_devices(struct columba_client *client
 COLUMBA_API const struct columba_device_list *columba_future_devices(
     const struct columba_future *future);
 
-/* Nothing is kept for the device any more, and its session ends with UNLINKED. A session that is
- * opened under its name later is a new device's, and gets nothing of what came before. NOT_FOUND.
- */
+/* For good: nothing is kept for the device any more, and it is not woken, whatever token it sets.
+ * Its session ends with UNLINKED, and so does each that is opened under its name later, also by a
+ * device that was away. To be used again it takes another name. NOT_FOUND. */
 COLUMBA_API struct columba_future *columba_device_unlink(struct columba_client *client,
                                                          const char *user, const char *device,
                                                          const struct columba_call *call);

@@ -159,7 +159,8 @@ enum columba_store_state {
     COLUMBA_STORE_OFFLINE = 0, /* no node could be reached; it is tried again by itself */
     COLUMBA_STORE_CATCHING_UP, /* what came while the device was away is being fetched */
     COLUMBA_STORE_LIVE,        /* everything has come, and news come as they happen */
-    /* It has ended, and `error` says why: DISPLACED (a later session of this device), UNLINKED,
+    /* It has ended, and `error` says why: DISPLACED (a later session of this device), UNLINKED
+     * (for good: the device needs another name, and a new file),
      * FORBIDDEN (the client's identity is somebody else's), WRONG_CLUSTER (the file belongs to
      * another cluster's user), DISK_FULL, IO, CORRUPT. The file can still be read. Close it and
      * open it again once the reason is gone. */

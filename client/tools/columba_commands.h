@@ -103,8 +103,8 @@
     X("sync", sync_command, "USER [--device DEVICE] [--secure]",                                       \
       "print what has come since the device was here last, and end")                                   \
     X("devices", devices_command, "USER [unlink DEVICE]",                                              \
-      "list the devices for which the nodes keep what comes for a user; or end one's sessions\n"       \
-      "and keep nothing for it any more")                                                              \
+      "list the devices for which the nodes keep what comes for a user; or unlink one for good:\n"     \
+      "nothing is kept for it any more, and no session is opened under its name again")                \
     X("presence", presence_command, "USER", "say whether a user is there, or was seen last")           \
     X("typing", typing_command, "--from USER --to CONVERSATION",                                       \
       "tell the devices of the other members who listen now that USER is writing")                     \

@@ -1,5 +1,7 @@
 #include "client/tools/live_devices.h"
 
+#include <sodium.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -97,7 +99,7 @@ static bool device_begin(struct live_device *device)
     struct live_devices *devices = device->devices;
     struct columba_error_info error;
     const struct columba_session_new open = {.user = device->user,
-                                             .device = LIVE_DEVICE_NAME,
+                                             .device = devices->name,
                                              .cursor = device->cursor,
                                              .cursor_bytes = device->cursor_bytes};
     device->session = columba_session_open(
@@ -173,6 +175,7 @@ bool live_devices_open(struct live_devices *devices, struct tool *tool, const ch
         devices_max == 0 || user_count == 0 ? 1 : (user_count - 1) / devices_max + 1;
     size_t count = (user_count + devices->users_each - 1) / devices->users_each;
     devices->tool = tool;
+    snprintf(devices->name, sizeof(devices->name), "replay %08x", randombytes_random());
     devices->all = calloc(count + 1, sizeof(devices->all[0]));
     if (!devices->all) {
         tool_say(tool, "out of memory");

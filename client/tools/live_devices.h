@@ -12,9 +12,6 @@
 
 #include "client/tools/clients.h"
 
-/* Each user's. */
-#define LIVE_DEVICE_NAME "replay"
-
 /* A message that came. */
 struct live_told {
     struct columba_id message;
@@ -44,6 +41,7 @@ typedef void (*live_told_of)(void *context, struct live_device *device,
 struct live_devices {
     struct tool *tool;
     struct clients clients;
+    char name[24]; /* of each user's device; another one in each replay, which unlinks it */
     struct live_device *all;
     size_t count;
     size_t users_each; /* one of so many has a device, from the first on */

@@ -284,12 +284,12 @@ static void unlinked(struct flight *flight, struct columba_future *future, void 
     }
 }
 
-/* Those of an earlier replay would be told of its messages, and ours are kept for nobody. */
+/* Else the nodes keep for them what comes later. */
 static void devices_unlink(struct live *live)
 {
     for (size_t i = 0; i < live->devices.count && !live->is_aborted; i++) {
         struct columba_future *future = columba_device_unlink(
-            client_of(live), live->devices.all[i].user, LIVE_DEVICE_NAME, &call);
+            client_of(live), live->devices.all[i].user, live->devices.name, &call);
         if (!flight_submit(&live->flight, future, 0, unlinked, live)) {
             tool_say(live->tool, "out of memory");
             live->is_aborted = true;
@@ -553,7 +553,6 @@ static enum tool_exit live_run(struct live *live)
     live->flight =
         (struct flight){.client = client_of(live), .calls_max = CALLS_MAX, .bytes_max = BYTES_MAX};
     conversations_create(live);
-    devices_unlink(live);
     everything_read(live);
     if (live->is_aborted || !live_devices_begin(devices)) {
         return TOOL_FAILED;

@@ -161,6 +161,7 @@ lost_commit_is_taken with secure a device goes on with its own commit, though an
 undecided_stays with secure a text that came while nobody knew which of its ciphertexts stays is never read
 short_visit_has_no_gap with short-logs a device that was never there for long comes back after the retention, and hears of no gap
 device_given_up_early scene clocks_leap what was kept for a device goes as soon as one clock says that it was away for too long
+unlinked_comes_back with unlinking a device that was unlinked while it was away is linked again by its next session
 restored_counts_at_once with healing a replica that was restored or salvaged counts before it was compared
 streams_by_one_word race streaming a replica that is rebuilt takes one of two bodies from whoever sends the rows
 disputes_are_left race streaming what one giver has and another has not is not streamed, and counts as compared

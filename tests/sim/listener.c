@@ -13,6 +13,7 @@
 #define SLOW_US (3u * (uint64_t)MICROSECONDS_PER_SECOND)
 #define DRAWN_US (20u * (uint64_t)MICROSECONDS_PER_MS)
 #define AWAY_US (12u * (uint64_t)MICROSECONDS_PER_SECOND)
+#define UNLINK_US (10u * (uint64_t)MICROSECONDS_PER_SECOND)
 /* By so much the nodes' times may be off, and a message's arrival be behind its sending. */
 #define CLOCKS_US (2u * (uint64_t)CLOCK_WRONG_MS * MICROSECONDS_PER_MS)
 
@@ -228,6 +229,7 @@ static void session_open(struct listener *listener)
     listener->host = (uint16_t)random_below(&listener->random, listener->world->plan.node_count);
     listener->is_complete = false;
     listener->was_placed = !listener->has_cursor;
+    listener->is_shut_out = listener->link == LISTENER_UNLINKED;
 }
 
 static void wake(void *context, uint64_t session)
@@ -268,6 +270,76 @@ static void inbox_show(void *context, uint64_t argument)
                    inbox_show, listener, 0);
 }
 
+static void unlink_ask(void *context, uint64_t argument);
+
+static void unlink_after(struct listener *listener, uint64_t mean_us)
+{
+    schedule_after(&listener->world->schedule, 1 + random_exponential(&listener->random, mean_us),
+                   unlink_ask, listener, 0);
+}
+
+/* The device was known: if it is not found, an earlier attempt has come through. */
+static void unlink_answered(void *context, const struct message *answer)
+{
+    struct listener *listener = context;
+    bool is_done = answer != NULL && answer->type == MESSAGE_STATUS &&
+                   (answer->status.error == COLUMBA_OK || answer->status.error == ERR_NOT_FOUND);
+    listener->link = is_done ? LISTENER_UNLINKED : LISTENER_UNLINKING;
+    unlink_after(listener, is_done ? UNLINK_US : AGAIN_US);
+}
+
+/* What its user has begun is seen through, also when all is calm. */
+static void unlink_ask(void *context, uint64_t argument)
+{
+    struct listener *listener = context;
+    struct world *world = listener->world;
+    (void)argument;
+    if (world->is_over || (world->is_calm && listener->link != LISTENER_UNLINKING)) {
+        listener->has_unlinker = false;
+        return;
+    }
+    if (listener->link == LISTENER_UNLINKED || listener->known_since_us == NEVER) {
+        unlink_after(listener, UNLINK_US);
+        return;
+    }
+    const struct message request = {
+        .type = MESSAGE_DEVICE_UNLINK,
+        .device_unlink = {.user = *user_id(listener), .device = listener->device}};
+    listener->link = LISTENER_UNLINKING;
+    caller_call(&listener->caller,
+                (uint16_t)random_below(&listener->random, world->plan.node_count), &request,
+                ASK_TIMEOUT_US, unlink_answered, listener);
+}
+
+static void name_change(struct listener *listener)
+{
+    random_bytes(&listener->random, listener->device.bytes + 8, 8);
+    listener->link = LISTENER_LINKED;
+    listener->has_cursor = false;
+    listener->position_count = 0;
+    listener->known_since_us = NEVER;
+    listener->gap_until_us = 0;
+    listener->seen_count = 0;
+    memset(listener->buckets, 0, sizeof listener->buckets);
+}
+
+/* Its application starts anew: as it was, without its data, or under another name. */
+static void unlinked_take(struct listener *listener)
+{
+    if (listener->link == LISTENER_LINKED) {
+        findings_add(&listener->world->findings, "a device of user %u is unlinked by nobody",
+                     listener->user);
+    }
+    if (listener->link != LISTENER_UNLINKING && random_chance(&listener->random, 500)) {
+        name_change(listener);
+    } else if (random_chance(&listener->random, 300)) {
+        listener->has_cursor = false;
+        listener->position_count = 0;
+    }
+    session_open(listener);
+    rest(listener, AGAIN_US);
+}
+
 /* In bad weather: what it does with an answer, and then. */
 static void live(struct listener *listener, const struct message_sync_events *answer)
 {
@@ -304,7 +376,16 @@ static void answered(void *context, const struct message *answer)
     if (listener->world->is_over) {
         return;
     }
+    if (answer != NULL && answer->type == MESSAGE_STATUS && answer->status.error == ERR_UNLINKED) {
+        unlinked_take(listener);
+        return;
+    }
     if (answer != NULL && answer->type == MESSAGE_SYNC_EVENTS) {
+        if (listener->must_be_refused) {
+            findings_add(&listener->world->findings,
+                         "a device of user %u was unlinked, and is answered in a later session",
+                         listener->user);
+        }
         if (!listener->world->is_calm) {
             live(listener, &answer->sync_events);
             return;
@@ -343,6 +424,7 @@ static void listener_ask(struct listener *listener)
     silent_us = silent_us > ASK_TIMEOUT_US ? silent_us - ASK_TIMEOUT_US : 0;
     listener->away_us = silent_us > listener->away_us ? silent_us : listener->away_us;
     listener->is_asking = true;
+    listener->must_be_refused = listener->is_shut_out;
     listener->asked_us = world_now_us(listener->world);
     caller_call(&listener->caller, listener->host, &request, ASK_TIMEOUT_US, answered, listener);
 }
@@ -376,6 +458,11 @@ void listener_start(struct listener *listener)
 {
     if (!listener->is_asking) {
         rest(listener, AGAIN_US);
+    }
+    if (world_has(listener->world, EXTRA_UNLINKING) && !listener->is_guest &&
+        !listener->has_unlinker) {
+        listener->has_unlinker = true;
+        unlink_after(listener, UNLINK_US);
     }
     if (listener->world->plan.has_lone_logs) {
         inbox_show(listener, 0);

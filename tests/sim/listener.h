@@ -10,6 +10,10 @@
  * for the first time; but for what lies in a gap, of which it is told if and only if it had
  * everything last longer ago than logs are kept. What a guest of the club is told, the club judges
  * (club.h).
+ *
+ * Where devices are unlinked: it is told so only if its user asked for that, and in each session
+ * that it opens once that was acknowledged. Sooner or later it takes another name, and is a new
+ * device.
  */
 #ifndef COLUMBA_SIM_LISTENER_H
 #define COLUMBA_SIM_LISTENER_H
@@ -41,6 +45,8 @@ struct listener_receipt {
 /* The last ones: of one member and several at once. */
 #define LISTENER_RECEIPTS 16u
 
+enum listener_link { LISTENER_LINKED, LISTENER_UNLINKING, LISTENER_UNLINKED };
+
 struct listener {
     struct world *world;
     uint32_t user; /* of the model, or a guest of the club */
@@ -49,6 +55,10 @@ struct listener {
     struct random redraws;
     struct caller caller;
     struct id device;
+    enum listener_link link; /* of this name, as its user knows */
+    bool has_unlinker;       /* unlink_ask will run again */
+    bool is_shut_out;        /* this session was opened when it was unlinked … */
+    bool must_be_refused;    /* … and the question under way is of such a one */
     uint64_t session;
     uint16_t host;
     bool is_asking;

@@ -77,15 +77,6 @@ static void a_quantity_is_read_as_long_as_it_fits(void **state)
     assert_false(units_parse_bytes("16777216TiB", &value));
 }
 
-static void a_session_of_the_millisecond_of_unlinking_is_refused(void **state)
-{
-    (void)state;
-    const struct device_row row = {.unlinked_ms = 1000};
-    const uint64_t next = UINT64_C(1001) << SESSION_MS_SHIFT;
-    assert_true(device_refuses(&row, next - 1));
-    assert_false(device_refuses(&row, next));
-}
-
 /* With a floor an inbox says "at least" of its count. */
 static bool keeps_floor(uint64_t floor, uint64_t marker)
 {
@@ -161,7 +152,6 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_option_takes_its_whole_range_and_no_more),
         cmocka_unit_test(a_quantity_is_read_as_long_as_it_fits),
-        cmocka_unit_test(a_session_of_the_millisecond_of_unlinking_is_refused),
         cmocka_unit_test(who_has_read_up_to_what_was_not_counted_has_an_exact_count),
         cmocka_unit_test(a_damaged_range_is_told_by_the_first_32_bytes_of_its_keys),
         cmocka_unit_test(a_check_of_an_empty_store_comes_to_its_end_too),

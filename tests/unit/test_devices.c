@@ -939,9 +939,8 @@ static void an_unlinked_device_hears_of_it_and_gets_nothing(void **state)
     assert_true(device_ask(&phone, 1, false));
     assert_int_equal(phone.error, ERR_UNLINKED);
     assert_int_equal(unlink_ask(&phone), ERR_NOT_FOUND);
-    /* Linked anew, it begins where it is. */
-    race_wait(scene.world, 1000);
-    struct device again = device_make(1);
+    /* Under another name it begins where it is. */
+    struct device again = device_make(2);
     device_sync(&again, 1);
     assert_got(&again, 0, 0);
     messages_send(2);
@@ -972,22 +971,38 @@ static void a_session_that_comes_while_the_unlinking_waits_for_the_disk_ends_too
     assert_int_equal(sessions_at(0), 0);
 }
 
-/* Where the device of that name was in the channel is nothing to the new one. */
-static void a_device_linked_anew_gets_nothing_of_a_channel_that_was_left(void **state)
+/* It is not told that another session has taken its place. */
+static void a_question_under_way_hears_of_the_unlinking(void **state)
 {
     (void)state;
-    struct device phone = device_make(1), again = device_make(1);
+    struct device phone = device_make(1);
     device_sync(&phone, 0);
-    assert_int_equal(unlink_ask(&phone), COLUMBA_OK);
-    messages_send(3);
-    member_change(ACT_REMOVE, slice_of_text("bob"));
-    race_wait(scene.world, 1000);
-    device_sync(&again, 1);
-    device_sync(&again, 0);
-    assert_got(&again, 0, 0);
+    scene.asking = NULL;
+    unlink_begin(&phone);
+    device_begin(&phone, 0, true); /* waits for the disks */
+    all_but_commits_happen();
+    race_settle(scene.world);
+    assert_int_equal(phone.error, ERR_UNLINKED);
 }
 
-/* It could be neither displaced nor unlinked. */
+static void a_device_that_was_unlinked_while_it_was_away_stays_so(void **state)
+{
+    (void)state;
+    struct device phone = device_make(1);
+    device_sync(&phone, 0);
+    assert_int_equal(unlink_ask(&phone), COLUMBA_OK);
+    for (uint16_t node = 0; node < 3; node++) {
+        race_wait(scene.world, 2 * SESSION_IDLE_MS);
+        phone.session = race_unix_ms(scene.world) << 16;
+        phone.has_cursor = node == 0;
+        assert_true(device_ask(&phone, node, false));
+        assert_int_equal(phone.error, ERR_UNLINKED);
+        assert_int_equal(sessions_at(node), 0);
+    }
+    assert_int_equal(unlink_ask(&phone), ERR_NOT_FOUND);
+}
+
+/* It could not be displaced. */
 static void confirming_what_was_never_told_is_refused_and_loses_nothing(void **state)
 {
     (void)state;
@@ -1055,6 +1070,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_farewell_that_another_question_overtakes_is_refused,
                                         begin, end),
         cmocka_unit_test_setup_teardown(who_goes_without_a_word_is_not_there_for_long, begin, end),
+        cmocka_unit_test_setup_teardown(a_question_under_way_hears_of_the_unlinking, begin, end),
         cmocka_unit_test_setup_teardown(a_device_whose_clock_is_ahead_is_unlinked_too, begin, end),
         cmocka_unit_test_setup_teardown(an_unlinked_device_hears_of_it_and_gets_nothing, begin,
                                         end),
@@ -1084,8 +1100,8 @@ int main(void)
                                         begin_channel, end),
         cmocka_unit_test_setup_teardown(an_unlinked_device_hears_of_it_and_gets_nothing,
                                         begin_channel, end),
-        cmocka_unit_test_setup_teardown(
-            a_device_linked_anew_gets_nothing_of_a_channel_that_was_left, begin_channel, end),
+        cmocka_unit_test_setup_teardown(a_device_that_was_unlinked_while_it_was_away_stays_so,
+                                        begin, end),
     };
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
     return failed + cmocka_run_group_tests(of_a_channel, NULL, NULL);

@@ -43,9 +43,8 @@ static struct message_sync_event told(uint32_t kind, uint32_t message, uint32_t 
 /* What the device is told, an answer after the other; then nothing comes. */
 static const struct message_sync_events *answers_left;
 static uint32_t answers_count;
-static _Atomic uint64_t confirmed; /* the position that the last question sent */
-static _Atomic uint32_t marks;     /* of delivered messages, that were told */
-static _Atomic uint64_t unlinked_ms;
+static _Atomic uint64_t confirmed;      /* the position that the last question sent */
+static _Atomic uint32_t marks;          /* of delivered messages, that were told */
 static _Atomic uint64_t session_number; /* of the session that asked last */
 static _Atomic bool was_placed;         /* it says so */
 static _Atomic uint64_t refused_up_to;  /* sessions with such numbers */
@@ -62,11 +61,6 @@ static bool sync_script(struct fake_node *its, const struct message *request,
         *answer = (struct message){
             .type = MESSAGE_PRESENCE,
             .presence = {.seen_ms = 77, .is_online = id_equal(&request->presence_read.user, &bob)}};
-        return true;
-    }
-    if (request->type == MESSAGE_DEVICE_UNLINK) {
-        unlinked_ms = fake_unix_ms();
-        *answer = (struct message){.type = MESSAGE_STATUS};
         return true;
     }
     marks += request->type == MESSAGE_MARK_DELIVERED ? request->mark_delivered.mark_count : 0;
@@ -353,16 +347,18 @@ static void device_open_anew(void)
     columba_future_destroy(future);
 }
 
-static void a_device_may_be_linked_anew_at_once(void **state)
+static void a_device_that_is_unlinked_is_told_so_and_not_asked_for_again(void **state)
 {
     (void)state;
     open_with(NULL, 0);
-    for (unsigned i = 0; i < 20; i++) {
-        struct columba_future *future = columba_device_unlink(client, "bob", "phone", NULL);
-        assert_int_equal(finish(future), COLUMBA_ERROR_OK);
-        device_open_anew();
-        assert_true(session_number >> 16 > unlinked_ms);
-    }
+    refused_as = COLUMBA_ERROR_UNLINKED;
+    refused_up_to = UINT64_MAX;
+    struct columba_future *future = columba_session_next(session, NULL);
+    assert_int_equal(columba_future_wait(future), COLUMBA_ERROR_UNLINKED);
+    assert_false(columba_future_error(future)->retryable);
+    assert_int_equal(node->asked[MESSAGE_SYNC], 1);
+    columba_future_destroy(future);
+    refused_up_to = 0;
     close_all();
 }
 
@@ -372,10 +368,6 @@ static void a_later_session_of_a_device_counts_as_later(void **state)
 {
     (void)state;
     open_with(NULL, 0);
-    for (unsigned i = 0; i < 100; i++) {
-        struct columba_future *future = columba_device_unlink(client, "bob", "tablet", NULL);
-        assert_int_equal(finish(future), COLUMBA_ERROR_OK);
-    }
     device_open_anew();
     for (unsigned i = 0; i < 20; i++) {
         uint64_t before = session_number;
@@ -389,19 +381,16 @@ static void a_later_session_of_a_device_counts_as_later(void **state)
 static void a_device_that_is_back_is_not_taken_for_its_past(void **state)
 {
     (void)state;
-    const int errors[] = {COLUMBA_ERROR_DISPLACED, COLUMBA_ERROR_UNLINKED};
-    for (unsigned i = 0; i < 2; i++) {
-        struct columba_future *future;
-        open_with(NULL, 0);
-        refused_as = errors[i];
-        refused_up_to = (fake_unix_ms() + 600) << 16;
-        page_next(&future);
-        columba_future_destroy(future);
-        refused_up_to = UINT64_MAX; /* by one that was opened later, or the user's word */
-        assert_int_equal(finish(columba_session_next(session, NULL)), errors[i]);
-        refused_up_to = 0;
-        close_all();
-    }
+    struct columba_future *future;
+    open_with(NULL, 0);
+    refused_as = COLUMBA_ERROR_DISPLACED;
+    refused_up_to = (fake_unix_ms() + 600) << 16;
+    page_next(&future);
+    columba_future_destroy(future);
+    refused_up_to = UINT64_MAX; /* by one that was opened later */
+    assert_int_equal(finish(columba_session_next(session, NULL)), COLUMBA_ERROR_DISPLACED);
+    refused_up_to = 0;
+    close_all();
 }
 
 static void who_waits_to_be_taken_for_the_later_one_may_go(void **state)
@@ -467,7 +456,7 @@ int main(void)
         cmocka_unit_test(more_channels_than_are_followed_are_told_once),
         cmocka_unit_test(what_a_channel_brings_is_not_marked_as_delivered),
         cmocka_unit_test(who_is_watched_comes_and_goes),
-        cmocka_unit_test(a_device_may_be_linked_anew_at_once),
+        cmocka_unit_test(a_device_that_is_unlinked_is_told_so_and_not_asked_for_again),
         cmocka_unit_test(a_later_session_of_a_device_counts_as_later),
         cmocka_unit_test(a_device_that_is_back_is_not_taken_for_its_past),
         cmocka_unit_test(who_waits_to_be_taken_for_the_later_one_may_go),

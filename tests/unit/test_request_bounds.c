@@ -629,6 +629,8 @@ static void an_unlinked_device_is_woken_no_more(void **state)
     stage_ask(stage, 0, &unlink);
     assert_int_equal(times_said("client: STATUS OK"), 1);
     assert_int_equal(times_woken("phone"), 0);
+    device_set("phone", "token"); /* as an application does whenever it starts */
+    assert_int_equal(times_woken("phone"), 0);
 }
 
 /* Rows stay: those of a user who has a new phone each year must not hide the newest. */

@@ -2,7 +2,7 @@
 
 #include "base/bytes.h"
 #include "base/cursor.h"
-#include "node/core/replica/session.h"
+#include "node/store/schema.h"
 
 static void cell_show(const struct cell *cell, struct device_row *row)
 {
@@ -13,7 +13,7 @@ static void cell_show(const struct cell *cell, struct device_row *row)
         break;
     case COLUMN_POSITION_SEEN:
         row->seen_ms = reader_u64(&reader);
-        row->session = reader_u64(&reader);
+        (void)reader_u64(&reader); /* of two in one millisecond the later session wins */
         row->is_there = reader_u8(&reader) != 0;
         break;
     case COLUMN_POSITION_NAME:
@@ -45,12 +45,7 @@ bool device_row_show(const struct packed_row *packed, struct device_row *out_row
     return true;
 }
 
-bool device_refuses(const struct device_row *row, uint64_t session)
-{
-    return row->unlinked_ms != 0 && session >> SESSION_MS_SHIFT <= row->unlinked_ms;
-}
-
 bool device_is_linked(const struct device_row *row)
 {
-    return row->confirmed.size > 0 && !device_refuses(row, row->session);
+    return row->confirmed.size > 0 && row->unlinked_ms == 0;
 }

@@ -4,7 +4,7 @@
  *
  *   seen       [unix ms u64][session u64][there u8]: the latest wins, which its first bytes say
  *   confirmed  coordinator/position.h
- *   unlinked   [unix ms u64]: sessions that were opened up to then are refused
+ *   unlinked   [unix ms u64]: when; it is for good, so no session can write itself back in
  */
 #ifndef COLUMBA_NODE_CORE_COORDINATOR_DEVICE_ROW_H
 #define COLUMBA_NODE_CORE_COORDINATOR_DEVICE_ROW_H
@@ -22,7 +22,6 @@ struct device_row {
     struct slice name;
     struct slice confirmed; /* positions */
     uint64_t seen_ms;
-    uint64_t session;      /* that was seen last */
     uint64_t caught_up_ms; /* when it had everything last; 0: never */
     uint64_t unlinked_ms;  /* 0: never */
     bool is_there;         /* it said no goodbye */
@@ -30,9 +29,7 @@ struct device_row {
 
 /* Views into the row. False: it is none. */
 bool device_row_show(const struct packed_row *packed, struct device_row *out_row);
-/* Known, and not unlinked since. */
+/* Known, and not unlinked. */
 bool device_is_linked(const struct device_row *row);
-/* Was this session opened before the device was unlinked? */
-bool device_refuses(const struct device_row *row, uint64_t session);
 
 #endif

@@ -569,7 +569,7 @@ static struct session *session_take(struct core *core, struct op *op,
     }
     session_unpark(core, session, ERR_CANCELLED); /* the device asks anew */
     list_remove(&session->in_order);
-    session->asking = (uint64_t)op->generation << 32 | op->index;
+    session->asking = op_reference(op);
     session->limit = (uint16_t)request->limit;
     session_logs_ask_all(session);
     return session;
@@ -706,7 +706,7 @@ static void session_resume(struct core *core, struct session *session, bool must
     op->request_id = session->request_id;
     session->connection = 0;
     list_remove(&session->in_order);
-    session->asking = (uint64_t)op->generation << 32 | op->index;
+    session->asking = op_reference(op);
     session_logs_ask_all(session);
     sync_next(core, op);
 }

@@ -28,7 +28,7 @@ struct session *sync_session(struct core *core, const struct op *op)
     const struct sync *sync = op->request;
     struct session *session = session_find(&core->sessions, &sync->user, &sync->device);
     bool is_its = session != NULL && session->number == sync->number &&
-                  session->asking == ((uint64_t)op->generation << 32 | op->index);
+                  op_find_running(core, session->asking) == op;
     return is_its ? session : NULL;
 }
 
@@ -96,7 +96,10 @@ static void device_read(struct core *core, struct op *op)
         packed_reader_init(&reader, op->read->packed);
         bool is_there = packed_reader_next(&reader, &packed) && device_row_show(&packed, &row);
         bool is_linked = is_there && device_is_linked(&row);
-        if (is_there && device_refuses(&row, sync->number)) {
+#ifdef COLUMBA_BUG_unlinked_comes_back
+        row.unlinked_ms = sync->number >> SESSION_MS_SHIFT > row.unlinked_ms ? 0 : row.unlinked_ms;
+#endif
+        if (row.unlinked_ms != 0) {
             op->status.error = ERR_UNLINKED;
         }
         session->has_gap =

@@ -201,13 +201,19 @@ void sessions_meet_row(struct core *core, const struct id *user, const struct pa
         !row_find(row->row, COLUMN_POSITION_UNLINKED, &cell)) {
         return;
     }
-    COLUMBA_ASSERT(cell.value.size == 8); /* the schema's, seen to by row_check */
     core->sessions.unlink_batch = core->batch.open;
     struct session *session = session_find(&core->sessions, user, &device);
-    if (session != NULL &&
-        session->number >> SESSION_MS_SHIFT <= bytes_get_u64_be(cell.value.data)) {
-        session_remove(core, session, ERR_UNLINKED);
+    if (session == NULL) {
+        return;
     }
+    /* A question under way finds its session gone, and would take that for a displacement. */
+    struct op *asking = op_find_running(core, session->asking);
+    if (asking != NULL) {
+        core_reply_status(core, asking->connection, asking->request_id,
+                          &(struct message_status){.error = ERR_UNLINKED});
+        asking->connection = 0;
+    }
+    session_remove(core, session, ERR_UNLINKED);
 }
 
 struct session_log *session_log_of(struct session *session, const struct session_event *event)

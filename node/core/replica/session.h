@@ -144,7 +144,7 @@ struct session *session_of_user(const struct sessions *sessions, const struct id
 struct session *session_create(struct core *core, const struct id *user, const struct id *device,
                                uint8_t position_count);
 void session_remove(struct core *core, struct session *session, enum columba_error error);
-/* A device's row passes by: a session from before it was unlinked ends. */
+/* A device's row passes by: if it was unlinked, its session ends. */
 void sessions_meet_row(struct core *core, const struct id *user, const struct packed_row *row);
 /* A device's session has come by: an earlier one that is here ends. False: a later one is here. */
 bool session_meets(struct core *core, const struct id *user, const struct id *device,

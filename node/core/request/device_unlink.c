@@ -1,7 +1,7 @@
 /*
- * DEVICE_UNLINK: the device's sessions up to now end, on every replica that hears of it, and users'
- * logs keep nothing for it, nor is it woken. Whoever opens a session under its name later, without
- * a cursor, links a new device.
+ * DEVICE_UNLINK: the device's session ends, on every replica that hears of it, and each later one
+ * is refused; users' logs keep nothing for it, nor is it woken. That is for good: nothing tells a
+ * device that was away meanwhile from a new one under its name.
  */
 #include "base/assert.h"
 #include "base/bytes.h"
@@ -13,30 +13,17 @@
 #include "node/core/request/begin.h"
 #include "node/core/request/fragment.h"
 #include "node/core/request/table.h"
-#include "node/core/replica/session.h"
 #include "node/core/state.h"
 
-static void unlink_written(struct core *core, struct op *op)
+/* Its sessions end, and it is woken no more: no token that it sets later is stamped higher. Empty:
+ * no memory. */
+static struct slice unlink_pack(struct core *core, const struct id *device)
 {
-    op_finish(core, op);
-}
-
-/* Sessions up to then end: those of a device whose clock is ahead as well. */
-static uint64_t unlinked_ms(const struct core *core, const struct device_row *row)
-{
-    uint64_t session_ms = row->session >> SESSION_MS_SHIFT;
-    return session_ms > core->unix_ms ? session_ms : core->unix_ms;
-}
-
-/* Its sessions end, and it is woken no more. Empty: no memory. */
-static struct slice unlink_pack(struct core *core, const struct id *device, uint64_t up_to_ms)
-{
-    uint8_t until[8];
-    bytes_put_u64_be(until, up_to_ms);
+    uint8_t now[8];
+    bytes_put_u64_be(now, core->unix_ms);
     const struct cell unlinked = {.column = COLUMN_POSITION_UNLINKED,
-                                  .value = slice_of(until, sizeof(until))};
-    const struct cell no_token = {.column = COLUMN_DEVICE_PUSH,
-                                  .timestamp = hlc_next(&core->hlc, core->unix_ms)};
+                                  .value = slice_of(now, sizeof(now))};
+    const struct cell no_token = {.column = COLUMN_DEVICE_PUSH, .timestamp = UINT64_MAX};
     struct slice position = fragment_small(core, TABLE_POSITION, device, &unlinked, 1);
     struct slice push = fragment_small(core, TABLE_DEVICE, device, &no_token, 1);
     size_t size = position.size + push.size;
@@ -67,15 +54,14 @@ static void device_read(struct core *core, struct op *op)
         op_refuse(core, op, ERR_NOT_FOUND, "the user has no such device");
         return;
     }
-    struct message_write write = {.packed =
-                                      unlink_pack(core, &request->device, unlinked_ms(core, &row))};
+    struct message_write write = {.packed = unlink_pack(core, &request->device)};
     if (write.packed.size == 0) {
         op_refuse(core, op, ERR_NO_MEMORY, NULL);
         return;
     }
     struct partition user = partition_user(&core->cluster, &request->user);
     write_start(core, op, &user, &write, cluster_device_level(&core->cluster, &request->user),
-                unlink_written);
+                op_finish);
 }
 
 void request_device_unlink(struct core *core, const struct event *event)

@@ -51,7 +51,7 @@ void request_sync(struct core *core, const struct event *event)
                        *problem == '\0' ? NULL : problem);
         return;
     }
-    /* One from the future could be neither displaced nor unlinked. */
+    /* One from the future could not be displaced. */
     if (request.session >> SESSION_MS_SHIFT > core->unix_ms + CLOCK_AHEAD_MAX_MS) {
         request_reject(core, event, ERR_CLOCK_AHEAD, NULL);
         return;
