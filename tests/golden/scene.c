@@ -593,6 +593,11 @@ static void play_hints(struct scene *scene)
     stage_hints(stage_of(scene), node_at(scene, 1), strcmp(order, "pause") == 0, gives_up);
 }
 
+static void play_reads(struct scene *scene)
+{
+    stage_reads_fail(stage_of(scene), node_at(scene, 1), strcmp(word_at(scene, 2), "fail") == 0);
+}
+
 static void play_stall(struct scene *scene)
 {
     stage_disk_stalls(stage_of(scene), node_at(scene, 1), true);
@@ -664,6 +669,7 @@ static const struct {
     {"full", play_full},
     {"freed", play_freed},
     {"fail-commits", play_fail_commits},
+    {"reads", play_reads},
     {"stall", play_stall},
     {"resume", play_resume},
     {"hints", play_hints},

@@ -56,6 +56,7 @@
  *     hold N    release N                what comes to the node waits
  *     full N    freed N                  its shell refuses its peers' requests
  *     fail-commits N
+ *     reads N fail|work                  those from its disk
  *     stall N   resume N                 its disk commits nothing meanwhile
  *     hints N pause|resume|truncate      what it keeps for others
  *     repair N                           all of its rows are to be compared with the others' now

@@ -59,6 +59,7 @@ struct player {
     bool is_held;
     bool is_full;
     bool commits_fail;
+    bool reads_fail;
     bool is_stalled;
     bool is_falling_silent;
     uint32_t words_left; /* then: so many of its messages to its peers still arrive */
@@ -220,10 +221,12 @@ static void carry_read(struct stage *stage, uint16_t node, const struct effect *
     delivery->number = effect->read.read_id;
     delivery->row_count = found.row_count;
     delivery->more = found.more;
-    delivery->error = found.error;
+    delivery->error = player->reads_fail ? ERR_IO : found.error;
     note(stage, "  %s reads %s: %u rows%s\n", player_name(stage, node),
          effect->read.query.space == SPACE_ROWS ? "rows" : "its own", found.row_count,
-         found.more ? ", more" : "");
+         player->reads_fail ? ", failed"
+         : found.more       ? ", more"
+                            : "");
     found_destroy(&found);
 }
 
@@ -558,6 +561,11 @@ void stage_disk_stalls(struct stage *stage, uint16_t node, bool is_stalled)
 {
     stage->players[node].is_stalled = is_stalled;
     play(stage);
+}
+
+void stage_reads_fail(struct stage *stage, uint16_t node, bool do_fail)
+{
+    stage->players[node].reads_fail = do_fail;
 }
 
 void stage_commits_fail(struct stage *stage, uint16_t node)

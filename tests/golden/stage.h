@@ -74,6 +74,8 @@ void stage_clock_judged(struct stage *stage, uint16_t node, bool is_trusted);
 void stage_hints(struct stage *stage, uint16_t node, bool are_paused, bool gives_up);
 /* An administrator has the node compare all its rows with the others'. */
 void stage_repair(struct stage *stage, uint16_t node);
+/* What the node reads from its disk meanwhile ends in an error. */
+void stage_reads_fail(struct stage *stage, uint16_t node, bool do_fail);
 /* The next commits of the node fail, and its shell stops it. */
 void stage_commits_fail(struct stage *stage, uint16_t node);
 /* Lets so much time pass, with the ticks the cores want. */

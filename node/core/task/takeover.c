@@ -132,14 +132,25 @@ static bool order_complete(struct op *op)
     return fanout_order_of_message(order, op, &content, message_lifetime_of(row.row));
 }
 
-/* The row came with the entry. If it is not there any more it was over, and went for good
- * (task/garbage.h). */
+/* The row came with the entry, perhaps to this replica alone: that the others have none says
+ * nothing, where they answered in its place. */
+static bool is_missing_here(const struct core *core, const struct op *op)
+{
+    COLUMBA_ASSERT(op->status.error == COLUMBA_OK);
+    int own = partition_position(&core->cluster, &op->read->partition, core->cluster.self);
+#ifdef COLUMBA_BUG_unread_is_gone
+    own = -1;
+#endif
+    return op->read->row_count == 0 && (own < 0 || (op->read->answered & 1u << own) != 0);
+}
+
+/* If it is not there any more it was over, and went for good (task/garbage.h). */
 static bool is_there_or_gone(const struct core *core, const struct op *op)
 {
     const struct fanout_order *order = op->request;
-    COLUMBA_ASSERT(op->status.error == COLUMBA_OK);
     return op->read->row_count > 0 ||
-           message_id_unix_ms(&order->message) < core->clock_watch.proved_ms;
+           (is_missing_here(core, op) &&
+            message_id_unix_ms(&order->message) < core->clock_watch.proved_ms);
 }
 
 static void takeover_message_read(struct core *core, struct op *op)
@@ -175,7 +186,7 @@ static bool record_is_gone(const struct core *core, const struct op *op)
 {
     const struct fanout_order *order = op->request;
     COLUMBA_ASSERT(op->status.error == COLUMBA_OK && order->kind == HAPPENED_CHANGE);
-    return op->read->row_count == 0 &&
+    return is_missing_here(core, op) &&
            message_id_unix_ms(&order->message) <= garbage_recorded_ms(core);
 }
 
