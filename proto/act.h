@@ -43,7 +43,7 @@ enum who_may { ALL_MEMBERS_MAY = 1, ADMINS_MAY = 2 };
 
 struct act_record {
     uint8_t kind;         /* enum act_kind */
-    uint8_t role;         /* that they have now; 0: of no concern */
+    uint8_t role;         /* that they have now; REMOVE: MEMBER_OWNER if one was */
     struct slice by;      /* the actor's name; empty: an administrator of the cluster */
     const uint8_t *users; /* whom it concerns, 16 bytes each, ascending */
     uint32_t user_count;

@@ -237,14 +237,12 @@ static void heir_written(struct core *core, struct op *op)
 {
     struct act *act = op->act;
     members_cache_drop(&core->members, &act->conversation);
-    if (op->status.error == COLUMBA_OK) {
-        group_tell(core, op);
-    } else if (op->status.error == ERR_STALE_MEMBERS && ++act->tries <= ACT_TRIES_MAX) {
+    if (op->status.error == ERR_STALE_MEMBERS && ++act->tries <= ACT_TRIES_MAX) {
         act->subject_count = 0;
         act->is_told = false; /* what a replica took of it is in its outbox */
         owner_look(core, op);
     } else {
-        op_end(core, op);
+        act->owner_known(core, op);
     }
 }
 
@@ -254,7 +252,7 @@ static void owner_looked(struct core *core, struct op *op)
 {
     struct act *act = op->act;
     if (op->status.error != COLUMBA_OK || act->has_owner || id_is_zero(&act->heir.user)) {
-        group_tell(core, op);
+        act->owner_known(core, op);
         return;
     }
     uint64_t seen = op->load->version > act->version ? op->load->version : act->version;
@@ -276,7 +274,7 @@ static void owner_version_read(struct core *core, struct op *op)
     if (op->status.error == COLUMBA_OK) {
         heir_look(core, op, owner_looked);
     } else {
-        group_tell(core, op);
+        op->act->owner_known(core, op);
     }
 }
 
@@ -286,6 +284,27 @@ static void owner_look(struct core *core, struct op *op)
     const struct id *conversation = &op->act->conversation;
     COLUMBA_ASSERT(op->connection == 0 && op->act->takes_owner);
     members_load(core, op, conversation, level_reads(core, conversation), owner_version_read);
+}
+
+void act_owner_seek(struct core *core, struct op *op, const struct id *conversation, op_next *next)
+{
+    struct act *act = op_allocate(op, sizeof(*act));
+    struct act_subject *heir = op_allocate(op, sizeof(*heir));
+    if (act == NULL || heir == NULL) {
+        op->status.error = ERR_NO_MEMORY;
+        next(core, op);
+        return;
+    }
+    *act = (struct act){
+        .conversation = *conversation, .subjects = heir, .takes_owner = true, .owner_known = next};
+    op->act = act;
+    owner_look(core, op);
+}
+
+/* Where that could not be found out the act stays in the outboxes: who takes it over looks. */
+static void tell_if_owned(struct core *core, struct op *op)
+{
+    (op->status.error == COLUMBA_OK ? group_tell : op_end)(core, op);
 }
 
 /* Who adds near the limit, and who takes an owner away, looks again after the write. */
@@ -585,8 +604,9 @@ static void conversation_loaded(struct core *core, struct op *op)
 
 void act_begin(struct core *core, struct op *op)
 {
-    const struct act *act = op->act;
+    struct act *act = op->act;
     COLUMBA_ASSERT(act != NULL && act->subject_count <= ACT_SUBJECTS_MAX);
+    act->owner_known = tell_if_owned;
     members_load(core, op, &act->conversation, level_for_loading(core, op, &act->conversation),
                  conversation_loaded);
 }

@@ -81,6 +81,7 @@ struct act {
     bool has_owner;   /* somebody else is one */
     struct act_subject heir;
     op_next *look_done;
+    op_next *owner_known; /* after the write: there is one, or nobody is left */
     struct member_row actor_was;
     struct id rows_after; /* the last row that was read */
 };
@@ -91,5 +92,8 @@ bool act_subjects_keep(struct op *op, struct act *act, const struct message_memb
                        uint32_t count);
 /* Carries out op->act, answers the asker, and ends the operation. */
 void act_begin(struct core *core, struct op *op);
+/* For whoever takes over an act by which an owner went: if none is left, an heir is made one by an
+ * act that is told from the outboxes. `next` is called with op->status. */
+void act_owner_seek(struct core *core, struct op *op, const struct id *conversation, op_next *next);
 
 #endif

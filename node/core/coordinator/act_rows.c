@@ -178,7 +178,8 @@ static size_t pack_bytes(const struct act *act)
 
 bool act_record_make(struct op *op, const struct act *act, struct act_record *out_record)
 {
-    struct act_record record = {.kind = act->kind, .role = act->role, .by = act->by};
+    uint8_t role = act->kind == ACT_REMOVE && act->takes_owner ? MEMBER_OWNER : act->role;
+    struct act_record record = {.kind = act->kind, .role = role, .by = act->by};
     uint8_t *users = op_allocate(op, act->subject_count * (size_t)ID_BYTES + 1);
     for (uint32_t i = 0; users != NULL && i < act->subject_count; i++) {
         if (act_changes(act, &act->subjects[i])) {

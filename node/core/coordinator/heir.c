@@ -18,6 +18,15 @@ bool heir_is_needed(const struct act *act)
     return false;
 }
 
+bool heir_may_be_needed(const struct act_record *record)
+{
+#ifdef COLUMBA_BUG_takeover_seeks_no_heir
+    return false;
+#endif
+    return record->kind == ACT_REMOVE ? record->role == MEMBER_OWNER
+                                      : record->kind == ACT_ROLE && record->role != MEMBER_OWNER;
+}
+
 static bool comes_before(const struct act_subject *a, const struct act_subject *b)
 {
     if (id_is_zero(&b->user) || a->was.role != b->was.role) {

@@ -9,6 +9,8 @@
 
 /* Does the act leave fewer owners? */
 bool heir_is_needed(const struct act *act);
+/* … or may this one have, which was stored? */
+bool heir_may_be_needed(const struct act_record *record);
 /* Goes through the members, without those whom the act concerns, into act->has_owner and act->heir
  * (zero: nobody is left). `next` is called with op->status. */
 void heir_look(struct core *core, struct op *op, op_next *next);

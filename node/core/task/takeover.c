@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "node/core/coordinator/act_tell.h"
 #include "node/core/coordinator/fanout.h"
+#include "node/core/coordinator/heir.h"
 #include "node/core/coordinator/levels.h"
 #include "node/core/coordinator/message_row.h"
 #include "node/core/coordinator/read.h"
@@ -219,7 +220,20 @@ static void takeover_change_read(struct core *core, struct op *op)
     row_read(core, op, TABLE_MESSAGE, &record.message, takeover_message_read);
 }
 
-/* Its row says whom it concerns. */
+static void takeover_act_read(struct core *core, struct op *op);
+
+static void takeover_owner_sought(struct core *core, struct op *op)
+{
+    const struct fanout_order *order = op->request;
+    if (op->status.error == COLUMBA_OK) {
+        row_read(core, op, TABLE_CHANGE, &order->message, takeover_act_read);
+    } else {
+        takeover_failed(core, op);
+        op_end(core, op);
+    }
+}
+
+/* Its row says whom it concerns. Its coordinator may not have come to look for an owner either. */
 static void takeover_act_read(struct core *core, struct op *op)
 {
     const struct fanout_order *order = op->request;
@@ -236,6 +250,10 @@ static void takeover_act_read(struct core *core, struct op *op)
     if (!packed_reader_next(&reader, &row) || !row_find(row.row, COLUMN_CHANGE_ACT, &cell) ||
         act_record_decode(cell.value, &record) != COLUMBA_OK) {
         takeover_give_up(core, op);
+        return;
+    }
+    if (op->act == NULL && heir_may_be_needed(&record)) {
+        act_owner_seek(core, op, &order->conversation, takeover_owner_sought);
         return;
     }
     act_tell(core, op, &order->conversation, act_version_of_id(&order->message), &record,
