@@ -136,6 +136,7 @@ over_for_one_is_over 200 0 a message is over because another body that was sent 
 takeover_tells_newcomers scene takeover_newcomer a late fan-out shows a message to who came since and may not read it
 unread_is_gone scene takeover_unread a take-over that cannot read its own replica tells of a message as of one that is over
 takeover_seeks_no_heir scene owners_takeover a conversation stays without an owner when the coordinator of a leaving one dies
+silence_keeps_stamp scene change_again_silent a change that is judged anew stays before the act, because a replica was silent
 retry_is_of_channel scene channel what is repeated in a channel is told as if it was sent there first
 done_is_known race removed_member who repeats an act that came through late is told so, and nobody else
 takeover_mentions_nobody 200 0 whoever takes a fan-out over does not tell who is mentioned

@@ -16,6 +16,7 @@
 #include "base/hlc.h"
 #include "base/name.h"
 #include "node/core/coordinator/admission.h"
+#include "node/core/coordinator/attempts.h"
 #include "node/core/coordinator/fanout.h"
 #include "node/core/coordinator/levels.h"
 #include "node/core/coordinator/message_row.h"
@@ -35,8 +36,6 @@
 #include "proto/change.h"
 #include "proto/content.h"
 
-/* As of a send. */
-#define CHANGE_TRIES_MAX 3u
 /* Rows of pins that were taken down stay, and may lie in front of those that count: so many pages
  * are looked through. */
 #define PIN_PAGES_MAX 64u
@@ -56,7 +55,7 @@ struct change {
     struct slice mentions; /* of a message that is deleted: who counts it */
     struct slice stored;   /* the cell's value; empty: none */
     uint64_t stored_stamp;
-    uint8_t tries;
+    struct attempts attempts;
     uint8_t pin_pages;  /* looked through … */
     uint32_t pin_count; /* … and found there */
     /* Of an earlier attempt; 0: there was none, or it is not looked for. */
@@ -86,35 +85,20 @@ static bool takes_away(const struct change *change)
 static void change_admit(struct core *core, struct op *op)
 {
     const struct change *change = op->request;
-    COLUMBA_ASSERT(change->tries <= CHANGE_TRIES_MAX);
     /* An edit is a new text: it takes the right to send one. */
     enum admission_wants wants = change->kind == CHANGE_EDIT ? ADMIT_SENDING : ADMIT_SPEAKING;
     admission_begin(core, op, &change->conversation, &change->actor,
                     takes_away(change) ? ADMIT_MEMBER : wants, change_admitted);
 }
 
-/* Whoever was admitted by older members is judged by the newest; what an earlier attempt stored is
- * found by its record. The stamp of one that stored nothing is forgotten: it lies before the newest
- * members, and those who came with them would not be told. False: often enough. */
-static bool change_again(struct core *core, struct op *op)
-{
-    struct change *change = op->request;
-    COLUMBA_ASSERT(op->status.error == ERR_STALE_MEMBERS);
-    if (++change->tries > CHANGE_TRIES_MAX) {
-        return false;
-    }
-    op->may_be_applied = op->may_be_applied || op->status.outcome_unknown;
-    change->stamp = op->may_be_applied ? change->stamp : 0;
-    members_cache_drop(&core->members, &change->conversation);
-    change_admit(core, op);
-    return true;
-}
-
 static void change_written(struct core *core, struct op *op)
 {
-    const struct change *change = op->request;
+    struct change *change = op->request;
     enum columba_error error = op->status.error;
-    if (error == ERR_STALE_MEMBERS && change_again(core, op)) {
+    if (attempts_go_on(core, op, &change->attempts)) {
+        /* What an earlier request has stored is found again by its record. */
+        change->stamp = change->attempts.keeps_stamp ? change->stamp : 0;
+        change_admit(core, op);
         return;
     }
     op_reply_status(core, op);
@@ -545,7 +529,7 @@ static void change_admitted(struct core *core, struct op *op)
         op_finish(core, op);
         return;
     }
-    if (change->tries > 0 || takes_away(change) || throttle_lets_send(core, op)) {
+    if (change->attempts.again > 0 || takes_away(change) || throttle_lets_send(core, op)) {
         row_read(core, op, TABLE_MESSAGE, &change->message, message_was_read);
     }
 }

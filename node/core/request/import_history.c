@@ -9,6 +9,7 @@
 #include "base/assert.h"
 #include "base/sort.h"
 #include "node/core/coordinator/admission.h"
+#include "node/core/coordinator/attempts.h"
 #include "node/core/coordinator/levels.h"
 #include "node/core/coordinator/message_row.h"
 #include "node/core/coordinator/read.h"
@@ -22,9 +23,6 @@
 #include "node/store/message_end.h"
 #include "node/store/row.h"
 #include "proto/content.h"
-
-/* As of a send. */
-#define IMPORT_TRIES_MAX 3u
 
 /* A message of the import, in the order of the store. */
 struct item {
@@ -41,7 +39,7 @@ struct import {
     uint32_t count;
     uint32_t next; /* from here on they are not compared yet */
     uint32_t differing;
-    uint8_t tries;
+    struct attempts attempts;
 };
 
 static enum columba_error import_row_check(const struct core *core,
@@ -124,23 +122,19 @@ static void import_admitted(struct core *core, struct op *op);
 static void import_written(struct core *core, struct op *op)
 {
     struct import *import = op->request;
-    if (op->status.error != ERR_STALE_MEMBERS || ++import->tries > IMPORT_TRIES_MAX) {
+    if (!attempts_go_on(core, op, &import->attempts)) {
         import_answer(core, op);
         return;
     }
-    COLUMBA_ASSERT(op->write != NULL); /* replicas have said so */
-    op->may_be_applied = op->may_be_applied || op->status.outcome_unknown;
-    for (uint32_t i = 0; op->write->acked == 0 && i < import->count; i++) {
+    for (uint32_t i = 0; !import->attempts.keeps_stamp && i < import->count; i++) {
         import->items[i].stamp = 0;
     }
-    members_cache_drop(&core->members, &import->conversation);
     admission_begin(core, op, &import->conversation, NULL, ADMIT_MEMBER, import_admitted);
 }
 
 static void import_write(struct core *core, struct op *op)
 {
     struct import *import = op->request;
-    COLUMBA_ASSERT(import->tries <= IMPORT_TRIES_MAX);
     if (import_is_stored(import)) {
         import_answer(core, op);
         return;
@@ -233,7 +227,7 @@ static void import_admitted(struct core *core, struct op *op)
 {
     if (op->status.error != COLUMBA_OK) {
         op_finish(core, op);
-    } else if (((const struct import *)op->request)->tries > 0) {
+    } else if (((const struct import *)op->request)->attempts.again > 0) {
         import_write(core, op);
     } else {
         import_compare(core, op);

@@ -11,6 +11,7 @@
 #include "base/assert.h"
 #include "base/hlc.h"
 #include "node/core/coordinator/admission.h"
+#include "node/core/coordinator/attempts.h"
 #include "node/core/coordinator/fanout.h"
 #include "node/core/coordinator/levels.h"
 #include "node/core/coordinator/message_row.h"
@@ -27,41 +28,27 @@
 #include "node/store/row.h"
 #include "proto/content.h"
 
-/* A send is judged so often by members that are newer than those before. */
-#define SEND_TRIES_MAX 3u
-
 struct send {
     struct fanout_order order;
     struct slice content;
     uint64_t stamp;          /* of the message; 0: none yet */
     uint32_t own_lifetime_s; /* what the content says, whatever the retention is */
-    uint8_t tries;
-    bool was_taken; /* by a replica, in an attempt that the others refused */
+    struct attempts attempts;
 };
 
 static void send_admitted(struct core *core, struct op *op);
 
-/* Whoever was admitted by older members is judged by the newest. Where a replica took the message
- * that stays as it is, and the others get the same: else it would lie before or behind a change of
- * the members, as the reader's replicas have it. Where none did, the older retention is forgotten
- * too. False: often enough. */
-static bool send_again(struct core *core, struct op *op)
+/* With its stamp the older retention is forgotten. */
+static void send_again(struct core *core, struct op *op)
 {
     struct send *send = op->request;
-    COLUMBA_ASSERT(op->status.error == ERR_STALE_MEMBERS);
-    if (++send->tries > SEND_TRIES_MAX) {
-        return false;
-    }
-    op->may_be_applied = op->may_be_applied || op->status.outcome_unknown;
-    send->was_taken = send->was_taken || op->write->acked != 0;
-    send->stamp = send->was_taken ? send->stamp : 0;
+    bool is_kept = send->attempts.keeps_stamp;
+    send->stamp = is_kept ? send->stamp : 0;
 #ifndef COLUMBA_BUG_refused_retention_is_told
-    send->order.lifetime_s = send->was_taken ? send->order.lifetime_s : send->own_lifetime_s;
+    send->order.lifetime_s = is_kept ? send->order.lifetime_s : send->own_lifetime_s;
 #endif
-    members_cache_drop(&core->members, &send->order.conversation);
     admission_begin(core, op, &send->order.conversation, &send->order.sender, ADMIT_SENDING,
                     send_admitted);
-    return true;
 }
 
 /* May an earlier attempt have been stored when the channel was a group yet? Then that one's stamp
@@ -114,7 +101,8 @@ static void send_written(struct core *core, struct op *op)
 {
     struct send *send = op->request;
     enum columba_error error = op->status.error;
-    if (error == ERR_STALE_MEMBERS && send_again(core, op)) {
+    if (attempts_go_on(core, op, &send->attempts)) {
+        send_again(core, op);
         return;
     }
     op_reply_status(core, op);
@@ -165,7 +153,8 @@ static void send_admitted(struct core *core, struct op *op)
     }
     if (op->status.error != COLUMBA_OK) {
         op_finish(core, op);
-    } else if (!quota_has_limits(&core->quota) || send->tries > 0 || throttle_lets_send(core, op)) {
+    } else if (!quota_has_limits(&core->quota) || send->attempts.again > 0 ||
+               throttle_lets_send(core, op)) {
         send_write(core, op);
     }
 }
