@@ -178,6 +178,7 @@ struct columba_store {
 
     struct follower follower;
     struct sender senders[SENDERS_MAX];
+    struct id senders_turn; /* the next conversation to get one is looked for from here on */
     struct markers markers;
     struct choices choices;
     struct blocked blocked;
@@ -223,8 +224,8 @@ void follower_begin(struct columba_store *store);
 void follower_end(struct columba_store *store);
 void senders_begin(struct columba_store *store);
 void senders_end(struct columba_store *store);
-/* Something was queued. */
-void senders_wake(struct columba_store *store);
+/* Something was queued there. */
+void senders_wake(struct columba_store *store, const struct id *conversation);
 void markers_begin(struct columba_store *store);
 void markers_end(struct columba_store *store);
 /* A marker was moved. */

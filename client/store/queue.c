@@ -108,10 +108,11 @@ enum columba_error_code columba_store_send(struct columba_store *store,
     } else {
         code = call_over(store, (enum columba_error)desk->error.code, desk->error.text);
     }
-    columba_future_destroy(desk);
     if (code == COLUMBA_ERROR_OK) {
-        senders_wake(store);
+        const struct id conversation = id_of_name(ID_CONVERSATION, slice_of_text(own.to));
+        senders_wake(store, &conversation);
     }
+    columba_future_destroy(desk);
     return code;
 }
 
@@ -217,7 +218,9 @@ enum columba_error_code columba_store_retry(struct columba_store *store, uint64_
         return not_queued(store);
     }
     code = post_changed(store, &post);
-    senders_wake(store);
+    if (code == COLUMBA_ERROR_OK) {
+        senders_wake(store, &post.conversation);
+    }
     return code;
 }
 
@@ -272,7 +275,9 @@ static enum columba_error_code change_make(struct columba_store *store, uint64_t
         database_fail(&store->database, ERR_UNKNOWN_MESSAGE, "there is no message of this number");
     }
     code = post_changed(store, &post);
-    senders_wake(store);
+    if (code == COLUMBA_ERROR_OK) {
+        senders_wake(store, &post.conversation);
+    }
     return code;
 }
 

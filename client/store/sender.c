@@ -15,9 +15,13 @@
  * What passes is tried again for ever, and what comes behind it in its conversation waits. Changes
  * of messages (change.c) stand in the same line: one leaves when the messages that were accepted
  * before it have, and is repeated under the id that it was given then.
+ *
+ * Where more conversations have something than there are senders, they take turns: a sender that
+ * has failed goes on with the next one, so that those which keep failing hold up no others.
  */
 
 static void sender_go(struct sender *sender);
+static void senders_fill(struct columba_store *store);
 
 /* The oldest message of the sender's conversation that is still to be sent. */
 static bool next_find(struct sender *sender, struct post *out_post)
@@ -342,32 +346,52 @@ static bool is_taken(const struct columba_store *store, const struct id *convers
     return false;
 }
 
-/* A conversation with something to be sent, that no sender has. In a damaged file there may be one
- * without an id, for which nothing would be found. */
-static bool conversation_find(struct columba_store *store, struct id *out_conversation)
+/* Inside a transaction: from `*at` on, the first conversation with something to be sent that no
+ * sender has. In a damaged file there may be one without an id, for which nothing would be found.
+ */
+static bool conversation_from(struct columba_store *store, struct id *at)
 {
-    struct id at = {{0}};
-    bool is_found = false;
-    database_begin(&store->database, DATABASE_READ);
-    do {
+    for (;;) {
         sqlite3_stmt *next = database_ask(
             &store->database,
             "SELECT min(conversation) FROM (SELECT * FROM (SELECT conversation FROM message"
-            " WHERE state IN (1, 2) AND conversation > ?1 AND length(conversation) = 16"
+            " WHERE state IN (1, 2) AND conversation >= ?1 AND length(conversation) = 16"
             " ORDER BY conversation LIMIT 1)"
             " UNION ALL SELECT * FROM (SELECT conversation FROM change"
-            " WHERE state IN (1, 2) AND conversation > ?1 AND length(conversation) = 16"
+            " WHERE state IN (1, 2) AND conversation >= ?1 AND length(conversation) = 16"
             " ORDER BY conversation LIMIT 1))",
-            VALUES(of_id(&at)));
-        is_found =
+            VALUES(of_id(at)));
+        bool is_found =
             database_row(&store->database, next) && sqlite3_column_type(next, 0) != SQLITE_NULL;
         if (is_found) {
-            at = column_id(next, 0);
+            *at = column_id(next, 0);
         }
         database_enough(next);
-    } while (is_found && is_taken(store, &at));
+        if (!is_found || !is_taken(store, at)) {
+            return is_found;
+        }
+        if (id_equal(at, &span_end)) {
+            return false;
+        }
+        *at = call_id_beside(*at, 1);
+    }
+}
+
+/* The one whose turn it is. False: none waits. */
+static bool conversation_find(struct columba_store *store, struct id *out_conversation)
+{
+    struct id at = store->senders_turn;
+    database_begin(&store->database, DATABASE_READ);
+    bool is_found = conversation_from(store, &at);
+    if (!is_found) {
+        at = (struct id){{0}};
+        is_found = conversation_from(store, &at);
+    }
     database_end(&store->database);
-    *out_conversation = at;
+    if (is_found) {
+        *out_conversation = at;
+        store->senders_turn = call_id_beside(at, 1);
+    }
     return is_found;
 }
 
@@ -400,15 +424,17 @@ static void sender_go(struct sender *sender)
         return;
     }
     sender->is_busy = false;
-    senders_wake(store);
+    senders_fill(store);
 }
 
 static void sender_again(struct retry *retry)
 {
-    sender_go(container_of(retry, struct sender, retry));
+    struct sender *sender = container_of(retry, struct sender, retry);
+    (void)conversation_find(sender->store, &sender->conversation); /* else its own again */
+    sender_go(sender);
 }
 
-void senders_wake(struct columba_store *store)
+static void senders_fill(struct columba_store *store)
 {
     struct id conversation;
     for (unsigned i = 0; i < SENDERS_MAX; i++) {
@@ -425,6 +451,23 @@ void senders_wake(struct columba_store *store)
     }
 }
 
+/* What the user has just written comes next, and waits for nobody's pause. */
+void senders_wake(struct columba_store *store, const struct id *conversation)
+{
+    senders_fill(store);
+    if (is_taken(store, conversation)) {
+        return;
+    }
+    store->senders_turn = *conversation;
+    for (unsigned i = 0; i < SENDERS_MAX; i++) {
+        struct alarm *pause = &store->senders[i].retry.alarm;
+        if (!list_is_empty(&pause->link)) {
+            alarm_set(store->client, pause, 0);
+            return;
+        }
+    }
+}
+
 void senders_begin(struct columba_store *store)
 {
     for (unsigned i = 0; i < SENDERS_MAX; i++) {
@@ -433,7 +476,7 @@ void senders_begin(struct columba_store *store)
         arena_init(&sender->arena, memory_system(), STORE_ARENA_MAX_BYTES);
         retry_init(&sender->retry, store, sender_again);
     }
-    senders_wake(store);
+    senders_fill(store);
 }
 
 void senders_end(struct columba_store *store)

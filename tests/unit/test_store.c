@@ -97,6 +97,56 @@ static void what_the_nodes_refuse_fails_and_may_be_sent_again(void **state)
     store_end();
 }
 
+static bool only_the_garden_is_well(struct fake_node *its, const struct message *request,
+                                    struct message *answer)
+{
+    const struct id garden = id_of_name(ID_CONVERSATION, slice_of_text("garden"));
+    (void)its;
+    bool is_elsewhere =
+        request->type == MESSAGE_SEND && !id_equal(&request->send.conversation, &garden);
+    if (!is_elsewhere && request->type != MESSAGE_SYNC) { /* which would not wait */
+        return false;
+    }
+    *answer = (struct message){.type = MESSAGE_STATUS, .status = {.error = ERR_UNAVAILABLE}};
+    return true;
+}
+
+static void until_queued(uint32_t count)
+{
+    for (uint64_t patience_ms = fake_unix_ms() + 30000; status_now().queued != count;) {
+        assert_true(fake_unix_ms() < patience_ms);
+        columba_dispatch(client, 100);
+    }
+}
+
+/* More of them than are sent at once; the garden's are queued before the store runs, and after. */
+static void conversations_that_keep_failing_hold_up_no_other(void **state)
+{
+    (void)state;
+    enum { FAILING = 40 };
+    file_begin();
+    begin(FAKE_WELL, NULL);
+    node->script = only_the_garden_is_well;
+    store = opened(client);
+    for (unsigned i = 0; i < FAILING; i++) {
+        char name[16];
+        snprintf(name, sizeof(name), "cellar %u", i);
+        const struct columba_message_send send = {.to = name, .body = "?", .body_bytes = 1};
+        assert_int_equal(columba_store_send(store, &send, NULL), COLUMBA_ERROR_OK);
+    }
+    assert_int_equal(queue("first", NULL), COLUMBA_ERROR_OK);
+    columba_store_close(store);
+    store = opened(client);
+    until_queued(FAILING);
+    assert_int_equal(queue("second", NULL), COLUMBA_ERROR_OK);
+    until_queued(FAILING);
+    node->script = NULL;
+    send_all();
+    assert_int_equal(status_now().failed, 0);
+    assert_int_equal(node->row_count, FAILING + 2);
+    store_end();
+}
+
 /* It had its id when the network went, for longer than the conversation keeps messages. */
 static void what_was_over_when_it_arrived_is_sent_again_as_a_new_message(void **state)
 {
@@ -504,6 +554,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(what_was_queued_without_a_node_goes_out_in_order_and_once),
         cmocka_unit_test(a_message_may_change_its_text_or_go_before_it_leaves),
+        cmocka_unit_test(conversations_that_keep_failing_hold_up_no_other),
         cmocka_unit_test(what_the_nodes_refuse_fails_and_may_be_sent_again),
         cmocka_unit_test(what_was_over_when_it_arrived_is_sent_again_as_a_new_message),
         cmocka_unit_test(whose_identity_is_somebody_elses_is_told_so_and_asks_no_more),
