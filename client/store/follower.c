@@ -9,6 +9,9 @@
  * the file.
  */
 
+/* What the file has of a channel that the session does not tell of counts as whole for so long. */
+#define DOUBT_MS 30000u
+
 static void page_ask(struct columba_store *store);
 
 /* With a device's keys it is the device's own. */
@@ -18,6 +21,7 @@ static void session_end(struct columba_store *store)
         columba_session_destroy(store->follower.session);
     }
     store->follower.session = NULL;
+    store->follower.doubt_due_ms = 0;
 }
 
 static void follower_stop(struct columba_store *store, const struct columba_error_info *error)
@@ -89,6 +93,9 @@ static void message_keep(struct columba_store *store, const struct columba_futur
     if (event->type == COLUMBA_SESSION_MESSAGE || event->type == COLUMBA_SESSION_EDITED) {
         typing_heard(store, &conversation, event->message.from, false);
     }
+    if (event->type == COLUMBA_SESSION_MESSAGE && store->follower.doubt_due_ms != 0) {
+        spans_forget_untold(&store->database, &conversation); /* it may be a mention there */
+    }
     if (event->type == COLUMBA_SESSION_MESSAGE && !event->is_own) {
         direct_heard(store, &conversation, event->name, event->message.from);
         unread_doubt(store, event);
@@ -111,6 +118,7 @@ static void event_keep(struct columba_store *store, const struct columba_future 
         return;
     case COLUMBA_SESSION_UNFOLLOWED: /* of some channels nothing is told: they are read anew */
         spans_forget(database, NULL);
+        store->follower.doubt_due_ms = library_now(store->client) + DOUBT_MS;
         return;
     case COLUMBA_SESSION_ONLINE:
     case COLUMBA_SESSION_OFFLINE:
@@ -191,6 +199,36 @@ static enum columba_error page_keep(struct columba_store *store,
     return database_end(&store->database);
 }
 
+/* A session answers at least four times a minute. */
+static enum columba_error untold_doubt(struct columba_store *store)
+{
+    struct follower *follower = &store->follower;
+    uint64_t now_ms = library_now(store->client);
+    if (follower->doubt_due_ms == 0 || now_ms < follower->doubt_due_ms) {
+        return COLUMBA_OK;
+    }
+    follower->doubt_due_ms = now_ms + DOUBT_MS;
+    database_begin(&store->database, DATABASE_WRITE);
+    spans_forget_untold(&store->database, NULL);
+    store_changed(store);
+    return database_end(&store->database);
+}
+
+/* Which channels are too many only the inbox tells, and a session agrees with it as of its
+ * beginning: where the user's channels change, another one has to begin. */
+static bool is_outdated(const struct follower *follower, const struct columba_session_page *page)
+{
+    for (size_t i = 0; follower->is_complete && follower->doubt_due_ms != 0 && i < page->count;
+         i++) {
+        enum columba_session_event_type type = page->events[i].type;
+        if (type == COLUMBA_SESSION_JOINED || type == COLUMBA_SESSION_LEFT ||
+            type == COLUMBA_SESSION_CHANNEL || type == COLUMBA_SESSION_UNFOLLOWED) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void cursor_remember(struct follower *follower, struct slice cursor)
 {
     follower->cursor_bytes = cursor.size <= sizeof(follower->cursor) ? cursor.size : 0;
@@ -221,7 +259,7 @@ static void page_came(struct columba_future *future, void *user)
         columba_future_destroy(future);
         return;
     }
-    if (page_keep(store, future) != COLUMBA_OK) {
+    if (page_keep(store, future) != COLUMBA_OK || untold_doubt(store) != COLUMBA_OK) {
         file_failed(store);
         columba_future_destroy(future);
         return;
@@ -235,10 +273,15 @@ static void page_came(struct columba_future *future, void *user)
     if (page->is_complete && !follower->is_complete) {
         inbox_read(store);
     }
+    bool begins_anew = is_outdated(follower, page);
     follower->is_complete = page->is_complete;
     columba_future_destroy(future);
     undecided_wake(store);
-    page_ask(store);
+    if (begins_anew) {
+        follower_fail(store, &(struct columba_error_info){.code = COLUMBA_ERROR_OK});
+    } else {
+        page_ask(store);
+    }
 }
 
 static void page_ask(struct columba_store *store)

@@ -62,6 +62,7 @@ struct follower {
     struct columba_session *session; /* NULL: between two tries */
     struct columba_future *asking;   /* for a node, then for the next page */
     bool is_complete;
+    uint64_t doubt_due_ms; /* monotonic: when untold channels are read anew; 0: all are told of */
     uint8_t cursor[CURSOR_MAX_BYTES]; /* as in the file */
     size_t cursor_bytes;
 };
@@ -306,6 +307,8 @@ void span_add(struct database *database, const struct id *conversation, const st
 void span_cut(struct database *database, const struct id *conversation, const struct id *last);
 /* Nothing is known any more of this conversation (NULL: of any). */
 void spans_forget(struct database *database, const struct id *conversation);
+/* The same, of channels that stand in the inbox without a count. */
+void spans_forget_untold(struct database *database, const struct id *conversation);
 /* The lowest id from which on everything up to `id` is here; `id` itself if nothing is known. */
 struct id span_begin(struct database *database, const struct id *conversation, const struct id *id);
 

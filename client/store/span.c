@@ -43,6 +43,21 @@ void spans_forget(struct database *database, const struct id *conversation)
     database_do(database, "DELETE FROM span WHERE conversation = ?1", VALUES(of_id(conversation)));
 }
 
+void spans_forget_untold(struct database *database, const struct id *conversation)
+{
+    if (conversation == NULL) {
+        database_do(
+            database,
+            "DELETE FROM span WHERE conversation IN (SELECT id FROM conversation WHERE is_channel)",
+            NO_VALUES);
+        return;
+    }
+    database_do(database,
+                "DELETE FROM span WHERE conversation = (SELECT id FROM conversation WHERE id = ?1 "
+                "AND is_channel)",
+                VALUES(of_id(conversation)));
+}
+
 struct id span_begin(struct database *database, const struct id *conversation, const struct id *id)
 {
     struct id begin = *id;

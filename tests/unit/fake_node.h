@@ -102,6 +102,7 @@ struct fake_node {
     struct id hides;               /* told of, this one was deleted by the user on another device */
     struct id marker;              /* told of, the user has read up to this one on another device */
     bool has_gap;                  /* the next device to ask may have missed something */
+    _Atomic bool has_unfollowed;   /* the user is in too many channels */
     struct id bob_read;            /* up to where he has read */
     struct message_contact_row contact; /* the one that every user has; without a name none */
     char contact_name[32];
@@ -415,6 +416,7 @@ static inline struct message fake_sync(struct fake_node *node, const struct mess
                                             .rows = rows,
                                             .row_count = row_count,
                                             .has_gap = has_gap,
+                                            .has_unfollowed = node->has_unfollowed,
                                             .is_complete = here.sequence == node->told_count}};
 }
 

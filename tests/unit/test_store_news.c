@@ -4,47 +4,6 @@
 
 /* ---- what comes ---- */
 
-static void bob_writes(unsigned count, bool is_told)
-{
-    static uint64_t unix_ms = 5000;
-    const struct id garden = id_of_name(ID_CONVERSATION, slice_of_text("garden"));
-    const struct id bob = id_of_name(ID_USER, slice_of_text("bob"));
-    for (unsigned i = 0; i < count; i++) {
-        uint8_t bytes[64];
-        char text[16];
-        snprintf(text, sizeof(text), "b%u", i);
-        const struct id message = message_id_make(++unix_ms, i, &bob);
-        const struct content content = {.type = CONTENT_TYPE_TEXT,
-                                        .created_at_ms = unix_ms,
-                                        .sender = slice_of_text("bob"),
-                                        .body = slice_of_text(text)};
-        content_encode(&content, bytes);
-        (is_told ? fake_tell : fake_store)(node, &garden, &message,
-                                           slice_of(bytes, content_size(&content)));
-    }
-}
-
-static void garden_is_known(uint32_t unread)
-{
-    node->inbox[0] = (struct message_inbox_row){
-        .conversation = id_of_name(ID_CONVERSATION, slice_of_text("garden")),
-        .last = node->rows[node->row_count - 1].message,
-        .unread = unread,
-        .has_unread = true};
-    snprintf(node->inbox_names[0], sizeof(node->inbox_names[0]), "garden");
-    node->inbox_count = 1;
-}
-
-static void until(struct columba_list *list, size_t count)
-{
-    uint64_t patience_ms = fake_unix_ms() + 30000;
-    while (columba_list_count(list) != count) {
-        assert_true(fake_unix_ms() < patience_ms);
-        columba_dispatch(client, 1000);
-        columba_list_update(list, NULL);
-    }
-}
-
 static void what_a_list_lacks_is_fetched_and_holes_are_shown(void **state)
 {
     (void)state;
@@ -82,13 +41,6 @@ static void what_a_list_lacks_is_fetched_and_holes_are_shown(void **state)
     }
     columba_list_destroy(garden);
     store_end();
-}
-
-/* The connection on which it waits for news ends with any other request. */
-static void device_asks_again(void)
-{
-    node->fault = FAKE_CLOSES_ONCE;
-    assert_int_equal(finish(columba_ping(client, NULL, NULL)), COLUMBA_ERROR_OK);
 }
 
 static void what_the_nodes_cannot_tell_any_more_is_read_anew(void **state)
