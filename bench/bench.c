@@ -104,6 +104,7 @@ struct options {
     double rate;
     double seconds;
     double warmup;
+    int is_without_cpu;
     char *prefix;
     char *directory;
 };
@@ -162,6 +163,8 @@ static bool parse(struct tool *tool, int argc, const char **argv, struct options
 #undef X
             {"prefix", 0, POPT_ARG_STRING, &options->prefix, 0, "of the names it makes (bench)",
              "NAME"},
+        {"without-cpu", 0, POPT_ARG_NONE, &options->is_without_cpu, 0,
+         "ask no node for its CPU time, so that one may be killed meanwhile", NULL},
         {"directory", 0, POPT_ARG_STRING, &options->directory, 0,
          "of floor: where its databases are made and removed (the current one)", "DIR"},
         POPT_TABLEEND,
@@ -216,6 +219,7 @@ static enum tool_exit measure(struct tool *tool, const struct options *options,
         .options = {.rate_per_s = options->rate,
                     .warmup_s = options->warmup,
                     .seconds = options->seconds,
+                    .is_without_cpu = options->is_without_cpu != 0,
                     .in_flight_max = (uint32_t)options->in_flight},
         .issue = is_send     ? workload_send
                  : is_read   ? workload_read
@@ -294,6 +298,7 @@ static enum tool_exit push_measure(struct tool *tool, const struct options *opti
                           .options = {.rate_per_s = options->rate,
                                       .warmup_s = options->warmup,
                                       .seconds = options->seconds,
+                                      .is_without_cpu = options->is_without_cpu != 0,
                                       .in_flight_max = (uint32_t)options->in_flight},
                           .issue = push_send,
                           .context = push,

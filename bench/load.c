@@ -174,8 +174,9 @@ static bool prepare(struct load *load)
         load->ops[i].next_free = load->free_ops;
         load->free_ops = &load->ops[i];
     }
-    return node_cpu_find(&load->cpu_from, load->client, load->program) &&
-           node_cpu_copy_nodes(&load->cpu_to, &load->cpu_from);
+    return load->options.is_without_cpu ||
+           (node_cpu_find(&load->cpu_from, load->client, load->program) &&
+            node_cpu_copy_nodes(&load->cpu_to, &load->cpu_from));
 }
 
 bool load_run(struct load *load)

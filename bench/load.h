@@ -38,6 +38,7 @@ struct load_options {
     double warmup_s;
     double seconds;
     uint32_t in_flight_max;
+    bool is_without_cpu; /* no node is asked: theirs counts as 0 */
 };
 
 struct load_op {
