@@ -35,6 +35,7 @@ void core_config_defaults(struct core_config *out_config)
         .trim_round_ms = 60000,
         .trim_first_ms = 10000,
         .takeover_delay_ms = 5000,
+        .takeover_lost_ms = 200,
         .recent_messages = RECENT_MESSAGES,
         .hint_window_ms = UINT64_C(3) * 3600 * 1000,
         .hint_bytes_max = 1024u * MIB,

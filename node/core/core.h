@@ -78,6 +78,7 @@ struct core_config {
      * all it has, give it to whoever is rebuilt, and that one to every device. */
     uint32_t trim_first_ms;
     uint32_t takeover_delay_ms; /* a replica takes over an outbox entry this old (times its rank) */
+    uint32_t takeover_lost_ms;  /* … or so long after a node was lost, which may have had it */
     /* Remembered, so that another body under an id is seen: 2^n. A fragment that holds more than
      * are not under way is OVERLOADED. */
     uint32_t recent_messages;

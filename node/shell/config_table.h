@@ -78,7 +78,7 @@
     X(DURATION, speculative_read_ms, "speculative_read", "50ms", 1, 600000, "",                     \
       "A read that lacks an answer for this long asks one more replica.")                           \
     X(DURATION, takeover_delay_ms, "takeover_delay", "5s", 100, 3600000, "",                        \
-      "A replica takes over an outbox entry this old, times its rank.")                             \
+      "A replica takes over an outbox entry this old, times its rank; or 200 ms after it has lost a node.") \
     X(DURATION, hint_window_ms, "hints.window", "3h", 0, 30 * CONFIG_DAY_MS, "",                     \
       "What another node misses is kept for it until it has been missing something for so long; then reads and comparisons bring it up to date. 0: nothing is kept.") \
     X(BYTES, hint_bytes_max, "hints.node_max", "1GiB", 1 * MIB, 1024 * CONFIG_GIB, "",              \

@@ -430,6 +430,12 @@ static void play_pushes(struct scene *scene)
     scene->limits.wakes_devices = true;
 }
 
+static void play_hurries(struct scene *scene)
+{
+    COLUMBA_ASSERT(scene->stage == NULL);
+    scene->limits.hurries = true;
+}
+
 static void play_compares(struct scene *scene)
 {
     COLUMBA_ASSERT(scene->stage == NULL);
@@ -623,6 +629,7 @@ static const struct {
     {"limit", play_limit},
     {"pushes", play_pushes},
     {"compares", play_compares},
+    {"hurries", play_hurries},
     {"hint-window", play_hint_window},
     {"hint-max", play_hint_max},
     {"as", play_as},

@@ -17,6 +17,7 @@
  *     limit KIND COUNT               likewise: conversation, member, created, invited, claimed
  *     pushes                         likewise: devices are woken
  *     compares                       likewise: replicas are compared in the background
+ *     hurries                        likewise: the loss of a node brings take-overs forward
  *     hint-window MS                 likewise: what a node misses is kept for it no longer
  *     hint-max BYTES                 … and no more of it
  *     cas N NAME [REVISION VALUE]    a register is read, or changed

@@ -673,6 +673,7 @@ static void core_begin(struct stage *stage, uint16_t node)
     if (stage->limits.followed_max != 0) {
         config.followed_max = stage->limits.followed_max;
     }
+    config.takeover_lost_ms = stage->limits.hurries ? config.takeover_lost_ms : UINT32_MAX;
     config.repair_bytes_per_s = stage->limits.compares ? config.repair_bytes_per_s : 0;
     config.quotas = stage->limits.quotas;
     if (stage->limits.log_events_max != 0) {

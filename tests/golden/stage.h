@@ -26,6 +26,7 @@ struct stage_limits {
     uint64_t hint_window_ms; /* core_config; 0: the core's own, as the next one */
     uint64_t hint_bytes_max;
     bool compares; /* replicas are compared in the background */
+    bool hurries;  /* the loss of a node brings take-overs forward; else a scene has time before */
 };
 
 /* `out`: NULL: no transcript. */

@@ -443,6 +443,16 @@ struct outbox_entry *outbox_try_next(struct core *core)
     return NULL;
 }
 
+void outbox_hurry(struct core *core)
+{
+    uint64_t due_ms = core->now_ms + core->config.takeover_lost_ms;
+    list_for_each(link, &core->outbox.queues[0])
+    {
+        struct outbox_entry *entry = container_of(link, struct outbox_entry, in_queue);
+        entry->due_ms = entry->due_ms < due_ms ? entry->due_ms : due_ms;
+    }
+}
+
 bool outbox_rest(struct core *core)
 {
     if (core->now_ms < core->outbox.paused_until_ms) {

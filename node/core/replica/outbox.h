@@ -127,6 +127,9 @@ void outbox_push_done(struct core *core, const struct id *conversation, const st
 void outbox_done_all(struct core *core, const struct message_outbox_done *done);
 /* An entry that is due to be taken over; it counts as tried and waits again, longer. NULL: none. */
 struct outbox_entry *outbox_try_next(struct core *core);
+/* A node was lost. Whose coordinator it was no entry says: all that were never tried are due in a
+ * moment, in which coordinators that live say `done`. */
+void outbox_hurry(struct core *core);
 /* There was no room for it: that was no try, and none is made for a moment. */
 void outbox_pause(struct core *core, struct outbox_entry *entry);
 /* No try is made for a moment. False: this is such a moment already. */
