@@ -23,7 +23,7 @@ set(library_sources ${secure_sources} ${store_sources} alarm.c call.c call_admin
     call_device.c call_envelope.c call_history.c call_import.c call_inbox.c call_inbox_set.c call_members.c
     call_cas.c call_contact.c call_push.c call_receipts.c call_row.c call_send.c
     call_session.c call_token.c clocks.c contacts.c delivered.c future.c identity.c key_file.c library.c name_cache.c options.c places.c public.c
-    http.c resolver.c seen.c socket.c socket_buffer.c socket_channel.c)
+    http.c resolver.c lookups.c seen.c session_item.c watched.c socket.c socket_buffer.c socket_channel.c)
 set(library_parts columba_client_core columba_mls columba_trust columba_proto columba_ring columba_base PkgConfig::SODIUM PkgConfig::CARES
     PkgConfig::SQLITE ${CMAKE_DL_LIBS})
 

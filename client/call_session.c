@@ -7,8 +7,11 @@
 #include "base/name.h"
 #include "client/delivered.h"
 #include "client/library.h"
+#include "client/lookups.h"
 #include "client/places.h"
 #include "client/seen.h"
+#include "client/session_item.h"
+#include "client/watched.h"
 #include "proto/act.h"
 #include "proto/change.h"
 
@@ -19,24 +22,11 @@ _Static_assert(COLUMBA_FOLLOWED_MAX == FOLLOWED_MAX, "as documented");
 
 /* A node answers within 15 s, even with nothing. */
 #define ATTEMPT_TIMEOUT_MS 20000u
-/* Who is watched is asked for so often at most. */
-#define WATCH_MS 15000u
 /* A page waits for ever; that is as long as a request can. */
 #define WAIT_FOREVER_MS (30u * 24u * 3600u * 1000u)
 /* A device's earlier session may have had its number from a clock that was so far ahead. */
 #define RENEW_FOR_MS CLOCK_AHEAD_MAX_MS
 #define RENEW_EACH_MS 250u
-/* Lookups of names and bodies that one page has under way at once. */
-#define LOOKUPS_MAX 64u
-
-/* A user whose presence is told. */
-struct watched {
-    struct id user;
-    char *name;
-    uint64_t asked_ms; /* 0: not yet */
-    bool is_known;
-    bool is_online;
-};
 
 struct columba_session {
     struct columba_client *client;
@@ -55,24 +45,14 @@ struct columba_session {
     bool has_told_gap;
     bool has_told_unfollowed;
     bool was_complete; /* once it is, another node's catching up is of no concern */
-    struct watched watched[COLUMBA_WATCHED_MAX];
-    uint32_t watched_count;
+    struct watched watched;
     struct seen seen;
     struct session_opener *opener; /* NULL: pages are handed out as they come */
 };
 
-struct session_item {
-    struct message_sync_event event;
-    struct change_record record;           /* its kind is 0: there is none */
-    struct slice by;                       /* who did it; empty: not known, or the message says */
-    struct id subject;                     /* the message it is about; zero: none */
-    const struct message_history_row *row; /* that message; NULL: it did not come along */
-    bool is_gone; /* it is over, or the user has deleted it for themselves: nothing is told */
-    enum row_origin origin; /* as the session's opener says */
-};
-
 /* A page that is being put together. */
 struct session_page {
+    struct lookups lookups; /* first: they find themselves as the future's state */
     struct columba_session *session;
     bool is_last; /* the session ends */
     struct places places;
@@ -86,11 +66,6 @@ struct session_page {
     bool has_unfollowed;
     bool had_told_gap; /* before this page */
     bool had_told_unfollowed;
-    struct columba_session_event news[COLUMBA_WATCHED_MAX]; /* who has come or gone */
-    uint32_t news_count;
-    /* Lookups: names of [0, count), messages of [count, 2 * count), then those who are watched. */
-    uint32_t next;
-    uint32_t under_way;
 };
 
 static enum columba_session_event_type change_type(uint8_t kind)
@@ -191,12 +166,24 @@ static uint32_t unfollowed_fill(struct columba_session *session, const struct se
     return 1;
 }
 
+static bool presence_fill(struct columba_future *future, const struct watched_user *user,
+                          struct columba_session_event *out)
+{
+    *out = (struct columba_session_event){.type = user->is_online ? COLUMBA_SESSION_ONLINE
+                                                                  : COLUMBA_SESSION_OFFLINE,
+                                          .name = "",
+                                          .message = no_message,
+                                          .by = call_copy(future, slice_of_text(user->name)),
+                                          .at_ms = user->seen_ms};
+    return out->by != NULL;
+}
+
 /* NULL: no memory, and the future has failed. */
 static struct columba_session_event *events_fill(struct columba_future *future, size_t *out_count)
 {
     struct session_page *page = future->state;
     struct columba_session_event *events =
-        call_allocate(future, 2 + page->count + page->news_count, sizeof(events[0]));
+        call_allocate(future, 2 + page->count + page->lookups.news_count, sizeof(events[0]));
     if (events == NULL) {
         return NULL;
     }
@@ -207,31 +194,13 @@ static struct columba_session_event *events_fill(struct columba_future *future, 
             return NULL;
         }
     }
-    for (uint32_t i = 0; i < page->news_count; i++) {
-        events[count++] = page->news[i];
+    for (uint32_t i = 0; i < page->lookups.news_count; i++) {
+        if (!presence_fill(future, page->lookups.news[i], &events[count++])) {
+            return NULL;
+        }
     }
     *out_count = count;
     return events;
-}
-
-/* False: no memory, and the future has failed. */
-static bool row_keep(struct columba_future *future, const struct message_history_row *row,
-                     struct message_history_row *out)
-{
-    struct slice *const parts[] = {&out->content, &out->edited, &out->deleted_sender, &out->marks};
-    *out = *row;
-    for (size_t i = 0; !future->is_done && i < sizeof(parts) / sizeof(parts[0]); i++) {
-        parts[i]->data = call_copy(future, *parts[i]);
-    }
-    return !future->is_done;
-}
-
-static bool row_found(struct columba_future *future, const struct message_history_row *row,
-                      struct session_item *item)
-{
-    struct message_history_row *kept = call_allocate(future, 1, sizeof(*kept));
-    item->row = kept;
-    return kept != NULL && row_keep(future, row, kept);
 }
 
 /* NULL: the event is about no message. */
@@ -280,7 +249,7 @@ bool session_row_set(struct columba_future *future, const struct columba_session
     struct session_item *item = item_of(future, event);
     COLUMBA_ASSERT(item != NULL);
     item->origin = origin;
-    return row == NULL || row_found(future, row, item);
+    return row == NULL || session_item_row_set(future, item, row);
 }
 
 /* The device has the page. */
@@ -386,144 +355,6 @@ void session_unopened(struct session_opener *opener, const struct columba_error_
     future_done(future);
 }
 
-/* ---- who is watched ---- */
-
-static bool watch_is_due(const struct columba_future *future, const struct watched *watched)
-{
-    uint64_t now_ms = library_now(future->client);
-    return watched->asked_ms == 0 || now_ms - watched->asked_ms >= WATCH_MS;
-}
-
-static void watch_submit(struct columba_future *future, struct part *part, struct watched *watched)
-{
-    watched->asked_ms = library_now(future->client);
-    part->request.message =
-        (struct message){.type = MESSAGE_PRESENCE_READ, .presence_read = {.user = watched->user}};
-    call_route(part, PARTITION_USER, &watched->user);
-    call_submit(future, part);
-}
-
-/* What could not be found out is no news. */
-static void watch_answered(struct columba_future *future, struct watched *watched,
-                           const struct message *answer)
-{
-    struct session_page *page = future->state;
-    if (answer == NULL || (watched->is_known && watched->is_online == answer->presence.is_online)) {
-        return;
-    }
-    watched->is_known = true;
-    watched->is_online = answer->presence.is_online;
-    page->news[page->news_count] = (struct columba_session_event){
-        .type = watched->is_online ? COLUMBA_SESSION_ONLINE : COLUMBA_SESSION_OFFLINE,
-        .name = "",
-        .message = no_message,
-        .by = call_copy(future, slice_of_text(watched->name)),
-        .at_ms = answer->presence.seen_ms};
-    page->news_count++;
-}
-
-/* ---- names, and messages that did not come along ---- */
-
-static bool needs_lookup(struct columba_future *future, uint32_t lookup)
-{
-    const struct session_page *page = future->state;
-    if (lookup >= 2 * page->count) {
-        return watch_is_due(future, &page->session->watched[lookup - 2 * page->count]);
-    }
-    const struct session_item *item = &page->items[lookup % page->count];
-    if (lookup < page->count) {
-        return name_cache_find(future->client, &item->event.conversation) == NULL;
-    }
-    return item->row == NULL && !id_is_zero(&item->subject);
-}
-
-static void lookup_submit(struct columba_future *future, struct part *part, uint32_t lookup)
-{
-    const struct session_page *page = future->state;
-    part->index = lookup;
-    part->request = (struct client_request){.node = CLIENT_NODE_ANY};
-    if (lookup >= 2 * page->count) {
-        watch_submit(future, part, &page->session->watched[lookup - 2 * page->count]);
-        return;
-    }
-    const struct session_item *item = &page->items[lookup % page->count];
-    const struct id *conversation = &item->event.conversation;
-    if (lookup < page->count) {
-        part->request.message =
-            (struct message){.type = MESSAGE_CONVERSATION_GET,
-                             .conversation_get = {.conversation = *conversation, .only_row = true}};
-    } else {
-        part->request.message =
-            (struct message){.type = MESSAGE_HISTORY_READ,
-                             .history_read = {.conversation = *conversation,
-                                              .after = call_id_beside(item->subject, -1),
-                                              .before = call_id_beside(item->subject, 1),
-                                              .limit = 1,
-                                              .reader = page->session->user,
-                                              .consistency = COLUMBA_CONSISTENCY_QUORUM}};
-    }
-    call_route(part, PARTITION_CONVERSATION, conversation);
-    call_submit(future, part);
-}
-
-static uint32_t lookups_count(const struct session_page *page)
-{
-    return 2 * page->count + page->session->watched_count;
-}
-
-static void lookup_next(struct columba_future *future, struct part *part)
-{
-    struct session_page *page = future->state;
-    while (page->next < lookups_count(page) && !future->is_done) {
-        uint32_t lookup = page->next++;
-        if (needs_lookup(future, lookup)) {
-            page->under_way++;
-            lookup_submit(future, part, lookup);
-            return;
-        }
-    }
-}
-
-static void lookup_done(struct part *part, const struct message *answer)
-{
-    struct columba_future *future = part->future;
-    struct session_page *page = future->state;
-    page->under_way--;
-    bool is_watch = part->index >= 2 * page->count;
-    bool is_body = !is_watch && part->index >= page->count;
-    if (is_watch) {
-        watch_answered(future, &page->session->watched[part->index - 2 * page->count], answer);
-    }
-    if (is_body && !call_part_ok(part)) {
-        return; /* a page without a body would be one with a hole */
-    }
-    if (is_body && answer->history.row_count > 0 &&
-        !row_found(future, &answer->history.rows[0], &page->items[part->index % page->count])) {
-        return;
-    }
-    if (is_body && answer->history.row_count == 0) {
-        page->items[part->index % page->count].is_gone = true;
-    }
-    if (!is_watch && !is_body && answer != NULL) {
-        name_cache_put(future->client, &answer->conversation.conversation,
-                       answer->conversation.name);
-    }
-    lookup_next(future, part);
-    if (!future->is_done && page->under_way == 0) {
-        page_finish(future);
-    }
-}
-
-static void lookups_begin(struct columba_future *future)
-{
-    struct session_page *page = future->state;
-    uint32_t lookups = lookups_count(page) < LOOKUPS_MAX ? lookups_count(page) : LOOKUPS_MAX;
-    call_parts_begin(future, lookups, lookup_done, lookup_next);
-    if (!future->is_done && page->under_way == 0) {
-        page_finish(future);
-    }
-}
-
 /* ---- questions ---- */
 
 /* In an earlier page; or twice in this one: a node that started anew may have an event in two rows
@@ -551,7 +382,7 @@ static bool rows_keep(struct columba_future *future, const struct message_sync_e
     struct session_page *page = future->state;
     page->rows = call_allocate(future, answer->row_count + 1, sizeof(page->rows[0]));
     for (uint32_t i = 0; page->rows != NULL && i < answer->row_count; i++) {
-        if (!row_keep(future, &answer->rows[i], &page->rows[i])) {
+        if (!session_row_keep(future, &answer->rows[i], &page->rows[i])) {
             return false;
         }
     }
@@ -636,6 +467,11 @@ static void page_answered(struct part *part, const struct message *answer)
     if (!events_keep(future, events)) {
         return;
     }
+    page->lookups = (struct lookups){.reader = page->session->user,
+                                     .items = page->items,
+                                     .item_count = page->count,
+                                     .watched = &page->session->watched,
+                                     .done = page_finish};
     lookups_begin(future);
 }
 
@@ -839,9 +675,7 @@ void columba_session_destroy(struct columba_session *session)
     if (session->asking != NULL) {
         future_refuse(session->asking, ERR_CANCELLED, "the session was destroyed");
     }
-    while (session->watched_count > 0) {
-        free(session->watched[--session->watched_count].name);
-    }
+    watched_clear(&session->watched);
     delivered_clear(&session->delivered);
     free(session->device_name);
     seen_clear(&session->seen);
@@ -850,21 +684,8 @@ void columba_session_destroy(struct columba_session *session)
 
 enum columba_error_code columba_session_watch(struct columba_session *session, const char *user)
 {
-    size_t size = user == NULL ? 0 : strnlen(user, COLUMBA_NAME_MAX_BYTES + 1);
-    if (session == NULL || size > COLUMBA_NAME_MAX_BYTES ||
-        name_problem(slice_of(user, size)) != NULL) {
-        return COLUMBA_ERROR_INVALID;
-    }
-    if (session->watched_count == COLUMBA_WATCHED_MAX) {
-        return COLUMBA_ERROR_TOO_LARGE;
-    }
-    struct watched watched = {.user = id_of_name(ID_USER, slice_of(user, size)),
-                              .name = strdup(user)};
-    if (watched.name == NULL) {
-        return COLUMBA_ERROR_NO_MEMORY;
-    }
-    session->watched[session->watched_count++] = watched;
-    return COLUMBA_ERROR_OK;
+    return session == NULL || user == NULL ? COLUMBA_ERROR_INVALID
+                                           : watched_add(&session->watched, user);
 }
 
 enum columba_error_code columba_session_unwatch(struct columba_session *session, const char *user)
@@ -872,12 +693,5 @@ enum columba_error_code columba_session_unwatch(struct columba_session *session,
     if (session == NULL || user == NULL || session->asking != NULL) {
         return COLUMBA_ERROR_INVALID;
     }
-    for (uint32_t i = 0; i < session->watched_count; i++) {
-        if (strcmp(session->watched[i].name, user) == 0) {
-            free(session->watched[i].name);
-            session->watched[i] = session->watched[--session->watched_count];
-            return COLUMBA_ERROR_OK;
-        }
-    }
-    return COLUMBA_ERROR_NOT_FOUND;
+    return watched_remove(&session->watched, user);
 }
