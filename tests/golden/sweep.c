@@ -94,6 +94,7 @@ static void calm_down(struct stage *stage)
         stage_node_full(stage, node, false);
         stage_node_release(stage, node);
         stage_disk_stalls(stage, node, false);
+        stage_reads_fail(stage, node, false);
         stage_node_returns(stage, node);
     }
     stage_wait(stage, CALM_MS);

@@ -100,7 +100,7 @@ static void device_read(struct core *core, struct op *op)
         row.unlinked_ms = sync->number >> SESSION_MS_SHIFT > row.unlinked_ms ? 0 : row.unlinked_ms;
 #endif
         if (row.unlinked_ms != 0) {
-            op->status.error = ERR_UNLINKED;
+            op->status = (struct message_status){.error = ERR_UNLINKED};
         }
         session->has_gap =
             positions_take(core, session, sync, is_linked ? row.confirmed : slice_of(NULL, 0));

@@ -101,6 +101,13 @@ static void change_written(struct core *core, struct op *op)
         change_admit(core, op);
         return;
     }
+    if (error == ERR_TOO_LARGE) {
+        op->status = (struct message_status){
+            .error = error,
+            .outcome_unknown = op->status.outcome_unknown,
+            .text = slice_of_text(
+                "the message carries all the reactions and columns that it can: remove one first")};
+    }
     op_reply_status(core, op);
     if (error != COLUMBA_OK) {
         /* What some replicas may have stored is in their outboxes: they see to it. */
