@@ -53,11 +53,47 @@ static void a_channel_that_nobody_tells_of_is_read_anew_after_a_while(void **sta
     store_end();
 }
 
+/* A node with a script lets no device wait: a new session becomes complete. */
+static bool as_ever(struct fake_node *its, const struct message *request, struct message *answer)
+{
+    (void)its;
+    (void)request;
+    (void)answer;
+    return false;
+}
+
+static void which_are_too_many_is_found_out_when_they_become_so(void **state)
+{
+    (void)state;
+    file_begin();
+    begin(FAKE_WELL, NULL);
+    bob_writes(1, false);
+    garden_is_known(0);
+    store = opened(client);
+    struct columba_list *all = columba_store_conversations(store, 0);
+    until(all, 1);
+    pthread_mutex_lock(&node->lock);
+    node->inbox[0].has_unread = false;
+    node->has_unfollowed = true;
+    node->script = as_ever;
+    pthread_mutex_unlock(&node->lock);
+    device_asks_again();
+    uint64_t patience_ms = fake_unix_ms() + 30000;
+    while (columba_list_conversation(all, 0)->has_unread) {
+        assert_true(fake_unix_ms() < patience_ms);
+        columba_dispatch(client, 1000);
+        columba_list_update(all, NULL);
+    }
+    columba_list_destroy(all);
+    store_end();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_mention_is_no_neighbour_of_what_was_read_before),
         cmocka_unit_test(a_channel_that_nobody_tells_of_is_read_anew_after_a_while),
+        cmocka_unit_test(which_are_too_many_is_found_out_when_they_become_so),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
