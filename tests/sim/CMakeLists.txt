@@ -54,7 +54,7 @@ columba_sim_test(sim_pests 1 6 2 --with pests)
 columba_sim_test(sim_secure 1 3 1 --with secure)
 columba_sim_test(sim_together 1 4 2 --with together)
 columba_sim_test(sim_short_logs 9 5 1 --with short-logs)
-columba_sim_test(sim_unlinking 1 4 1 --with unlinking,hurry)
+columba_sim_test(sim_unlinking 1 4 1 --with unlinking)
 add_test(NAME sim_usage COMMAND columba-sim --seeds none)
 # The longest first: it is done when the others are.
 set_tests_properties(sim PROPERTIES COST 100)

@@ -317,9 +317,6 @@ void world_plan_draw(struct world *world)
     if (world_has(world, EXTRA_SHORT_LOGS)) {
         plan->core.log_retention_ms = SHORT_LOGS_MS;
     }
-    if (!world_has(world, EXTRA_HURRY)) {
-        plan->core.takeover_lost_ms = UINT32_MAX;
-    }
     plan_short_hints(world);
     plan_pests(world);
     plan_circle(world);

@@ -75,7 +75,6 @@ struct rings;
     X(PESTS, "pests", false)                /* strangers ask, are blocked, and flood */            \
     X(SECURE, "secure", false)              /* devices talk, encrypted from end to end */          \
     X(TOGETHER, "together", false)          /* changes, listeners and the club in each seed */     \
-    X(HURRY, "hurry", false)                /* the loss of a node brings take-overs forward */     \
     X(UNLINKING, "unlinking", false)        /* devices are unlinked, and take other names */       \
     X(SHORT_LOGS, "short-logs", false)      /* devices are away for longer than logs are kept */   \
     X(CENTRES, "centres", false)            /* two data centres, far from each other */
