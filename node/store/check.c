@@ -1,7 +1,5 @@
 #include "node/store/check.h"
 
-#include <stdio.h>
-
 #include "node/store/key.h"
 #include "node/store/row.h"
 
@@ -13,6 +11,7 @@
 struct check {
     const struct check_watch *watch;
     struct check_result result;
+    bool is_encrypted;
     bool is_stopped;
 };
 
@@ -43,10 +42,8 @@ static bool row_visit(void *context, struct slice key, struct slice value)
     struct check *check = context;
     struct row_key decoded;
     if (!row_key_decode(key, &decoded) || row_check(decoded.table, value) != COLUMBA_OK) {
-        char range[DAMAGE_RANGE_BYTES];
         char text[DAMAGE_TEXT_MAX_BYTES];
-        damage_range_text(key, key, range);
-        snprintf(text, sizeof text, "a row is not what its table's rows are (%s)", range);
+        damage_say("a row is not what its table's rows are", key, key, check->is_encrypted, text);
         damage_take(check, text);
     } else {
         /* Tokens are spread evenly. */
@@ -84,7 +81,7 @@ static enum columba_error space_check(struct engine *engine, struct check *check
 enum columba_error check_store(struct engine *engine, const struct check_watch *watch,
                                struct check_result *out_result)
 {
-    struct check check = {.watch = watch};
+    struct check check = {.watch = watch, .is_encrypted = engine->is_encrypted};
     enum columba_error error = space_check(engine, &check, SPACE_ROWS);
     if (error == COLUMBA_OK) {
         error = space_check(engine, &check, SPACE_LOCAL);

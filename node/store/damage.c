@@ -16,11 +16,16 @@ static size_t key_text(struct slice key, char *out_text)
     return 2 * shown;
 }
 
-void damage_range_text(struct slice begin, struct slice end, char out_text[DAMAGE_RANGE_BYTES])
+void damage_say(const char *said, struct slice begin, struct slice end, bool is_encrypted,
+                char out_text[DAMAGE_TEXT_MAX_BYTES])
 {
     char first[2 * KEY_SHOWN_BYTES + 1];
     char last[2 * KEY_SHOWN_BYTES + 1];
+    if (is_encrypted) {
+        snprintf(out_text, DAMAGE_TEXT_MAX_BYTES, "%.300s", said);
+        return;
+    }
     key_text(begin, first);
     key_text(end, last);
-    snprintf(out_text, DAMAGE_RANGE_BYTES, "keys %s to %s", first, last);
+    snprintf(out_text, DAMAGE_TEXT_MAX_BYTES, "%.300s (keys %s to %s)", said, first, last);
 }

@@ -11,15 +11,15 @@
 
 /* The longest text of damage, with its final NUL. */
 #define DAMAGE_TEXT_MAX_BYTES 512u
-/* Two keys in hexadecimal, cut when longer, and what is between them. */
-#define DAMAGE_RANGE_BYTES 160u
 
 struct engine_damage {
     uint64_t count;
     char text[DAMAGE_TEXT_MAX_BYTES]; /* of the newest; "" if there was none */
 };
 
-/* "keys 01ab… to 01cd…" */
-void damage_range_text(struct slice begin, struct slice end, char out_text[DAMAGE_RANGE_BYTES]);
+/* "`said` (keys 01ab… to 01cd…)". Keys have the ids of users and conversations in them, and the
+ * text goes into a plain log: of an encrypted store it is `said` alone. */
+void damage_say(const char *said, struct slice begin, struct slice end, bool is_encrypted,
+                char out_text[DAMAGE_TEXT_MAX_BYTES]);
 
 #endif

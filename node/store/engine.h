@@ -65,6 +65,7 @@ struct engine_stats {
 
 struct engine {
     const struct engine_table *table;
+    bool is_encrypted; /* its files are: so what it tells of damage names no keys (damage.h) */
 };
 
 /* A commit as it stands in the log. A store numbers its writes from 1, without gaps. */

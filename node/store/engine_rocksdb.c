@@ -204,14 +204,6 @@ static void damage_note(struct rocksdb_engine *rocksdb, const char *text)
     pthread_mutex_unlock(&rocksdb->damage_mutex);
 }
 
-static void damage_say(const char *said, struct slice begin, struct slice end,
-                       char out_text[DAMAGE_TEXT_MAX_BYTES])
-{
-    char range[DAMAGE_RANGE_BYTES];
-    damage_range_text(begin, end, range);
-    snprintf(out_text, DAMAGE_TEXT_MAX_BYTES, "%.300s (%s)", said, range);
-}
-
 /* What a read of this range said, and whether it met damage. */
 static enum columba_error read_done(struct rocksdb_engine *rocksdb, char *errptr,
                                     struct slice begin, struct slice end)
@@ -220,7 +212,7 @@ static enum columba_error read_done(struct rocksdb_engine *rocksdb, char *errptr
     enum columba_error error = rocksdb_status_take(errptr, said);
     if (error == ERR_CORRUPT) {
         char text[DAMAGE_TEXT_MAX_BYTES];
-        damage_say(said, begin, end, text);
+        damage_say(said, begin, end, rocksdb->engine.is_encrypted, text);
         damage_note(rocksdb, text);
     }
     return error;
@@ -448,7 +440,8 @@ static enum columba_error passing_scan(struct rocksdb_engine *rocksdb,
         at = begin;
         bool goes_on =
             scan->tier == TIER_ALL && at.size > 0 && gap_pass(&at, scan->end, gap_probe, &gap);
-        damage_say(said, key_slice(&begin), goes_on ? key_slice(&at) : scan->end, text);
+        damage_say(said, key_slice(&begin), goes_on ? key_slice(&at) : scan->end,
+                   rocksdb->engine.is_encrypted, text);
         damage_note(rocksdb, text);
         if (scan->damaged != NULL) {
             scan->damaged(scan->context, text);
@@ -634,7 +627,8 @@ static struct rocksdb_engine *rocksdb_engine_create(const struct engine_rocksdb_
         free(rocksdb);
         return NULL;
     }
-    rocksdb->engine.table = &rocksdb_table;
+    rocksdb->engine =
+        (struct engine){.table = &rocksdb_table, .is_encrypted = options->keys != NULL};
     rocksdb->mark.fd = -1;
     rocksdb->dates_commits = options->log_kept_s > 0;
     snprintf(rocksdb->directory, sizeof(rocksdb->directory), "%s", options->directory);

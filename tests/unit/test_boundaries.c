@@ -106,10 +106,10 @@ static void a_damaged_range_is_told_by_the_first_32_bytes_of_its_keys(void **sta
 {
     (void)state;
     const uint8_t key[33] = {0x1f, 0xa0, [31] = 0xc3, [32] = 0xee};
-    char text[DAMAGE_RANGE_BYTES];
-    damage_range_text(slice_of(key, 2), slice_of(key, sizeof key), text);
-    assert_string_equal(text, "keys 1fa0 to 1fa00000000000000000000000000000"
-                              "000000000000000000000000000000c3");
+    char text[DAMAGE_TEXT_MAX_BYTES];
+    damage_say("rot", slice_of(key, 2), slice_of(key, sizeof key), false, text);
+    assert_string_equal(text, "rot (keys 1fa0 to 1fa00000000000000000000000000000"
+                              "000000000000000000000000000000c3)");
 }
 
 static bool progress_note(void *context, uint32_t permille, const struct check_result *so_far)

@@ -370,15 +370,6 @@ static void snapshots_leave_no_files_open(void **state)
     assert_int_equal(files_open(), after_first);
 }
 
-static void a_range_is_told_by_its_keys(void **state)
-{
-    (void)state;
-    static const uint8_t keys[] = {0x12, 0xab, 0x00, 0xfe};
-    char text[DAMAGE_RANGE_BYTES];
-    damage_range_text(slice_of(keys, 3), slice_of(keys + 3, 1), text);
-    assert_string_equal(text, "keys 12ab00 to fe");
-}
-
 /* ---- writing it anew ---- */
 
 static enum columba_error salvage_into(struct engine *fresh, struct salvaged *out_salvaged)
@@ -443,7 +434,6 @@ int main(void)
         TEST(rows_written_after_the_damage_are_read),
         TEST(a_check_names_every_damaged_place_and_reads_the_rest),
         TEST(a_check_tells_how_far_it_is),
-        TEST(a_range_is_told_by_its_keys),
         TEST(snapshots_leave_no_files_open),
         TEST(a_snapshot_is_a_store_that_can_be_checked),
         TEST(all_that_can_be_read_is_salvaged_and_durable),

@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 
 #include "engine_disk.h"
+#include "node/store/check.h"
 #include "node/store/file_cipher.h"
 
 #define WORD "heron"
@@ -207,6 +208,30 @@ static void rot_is_damage_in_a_header_as_behind_it(void **state)
     assert_int_equal(open_engine(&engine), ERR_CORRUPT);
 }
 
+static void told_without_keys(void *context, const char *said)
+{
+    (void)context;
+    assert_null(strstr(said, "(keys "));
+}
+
+/* It is told in the node's log, which is plain. */
+static void damage_is_told_without_the_keys_of_rows(void **state)
+{
+    (void)state;
+    const struct check_watch watch = {.damaged = told_without_keys};
+    struct check_result result;
+    store_make(&old_key);
+    bit_flip(path_of("*.sst"), FILE_HEADER_BYTES + ROWS * VALUE_BYTES / 2);
+    struct engine *engine = opened();
+    struct engine_batch *batch = engine->table->batch_create(engine);
+    engine->table->batch_merge(batch, slice_of_text(WORD), slice_of_text("no row"));
+    assert_int_equal(engine->table->commit(engine, batch, true), COLUMBA_OK);
+    engine->table->batch_destroy(batch);
+    assert_int_equal(check_store(engine, &watch, &result), COLUMBA_OK);
+    assert_int_equal(result.damaged, 2);
+    engine->table->close(engine);
+}
+
 static void what_power_loss_leaves_of_logs_is_no_damage(void **state)
 {
     (void)state;
@@ -244,6 +269,7 @@ int main(void)
         TEST(a_plain_store_comes_under_a_key_and_then_under_the_next),
         TEST(without_its_key_a_store_is_refused_and_left_alone),
         TEST(rot_is_damage_in_a_header_as_behind_it),
+        TEST(damage_is_told_without_the_keys_of_rows),
         TEST(what_power_loss_leaves_of_logs_is_no_damage),
         TEST(a_file_that_was_there_is_not_written_to),
     };
