@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <sodium.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/wait.h>
 
 #include "base/data_keys.h"
@@ -63,6 +64,8 @@ bool key_source_read(struct config *config, char *out_text)
     if (keys != NULL && (*path != '\0' ? file_read(path, keys, problem)
                                        : command_read(config->data_key_command, keys, problem))) {
         config->data_keys = keys;
+        /* A core file would have the memtables and the cache in it, in the plain. */
+        (void)setrlimit(RLIMIT_CORE, &(const struct rlimit){0, 0});
         return true;
     }
     sodium_free(keys);

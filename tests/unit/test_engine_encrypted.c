@@ -7,6 +7,7 @@
 #include "engine_disk.h"
 #include "node/store/check.h"
 #include "node/store/file_cipher.h"
+#include "node/store/store_files.h"
 
 #define WORD "heron"
 #define ROWS 300u
@@ -260,6 +261,60 @@ static void a_file_that_was_there_is_not_written_to(void **state)
     assert_false(file_cipher_encrypt(&cipher, UINT32_MAX, slice_of_text("more"), bytes));
 }
 
+struct stream {
+    uint8_t nonce[FILE_NONCE_BYTES];
+    size_t size;
+    uint8_t *stored;
+};
+static struct stream streams[64];
+static unsigned stream_count;
+
+/* Whatever was ever seen under one nonce is one text, or a beginning of it. */
+static bool stream_note(void *context, const char *path)
+{
+    (void)context;
+    struct stream seen = {.stored = malloc(2 * MIB)};
+    FILE *file = fopen(path, "r");
+    seen.size = fread(seen.stored, 1, 2 * MIB, file);
+    fclose(file);
+    const struct file_header header = file_header_decode(slice_of(seen.stored, seen.size));
+    assert_int_not_equal(header.kind, FILE_PLAIN);
+    memcpy(seen.nonce, header.nonce, sizeof seen.nonce);
+    for (unsigned i = 0; i < stream_count && header.kind == FILE_ENCRYPTED; i++) {
+        size_t both = streams[i].size < seen.size ? streams[i].size : seen.size;
+        assert_true(memcmp(streams[i].nonce, seen.nonce, sizeof seen.nonce) != 0 ||
+                    memcmp(streams[i].stored, seen.stored, both) == 0);
+    }
+    assert_true(stream_count < sizeof streams / sizeof *streams);
+    streams[stream_count++] = seen;
+    return true;
+}
+
+/* The end of a log is torn off, as by a power loss: a thief may have it from a copy of the disk. */
+static void no_stream_is_used_twice_where_logs_are_torn_and_stores_opened_again(void **state)
+{
+    (void)state;
+    struct stat status;
+    engine_keys = &old_key;
+    for (unsigned i = 0; i < 3; i++) {
+        struct engine *engine = opened();
+        put_rows(engine, i * ROWS);
+        struct engine_batch *batch = engine->table->batch_create(engine);
+        engine->table->batch_put(batch, slice_of_text("not synced"), slice_of(&i, sizeof i));
+        assert_int_equal(engine->table->commit(engine, batch, false), COLUMBA_OK);
+        engine->table->batch_destroy(batch);
+        engine->table->close(engine);
+        assert_true(store_files_each(directory, stream_note, NULL));
+        assert_int_equal(stat(path_of("*.log"), &status), 0);
+        assert_int_equal(truncate(path_of("*.log"), status.st_size - 10), 0);
+    }
+    must_have(opened(), 3 * ROWS);
+    assert_true(store_files_each(directory, stream_note, NULL));
+    while (stream_count > 0) {
+        free(streams[--stream_count].stored);
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, make_directory, remove_directory)
 
 int main(void)
@@ -272,6 +327,7 @@ int main(void)
         TEST(damage_is_told_without_the_keys_of_rows),
         TEST(what_power_loss_leaves_of_logs_is_no_damage),
         TEST(a_file_that_was_there_is_not_written_to),
+        TEST(no_stream_is_used_twice_where_logs_are_torn_and_stores_opened_again),
     };
     return sodium_init() < 0 ? 1 : cmocka_run_group_tests(tests, NULL, NULL);
 }
