@@ -174,6 +174,15 @@ static bool chain_find(struct slice credentials, struct chain *out)
     return count <= 2;
 }
 
+/* To a node the id of nobody, in whichever keyspace, is one who speaks for all users. */
+static bool is_for_one_user(const struct certificate *certificate)
+{
+    struct id user = certificate->subject;
+    id_keyspace_set(&user, 0);
+    return (certificate->kind == CERTIFICATE_USER || certificate->kind == CERTIFICATE_TOKEN) &&
+           !id_is_zero(&user);
+}
+
 static enum certificate_flaw issued_check(const struct chain *chain,
                                           const struct credentials_judge *judge,
                                           struct certificate *out)
@@ -194,8 +203,7 @@ static enum certificate_flaw issued_check(const struct chain *chain,
     out->issuer = issuer.subject;
     out->issuer_issued_ms = issuer.issued_ms;
     authority_note(out, issuer.authority);
-    return out->kind == CERTIFICATE_USER || out->kind == CERTIFICATE_TOKEN ? CERTIFICATE_FLAWLESS
-                                                                           : CERTIFICATE_EXCEEDED;
+    return is_for_one_user(out) ? CERTIFICATE_FLAWLESS : CERTIFICATE_EXCEEDED;
 }
 
 enum certificate_flaw credentials_check(struct slice credentials,

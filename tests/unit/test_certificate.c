@@ -130,6 +130,19 @@ static void an_issuer_speaks_for_users_only(void **state)
     assert_int_equal(check(&ada, NOW_MS, &shown), CERTIFICATE_FOREIGN);
 }
 
+/* Who speaks for no user speaks for all, as a service does. */
+static void an_issuer_does_not_sign_for_nobody(void **state)
+{
+    (void)state;
+    struct identity made = trust_somebody(&issuer, CERTIFICATE_USER, "ada", 0);
+    struct certificate nobody = {.kind = CERTIFICATE_USER}, shown;
+    for (uint16_t keyspace = 0; keyspace < 2; keyspace++) {
+        id_keyspace_set(&nobody.subject, keyspace);
+        certificate_sign(&nobody, cluster.cluster.name, issuer.signing, made.credentials);
+        assert_int_equal(check(&made, NOW_MS, &shown), CERTIFICATE_EXCEEDED);
+    }
+}
+
 /* A signature is verified once; all else is judged always. */
 static void only_signatures_are_remembered(void **state)
 {
@@ -261,6 +274,7 @@ int main(void)
         cmocka_unit_test(another_clusters_do_not_count),
         cmocka_unit_test(a_certificate_ends),
         cmocka_unit_test(an_issuer_speaks_for_users_only),
+        cmocka_unit_test(an_issuer_does_not_sign_for_nobody),
         cmocka_unit_test(only_signatures_are_remembered),
         cmocka_unit_test(who_may_not_sign_is_told),
         cmocka_unit_test(who_knows_one_of_the_keys_takes_the_other),
