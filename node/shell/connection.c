@@ -538,8 +538,12 @@ void connections_close(struct node *node)
     }
 }
 
-static enum peer_role role_of(enum connection_state state)
+static enum peer_role role_of(const struct connection *connection)
 {
+    enum connection_state state = connection->state;
+    if (!id_is_zero(&connection->newcomer)) {
+        return ROLE_NEWCOMER;
+    }
     return state == CONNECTION_NODE            ? ROLE_NODE
            : state == CONNECTION_ADMINISTRATOR ? ROLE_ADMINISTRATOR
                                                : ROLE_CLIENT;
@@ -550,10 +554,9 @@ void connections_review(struct node *node)
     list_for_each_safe(at, &node->connections.all)
     {
         struct connection *connection = container_of(at, struct connection, link);
-        const char *flaw =
-            connection->state == CONNECTION_HANDSHAKE
-                ? NULL /* still to be asked */
-                : passport_flaw(node, &connection->stream, role_of(connection->state));
+        const char *flaw = connection->state == CONNECTION_HANDSHAKE
+                               ? NULL /* still to be asked */
+                               : passport_flaw(node, &connection->stream, role_of(connection));
         if (flaw != NULL) {
             node->counters.channels_refused++;
             connection_refuse(connection, 0, ERR_UNTRUSTED, flaw);

@@ -106,9 +106,6 @@ static uint16_t hello_node(struct connection *connection, uint64_t asked_id,
     } else if (connection->stream.channel == NULL && !comes_from(connection, index)) {
         stranger_refuse(connection, asked_id, STRANGER_ELSEWHERE, hello);
         index = TOPOLOGY_NODE_NONE;
-    } else if (!passport_shows(node, &connection->stream, &hello->host_id)) {
-        stranger_refuse(connection, asked_id, STRANGER_UNPROVEN, hello);
-        index = TOPOLOGY_NODE_NONE;
     }
     return index;
 }
@@ -149,19 +146,21 @@ static bool hello_check(struct connection *connection, uint64_t asked_id,
         hello_refuse(connection, asked_id, ERR_PROTOCOL_VERSION, text);
         return false;
     }
+    /* Who is nobody is not even told the cluster's name. */
+    const char *flaw =
+        passport_flaw(connection->node, &connection->stream, (enum peer_role)hello->role);
+    if (flaw != NULL) {
+        connection->node->counters.channels_refused++;
+        connection_refuse(connection, asked_id, ERR_UNTRUSTED, flaw);
+        return false;
+    }
     if (!hello_cluster_is_right(connection->node, hello)) {
         snprintf(text, sizeof text, "this node belongs to the cluster %s",
                  (const char *)connection->node->topology->cluster_name.data);
         hello_refuse(connection, asked_id, ERR_WRONG_CLUSTER, text);
         return false;
     }
-    const char *flaw =
-        passport_flaw(connection->node, &connection->stream, (enum peer_role)hello->role);
-    if (flaw != NULL) {
-        connection->node->counters.channels_refused++;
-        connection_refuse(connection, asked_id, ERR_UNTRUSTED, flaw);
-    }
-    return flaw == NULL;
+    return true;
 }
 
 static const struct topology_keyspace *keyspace_of(const struct connection *connection)
@@ -198,6 +197,10 @@ static void settle_node(struct connection *connection, uint64_t asked_id,
                         const struct message_hello *hello)
 {
     struct node *node = connection->node;
+    if (!passport_shows(node, &connection->stream, &hello->host_id)) {
+        stranger_refuse(connection, asked_id, STRANGER_UNPROVEN, hello);
+        return;
+    }
     if (topology_has_left(node->topology, &hello->host_id)) {
         leaver_tell(connection, asked_id);
         return;

@@ -233,6 +233,28 @@ static bool is_client(enum certificate_kind kind)
            kind == CERTIFICATE_OPERATOR || kind == CERTIFICATE_TOKEN;
 }
 
+/* The role is a number from the other side. Every one needs a certificate, also one that means
+ * nothing here: who gives it is served as a client. */
+static const char *role_flaw(enum peer_role role, enum certificate_kind kind)
+{
+    switch (role) {
+    case ROLE_NODE:
+    case ROLE_NEWCOMER:
+        return kind == CERTIFICATE_NODE
+                   ? NULL
+                   : "who greets as a node needs an identity that `columbactl keys node` has made";
+    case ROLE_ADMINISTRATOR:
+        return kind == CERTIFICATE_OPERATOR ? NULL
+                                            : "only operators administer nodes: give an identity "
+                                              "that `columbactl keys operator` has made";
+    default:
+        return is_client(kind)
+                   ? NULL
+                   : "this node answers users, services and operators: give an identity "
+                     "that `columbactl keys user` or the like has made";
+    }
+}
+
 const char *passport_flaw(const struct node *node, const struct stream *stream, enum peer_role role)
 {
     const struct channel *channel = stream->channel;
@@ -248,22 +270,17 @@ const char *passport_flaw(const struct node *node, const struct stream *stream, 
     if (is_outlived(node, &channel->other)) {
         return certificate_flaw_text(CERTIFICATE_OUTLIVED);
     }
-    if (role == ROLE_ADMINISTRATOR && channel->other.kind != CERTIFICATE_OPERATOR) {
-        return "only operators administer nodes: give an identity that `columbactl keys operator` "
-               "has made";
-    }
-    if (role == ROLE_CLIENT && !is_client(channel->other.kind)) {
-        return "this node answers users, services and operators: give an identity that `columbactl "
-               "keys user` or the like has made";
-    }
-    return NULL;
+    return role_flaw(role, channel->other.kind);
 }
 
 bool passport_may(const struct stream *stream, const struct message *request)
 {
     const struct channel *channel = stream->channel;
-    if (channel == NULL || channel->other.kind != CERTIFICATE_TOKEN) {
+    if (channel == NULL) {
         return true;
+    }
+    if (channel->other.kind != CERTIFICATE_TOKEN) {
+        return is_client(channel->other.kind);
     }
     const struct id ready = sharing_token_id(channel->other.key);
     return request->type == MESSAGE_REGISTER_CHANGE && request->register_change.takes &&

@@ -172,7 +172,14 @@ static void peer_welcomed(struct peer *peer)
 static void welcome_handle(struct peer *peer, const struct message *message)
 {
     struct node *node = peer->node;
+    const struct id *host = &node->topology->nodes[peer->index].host_id;
     char text[NAME_MAX_BYTES];
+    /* Before a word is believed: a refusal can make this node stop. */
+    if (!passport_shows(node, &peer->stream, host)) {
+        peer_lost(peer, "who answers at its address has no certificate as that node, or one that "
+                        "has expired or was revoked");
+        return;
+    }
     if (message->type == MESSAGE_STATUS) {
         snprintf(text, sizeof text, "it refused the greeting: %.*s",
                  (int)(message->status.text.size < 400 ? message->status.text.size : 400),
@@ -183,13 +190,8 @@ static void welcome_handle(struct peer *peer, const struct message *message)
         }
         return;
     }
-    if (message->type != MESSAGE_WELCOME ||
-        !id_equal(&message->welcome.host_id, &node->topology->nodes[peer->index].host_id)) {
+    if (message->type != MESSAGE_WELCOME || !id_equal(&message->welcome.host_id, host)) {
         peer_lost(peer, "another node answers at its address: check the list of nodes");
-        return;
-    }
-    if (!passport_shows(node, &peer->stream, &message->welcome.host_id)) {
-        peer_lost(peer, "its certificate is not that of this node, or has expired");
         return;
     }
     const struct data_identity told = {.id = message->welcome.directory_id,

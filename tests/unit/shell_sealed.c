@@ -24,11 +24,16 @@ bool sealed_is_on(void)
     return getenv("COLUMBA_TEST_SEALED") != NULL;
 }
 
+struct identity sealed_node(const char *name)
+{
+    struct identity cluster = trust_cluster(1);
+    return trust_somebody(&cluster, CERTIFICATE_NODE, name, 0);
+}
+
 void sealed_node_make(const char *name, const char *path)
 {
     char text[IDENTITY_FILE_MAX_BYTES];
-    struct identity cluster = trust_cluster(1);
-    struct identity node = trust_somebody(&cluster, CERTIFICATE_NODE, name, 0);
+    struct identity node = sealed_node(name);
     FILE *file = fopen(path, "w");
     assert_non_null(file);
     identity_format(&node, name, text);
@@ -113,6 +118,20 @@ struct sealed *sealed_begin_with(int socket, struct channel_setup setup)
 struct sealed *sealed_begin(int socket, const struct identity *identity)
 {
     return sealed_begin_with(socket, (struct channel_setup){.identity = identity});
+}
+
+struct sealed *sealed_answer(int socket, const struct identity *identity)
+{
+    struct sealed *sealed = calloc(1, sizeof *sealed);
+    uint8_t fresh[NOISE_KEY_BYTES], record[CHANNEL_RECORD_MAX_BYTES];
+    const struct channel_setup setup = {.identity = identity, .fresh_secret = fresh};
+    assert_non_null(sealed);
+    randombytes_buf(fresh, sizeof fresh);
+    size_t size = channel_begin(&sealed->channel, &setup, record);
+    while (!sealed->channel.is_open) {
+        assert_true(greeting_pass(sealed, socket, record, &size));
+    }
+    return sealed;
 }
 
 enum noise_pattern sealed_pattern(const struct sealed *sealed)

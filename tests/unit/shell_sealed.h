@@ -15,7 +15,8 @@
 struct sealed;
 
 bool sealed_is_on(void);
-/* Writes the identity of a node into the file. */
+struct identity sealed_node(const char *name);
+/* Writes it into the file. */
 void sealed_node_make(const char *name, const char *path);
 
 /* The operator that clients are. */
@@ -24,6 +25,8 @@ struct identity sealed_tester(void);
 struct sealed *sealed_begin(int socket, const struct identity *identity);
 /* The same, of one who remembers; `setup` needs no fresh secret. */
 struct sealed *sealed_begin_with(int socket, struct channel_setup setup);
+/* The end that was called, which has met nobody. */
+struct sealed *sealed_answer(int socket, const struct identity *identity);
 enum noise_pattern sealed_pattern(const struct sealed *sealed);
 /* What it has sent, as far as the first few hundred bytes go. */
 struct slice sealed_recording(const struct sealed *sealed);

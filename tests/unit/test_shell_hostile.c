@@ -16,6 +16,7 @@
 #include "proto/content.h"
 #include "ring/token.h"
 #include "tests/unit/shell_cluster.h"
+#include "tests/unit/shell_sealed.h"
 
 static struct shell_cluster cluster;
 
@@ -192,6 +193,21 @@ static void greeting_refused(const struct message *hello, enum columba_error err
     shell_client_close(&client);
 }
 
+/* With its certificate, where there are any. */
+static void node_refused(const char *name, const char *text)
+{
+    struct shell_client client;
+    const struct identity identity = sealed_node(name);
+    struct message hello = hello_of(PROTOCOL_VERSION_MIN, PROTOCOL_VERSION_MAX, "test");
+    hello.hello.role = ROLE_NODE;
+    hello.hello.host_id = id_of_name(ID_HOST, slice_of_text(name));
+    shell_client_open_plainly(&client, port());
+    client.sealed = sealed_is_on() ? sealed_begin(client.socket, &identity) : NULL;
+    shell_client_send(&client, &hello, 1);
+    ends_with(&client, ERR_WRONG_CLUSTER, text);
+    shell_client_close(&client);
+}
+
 static void a_greeting_that_does_not_fit_says_what_would(void **state)
 {
     (void)state;
@@ -203,13 +219,8 @@ static void a_greeting_that_does_not_fit_says_what_would(void **state)
     greeting_refused(&newer, ERR_PROTOCOL_VERSION, said);
     struct message elsewhere = hello_of(PROTOCOL_VERSION_MIN, PROTOCOL_VERSION_MAX, "production");
     greeting_refused(&elsewhere, ERR_WRONG_CLUSTER, "belongs to the cluster test");
-    struct message stranger = hello_of(PROTOCOL_VERSION_MIN, PROTOCOL_VERSION_MAX, "test");
-    stranger.hello.role = ROLE_NODE;
-    greeting_refused(&stranger, ERR_WRONG_CLUSTER, "not in the receiver's list of nodes");
-    struct message namesake = hello_of(PROTOCOL_VERSION_MIN, PROTOCOL_VERSION_MAX, "test");
-    namesake.hello.role = ROLE_NODE;
-    namesake.hello.host_id = id_of_name(ID_HOST, slice_of_text("node0"));
-    greeting_refused(&namesake, ERR_WRONG_CLUSTER, "node_name");
+    node_refused("stranger", "not in the receiver's list of nodes");
+    node_refused("node0", "node_name");
 }
 
 static void whoever_does_not_greet_first_is_refused(void **state)

@@ -91,18 +91,79 @@ static void only_operators_administer(void **state)
     shell_client_close(&client);
 }
 
-static void who_shows_nothing_is_not_answered(void **state)
+/* Whether it is let in, as node 1 where the role asks for a node. Who is not hears nothing of the
+ * cluster. */
+static bool is_let_in(const struct identity *identity, uint32_t role)
 {
-    (void)state;
-    struct identity node = trust_somebody(&signer, CERTIFICATE_NODE, "node1", 0);
-    struct identity nobodies[] = {trust_anybody(&signer), node};
-    for (unsigned i = 0; i < 2; i++) {
-        struct shell_client client;
-        assert_true(connect_as(&client, &nobodies[i]));
-        struct message answer = greet(&client, ROLE_CLIENT, 0);
-        answer_is(&answer, ERR_UNTRUSTED, "keys user");
+    struct shell_client client;
+    struct message hello = shell_hello(ROLE_NODE, 1);
+    hello.hello.role = role;
+    assert_true(connect_as(&client, identity));
+    struct message answer = shell_client_ask(&client, &hello);
+    bool is_welcome = answer.type == MESSAGE_WELCOME;
+    shell_client_close(&client);
+    if (!is_welcome) {
+        hello.hello.cluster_name = slice_of_text("a guess");
+        assert_true(connect_as(&client, identity));
+        answer = shell_client_ask(&client, &hello);
+        answer_is(&answer, ERR_UNTRUSTED, "columbactl keys");
         shell_client_close(&client);
     }
+    return is_welcome;
+}
+
+/* A role is a number that the caller chooses: one that means nothing is a client's. */
+static void every_role_needs_its_certificate(void **state)
+{
+    (void)state;
+    static const uint32_t roles[] = {ROLE_CLIENT, ROLE_NODE, ROLE_ADMINISTRATOR, ROLE_NEWCOMER,
+                                     0,           5,         UINT32_MAX};
+    static const struct {
+        enum certificate_kind kind;
+        const char *is_let_in; /* in each of the roles */
+    } callers[] = {
+        {CERTIFICATE_NONE, "-------"},    {CERTIFICATE_NODE, "-+-+---"},
+        {CERTIFICATE_USER, "+---+++"},    {CERTIFICATE_TOKEN, "+---+++"},
+        {CERTIFICATE_SERVICE, "+---+++"}, {CERTIFICATE_OPERATOR, "+-+-+++"},
+    };
+    for (unsigned i = 0; i < sizeof callers / sizeof *callers; i++) {
+        enum certificate_kind kind = callers[i].kind;
+        struct identity identity = kind == CERTIFICATE_NONE
+                                       ? trust_anybody(&signer)
+                                       : trust_somebody(&signer, kind, "node1", 0);
+        char found[sizeof roles / sizeof *roles + 1] = "";
+        for (unsigned k = 0; k < sizeof roles / sizeof *roles; k++) {
+            found[k] = is_let_in(&identity, roles[k]) ? '+' : '-';
+        }
+        assert_string_equal(found, callers[i].is_let_in);
+    }
+}
+
+/* The cluster's public key is all it takes to shake hands at a node's address. A node that believed
+ * this answer would stop. */
+static void who_answers_for_a_node_without_its_certificate_is_not_believed(void **state)
+{
+    (void)state;
+    const struct identity impostors[] = {trust_anybody(&signer),
+                                         trust_somebody(&signer, CERTIFICATE_USER, "node1", 0),
+                                         trust_somebody(&signer, CERTIFICATE_NODE, "node7", 0)};
+    const struct message wiped = {.type = MESSAGE_STATUS, .status = {.error = ERR_WIPED}};
+    shell_cluster_stop(&cluster);
+    shell_cluster_start_first(&cluster, 2, 1, "");
+    int listening = shell_socket_bound(INADDR_LOOPBACK, cluster.nodes[1].port);
+    assert_int_equal(listen(listening, 8), 0);
+    for (unsigned i = 0; i < sizeof impostors / sizeof *impostors; i++) {
+        struct shell_client client;
+        struct message said;
+        shell_client_adopt(&client, accept(listening, NULL, NULL));
+        client.sealed = sealed_answer(client.socket, &impostors[i]);
+        assert_true(shell_client_receive(&client, &said, NULL));
+        shell_client_send(&client, &wiped, 0);
+        assert_false(shell_client_receive(&client, &said, NULL));
+        shell_client_close(&client);
+        assert_int_equal(shell_counter(cluster.nodes[0].port, "peer_connects"), 0);
+    }
+    close(listening);
 }
 
 /* ---- who may ask what ---- */
@@ -250,13 +311,12 @@ static void a_node_has_to_show_its_own_certificate(void **state)
 {
     (void)state;
     struct shell_client client;
-    struct identity tester = sealed_tester();
     struct identity node1 = trust_somebody(&signer, CERTIFICATE_NODE, "node1", 0);
-    struct identity node2 = trust_somebody(&signer, CERTIFICATE_NODE, "node2", 0);
-    const struct identity *wrong[] = {&tester, &node2};
-    for (unsigned i = 0; i < 2; i++) {
-        assert_true(connect_as(&client, wrong[i]));
-        struct message answer = greet(&client, ROLE_NODE, 1);
+    struct identity node7 = trust_somebody(&signer, CERTIFICATE_NODE, "node7", 0);
+    /* Before it hears whether that is this node, another one, none, or one that has left. */
+    for (unsigned index = 0; index < 3; index++) {
+        assert_true(connect_as(&client, &node7));
+        struct message answer = greet(&client, ROLE_NODE, index);
         answer_is(&answer, ERR_WRONG_CLUSTER, "without that node's certificate");
         shell_client_close(&client);
     }
@@ -387,7 +447,7 @@ static void file_write(const char *path, const char *text)
 static void who_is_revoked_goes_at_once(void **state)
 {
     (void)state;
-    struct shell_client client;
+    struct shell_client client, joining;
     struct message answer;
     char path[] = "/tmp/columba-revoked-XXXXXX", option[128];
     const struct message ping = {.type = MESSAGE_PING, .ping = {.token = 1}};
@@ -397,11 +457,18 @@ static void who_is_revoked_goes_at_once(void **state)
     shell_cluster_stop(&cluster);
     shell_cluster_start(&cluster, 1, option);
     assert_int_equal(ask_as(CERTIFICATE_SERVICE, "app", &ping, &client).type, MESSAGE_PING);
+    struct identity newcomer = trust_somebody(&signer, CERTIFICATE_NODE, "node1", 0);
+    struct message hello = shell_hello(ROLE_NODE, 1);
+    hello.hello.role = ROLE_NEWCOMER;
+    assert_true(connect_as(&joining, &newcomer));
+    assert_int_equal(shell_client_ask(&joining, &hello).type, MESSAGE_WELCOME);
     file_write(path, "service app 1001\n");
     assert_true(shell_client_receive(&client, &answer, NULL));
     answer_is(&answer, ERR_UNTRUSTED, "was revoked");
     assert_false(shell_client_receive(&client, &answer, NULL));
     shell_client_close(&client);
+    assert_int_equal(shell_client_ask(&joining, &ping).type, MESSAGE_PING); /* others stay */
+    shell_client_close(&joining);
     file_write(path, "service app 1000\nno line\n"); /* the old list stays */
     usleep(200000);
     assert_true(connect_as(&client, &app));
@@ -619,7 +686,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(who_speaks_plainly_is_told_so),
         cmocka_unit_test(only_operators_administer),
-        cmocka_unit_test(who_shows_nothing_is_not_answered),
+        cmocka_unit_test(every_role_needs_its_certificate),
         cmocka_unit_test(every_request_as_everybody),
         cmocka_unit_test(the_page_says_who_may_ask_what),
         cmocka_unit_test(a_node_has_to_show_its_own_certificate),
@@ -629,7 +696,9 @@ int main(void)
         cmocka_unit_test(silence_behind_the_handshake_ends_in_time),
         cmocka_unit_test(a_node_does_not_start_as_another),
         cmocka_unit_test(a_contact_that_dies_does_not_end_a_join),
-        cmocka_unit_test(a_user_reads_only_where_it_is_a_member), /* another cluster from here on */
+        /* Other clusters from here on. */
+        cmocka_unit_test(who_answers_for_a_node_without_its_certificate_is_not_believed),
+        cmocka_unit_test(a_user_reads_only_where_it_is_a_member),
         cmocka_unit_test(a_token_is_good_for_one_thing),
         cmocka_unit_test(who_did_what_is_written_down),
         cmocka_unit_test(who_is_revoked_goes_at_once),
