@@ -89,10 +89,12 @@ static size_t count_records(struct reader reader)
     return count;
 }
 
-/* A group that came from elsewhere moves into its storage. */
-static enum mls_error move_in(struct mls_group *group, struct mls_storage *storage)
+enum mls_error mls_group_move_in(struct mls_group *group, struct mls_storage *storage)
 {
     struct mls_outcome outcome = {.call = MLS_CALL_LOAD};
+    if (group->storage != NULL) {
+        return MLS_ERR_ARGUMENT;
+    }
     group->storage = storage;
     return mls_group_store_all(group, &outcome);
 }
@@ -125,7 +127,7 @@ enum mls_error mls_group_load(struct mls_identity *identity, struct slice blob,
         ended ? mls_group_restore(identity, records, count, NULL, &group) : MLS_ERR_STATE_MALFORMED;
     memory_release(memory, records);
     if (error == MLS_OK) {
-        error = move_in(group, storage);
+        error = mls_group_move_in(group, storage);
     }
     if (error != MLS_OK) {
         mls_group_destroy(group);

@@ -645,7 +645,11 @@ enum mls_error MLS_MUST_CHECK mls_group_save(const struct mls_group *group, stru
  * then, in place of what was in it. */
 enum mls_error MLS_MUST_CHECK mls_group_load(struct mls_identity *identity, struct slice blob,
                                              struct mls_storage *storage, struct mls_group **out);
-/* The same from the records of a storage, in any order. It is not written. */
+/* Gives a storage to a group that has none, as saving and loading it would, without that work.
+ * ARGUMENT: it has one. After another error it is to be destroyed. */
+enum mls_error MLS_MUST_CHECK mls_group_move_in(struct mls_group *group,
+                                                struct mls_storage *storage);
+/* A group from the records of a storage, in any order. It is not written. */
 enum mls_error MLS_MUST_CHECK mls_group_restore(struct mls_identity *identity,
                                                 const struct mls_record *records,
                                                 size_t record_count, struct mls_storage *storage,

@@ -416,7 +416,7 @@ static void committed_told(struct device *device, const struct answer *answer)
 #endif
     if (has_won) {
         if (trail_merge(device, MLS_STAGED_OWN) &&
-            (device->draft == NULL || file_group_adopt(device, group))) {
+            (device->draft == NULL || file_group_adopt(device, &device->draft->mls))) {
             commit_won(device);
         }
         return;

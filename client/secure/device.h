@@ -493,8 +493,8 @@ bool file_open(struct device *device, const struct file_secret *secret,
  * read, and the task has failed. */
 bool file_group(struct device *device);
 /* Puts a group that has no storage yet into the file, in place of what the conversation had there;
- * device->group is a copy of it. False: the task has failed. */
-bool file_group_adopt(struct device *device, struct mls_group *mls);
+ * it becomes device->group, and *mls NULL. False: the task has failed; *mls is NULL or the caller's. */
+bool file_group_adopt(struct device *device, struct mls_group **mls);
 /* `number` 0: it is not in the file. NULL: the task has failed. */
 struct member_group *member_group_new(struct device *device, int64_t number);
 /* The epoch that device->group was in when all that had come was read last. */

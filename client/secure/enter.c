@@ -103,7 +103,7 @@ static void changes_look(struct device *device);
 static void return_told(struct device *device, const struct answer *answer)
 {
     if (answer->value->was_changed) {
-        if (file_group_adopt(device, device->draft->mls)) {
+        if (file_group_adopt(device, &device->draft->mls)) {
             draft_drop(device);
             device->returned(device);
         }

@@ -368,11 +368,11 @@ struct member_group *member_group_new(struct device *device, int64_t number)
     return group;
 }
 
-/* What there was of the conversation's group goes. */
+/* What there was of the conversation's group goes. The disk has that with the new one's records. */
 static int64_t place_make(struct device *device)
 {
     struct database *database = &device->database;
-    database_begin(database, DATABASE_MAKE_SURE);
+    database_begin(database, DATABASE_WRITE);
     database_do(database,
                 "DELETE FROM records WHERE owner IN"
                 " (SELECT number FROM groups WHERE conversation = ?1)",
@@ -402,33 +402,27 @@ static struct member_group *group_loaded(struct device *device)
     return NULL;
 }
 
-bool file_group_adopt(struct device *device, struct mls_group *mls)
+bool file_group_adopt(struct device *device, struct mls_group **mls)
 {
-    struct mls_buffer blob;
-    if (!task_is_well(device, mls_group_save(mls, &blob), "keeping the group")) {
-        return false;
-    }
     struct member_group *before = group_loaded(device);
     if (before != NULL) {
         member_group_close(before);
     }
     device->group = NULL;
     int64_t number = place_make(device);
-    struct member_group *group = NULL;
     if (number == 0) {
         task_fail(device, device->database.error, "%s", device->database.text);
-    } else {
-        group = member_group_new(device, number);
+        return false;
     }
-    enum mls_error error = group == NULL ? MLS_OK
-                                         : mls_group_load(device->identity, mls_buffer_done(&blob),
-                                                          &group->storage, &group->mls);
-    mls_buffer_clear(&blob);
+    struct member_group *group = member_group_new(device, number);
     if (group == NULL) {
         return false;
     }
+    group->mls = *mls;
+    *mls = NULL;
+    enum mls_error error = mls_group_set_past_epochs(group->mls, MLS_PAST_EPOCHS_MAX);
     if (error == MLS_OK) {
-        error = mls_group_set_past_epochs(group->mls, MLS_PAST_EPOCHS_MAX);
+        error = mls_group_move_in(group->mls, &group->storage);
     }
     if (error != MLS_OK) {
         member_group_close(group);

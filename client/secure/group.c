@@ -44,7 +44,7 @@ static bool welcome_take(struct device *device, struct slice welcome)
         device->step.commit = slice_of(NULL, 0);
         memcpy(device->step.key, device->places[device->place].data, CHANGE_KEY_BYTES);
         is_taken = group_is_of(joined, &device->conversation) && trail_is_new(device, joined) &&
-                   file_group_adopt(device, joined);
+                   file_group_adopt(device, &joined);
         device->joined_by = slice_of(NULL, 0);
     }
     mls_group_destroy(joined);
