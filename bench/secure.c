@@ -135,16 +135,20 @@ static struct columba_future *add_begin(struct fleet_device *by, const char *con
 /* A device takes its welcome with the first message that it gets. */
 static void adds_measure(struct run *run, struct fleet_device *owner, const char *conversation)
 {
-    struct histogram added = {0}, read = {0}, cpu = {0};
+    struct histogram added = {0}, joined = {0}, read = {0}, cpu = {0};
     for (size_t i = 0; i < ADDS && !run->fleet.has_failed; i++) {
         struct fleet_device newcomer;
         phone_open(run, &newcomer, FLEET_READERS, "newcomer", i);
         fleet_listen(&newcomer);
         uint64_t began_us = load_now_us(), cpu_us = node_cpu_own_us();
         fleet_finish(&run->fleet, add_begin(owner, conversation, "newcomer", i), "adding");
-        histogram_add(&added, load_now_us() - began_us);
+        uint64_t add_us = load_now_us() - began_us;
         fleet_send(owner, conversation);
+        uint64_t sent_us = load_now_us();
         fleet_await(&newcomer, 1);
+        histogram_add(&added, add_us);
+        histogram_add(&joined,
+                      add_us + (newcomer.read_us > sent_us ? newcomer.read_us - sent_us : 0));
         histogram_add(&read, newcomer.read_us - began_us);
         histogram_add(&cpu, node_cpu_own_us() - cpu_us);
         fleet_close(&newcomer);
@@ -152,6 +156,7 @@ static void adds_measure(struct run *run, struct fleet_device *owner, const char
     figure(run, "add_ms", quantile_ms(&added, 0.5), "ms to add one to it, p50");
     figure(run, "add_read_ms", quantile_ms(&read, 0.5),
            "ms from that call until the newcomer has joined and read a message");
+    figure(run, "add_join_ms", quantile_ms(&joined, 0.5), "ms without the sending of that message");
     figure(run, "add_cpu_ms", quantile_ms(&cpu, 0.5), "ms of CPU, both devices");
 }
 
