@@ -74,6 +74,29 @@ static void who_speaks_plainly_is_told_so(void **state)
     shell_client_close(&client);
 }
 
+static void who_speaks_in_the_middle_of_the_handshake_is_refused_and_counted(void **state)
+{
+    (void)state;
+    struct shell_client client;
+    struct channel channel;
+    const struct identity tester = sealed_tester();
+    uint8_t fresh[NOISE_KEY_BYTES] = {1, 2}, record[CHANNEL_GREETING_MAX_BYTES];
+    const struct channel_setup setup = {
+        .identity = &tester, .is_initiator = true, .fresh_secret = fresh};
+    uint64_t before = shell_counter(cluster.nodes[0].port, "channels_refused");
+    shell_client_open_plainly(&client, cluster.nodes[0].port);
+    shell_client_write(&client, record, channel_begin(&channel, &setup, record));
+    assert_int_equal(recv(client.socket, record, CHANNEL_HEADER_BYTES, MSG_WAITALL | MSG_PEEK),
+                     CHANNEL_HEADER_BYTES);
+    size_t size = channel_record_bytes(slice_of(record, CHANNEL_HEADER_BYTES));
+    assert_int_equal(recv(client.socket, record, size, MSG_WAITALL), size);
+    struct message answer = greet(&client, ROLE_CLIENT, 0);
+    answer_is(&answer, ERR_UNTRUSTED, "encrypted connections only");
+    assert_false(shell_client_receive(&client, &answer, NULL));
+    shell_client_close(&client);
+    assert_int_equal(shell_counter(cluster.nodes[0].port, "channels_refused"), before + 1);
+}
+
 static void only_operators_administer(void **state)
 {
     (void)state;
@@ -685,6 +708,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(who_speaks_plainly_is_told_so),
+        cmocka_unit_test(who_speaks_in_the_middle_of_the_handshake_is_refused_and_counted),
         cmocka_unit_test(only_operators_administer),
         cmocka_unit_test(every_role_needs_its_certificate),
         cmocka_unit_test(every_request_as_everybody),
