@@ -317,6 +317,11 @@ const struct columba_secure_user *columba_future_secure_person(const struct colu
     return has_result(future, RESULT_PERSON) ? &future->result.person : NULL;
 }
 
+const struct columba_secure_group *columba_future_secure_group(const struct columba_future *future)
+{
+    return has_result(future, RESULT_GROUP) ? &future->result.group : NULL;
+}
+
 const struct columba_secure_file *columba_future_secure_file(const struct columba_future *future)
 {
     return has_result(future, RESULT_FILE) ? &future->result.file : NULL;

@@ -97,6 +97,7 @@ enum result_kind {
     RESULT_CONTACTS,
     RESULT_ROWS,
     RESULT_PERSON,
+    RESULT_GROUP,
     RESULT_FILE,
     RESULT_IDENTITY,
 };
@@ -143,6 +144,7 @@ struct columba_future {
         struct columba_contact_page contacts;
         struct columba_row_page rows;
         struct columba_secure_user person;
+        struct columba_secure_group group;
         struct columba_secure_file file;
     } result;
 };

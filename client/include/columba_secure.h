@@ -303,6 +303,26 @@ COLUMBA_API struct columba_future *columba_secure_verify(struct columba_secure *
                                                          const char *user, const char *digits,
                                                          const struct columba_call *call);
 
+/* Nodes that lie can show two halves of a conversation different changes of its group, or keep one
+ * from some devices: a removal, say. As long as they pass nothing between the halves no device can
+ * tell. Two members can, by telephone or side by side: all is well between them if they have the
+ * same digits. Where the epochs differ a change may have come in between: both ask again. */
+struct columba_secure_group {
+    uint64_t epoch;       /* how often the group has changed */
+    size_t device_count;  /* that read what this one sends */
+    const char *digits;   /* thirty */
+    uint64_t reserved[4]; /* for later versions */
+};
+
+/* After all changes that the nodes show. NOT_ALLOWED: there is no group yet, or this device is not
+ * in it; STALE_MEMBERS: its session has to be read first. */
+COLUMBA_API struct columba_future *columba_secure_compare(struct columba_secure *secure,
+                                                          const char *conversation,
+                                                          const struct columba_call *call);
+/* Of a columba_secure_compare that is done; NULL otherwise. */
+COLUMBA_API const struct columba_secure_group *columba_future_secure_group(
+    const struct columba_future *future);
+
 /* Lets another device of the user in, and then into all conversations in which this one is. Where
  * that is broken off any of the user's devices goes on with it. NOT_FOUND: no such device waits;
  * WRONG_KEY: it has other digits; NOT_ALLOWED: this device is none of the user's itself. */

@@ -493,7 +493,8 @@ bool file_open(struct device *device, const struct file_secret *secret,
  * read, and the task has failed. */
 bool file_group(struct device *device);
 /* Puts a group that has no storage yet into the file, in place of what the conversation had there;
- * it becomes device->group, and *mls NULL. False: the task has failed; *mls is NULL or the caller's. */
+ * it becomes device->group, and *mls NULL. False: the task has failed; *mls is NULL or the
+ * caller's. */
 bool file_group_adopt(struct device *device, struct mls_group **mls);
 /* `number` 0: it is not in the file. NULL: the task has failed. */
 struct member_group *member_group_new(struct device *device, int64_t number);
@@ -642,6 +643,10 @@ void group_find(struct device *device, task_step found);
 /* Takes the commits that there are, up to an epoch. device->group may be another one then, or one
  * that has removed us. */
 void group_follow(struct device *device, uint64_t until, task_step followed);
+/* A task: finds the group and follows it to its end, but neither makes one nor comes back. */
+void group_look(struct device *device);
+/* When that is done: the same on all devices that have taken the same commits, and on no others. */
+void group_digits(const struct device *device, char out_digits[ROSTER_DIGITS_BYTES]);
 static inline bool group_is_ours(const struct device *device)
 {
     return device->group != NULL && mls_group_is_active(device->group->mls);

@@ -1,6 +1,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "base/assert.h"
 #include "base/bytes.h"
 #include "client/secure/device.h"
 
@@ -307,4 +308,38 @@ void group_follow(struct device *device, uint64_t until, task_step followed)
     device->until = until;
     device->followed = followed;
     follow_next(device);
+}
+
+/* ---- comparing ---- */
+
+static void head_found(struct device *device)
+{
+    if (!group_is_ours(device)) {
+        task_fail(device, ERR_NOT_ALLOWED, NOT_IN_TEXT);
+    } else if (mls_group_epoch(device->group->mls) >= device->until) {
+        task_fail(device, ERR_STALE_MEMBERS, READ_FIRST_TEXT);
+    } else {
+        task_finish(device);
+    }
+}
+
+static void found_to_compare(struct device *device)
+{
+    if (group_is_ours(device)) {
+        group_follow(device, file_read_epoch(device) + MLS_PAST_EPOCHS_MAX, head_found);
+    } else {
+        head_found(device);
+    }
+}
+
+void group_look(struct device *device)
+{
+    group_find(device, found_to_compare);
+}
+
+void group_digits(const struct device *device, char out_digits[ROSTER_DIGITS_BYTES])
+{
+    const struct slice authenticator = mls_group_authenticator(device->group->mls);
+    COLUMBA_ASSERT(authenticator.size >= ROSTER_HASH_BYTES);
+    roster_digits_make(authenticator.data, out_digits);
 }

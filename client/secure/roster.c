@@ -352,7 +352,7 @@ size_t roster_grow(const struct roster *roster, const struct roster_step *step, 
 /* ---- numbers ---- */
 
 /* Each group of the remainder of five bytes: as good as even. */
-static void digits_make(const uint8_t *hash, char *out)
+void roster_digits_make(const uint8_t *hash, char *out)
 {
     for (unsigned i = 0; i < DIGITS_GROUPS; i++) {
         uint64_t number = 0;
@@ -370,14 +370,14 @@ void roster_device_digits(struct slice user, struct slice name, struct slice key
     hash_of(slice_of_text(DEVICE_CONTEXT), user, hash);
     hash_of(slice_of(hash, sizeof hash), name, hash);
     hash_of(slice_of(hash, sizeof hash), key, hash);
-    digits_make(hash, out);
+    roster_digits_make(hash, out);
 }
 
 void roster_number(const struct roster *one, const struct roster *other, char *out)
 {
     char digits[2][ROSTER_DIGITS_BYTES];
-    digits_make(one->hash, digits[0]);
-    digits_make(other->hash, digits[1]);
+    roster_digits_make(one->hash, digits[0]);
+    roster_digits_make(other->hash, digits[1]);
     bool is_turned = strcmp(digits[0], digits[1]) > 0;
     snprintf(out, ROSTER_NUMBER_BYTES, "%s %s", digits[is_turned], digits[!is_turned]);
 }

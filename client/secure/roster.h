@@ -113,6 +113,8 @@ size_t roster_grow(const struct roster *roster, const struct roster_step *step, 
 
 /* Thirty digits in groups of five, and a NUL. */
 #define ROSTER_DIGITS_BYTES 36u
+/* Of a hash of ROSTER_HASH_BYTES. */
+void roster_digits_make(const uint8_t *hash, char *out);
 /* What a device that wants to be let in shows, and the one that lets it in is given. */
 void roster_device_digits(struct slice user, struct slice name, struct slice key, char *out);
 /* Of two users, whoever of them asks: sixty digits, those of both rosters. */

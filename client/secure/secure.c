@@ -724,3 +724,40 @@ struct columba_future *columba_secure_remove(struct columba_secure *secure,
 {
     return members_call(secure, members_remove, change, call);
 }
+
+static void group_told(struct task *task, const struct columba_error_info *error)
+{
+    struct job *job = container_of(task, struct job, task);
+    struct columba_future *future = job->future;
+    const struct device *device = job->secure->device;
+    if (future != NULL && error->code == COLUMBA_ERROR_OK) {
+        char *digits = call_allocate(future, ROSTER_DIGITS_BYTES, 1);
+        if (digits == NULL) {
+            job_free(job);
+            return;
+        }
+        group_digits(device, digits);
+        future->result_kind = RESULT_GROUP;
+        future->result.group = (struct columba_secure_group){
+            .epoch = mls_group_epoch(device->group->mls),
+            .device_count = mls_group_member_count(device->group->mls),
+            .digits = digits};
+    }
+    job_end(job, error);
+}
+
+struct columba_future *columba_secure_compare(struct columba_secure *secure,
+                                              const char *conversation,
+                                              const struct columba_call *call)
+{
+    struct columba_future *future =
+        call_begin(secure == NULL ? NULL : secure->client, call, call_done_plain);
+    struct job *job =
+        call_is_begun(future) ? call_job(secure, future, group_look, NULL, conversation) : NULL;
+    if (job != NULL) {
+        job->task.done = group_told;
+        job_wait(future, job);
+        job_begin(job);
+    }
+    return call_end(future);
+}

@@ -54,7 +54,8 @@
       "the\n"                                                                                          \
       "same; link: let another device of USER in, by the digits that it shows; unlink USER "           \
       "DEVICE:\n"                                                                                      \
-      "put it out; reset USER: all others are lost, and this one begins anew")                         \
+      "put it out; reset USER: all others are lost, and this one begins anew; compare USER\n"          \
+      "CONVERSATION: digits that all members see alike, unless the nodes have split the group")        \
     X("edit", edit_command, "--from USER --to CONVERSATION --message ID [--change ID] TEXT",           \
       "put TEXT in the place of a message's text, which USER sent; prints the change's id.\n"          \
       "--change repeats an edit whose outcome is not known")                                           \

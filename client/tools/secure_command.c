@@ -227,6 +227,7 @@ static const struct action {
     {"remove", 4, SIZE_MAX, members_run, NULL},
     {"devices", 2, 3, secure_devices_run, NULL},
     {"verify", 3, SIZE_MAX, secure_verify_run, NULL},
+    {"compare", 3, 3, secure_compare_run, NULL},
     {"link", 4, SIZE_MAX, secure_link_run, NULL},
     {"unlink", 3, 3, secure_unlink_run, NULL},
     {"reset", 2, 2, secure_reset_run, NULL},

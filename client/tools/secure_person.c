@@ -2,8 +2,10 @@
  * secure devices USER [OTHER]: {"user", "devices": [{"device", "since_ms"}], "digits", "linked",
  *     "verified", "problem": null if there is none}
  * secure verify USER OTHER [DIGITS …]: the same
+ * secure compare USER CONVERSATION: {"conversation", "epoch", "devices", "digits"}
  * secure link USER DEVICE DIGITS …, secure unlink USER DEVICE, secure reset USER: as devices USER
  */
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -187,4 +189,23 @@ bool secure_verify_run(struct tool *tool, struct columba_secure *secure)
     }
     columba_future_destroy(future);
     return person != NULL;
+}
+
+bool secure_compare_run(struct tool *tool, struct columba_secure *secure)
+{
+    const char *conversation = tool->arguments[2];
+    struct columba_future *future = columba_secure_compare(secure, conversation, NULL);
+    bool is_done = tool_wait(tool, future, "the group of %s", conversation);
+    const struct columba_secure_group *group = columba_future_secure_group(future);
+    if (is_done && tool->is_json) {
+        tool_print_json(tool, json_pack("{s:s, s:I, s:I, s:s}", "conversation", conversation,
+                                        "epoch", (json_int_t)group->epoch, "devices",
+                                        (json_int_t)group->device_count, "digits", group->digits));
+    } else if (is_done) {
+        printf("    %s\n%zu devices, epoch %" PRIu64
+               ". Every member sees the same, unless the nodes have split the group\n",
+               group->digits, group->device_count, group->epoch);
+    }
+    columba_future_destroy(future);
+    return is_done;
 }

@@ -550,18 +550,31 @@ static void rubbish_in_place_of_a_commit_stops_nobody(void **state)
     }
 }
 
+static bool digits_are_alike(struct device *one, struct device *other)
+{
+    struct device *const devices[] = {one, other};
+    char digits[2][ROSTER_DIGITS_BYTES];
+    for (unsigned i = 0; i < 2; i++) {
+        assert_string_equal(person_do(devices[i], group_look, "", NULL).said, "");
+        group_digits(devices[i], digits[i]);
+    }
+    return strcmp(digits[0], digits[1]) == 0;
+}
+
 /* The nodes let two commits win one epoch, and show each device its own. */
 static void a_group_that_is_split_is_told_on_both_sides(void **state)
 {
     (void)state;
     member_set("carl", true);
     assert_string_equal(hear(bob, say(ann, "before")), "before");
+    assert_true(digits_are_alike(ann, bob));
     assert_string_equal(change(ann, members_remove, "carl"), "");
     size_t of_ann = say(ann, "in one half");
     struct entry *entry = epoch_of(1, false), anns = *entry;
     entry->value = NULL;
     entry->revision = 0;
     size_t of_bob = say(bob, "in the other");
+    assert_false(digits_are_alike(ann, bob)); /* before anything has passed between them */
     assert_non_null(strstr(hear(bob, of_ann), "another change of the group"));
     free(entry->value);
     *entry = anns;
@@ -578,7 +591,9 @@ static void a_withheld_commit_is_told_and_taken_later(void **state)
     entry->value = NULL;
     entry->revision = 0;
     assert_non_null(strstr(hear(bob, behind), "that they keep from this device"));
+    assert_false(digits_are_alike(ann, bob));
     *entry = kept;
+    assert_true(digits_are_alike(ann, bob));
     assert_string_equal(hear(bob, behind), "behind it");
 }
 
