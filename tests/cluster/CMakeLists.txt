@@ -70,6 +70,7 @@ columba_cluster_test(distance LABELS slow)
 columba_cluster_test(tasks)
 columba_cluster_test(examples)
 columba_cluster_test(chat)
+columba_cluster_test(five_devices)
 columba_cluster_test(chaos ARGUMENTS --seed 1 --minutes 0.4)
 # The longest first: they are done when the others are.
 set_tests_properties(cluster_chaos cluster_hints cluster_backup cluster_rot cluster_restore cluster_push
