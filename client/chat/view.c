@@ -247,9 +247,11 @@ static void update_state(struct chat *chat)
     bool has_come = status.state == COLUMBA_STORE_LIVE && chat->state != COLUMBA_STORE_LIVE;
     bool is_in_trouble = status.error.code != COLUMBA_ERROR_OK;
     bool is_away = status.state == COLUMBA_STORE_OFFLINE && is_in_trouble;
+    bool is_unlinked = status.error.code == COLUMBA_ERROR_UNLINKED;
     chat->looks_at_all |= has_come || chat->talk_limit == 0;
     chat->state = status.state;
     screen_stand(chat->screen, is_away         ? "offline: what you write is sent later"
+                               : is_unlinked   ? "unlinked: use a new --device"
                                : is_in_trouble ? status.error.text
                                                : "");
     if (has_come && chat->shown) {

@@ -343,6 +343,9 @@ static enum step page_take(struct tool *tool, struct columba_session *session, c
         char doing[64];
         snprintf(doing, sizeof(doing), "listening for %.40s", user);
         tool_say_error(tool, doing, error);
+        if (error->code == COLUMBA_ERROR_UNLINKED) {
+            tool_say(tool, "to begin anew, give a --device that this user has not had yet");
+        }
         bool passes = error->retryable || error->code == COLUMBA_ERROR_NO_NODE;
         step = passes ? STEP_AGAIN : STEP_FAILED;
     } else if (command_print_page(tool, columba_future_session(next), user)) {
