@@ -615,6 +615,34 @@ static void what_every_device_has_is_kept_no_longer(void **state)
     kept_until_both_have_it(device_make(2), device_make(1));
 }
 
+/* Rows that the nodes visit for a new session of a device that has everything. */
+static uint64_t sync_looks(struct device *device)
+{
+    device_sync(device, 0);
+    uint64_t before = race_looked(scene.world);
+    device_sync(device, 0);
+    return race_looked(scene.world) - before;
+}
+
+/* All of it is still there, for the other device. */
+static void a_log_that_was_read_to_its_end_costs_what_a_short_one_does(void **state)
+{
+    (void)state;
+    struct device phone = device_make(1);
+    struct device laptop = device_make(2);
+    device_sync(&laptop, 1);
+    device_sync(&phone, 0);
+    messages_send(1);
+    uint64_t of_short = sync_looks(&phone);
+    for (unsigned i = 0; i < 100; i++) {
+        messages_send(2);
+        device_sync(&phone, 0); /* each makes a row of the log */
+    }
+    assert_in_range(sync_looks(&phone), 1, 2 * of_short);
+    device_sync(&laptop, 1);
+    assert_got(&laptop, 0, 201);
+}
+
 static void a_node_that_is_never_up_for_long_keeps_no_more(void **state)
 {
     (void)state;
@@ -1043,6 +1071,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(each_device_gets_all_of_it_in_order, begin, end),
         cmocka_unit_test_setup_teardown(complete_is_said_after_everything_that_was_there, begin,
                                         end),
+        cmocka_unit_test_setup_teardown(a_log_that_was_read_to_its_end_costs_what_a_short_one_does,
+                                        begin, end),
         cmocka_unit_test_setup_teardown(messages_that_are_over_are_passed, begin, end),
         cmocka_unit_test_setup_teardown(large_messages_do_not_come_again, begin, end),
         cmocka_unit_test_setup_teardown(an_older_act_takes_nobody_out_of_a_channel, begin, end),

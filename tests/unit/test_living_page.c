@@ -5,6 +5,7 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include <cmocka.h>
@@ -21,9 +22,11 @@
 #include "race_world.h"
 #include "ring/token.h"
 
-#define MANY 100000u
 #define SMALL 120u
 #define PAGES_MAX 400u
+
+/* Messages that are deleted or over; an argument says otherwise. */
+static uint32_t many = 100000;
 
 enum fate { ABSENT, ALIVE, DELETED, OVER, ENDING /* in an hour */ };
 
@@ -138,7 +141,7 @@ static void all_end_but_one(enum fate fate)
     for (uint16_t node = 0; node < RACE_NODES; node++) {
         struct engine *engine = race_engine(scene.world, node);
         struct engine_batch *batch = engine->table->batch_create(engine);
-        for (uint32_t i = 0; i < MANY; i++) {
+        for (uint32_t i = 0; i < many; i++) {
             message_store(batch, engine, i, i == 0 ? ALIVE : fate);
         }
         assert_int_equal(engine->table->commit(engine, batch, true), COLUMBA_OK);
@@ -430,8 +433,9 @@ static void pages_show_what_is_there(void **state)
     }
 }
 
-int main(void)
+int main(int argc, char **argv)
 {
+    many = argc > 1 ? (uint32_t)strtoul(argv[1], NULL, 10) : many;
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(pages_show_what_is_there),
         cmocka_unit_test(a_page_costs_what_it_shows_behind_many_deleted_messages),
