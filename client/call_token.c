@@ -12,8 +12,6 @@
 #define MINUTE_MS (UINT64_C(60) * 1000)
 #define DAY_MS (24 * 60 * MINUTE_MS)
 #define MINUTES_DEFAULT 15u
-/* What lies ready: written first, and then taken. */
-#define REVISION_READY 1u
 
 /* ---- making one ---- */
 
@@ -136,7 +134,7 @@ static void ready_told(struct part *part, const struct message *answer)
         return;
     }
     const struct message_register_state *state = &answer->register_state;
-    if (!state->was_changed && state->revision < REVISION_READY) {
+    if (!state->was_changed && state->revision < ENROLMENT_REVISION) {
         future_refuse(future, ERR_NOT_FOUND,
                       "nothing lies ready for this token: have a new one made");
         return;
@@ -185,7 +183,7 @@ struct columba_future *columba_token_use(struct columba_client *client, const ch
         return call_end(future);
     }
     register_ask(future, client->identity,
-                 &(struct message_register_change){.revision = REVISION_READY, .takes = true});
+                 &(struct message_register_change){.revision = ENROLMENT_REVISION, .takes = true});
     return call_end(future);
 }
 

@@ -22,6 +22,8 @@
 /* With the NUL. */
 #define ENROLMENT_TEXT_BYTES (sizeof ENROLMENT_BEGIN + (ENROLMENT_BYTES_MAX * 4u + 2u) / 3u)
 #define ENROLMENT_SEAL_BYTES NOISE_TAG_BYTES
+/* Of the register while something lies ready in it: written once, and not taken yet. */
+#define ENROLMENT_REVISION 1u
 
 /* out_text: ENROLMENT_TEXT_BYTES, terminated. */
 void enrolment_format(const struct identity *token, char *out_text);

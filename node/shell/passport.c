@@ -8,6 +8,7 @@
 #include "base/wall_clock.h"
 #include "node/shell/node.h"
 #include "proto/sharing.h"
+#include "trust/enrolment.h"
 
 static const char *identity_problem(const struct node *node, const struct identity *identity)
 {
@@ -282,8 +283,10 @@ bool passport_may(const struct stream *stream, const struct message *request)
     if (channel->other.kind != CERTIFICATE_TOKEN) {
         return is_client(channel->other.kind);
     }
+    /* What was taken stays in the register: at a later revision it could be taken again. */
     const struct id ready = sharing_token_id(channel->other.key);
     return request->type == MESSAGE_REGISTER_CHANGE && request->register_change.takes &&
+           request->register_change.revision == ENROLMENT_REVISION &&
            id_equal(&request->register_change.id, &ready);
 }
 

@@ -353,6 +353,7 @@ static void a_token_is_good_for_one_thing(void **state)
 {
     (void)state;
     struct shell_client client;
+    struct message answer;
     struct identity token = trust_somebody(&signer, CERTIFICATE_TOKEN, "alice", 0);
     struct identity app = trust_somebody(&signer, CERTIFICATE_SERVICE, "app", 0);
     const struct id ready = sharing_token_id(token.pair.public);
@@ -377,16 +378,19 @@ static void a_token_is_good_for_one_thing(void **state)
     assert_true(connect_as(&client, &token));
     assert_int_equal(greet(&client, ROLE_CLIENT, 0).type, MESSAGE_WELCOME);
     for (unsigned i = 0; i < sizeof others / sizeof *others; i++) {
-        struct message answer = shell_client_ask(&client, &others[i]);
+        answer = shell_client_ask(&client, &others[i]);
         answer_is(&answer, ERR_FORBIDDEN, "a token gives an identity");
     }
     for (uint8_t i = 0; i < 3; i++) {
         take.register_change.operation.bytes[1] = i / 2; /* the first asks twice */
-        struct message answer = shell_client_ask(&client, &take);
+        answer = shell_client_ask(&client, &take);
         assert_int_equal(answer.type, MESSAGE_REGISTER_STATE);
         assert_true(answer.register_state.was_changed == (i < 2));
         assert_int_equal(answer.register_state.value.size, i < 2 ? strlen("sealed") : 0);
     }
+    take.register_change.revision = 2; /* as it is now that it was taken */
+    answer = shell_client_ask(&client, &take);
+    answer_is(&answer, ERR_FORBIDDEN, "a token gives an identity");
     shell_client_close(&client);
 }
 
