@@ -15,6 +15,8 @@ columba_unit_test(any_request SOURCES stage.c
     LIBS columba_sim_parts columba_core columba_store columba_proto columba_ring columba_base)
 columba_unit_test(channels SOURCES stage.c
     LIBS columba_sim_parts columba_core columba_store columba_proto columba_ring columba_base)
+columba_unit_test(outsiders SOURCES stage.c
+    LIBS columba_sim_parts columba_core columba_store columba_proto columba_ring columba_base)
 file(GLOB scenes CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/scenes/*.txt)
 add_test(NAME golden_counters COMMAND columba-golden --counters ${scenes})
 foreach(scene IN LISTS scenes)

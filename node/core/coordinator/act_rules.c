@@ -69,12 +69,9 @@ static bool may_remove(const struct act *act, const struct act_subject *subject)
 
 static struct act_verdict actor_judge(const struct act *act)
 {
-    COLUMBA_ASSERT(act->by.size > 0 && !id_is_zero(&act->actor));
+    COLUMBA_ASSERT(act->by.size > 0 && act->actor_was.is_in);
     bool is_owner = act->actor_was.role == MEMBER_OWNER;
     bool is_admin = is_owner || act->actor_was.role == MEMBER_ADMIN;
-    if (!act->actor_was.is_in) {
-        return verdict(ERR_NOT_A_MEMBER, "who does it is not in the conversation", NULL);
-    }
     if (act->actor_was.is_blocked) {
         return verdict(ERR_NOT_ALLOWED, MEMBER_BLOCKED_TEXT, NULL);
     }
@@ -110,8 +107,23 @@ static struct act_verdict actor_judge(const struct act *act)
     return (struct act_verdict){.error = COLUMBA_OK, .changes = true};
 }
 
+/* It removes only such as had gone by the time the actor left: a call that is repeated. */
+static bool repeats_leaving(const struct act *act)
+{
+    bool repeats = act->kind == ACT_REMOVE && act->actor_was.is_known;
+    for (uint32_t i = 0; repeats && i < act->subject_count; i++) {
+        const struct member_row *was = &act->subjects[i].was;
+        repeats = was->is_known && !was->is_in && was->newest <= act->actor_was.newest;
+    }
+    return repeats;
+}
+
 struct act_verdict act_judge(const struct act *act)
 {
+    /* First: every other verdict tells who is in the conversation, and with which role. */
+    if (act->by.size > 0 && !act->actor_was.is_in && !repeats_leaving(act)) {
+        return verdict(ERR_NOT_A_MEMBER, "who does it is not in the conversation", NULL);
+    }
     struct act_verdict found = subjects_judge(act);
     if (found.error != COLUMBA_OK || !found.changes) {
         return found;

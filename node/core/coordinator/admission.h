@@ -17,8 +17,8 @@ enum admission_wants {
     ADMIT_SENDING,    /* … and to have the right to send there */
     ADMIT_MARKING,    /* to have been in it is enough */
     ADMIT_READING,    /* the same; `reads` says when */
-    /* To be in it now, whatever the cache says: for writes to other partitions, whose replicas
-     * know no version of its members. */
+    /* To be in it now, whatever the cache says: for reads, and for writes to other partitions.
+     * No replica judges those by the version of its members. */
     ADMIT_PRESENT,
 };
 

@@ -27,11 +27,15 @@ enum consistency level_for_writing(const struct core *core, const struct op *op,
     return op->consistency == 0 ? level_writes(core, partition) : (enum consistency)op->consistency;
 }
 
+bool level_is_weak(uint32_t level)
+{
+    return level == CONSISTENCY_ONE || level == CONSISTENCY_LOCAL_ONE ||
+           level == CONSISTENCY_LOCAL_QUORUM;
+}
+
 enum consistency level_for_loading(const struct core *core, const struct op *op,
                                    const struct id *partition)
 {
-    enum consistency level = (enum consistency)op->consistency;
-    bool is_less = level == CONSISTENCY_ONE || level == CONSISTENCY_LOCAL_ONE ||
-                   level == CONSISTENCY_LOCAL_QUORUM;
-    return is_less ? level : level_reads(core, partition);
+    return level_is_weak(op->consistency) ? (enum consistency)op->consistency
+                                          : level_reads(core, partition);
 }

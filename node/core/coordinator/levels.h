@@ -14,6 +14,8 @@ enum consistency level_for_reading(const struct core *core, const struct op *op,
                                    const struct id *partition);
 enum consistency level_for_writing(const struct core *core, const struct op *op,
                                    const struct id *partition);
+/* What is read at it may lack what a quorum has acknowledged. */
+bool level_is_weak(uint32_t level);
 /*
  * For reads that a write needs first (does the conversation exist, who is in it): the write's own
  * level where it asks for less than the keyspace's reads, so that ONE works with one replica; never

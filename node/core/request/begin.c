@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/name.h"
 #include "base/bytes.h"
+#include "node/core/coordinator/levels.h"
 #include "node/core/machine/answer.h"
 #include "node/core/state.h"
 
@@ -53,6 +54,12 @@ struct op *request_begin(struct core *core, const struct event *event, uint32_t 
         }
     }
     return op;
+}
+
+struct op *request_act_begin(struct core *core, const struct event *event, uint32_t consistency)
+{
+    bool is_overruled = !id_is_zero(&event->request.user) && level_is_weak(consistency);
+    return request_begin(core, event, is_overruled ? 0 : consistency, 0);
 }
 
 bool request_within_quota(struct core *core, const struct event *event, const struct id *user,

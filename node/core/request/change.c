@@ -558,17 +558,18 @@ static enum columba_error mark_check(const struct message_change *request, size_
     if (request->content.size > bytes_max || request->key.size > COLUMN_NAME_MAX_BYTES) {
         return ERR_TOO_LARGE;
     }
-    bool has_key = request->key.size > 0;
     bool is_valid =
         request->content.size != 1 &&
         (request->content.size == 0 || (request->content.data[0] & ~MARK_SEALED) == 0) &&
-        has_key == (request->kind == CHANGE_COLUMN) &&
-        (!has_key || name_problem(request->key) == NULL);
+        (request->kind != CHANGE_COLUMN || name_problem(request->key) == NULL);
     return is_valid ? COLUMBA_OK : ERR_INVALID;
 }
 
 static enum columba_error content_check(const struct message_change *request)
 {
+    if (request->key.size > 0 && request->kind != CHANGE_COLUMN) {
+        return ERR_INVALID;
+    }
     switch ((enum change_kind)request->kind) {
     case CHANGE_EDIT:
         return edit_check(request);

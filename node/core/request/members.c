@@ -85,7 +85,7 @@ void request_members_read(struct core *core, const struct event *event)
     if (id_is_zero(&asked->reader)) {
         page_start(core, op);
     } else {
-        admission_begin(core, op, &request->conversation, &asked->reader, ADMIT_MEMBER,
+        admission_begin(core, op, &request->conversation, &asked->reader, ADMIT_PRESENT,
                         reader_admitted);
     }
 }

@@ -1,0 +1,164 @@
+/* What a user who is not in a conversation, or no longer, gets of it by asking as no library does.
+ */
+#include "rows.h"
+
+#include "proto/act.h"
+#include "proto/change.h"
+#include "proto/content.h"
+#include "tests/unit/stage_world.h"
+
+static void speak_as(const char *name)
+{
+    const struct id user =
+        *name == '\0' ? (struct id){{0}} : id_of_name(ID_USER, slice_of_text(name));
+    stage_user(stage, &user);
+    listen_from_here();
+}
+
+/* `by`: empty: an administrator. */
+static void act_ask(uint16_t node, const char *by, enum act_kind kind, const char *whom,
+                    enum consistency level)
+{
+    const struct message_member member = {.name = slice_of_text(whom)};
+    const struct message act = {.type = MESSAGE_MEMBERS_CHANGE,
+                                .members_change = {.conversation = club,
+                                                   .by = slice_of_text(by),
+                                                   .kind = kind,
+                                                   .role = kind == ACT_ROLE ? MEMBER_OWNER : 0,
+                                                   .members = &member,
+                                                   .member_count = 1,
+                                                   .consistency = level}};
+    speak_as(by);
+    stage_ask(stage, node, &act);
+}
+
+static void create_ask(uint16_t node, const char *by, enum consistency level)
+{
+    const struct message create = {.type = MESSAGE_CONVERSATION_CREATE,
+                                   .conversation_create = {.name = slice_of_text("board"),
+                                                           .by = slice_of_text(by),
+                                                           .consistency = level}};
+    speak_as(by);
+    stage_ask(stage, node, &create);
+}
+
+static void is_refused_and_nothing_written(void)
+{
+    assert_int_equal(times_said("client: STATUS NOT_A_MEMBER"), 1);
+    assert_int_equal(times_said("who does it is not in"), 1);
+    assert_int_equal(times_said("outbox"), 0);
+}
+
+/* What is so already is no error for a member. Told to others, that would say who is in. */
+static void an_act_tells_outsiders_nothing_of_the_members(void **state)
+{
+    (void)state;
+    static const char *const outsiders[] = {"eve", "ben"};
+    static const char *const asked_for[] = {"ann", "cid", "dan", "nobody"};
+    act_ask(0, "ann", ACT_ADD, "ben", 0);
+    act_ask(0, "ann", ACT_ADD, "dan", 0);
+    act_ask(0, "ann", ACT_REMOVE, "ben", 0);
+    act_ask(0, "ann", ACT_ADD, "cid", 0);
+    act_ask(0, "ann", ACT_REMOVE, "dan", 0);
+    for (unsigned i = 0; i < sizeof outsiders / sizeof *outsiders; i++) {
+        for (unsigned k = 0; k < sizeof asked_for / sizeof *asked_for; k++) {
+            for (enum act_kind kind = ACT_ADD; kind <= ACT_ROLE; kind++) {
+                act_ask(0, outsiders[i], kind, asked_for[k], 0);
+                is_refused_and_nothing_written();
+                assert_int_equal(times_said("WRITE"), 0);
+            }
+        }
+    }
+    act_ask(0, "ben", ACT_REMOVE, "ben", 0); /* as every call, leaving may be repeated */
+    assert_int_equal(times_said("client: STATUS OK"), 1);
+}
+
+static void who_was_removed_reads_the_members_through_no_node(void **state)
+{
+    (void)state;
+    const struct message read = {.type = MESSAGE_MEMBERS_READ,
+                                 .members_read = {.conversation = club}};
+    act_ask(0, "ann", ACT_ADD, "ben", 0);
+    speak_as("ben");
+    stage_ask(stage, 2, &read); /* the node remembers him */
+    assert_int_equal(times_said("client: MEMBERS"), 1);
+    act_ask(0, "ann", ACT_REMOVE, "ben", 0);
+    speak_as("ben");
+    stage_ask(stage, 2, &read);
+    assert_int_equal(times_said("client: STATUS NOT_A_MEMBER"), 1);
+}
+
+/* To a replica that has missed it the name is free, and who makes a conversation owns it. */
+static void nobody_makes_his_own_what_one_replica_has_missed(void **state)
+{
+    (void)state;
+    stage_link_set(stage, 0, 2, true);
+    create_ask(0, "ann", 0);
+    assert_int_equal(times_said("client: STATUS OK"), 1);
+    stage_link_set(stage, 0, 2, false);
+    create_ask(2, "eve", CONSISTENCY_ONE);
+    is_refused_and_nothing_written();
+}
+
+static void nobody_acts_where_one_replica_has_missed_his_removal(void **state)
+{
+    (void)state;
+    act_ask(0, "ann", ACT_ADD, "ben", 0);
+    act_ask(0, "ann", ACT_ROLE, "ben", 0);
+    stage_link_set(stage, 0, 2, true);
+    act_ask(0, "ann", ACT_REMOVE, "ben", 0);
+    assert_int_equal(times_said("client: STATUS OK"), 1);
+    stage_link_set(stage, 0, 2, false);
+    act_ask(2, "ben", ACT_ADD, "eve", CONSISTENCY_ONE);
+    is_refused_and_nothing_written();
+}
+
+static struct id message_send(void)
+{
+    uint8_t buffer[256];
+    const struct content content = {.type = CONTENT_TYPE_TEXT,
+                                    .created_at_ms = stage_unix_ms(stage),
+                                    .sender = slice_of_text("ann"),
+                                    .body = slice_of_text("hello")};
+    content_encode(&content, buffer);
+    const struct message send = {.type = MESSAGE_SEND,
+                                 .send = {.conversation = club,
+                                          .message = stage_message_id(stage, &ann),
+                                          .content = slice_of(buffer, content_size(&content))}};
+    stage_ask(stage, 0, &send);
+    return send.send.message;
+}
+
+/* With a key it would be a row that no replica takes. */
+static void only_a_column_has_a_key(void **state)
+{
+    (void)state;
+    static const enum change_kind kinds[] = {CHANGE_PIN, CHANGE_UNPIN, CHANGE_DELETION};
+    const struct id message = message_send();
+    for (unsigned i = 0; i < sizeof kinds / sizeof *kinds; i++) {
+        const struct message change = {.type = MESSAGE_CHANGE,
+                                       .change = {.conversation = club,
+                                                  .message = message,
+                                                  .change = stage_message_id(stage, &ann),
+                                                  .kind = kinds[i],
+                                                  .actor = slice_of_text("ann"),
+                                                  .key = slice_of_text("key")}};
+        speak_as("ann");
+        stage_ask(stage, 0, &change);
+        assert_int_equal(times_said("client: STATUS INVALID"), 1);
+        assert_int_equal(times_said("WRITE"), 0);
+    }
+}
+
+int main(void)
+{
+#define TEST(name) cmocka_unit_test_setup_teardown(name, open_stage, close_stage)
+    const struct CMUnitTest tests[] = {
+        TEST(an_act_tells_outsiders_nothing_of_the_members),
+        TEST(who_was_removed_reads_the_members_through_no_node),
+        TEST(nobody_makes_his_own_what_one_replica_has_missed),
+        TEST(nobody_acts_where_one_replica_has_missed_his_removal),
+        TEST(only_a_column_has_a_key),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
