@@ -126,6 +126,7 @@ expired_is_shown 20 0 a message is shown when its lifetime is over
 hidden_is_shown 50 0 a message is shown to who has deleted it for themselves
 removed_members_send 60 0 a replica takes what was judged by older members
 version_read_in_commit scene version_in_commit … or remembers the version that it read while a newer one waited for the disk
+stamped_by_cached_members scene removal_ahead … or takes, having missed a removal, a message that is stamped before it
 acts_on_old_members race removed_member an act that was held up undoes what was done since
 removed_members_read 60 0 a reader is shown what was sent while it was no member
 retention_is_forgotten 50 0 a message is shown when its conversation's retention is over

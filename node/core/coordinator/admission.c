@@ -1,6 +1,7 @@
 #include "node/core/coordinator/admission.h"
 
 #include "base/assert.h"
+#include "base/hlc.h"
 #include "node/core/coordinator/levels.h"
 #include "node/core/coordinator/member_row.h"
 #include "node/core/coordinator/members.h"
@@ -186,12 +187,25 @@ static void admission_loaded(struct core *core, struct op *op)
     }
 }
 
+/* Where versions lie ahead of the clocks, only the version that a message was admitted by puts its
+ * stamp behind an act. A replica that missed the act would take one with a stamp of before, and
+ * that stays (attempts.h). */
+static bool stamps_need_newest(const struct core *core, const struct admission *admission,
+                               const struct members *members)
+{
+#ifdef COLUMBA_BUG_stamped_by_cached_members
+    return false;
+#endif
+    return admission->wants == ADMIT_SENDING &&
+           hlc_unix_ms(members->version) > core->unix_ms + CLOCK_WRONG_MS;
+}
+
 /* From the cache; false: it does not say enough. */
 static bool admission_cached(struct core *core, struct op *op)
 {
     struct admission *admission = op->admission;
     const struct members *members = members_cache_get(&core->members, &admission->conversation);
-    if (members == NULL) {
+    if (members == NULL || stamps_need_newest(core, admission, members)) {
         return false;
     }
     admission->is_channel = members->is_channel;
