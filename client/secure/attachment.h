@@ -5,9 +5,9 @@
  *
  *   columba-file:PLACE/ID?key=…&hash=…&bytes=N&owner=USER&name=…&type=…
  *
- *   PLACE   "nodes": rows 0, 1, … (4 bytes, highest first) of table "mls files", partition
- *           OWNER and ID, a chunk in the column "data" of each; "directory": the chunks one
- *           after the other in a file whose name is the ID; "endpoint": endpoint.h
+ *   PLACE   "nodes": rows ID and 0, 1, … (4 bytes, highest first) of table "mls files",
+ *           partition OWNER and ID, a chunk in the column "data" of each; "directory": the chunks
+ *           one after the other in a file whose name is the ID; "endpoint": endpoint.h
  *   hash    BLAKE2b-256 of the whole file
  *
  * The file is one stream of libsodium's (crypto_secretstream_xchacha20poly1305) in chunks of

@@ -24,7 +24,7 @@
 
 /* Read in one turn. */
 #define TURN_CHUNKS 16u
-#define CHUNK_ROW_BYTES 4u
+#define CHUNK_ROW_BYTES (ID_BYTES + 4u)
 
 struct transfer {
     struct list link; /* in secure->transfers */
@@ -324,6 +324,14 @@ static void endpoint_took(void *user, const struct columba_error_info *error, st
     }
 }
 
+/* With the file's id: of thousands of a user's partitions two may be one (proto/sharing.c). */
+static void row_make(const struct transfer *transfer, uint32_t chunk,
+                     uint8_t out_row[CHUNK_ROW_BYTES])
+{
+    memcpy(out_row, transfer->attachment.id.bytes, ID_BYTES);
+    bytes_put_u32_be(out_row + ID_BYTES, chunk);
+}
+
 static void chunk_put(struct transfer *transfer, size_t size)
 {
     uint8_t row[CHUNK_ROW_BYTES];
@@ -336,7 +344,7 @@ static void chunk_put(struct transfer *transfer, size_t size)
                                       .row_bytes = sizeof(row),
                                       .columns = &column,
                                       .column_count = 1};
-    bytes_put_u32_be(row, transfer->chunk);
+    row_make(transfer, transfer->chunk, row);
     write.partition = partition_make(transfer, &write.partition_bytes);
     if (write.partition != NULL) {
         transfer_ask(transfer, columba_row_put(transfer->secure->client, &write, NULL),
@@ -401,7 +409,8 @@ static void rows_told(struct columba_future *asked, void *user)
     if (asked->client != NULL && is_answered(asked, transfer)) {
         const struct columba_row_page *page = columba_future_rows(asked);
         bool is_there = page->row_count > 0 && page->rows[0].row_bytes == CHUNK_ROW_BYTES;
-        transfer->there = is_there ? bytes_get_u32_be(page->rows[0].row) + 1 : 0;
+        transfer->there =
+            is_there ? bytes_get_u32_be((const uint8_t *)page->rows[0].row + ID_BYTES) + 1 : 0;
         transfer_next(transfer, attach_step);
     }
     columba_future_destroy(asked);
@@ -409,7 +418,16 @@ static void rows_told(struct columba_future *asked, void *user)
 
 static void rows_ask(struct transfer *transfer)
 {
-    struct columba_row_range range = {.table = "mls files", .backwards = true, .limit = 1};
+    uint8_t from[CHUNK_ROW_BYTES], to[CHUNK_ROW_BYTES];
+    struct columba_row_range range = {.table = "mls files",
+                                      .from = from,
+                                      .from_bytes = sizeof(from),
+                                      .to = to,
+                                      .to_bytes = sizeof(to),
+                                      .backwards = true,
+                                      .limit = 1};
+    row_make(transfer, 0, from);
+    row_make(transfer, UINT32_MAX, to);
     range.partition = partition_make(transfer, &range.partition_bytes);
     if (range.partition != NULL) {
         transfer_ask(transfer, columba_row_scan(transfer->secure->client, &range, NULL), rows_told);
@@ -657,7 +675,7 @@ static void chunk_ask(struct transfer *transfer)
 {
     uint8_t row[CHUNK_ROW_BYTES];
     struct columba_row_read read = {.table = "mls files", .row = row, .row_bytes = sizeof(row)};
-    bytes_put_u32_be(row, transfer->chunk);
+    row_make(transfer, transfer->chunk, row);
     read.partition = partition_make(transfer, &read.partition_bytes);
     if (read.partition != NULL) {
         transfer_ask(transfer, columba_row_get(transfer->secure->client, &read, NULL), chunk_came);

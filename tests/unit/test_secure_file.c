@@ -88,12 +88,16 @@ static enum columba_error_code save(const char *url, const char *directory)
     return finish(columba_secure_save(ann, &file, NULL));
 }
 
-/* The rows of files have short keys. Under the node's lock, as all that follows: the device has
+/* A file's id and a number: no other rows have such keys. */
+#define CHUNK_KEY_BYTES (ID_BYTES + 4u)
+
+/* Under the node's lock, as all that follows: the device has
  * errands of its own, which the node may be answering. */
 static struct group_value *chunk_of(uint32_t number)
 {
     for (size_t i = 0; i < group_value_count; i++) {
-        if (group_values[i].key_bytes == 4 && group_values[i].key[3] == number) {
+        if (group_values[i].key_bytes == CHUNK_KEY_BYTES &&
+            group_values[i].key[CHUNK_KEY_BYTES - 1] == number) {
             return &group_values[i];
         }
     }
@@ -231,8 +235,10 @@ static _Atomic int chunks_left = -1;
 static bool breaking_answer(struct fake_node *whose, const struct message *request,
                             struct message *answer)
 {
-    bool is_chunk = (request->type == MESSAGE_WIDE_WRITE && request->wide_write.key.size == 4) ||
-                    (request->type == MESSAGE_WIDE_READ && request->wide_read.from.size == 4);
+    bool is_chunk =
+        (request->type == MESSAGE_WIDE_WRITE && request->wide_write.key.size == CHUNK_KEY_BYTES) ||
+        (request->type == MESSAGE_WIDE_READ && request->wide_read.from.size == CHUNK_KEY_BYTES &&
+         !request->wide_read.backwards);
     if (is_chunk && chunks_left >= 0 && chunks_left-- == 0) {
         chunks_left = 0;
         *answer = (struct message){.type = MESSAGE_STATUS, .status = {.error = ERR_NOT_ALLOWED}};
