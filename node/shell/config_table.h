@@ -35,6 +35,8 @@
       "File of identities that count no more (`columbactl keys revoke` writes it). Read again when it changes; their connections end.") \
     X(TEXT, audit_log, "audit_log", "", 0, 1024, "",                                                \
       "File of who gave this node which command, and who was refused: a line of JSON each. Begun anew when it was renamed. Empty: none.") \
+    X(TEXT, user, "user", "", 0, 256, "",                                                           \
+      "Started by root, the node becomes this user before it opens keys or data. Empty: it stays who started it, and warns if that is root.") \
     X(CHOICE, sandbox, "sandbox", "on", 0, 0, "on|off",                                             \
       "The node gives up what it does not need: starting programs (but push_command), and files outside of its own folders.") \
     X(TEXT, join, "join", "", 0, 1024, "",                                                          \

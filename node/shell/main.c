@@ -21,6 +21,7 @@
 #include <string.h>
 
 #include "base/utf8.h"
+#include "node/shell/account.h"
 #include "node/shell/check_data.h"
 #include "node/shell/key_source.h"
 #include "node/shell/log_stderr.h"
@@ -181,10 +182,22 @@ static bool keys_read(struct config *config)
     return is_read;
 }
 
+/* False: said. */
+static bool user_become(const struct config *config)
+{
+    char text[CONFIG_PROBLEM_BYTES];
+    bool is_user = account_enter(config, text);
+    if (!is_user) {
+        say("columbad: %s", text);
+    }
+    return is_user;
+}
+
 static int node_serve(struct config *config, const struct arguments *arguments)
 {
     struct log log = log_stderr(config);
     struct runner runner;
+    account_warn(config, &log);
     if (!runner_make(config, &log, &runner)) {
         return EXIT_FAILED;
     }
@@ -274,14 +287,17 @@ static int config_serve(const struct arguments *arguments)
         return EXIT_USAGE;
     }
     if (arguments->checked_path != NULL) {
-        code =
-            keys_read(&config) ? data_check(arguments->checked_path, config.data_keys) : EXIT_USAGE;
+        code = user_become(&config) && keys_read(&config)
+                   ? data_check(arguments->checked_path, config.data_keys)
+                   : EXIT_USAGE;
     } else if (arguments->print_config) {
         config_print(&config, stdout);
     } else if (arguments->check_config) {
         code = config_check(arguments->config_path, &config);
     } else if (arguments->dry_run) {
         code = join_plan(arguments->config_path, &config);
+    } else if (!user_become(&config)) {
+        code = EXIT_USAGE;
     } else if (arguments->restored_path != NULL) {
         code = keys_read(&config) ? node_restore(&config, arguments) : EXIT_USAGE;
     } else {
