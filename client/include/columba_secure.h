@@ -323,6 +323,26 @@ COLUMBA_API struct columba_future *columba_secure_compare(struct columba_secure 
 COLUMBA_API const struct columba_secure_group *columba_future_secure_group(
     const struct columba_future *future);
 
+/* What this device has refused of nodes and members since its file was made. What it meets again
+ * counts once. Among honest ones all stay 0, but a restore of the nodes or of the file may count
+ * too: a number is a reason to compare digits, and no proof. */
+struct columba_secure_refusals {
+    uint64_t rosters; /* lists of a user's devices: not signed by these, or older than one before */
+    uint64_t packages; /* keys to let a device in by: broken, or another device's */
+    uint64_t commits;  /* changes of a group: rubbish, against its rules, or with parts missing */
+    uint64_t replays;  /* messages whose key was used before, or given up */
+    /* Messages that fit no change of the group that the nodes show this device: they have split the
+     * group, or withhold a change, or have altered the message. No device can tell which. */
+    uint64_t splits;
+    uint64_t forgeries;   /* messages, edits, reactions, deletions that are not their sender's */
+    uint64_t last_ms;     /* when the last of all these was met first; 0: never */
+    uint64_t reserved[8]; /* for later versions */
+};
+
+/* Asks no node. INVALID (NULL), IO, CORRUPT. */
+COLUMBA_API enum columba_error_code columba_secure_refused(
+    struct columba_secure *secure, struct columba_secure_refusals *out_refusals);
+
 /* Lets another device of the user in, and then into all conversations in which this one is. Where
  * that is broken off any of the user's devices goes on with it. NOT_FOUND: no such device waits;
  * WRONG_KEY: it has other digits; NOT_ALLOWED: this device is none of the user's itself. */

@@ -279,10 +279,13 @@ static enum mls_error commit_without_broken(struct device *device,
     size_t good = 0;
     for (size_t i = 0; i < options->add_count; i++) {
         const struct mls_commit_options alone = {.add = &add[i], .add_count = 1, .omit_tree = true};
-        if (mls_group_commit(group, &alone, out) == MLS_OK) {
+        enum mls_error tried = mls_group_commit(group, &alone, out);
+        if (tried == MLS_OK) {
             mls_commit_bundle_clear(out);
             error = mls_group_discard(group, MLS_STAGED_OWN);
             add[good++] = add[i];
+        } else if (tried != MLS_ERR_NO_MEMORY && tried != MLS_ERR_STORAGE) {
+            refusal_count(device, REFUSED_PACKAGE, device->newcomers[i].credential, add[i]);
         }
     }
     options->add_count = good;

@@ -99,6 +99,7 @@ static void deletion_unproven(struct device *device)
 {
     struct task *task = device_task(device);
     if (file_has_read(device, task)) {
+        refusal_count_message(device, REFUSED_FORGERY);
         task->problem = ERR_WRONG_KEY;
         task->problem_text = "the nodes say that it was deleted, and none of its sender's devices "
                              "has signed that";

@@ -42,6 +42,7 @@
  *   trail.c      in the device's file: the last commits, and whom commits have removed
  *   file.c       the device's file: identity, groups, texts
  *   known.c      in the same file: what is known of users
+ *   refusal.c    in the same file: how much was refused
  *   device.c     open and close
  *   rollback.c   whether the file is an old copy
  *   people.c     users' rosters: looking at others', changing our user's
@@ -300,6 +301,7 @@ struct device {
     uint64_t until;    /* follow the group no further than this epoch */
     uint64_t revision; /* of the register that the next commit is written to */
     bool is_announced; /* it says that somebody is making one */
+    bool is_offered;   /* it has something else, that ought to be one */
     task_step found;
     task_step followed;
     uint8_t from[ID_BYTES + 8]; /* which welcomes are looked for */
@@ -567,6 +569,31 @@ enum columba_error known_notices(struct device *device, notice_told told, void *
 /* The first of them alone. */
 enum columba_error known_notice(struct device *device, notice_told told, void *context);
 void known_notices_taken(struct device *device);
+
+/* ---- refusal.c ---- */
+
+/* As struct columba_secure_refusals describes them. The file has these numbers. */
+enum refusal {
+    REFUSED_ROSTER = 0,
+    REFUSED_PACKAGE = 1,
+    REFUSED_COMMIT = 2,
+    REFUSED_REPLAY = 3,
+    REFUSED_SPLIT = 4,
+    REFUSED_FORGERY = 5,
+    REFUSAL_KINDS
+};
+
+struct refusals {
+    uint64_t counts[REFUSAL_KINDS];
+    uint64_t last_s; /* 0: never */
+};
+
+/* The same `what` of the same user, device or conversation counts once. Between transactions. What
+ * cannot be written is not counted, and fails nothing: it is refused all the same. */
+void refusal_count(struct device *device, enum refusal kind, struct slice of, struct slice what);
+/* The task's message. */
+void refusal_count_message(struct device *device, enum refusal kind);
+enum columba_error refusals_read(struct device *device, struct refusals *out);
 
 /* ---- rollback.c ---- */
 

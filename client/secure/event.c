@@ -121,6 +121,15 @@ bool event_sealed(struct columba_future *page, struct columba_session_event *eve
     }
 }
 
+void event_count_refused(struct device *device, const struct columba_future *page,
+                         const struct columba_session_event *event)
+{
+    if (!page->is_done && session_row_origin(page, event) == ROW_REFUSED) {
+        refusal_count(device, REFUSED_FORGERY, slice_of(event->message.id.bytes, ID_BYTES),
+                      slice_of(event->change.bytes, ID_BYTES));
+    }
+}
+
 /* ---- opened ---- */
 
 /* The event as if nodes had the text in the clear, and the row as it is to be kept. */

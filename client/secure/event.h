@@ -19,6 +19,9 @@ struct sealed {
  * an event before, or what should be sealed and is not. Out of memory, the page has failed. */
 bool event_sealed(struct columba_future *page, struct columba_session_event *event,
                   struct sealed *out_sealed);
+/* Of one that has nothing to be opened: counts it, if it should have had. */
+void event_count_refused(struct device *device, const struct columba_future *page,
+                         const struct columba_session_event *event);
 /* With what the task has read. False: no memory, and the page has failed. */
 bool event_open(struct columba_future *page, struct columba_session_event *event,
                 const struct task *task);

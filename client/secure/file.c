@@ -17,7 +17,7 @@
 #define SUITE MLS_SUITE_X25519_CHACHA20POLY1305_SHA256_ED25519
 /* "cmls" */
 #define APPLICATION_ID "1668115571"
-#define FORMAT 5
+#define FORMAT 6
 #define TEXT_OF(number) #number
 #define TEXT(number) TEXT_OF(number)
 /* 30 days, and some for clocks that are wrong. */
@@ -25,10 +25,15 @@
 /* Of a hash: by which a sealed text is known. */
 #define SEAL_BYTES 16u
 
+/* All that format 5 lacks: refusal.c */
+#define REFUSALS_TABLE                                                                             \
+    "CREATE TABLE refusals (kind INTEGER NOT NULL, number INTEGER NOT NULL, mark BLOB NOT NULL,"   \
+    " at_s INTEGER NOT NULL, PRIMARY KEY (kind, number), UNIQUE (kind, mark)) WITHOUT ROWID;"
+
 static const char schema[] =
     "CREATE TABLE owner (only_one INTEGER PRIMARY KEY CHECK (only_one = 1), user TEXT NOT NULL,"
     " device TEXT NOT NULL, seed BLOB NOT NULL, batches INTEGER NOT NULL DEFAULT 0,"
-    " reads INTEGER NOT NULL DEFAULT 0," /* unused: goes with the next format */
+    " reads INTEGER NOT NULL DEFAULT 0," /* unused */
     /* rollback.c */
     " uses INTEGER NOT NULL DEFAULT 0, was_restored INTEGER NOT NULL DEFAULT 0);"
     "CREATE TABLE renewed (conversation BLOB PRIMARY KEY) WITHOUT ROWID;"
@@ -67,8 +72,8 @@ static const char schema[] =
     " is_problem INTEGER NOT NULL);"
     /* Files that are not yet all where they are put to. */
     "CREATE TABLE uploads (id BLOB PRIMARY KEY, hash BLOB NOT NULL, place TEXT NOT NULL,"
-    " key BLOB NOT NULL) WITHOUT ROWID;"
-    "PRAGMA application_id = " APPLICATION_ID ";"
+    " key BLOB NOT NULL) WITHOUT ROWID;" REFUSALS_TABLE "PRAGMA application_id = " APPLICATION_ID
+    ";"
     "PRAGMA user_version = " TEXT(FORMAT);
 
 /* ---- open ---- */
@@ -160,6 +165,9 @@ static void texts_begin(struct device *device)
 
 static bool is_of_this_format(struct database *database)
 {
+    if (number_of(database, "PRAGMA user_version") == 5) {
+        database_do_once(database, REFUSALS_TABLE "PRAGMA user_version = 6");
+    }
     uint64_t format = number_of(database, "PRAGMA user_version");
     if (format > FORMAT) {
         database_fail(database, ERR_NEWER_FORMAT, "a newer version of this library wrote it");

@@ -238,11 +238,21 @@ static void head_reached(struct device *device)
     device->followed(device);
 }
 
+/* What the epoch's register has, unless that is nothing or an announcement. */
+static void commit_count_refused(struct device *device)
+{
+    if (device->is_offered) {
+        refusal_count(device, REFUSED_COMMIT, slice_of(device->conversation.bytes, ID_BYTES),
+                      slice_of(device->step.key, CHANGE_KEY_BYTES));
+    }
+}
+
 static void commit_read(struct device *device, struct slice commit)
 {
     struct mls_group *group = device->group->mls;
     struct mls_event event;
     if (commit.size == 0) {
+        commit_count_refused(device);
         head_reached(device);
         return;
     }
@@ -255,6 +265,9 @@ static void commit_read(struct device *device, struct slice commit)
     if (error == MLS_ERR_NO_MEMORY || error == MLS_ERR_STORAGE) {
         task_is_well(device, error, "taking a commit");
     } else if (is_lost(error)) {
+        if (error != MLS_ERR_OWN_COMMIT) { /* that is how an old copy of our file sees it */
+            commit_count_refused(device);
+        }
         device->is_lost = true;
         device->followed(device);
     } else if (error == MLS_OK && type == MLS_EVENT_OWN_COMMIT) {
@@ -266,6 +279,7 @@ static void commit_read(struct device *device, struct slice commit)
             follow_next(device);
         }
     } else {
+        commit_count_refused(device);
         if (mls_group_has_staged(group, MLS_STAGED_RECEIVED) &&
             !task_is_well(device, mls_group_discard(group, MLS_STAGED_RECEIVED),
                           "refusing a commit")) {
@@ -281,6 +295,7 @@ static void commit_told(struct device *device, const struct answer *answer)
                                   answer->value->value == NULL ? 0 : answer->value->value_bytes);
     device->revision = answer->value->revision;
     device->is_announced = slice_equal(value, slice_of_text(ANNOUNCEMENT));
+    device->is_offered = value.size > 0 && !device->is_announced;
     change_key(mls_group_epoch(device->group->mls), value, device->step.key);
     parts_read(device, PARTS_COMMIT, mls_group_epoch(device->group->mls), value, commit_read);
 }

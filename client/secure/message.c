@@ -224,6 +224,7 @@ static void sender_looked(struct device *device)
     if (known_had(device, slice_of_text(device_task(device)->from), device->sender)) {
         task_finish(device);
     } else {
+        refusal_count_message(device, REFUSED_FORGERY);
         unreadable(device, ERR_WRONG_KEY,
                    "a device has written it that is none of its sender's, as these say");
     }
@@ -273,14 +274,29 @@ static const char *unopened_text(enum mls_error error)
     }
 }
 
+/* Not what was sent while this device was out, or by itself before its file was put back. */
+static void unopened_count(struct device *device, enum mls_error error)
+{
+    if (error == MLS_ERR_REPLAYED) {
+        refusal_count_message(device, REFUSED_REPLAY);
+    } else if (error == MLS_ERR_BAD_SIGNATURE || error == MLS_ERR_MALFORMED) {
+        refusal_count_message(device, REFUSED_FORGERY);
+    } else if ((error == MLS_ERR_BAD_CIPHERTEXT || error == MLS_ERR_FUTURE_EPOCH) &&
+               group_is_ours(device)) {
+        refusal_count_message(device, REFUSED_SPLIT);
+    }
+}
+
 static void message_opened(struct device *device, enum mls_error error)
 {
     struct task *task = device_task(device);
     if (error == MLS_ERR_NO_MEMORY || error == MLS_ERR_STORAGE) {
         task_is_well(device, error, "reading a message");
     } else if (error != MLS_OK) {
+        unopened_count(device, error);
         unreadable(device, ERR_WRONG_KEY, unopened_text(error));
     } else if (!file_text(device, task)) {
+        refusal_count_message(device, REFUSED_FORGERY);
         unreadable(device, ERR_WRONG_KEY,
                    "it is another member's message, or another one, than the nodes say");
     } else {

@@ -182,16 +182,23 @@ void packages_publish(struct device *device)
 
 /* ---- others' ---- */
 
-/* What the nodes hand out for a device is its own, whole, and valid now. */
-static bool package_is_good(const struct device *device, const struct newcomer *newcomer,
+/* What the nodes hand out for a device is its own, whole, and valid now. That there is none, or an
+ * old one, needs nobody's ill will. */
+static bool package_is_good(struct device *device, const struct newcomer *newcomer,
                             struct slice package)
 {
     struct mls_key_package_details details;
     uint64_t now_s = device->environment.now_s(NULL);
-    return package.size > 0 && mls_peek_key_package(package, &details) == MLS_OK &&
-           slice_equal(details.credential.identity, newcomer->credential) &&
-           slice_equal(details.credential.signature_key, newcomer->key) &&
-           now_s >= details.not_before_s && now_s <= details.not_after_s;
+    if (package.size == 0) {
+        return false;
+    }
+    if (mls_peek_key_package(package, &details) != MLS_OK ||
+        !slice_equal(details.credential.identity, newcomer->credential) ||
+        !slice_equal(details.credential.signature_key, newcomer->key)) {
+        refusal_count(device, REFUSED_PACKAGE, newcomer->credential, package);
+        return false;
+    }
+    return now_s >= details.not_before_s && now_s <= details.not_after_s;
 }
 
 static void package_told(struct device *device, size_t index, const struct answer *answer)

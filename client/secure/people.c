@@ -39,6 +39,9 @@ static bool shown_take(struct device *device, const char *user, const struct ans
     }
     device->problem =
         roster_follow(slice_of_text(user), known.roster.bytes, device->shown, &device->judge);
+    if (device->problem != NULL) {
+        refusal_count(device, REFUSED_ROSTER, slice_of_text(user), device->shown);
+    }
     enum columba_error error =
         device->problem == NULL
             ? known_grow(device, slice_of_text(user), &known, device->shown, false)

@@ -107,6 +107,24 @@ struct columba_future *columba_secure_verify(struct columba_secure *secure, cons
     return person_call(secure, people_verify, person_done, "user", user, digits, call);
 }
 
+enum columba_error_code columba_secure_refused(struct columba_secure *secure,
+                                               struct columba_secure_refusals *out_refusals)
+{
+    struct refusals read;
+    if (secure == NULL || out_refusals == NULL || !library_is_own(secure->client)) {
+        return COLUMBA_ERROR_INVALID;
+    }
+    enum columba_error error = refusals_read(secure->device, &read);
+    *out_refusals = (struct columba_secure_refusals){.rosters = read.counts[REFUSED_ROSTER],
+                                                     .packages = read.counts[REFUSED_PACKAGE],
+                                                     .commits = read.counts[REFUSED_COMMIT],
+                                                     .replays = read.counts[REFUSED_REPLAY],
+                                                     .splits = read.counts[REFUSED_SPLIT],
+                                                     .forgeries = read.counts[REFUSED_FORGERY],
+                                                     .last_ms = read.last_s * 1000};
+    return (enum columba_error_code)error;
+}
+
 /* ---- the user's own devices ---- */
 
 static void groups_update(struct job *job);

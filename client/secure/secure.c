@@ -195,7 +195,7 @@ static void event_next(struct columba_secure *secure)
     struct columba_future *page = secure->opener.page;
     struct sealed sealed;
     while (secure->event < count && !event_sealed(page, &events[secure->event], &sealed)) {
-        secure->event++;
+        event_count_refused(secure->device, page, &events[secure->event++]);
     }
     if (page->is_done) {
         return; /* there was no memory for them */

@@ -55,7 +55,8 @@
       "same; link: let another device of USER in, by the digits that it shows; unlink USER "           \
       "DEVICE:\n"                                                                                      \
       "put it out; reset USER: all others are lost, and this one begins anew; compare USER\n"          \
-      "CONVERSATION: digits that all members see alike, unless the nodes have split the group")        \
+      "CONVERSATION: digits that all members see alike, unless the nodes have split the group;\n"      \
+      "refused USER: how much this device has refused of nodes and members that lie")                  \
     X("edit", edit_command, "--from USER --to CONVERSATION --message ID [--change ID] TEXT",           \
       "put TEXT in the place of a message's text, which USER sent; prints the change's id.\n"          \
       "--change repeats an edit whose outcome is not known")                                           \

@@ -228,6 +228,7 @@ static const struct action {
     {"devices", 2, 3, secure_devices_run, NULL},
     {"verify", 3, SIZE_MAX, secure_verify_run, NULL},
     {"compare", 3, 3, secure_compare_run, NULL},
+    {"refused", 2, 2, secure_refused_run, NULL},
     {"link", 4, SIZE_MAX, secure_link_run, NULL},
     {"unlink", 3, 3, secure_unlink_run, NULL},
     {"reset", 2, 2, secure_reset_run, NULL},

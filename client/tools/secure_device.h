@@ -20,6 +20,7 @@ bool command_link_tell(struct tool *tool, struct columba_secure *secure, const c
 bool secure_devices_run(struct tool *tool, struct columba_secure *secure);
 bool secure_verify_run(struct tool *tool, struct columba_secure *secure);
 bool secure_compare_run(struct tool *tool, struct columba_secure *secure);
+bool secure_refused_run(struct tool *tool, struct columba_secure *secure);
 bool secure_link_run(struct tool *tool, struct columba_secure *secure);
 bool secure_unlink_run(struct tool *tool, struct columba_secure *secure);
 bool secure_reset_run(struct tool *tool, struct columba_secure *secure);

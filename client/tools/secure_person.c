@@ -3,6 +3,8 @@
  *     "verified", "problem": null if there is none}
  * secure verify USER OTHER [DIGITS …]: the same
  * secure compare USER CONVERSATION: {"conversation", "epoch", "devices", "digits"}
+ * secure refused USER: {"rosters", "packages", "commits", "replays", "splits", "forgeries",
+ *     "last_ms": null if there was none}
  * secure link USER DEVICE DIGITS …, secure unlink USER DEVICE, secure reset USER: as devices USER
  */
 #include <inttypes.h>
@@ -208,4 +210,53 @@ bool secure_compare_run(struct tool *tool, struct columba_secure *secure)
     }
     columba_future_destroy(future);
     return is_done;
+}
+
+/* ---- what was refused ---- */
+
+static void refusals_print(struct tool *tool, const struct columba_secure_refusals *refused)
+{
+    const struct {
+        const char *name;
+        uint64_t count;
+        const char *text;
+    } kinds[] = {
+        {"rosters", refused->rosters, "lists of devices that are not their user's, or old ones"},
+        {"packages", refused->packages, "keys that are broken, or another device's"},
+        {"commits", refused->commits, "changes of a group that are none"},
+        {"replays", refused->replays, "messages whose key was used before"},
+        {"splits", refused->splits, "messages of another view of their group, or altered ones"},
+        {"forgeries", refused->forgeries, "messages and changes that are not their sender's"},
+    };
+    const size_t count = sizeof(kinds) / sizeof(kinds[0]);
+    if (tool->is_json) {
+        json_t *object = json_object();
+        for (size_t i = 0; i < count; i++) {
+            json_object_set_new(object, kinds[i].name, json_integer((json_int_t)kinds[i].count));
+        }
+        json_object_set_new(object, "last_ms",
+                            refused->last_ms ? command_time_json(refused->last_ms) : json_null());
+        tool_print_json(tool, object);
+        return;
+    }
+    for (size_t i = 0; i < count; i++) {
+        printf("%6" PRIu64 " %-9s  %s\n", kinds[i].count, kinds[i].name, kinds[i].text);
+    }
+    if (refused->last_ms > 0) {
+        char time[COMMAND_TIME_BYTES];
+        command_time_text(refused->last_ms, time);
+        printf("The last one: %s\n", time);
+    }
+}
+
+bool secure_refused_run(struct tool *tool, struct columba_secure *secure)
+{
+    struct columba_secure_refusals refused;
+    enum columba_error_code code = columba_secure_refused(secure, &refused);
+    if (code == COLUMBA_ERROR_OK) {
+        refusals_print(tool, &refused);
+    } else {
+        tool_say(tool, "this device's keys cannot be read: %s", columba_error_name(code));
+    }
+    return code == COLUMBA_ERROR_OK;
 }

@@ -623,6 +623,19 @@ static inline size_t amend(struct device *device, uint8_t kind, size_t number, c
     return sent_count - 1;
 }
 
+/* The counts in the order of enum refusal, a digit each: "010000". */
+static inline const char *refusals_of(struct device *device)
+{
+    static char digits[REFUSAL_KINDS + 1];
+    struct refusals refusals;
+    assert_int_equal(refusals_read(device, &refusals), COLUMBA_OK);
+    for (unsigned kind = 0; kind < REFUSAL_KINDS; kind++) {
+        assert_true(refusals.counts[kind] < 10);
+        digits[kind] = (char)('0' + refusals.counts[kind]);
+    }
+    return digits;
+}
+
 /* What the device makes of a message; until the next call. */
 static inline const char *hear_as(struct device *device, size_t number, const char *from)
 {

@@ -340,6 +340,26 @@ static void a_text_comes_again_until_it_was_taken(void **state)
     assert_string_equal(hear(bob, message), "[the application has had it before]");
 }
 
+static void refusals_are_counted_once_and_kept_also_in_a_file_from_before(void **state)
+{
+    (void)state;
+    struct refusals refusals;
+    size_t message = say(ann, "before");
+    database_begin(&bob->database, DATABASE_WRITE);
+    database_do_once(&bob->database, "DROP TABLE refusals; PRAGMA user_version = 5");
+    assert_int_equal(database_end(&bob->database), COLUMBA_OK);
+    bob = reopened(bob);
+    assert_string_equal(hear(bob, message), "before");
+    for (unsigned i = 0; i < 600; i++) {
+        const unsigned lie = i / 2;
+        refusal_count(bob, REFUSED_COMMIT, slice_of_text("garden"), slice_of(&lie, sizeof(lie)));
+    }
+    bob = reopened(bob);
+    assert_int_equal(refusals_read(bob, &refusals), COLUMBA_OK);
+    assert_int_equal(refusals.counts[REFUSED_COMMIT], 300);
+    assert_true(refusals.last_s > 0);
+}
+
 static void a_file_of_an_older_version_says_so(void **state)
 {
     (void)state;
@@ -485,6 +505,7 @@ static void a_broken_package_keeps_nobody_out(void **state)
     size_t message = say(ann, "for both");
     assert_string_equal(hear(bob, message), "for both");
     assert_string_equal(hear(carl, message), "for both");
+    assert_string_equal(refusals_of(ann), "020000");
 }
 
 static void a_device_without_any_good_package_keeps_no_other_out(void **state)
@@ -521,6 +542,7 @@ static void a_message_is_taken_once_and_as_it_was_sent(void **state)
     sents[fourth].body[sents[fourth].size - 1] ^= 1;
     assert_int_equal(hear(bob, fourth)[0], '[');
     assert_string_equal(hear(bob, say(ann, "fifth")), "fifth");
+    assert_string_equal(refusals_of(bob), "000111");
 }
 
 static struct entry *epoch_of(uint64_t epoch, bool is_made)
@@ -548,6 +570,7 @@ static void rubbish_in_place_of_a_commit_stops_nobody(void **state)
         assert_string_equal(hear(bob, say(ann, "goes on")), "goes on");
         assert_string_equal(hear(ann, say(bob, "and on")), "and on");
     }
+    assert_string_equal(refusals_of(ann), "002000"); /* where she changed the group */
 }
 
 static bool digits_are_alike(struct device *one, struct device *other)
@@ -579,6 +602,7 @@ static void a_group_that_is_split_is_told_on_both_sides(void **state)
     free(entry->value);
     *entry = anns;
     assert_non_null(strstr(hear(ann, of_bob), "another change of the group"));
+    assert_string_equal(refusals_of(ann), "000010");
 }
 
 static void a_withheld_commit_is_told_and_taken_later(void **state)
@@ -595,6 +619,7 @@ static void a_withheld_commit_is_told_and_taken_later(void **state)
     *entry = kept;
     assert_true(digits_are_alike(ann, bob));
     assert_string_equal(hear(bob, behind), "behind it");
+    assert_string_equal(refusals_of(bob), "000010");
 }
 
 /* ---- whose device is whose ---- */
@@ -729,6 +754,7 @@ static void a_device_that_the_nodes_invent_is_refused_and_told(void **state)
                                          "refused: a device that is not the user's"));
     minutes_pass(ann);
     say(ann, "still not");
+    assert_string_equal(refusals_of(ann), "100000");
     assert_string_equal(notices(ann), "");
     publish(bob); /* gives the nodes the true one again */
     minutes_pass(ann);
@@ -795,6 +821,7 @@ static void nobody_writes_as_another_users_device(void **state)
     size_t lie = say(ghost, "I am ann");
     register_set(roster, kept, size);
     assert_non_null(strstr(hear(bob, lie), "none of its sender's"));
+    assert_string_equal(refusals_of(bob), "000001");
     minutes_pass(bob);
     assert_int_equal(hear(ghost, say(bob, "who was that?"))[0], '[');
     free(kept);
@@ -1103,6 +1130,7 @@ int main(void)
         TEST(a_device_that_ends_while_it_joins_joins_again),
         TEST(what_was_read_is_not_sure_before_the_disk_says_so),
         TEST(a_text_comes_again_until_it_was_taken),
+        TEST(refusals_are_counted_once_and_kept_also_in_a_file_from_before),
         TEST(a_file_of_an_older_version_says_so),
         TEST(edits_and_reactions_are_read_by_all),
         TEST(nobody_edits_what_another_one_sent),

@@ -1,0 +1,56 @@
+/*
+ * In the device's file: how much it has refused of what nodes and members have shown it.
+ */
+#include <sodium.h>
+
+#include "client/secure/device.h"
+
+/* A device meets the same lie whenever it looks. So many of each kind are known again by a hash;
+ * the newest has the count as its number. */
+#define MARKS_MAX 256u
+#define MARK_BYTES 16u
+
+void refusal_count(struct device *device, enum refusal kind, struct slice of, struct slice what)
+{
+    struct database *database = &device->database;
+    uint8_t mark[MARK_BYTES];
+    crypto_generichash_state hash;
+    crypto_generichash_init(&hash, NULL, 0, sizeof(mark));
+    crypto_generichash_update(&hash, of.data, of.size);
+    crypto_generichash_update(&hash, what.data, what.size);
+    crypto_generichash_final(&hash, mark, sizeof(mark));
+    database_begin(database, DATABASE_WRITE);
+    database_do(database,
+                "INSERT OR IGNORE INTO refusals (kind, number, mark, at_s)"
+                " SELECT ?1, ifnull(max(number), 0) + 1, ?2, ?3 FROM refusals WHERE kind = ?1",
+                VALUES(of_number(kind), of_bytes(slice_of(mark, sizeof(mark))),
+                       of_number(device->environment.now_s(NULL))));
+    database_do(database,
+                "DELETE FROM refusals WHERE kind = ?1 AND number <="
+                " (SELECT max(number) FROM refusals WHERE kind = ?1) - ?2",
+                VALUES(of_number(kind), of_number(MARKS_MAX)));
+    (void)database_end(database);
+}
+
+void refusal_count_message(struct device *device, enum refusal kind)
+{
+    refusal_count(device, kind, slice_of(device->conversation.bytes, ID_BYTES),
+                  slice_of(device_task(device)->message.bytes, ID_BYTES));
+}
+
+enum columba_error refusals_read(struct device *device, struct refusals *out)
+{
+    struct database *database = &device->database;
+    *out = (struct refusals){.last_s = 0};
+    database_begin(database, DATABASE_READ);
+    sqlite3_stmt *row = database_ask(
+        database, "SELECT kind, max(number), max(at_s) FROM refusals GROUP BY kind", NO_VALUES);
+    while (database_row(database, row)) {
+        const uint64_t kind = column_number(row, 0), at_s = column_number(row, 2);
+        if (kind < REFUSAL_KINDS) {
+            out->counts[kind] = column_number(row, 1);
+            out->last_s = at_s > out->last_s ? at_s : out->last_s;
+        }
+    }
+    return database_end(database);
+}
