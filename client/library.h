@@ -458,6 +458,11 @@ struct columba_future *secure_open_content(struct columba_secure *secure,
                                            const struct id *conversation,
                                            const struct message_history_row *row,
                                            struct slice *out_content);
+/* secure/own_text.c: a row of the history with its text and its edit opened, in the arena. False:
+ * this device has not written both, or has them no more. */
+bool secure_own_row(struct columba_secure *secure, const struct id *conversation,
+                    const struct message_history_row *row, struct arena *arena,
+                    struct message_history_row *out_row);
 
 /* alarm.c */
 void alarm_init(struct alarm *alarm, void (*ring)(struct alarm *alarm));

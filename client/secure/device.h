@@ -61,6 +61,7 @@
  *   event.c      a session's event: what is sealed in it, and the event opened
  *   question.c   questions as calls of a client
  *   secure.c     all of it on a client: columba_secure.h
+ *   own_text.c   for a store: what the device sent before there was one
  *   handover.c   a secret for another device of the user
  */
 #ifndef COLUMBA_CLIENT_SECURE_DEVICE_H
@@ -514,6 +515,10 @@ uint64_t file_members_version(struct device *device);
 enum columba_error file_members_version_set(struct device *device, uint64_t version);
 /* With device->sender, empty where it is ours. False: it was never opened here. */
 bool file_text(struct device *device, struct task *task);
+/* What we have sealed ourselves, in the arena; it stays in the file. Empty: it is not there. Needs
+ * no task. */
+struct slice file_own_text(struct device *device, const struct id *conversation,
+                           const struct id *message, struct slice sealed, struct arena *arena);
 /* Whether the task's message was read here. */
 bool file_has_read(struct device *device, const struct task *task);
 /* Texts that were given out are the application's now. */

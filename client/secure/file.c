@@ -624,6 +624,24 @@ bool file_text(struct device *device, struct task *task)
     return database_end(database) == COLUMBA_OK && is_there;
 }
 
+struct slice file_own_text(struct device *device, const struct id *conversation,
+                           const struct id *message, struct slice sealed, struct arena *arena)
+{
+    struct database *database = &device->database;
+    struct slice text = slice_of(NULL, 0);
+    uint8_t seal[SEAL_BYTES];
+    database_begin(database, DATABASE_READ);
+    sqlite3_stmt *statement =
+        database_ask(database,
+                     "SELECT body FROM texts WHERE conversation = ?1 AND message = ?2 AND seal = ?3"
+                     " AND length(sender) = 0",
+                     VALUES(of_id(conversation), of_id(message), seal_of(sealed, seal)));
+    bool is_there = database_row(database, statement) &&
+                    arena_copy(arena, column_bytes(statement, 0), &text) == 0;
+    database_enough(statement);
+    return database_end(database) == COLUMBA_OK && is_there ? text : slice_of(NULL, 0);
+}
+
 bool file_has_read(struct device *device, const struct task *task)
 {
     struct database *database = &device->database;

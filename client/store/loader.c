@@ -24,13 +24,27 @@ static void span_of_page(struct loader *loader, const struct message_history *pa
     span_add(&loader->retry.store->database, &loader->want.conversation, &low, &high);
 }
 
-static enum columba_error page_keep(struct loader *loader, const struct message_history *page)
+/* What this device sent before its first session comes with no page of one. */
+static void row_keep(struct loader *loader, const struct message_history_row *row,
+                     struct arena *arena)
+{
+    struct columba_store *store = loader->retry.store;
+    const struct id *conversation = &loader->want.conversation;
+    struct message_history_row own;
+    post_put(store, conversation, row, ROW_OF_NODES);
+    if (store->secure != NULL && secure_own_row(store->secure, conversation, row, arena, &own)) {
+        post_put(store, conversation, &own, ROW_OPENED);
+    }
+}
+
+static enum columba_error page_keep(struct loader *loader, const struct message_history *page,
+                                    struct arena *arena)
 {
     struct columba_store *store = loader->retry.store;
     struct database *database = &store->database;
     database_begin(database, DATABASE_WRITE);
     for (uint32_t i = 0; i < page->row_count && database->error == COLUMBA_OK; i++) {
-        post_put(store, &loader->want.conversation, &page->rows[i], ROW_OF_NODES);
+        row_keep(loader, &page->rows[i], arena);
     }
     span_of_page(loader, page);
     conversation_touch(database, &loader->want.conversation);
@@ -45,7 +59,7 @@ static void page_read(struct part *part, const struct message *answer)
         return;
     }
     struct columba_store *store = loader->retry.store;
-    if (page_keep(loader, &answer->history) != COLUMBA_OK) {
+    if (page_keep(loader, &answer->history, &part->future->arena) != COLUMBA_OK) {
         future_refuse(part->future, store->database.error, "%s", store->database.text);
         return;
     }

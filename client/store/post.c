@@ -83,7 +83,8 @@ static void sealed_show(const struct post *post, struct columba_message *message
         message->body = "";
         message->body_bytes = 0;
         message->problem = COLUMBA_ERROR_WRONG_KEY;
-        message->problem_text = "encrypted for the members' devices, and not read by this one";
+        message->problem_text =
+            "encrypted: it is older than this device's store, or this device has no key for it";
     } else if (post->is_sealed) {
         message->is_encrypted = true;
         for (size_t i = 0; i < message->reaction_count; i++) {

@@ -1,0 +1,31 @@
+/*
+ * What a device has sent and no session has brought back to it: the nodes tell a device what comes
+ * from its first session on, and it may have sent before. Its file still has these texts.
+ */
+#include "client/secure/job.h"
+#include "proto/content.h"
+
+/* The content that was sealed as `sealed`, in the arena. Empty: the file has none. */
+static struct slice text_find(struct device *device, const struct id *conversation,
+                              const struct id *message, struct slice sealed, struct arena *arena)
+{
+    struct content content;
+    struct slice text = slice_of(NULL, 0);
+    if (content_decode(sealed, &content) == COLUMBA_OK && content.type == COLUMBA_TYPE_SECURE &&
+        slice_equal(content.sender, slice_of_text(device->user))) {
+        text = file_own_text(device, conversation, message, content.body, arena);
+    }
+    /* The nodes may show one of our reactions in its place. */
+    return content_decode(text, &content) == COLUMBA_OK ? text : slice_of(NULL, 0);
+}
+
+bool secure_own_row(struct columba_secure *secure, const struct id *conversation,
+                    const struct message_history_row *row, struct arena *arena,
+                    struct message_history_row *out_row)
+{
+    *out_row = *row;
+    out_row->marks = slice_of(NULL, 0);
+    out_row->content = text_find(secure->device, conversation, &row->message, row->content, arena);
+    out_row->edited = text_find(secure->device, conversation, &row->message, row->edited, arena);
+    return out_row->content.size > 0 && (row->edited.size == 0 || out_row->edited.size > 0);
+}
