@@ -22,6 +22,16 @@ static int file_open(const struct node *node)
     return open(node->config->audit_log, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0640);
 }
 
+/* What is there of a line that was cut off stays, as a line of its own. */
+static void end_find(struct node *node)
+{
+    struct audit *audit = &node->audit;
+    if (!audit->knows_end) {
+        bool is_torn = audit_chain_resume(&audit->chain, node->config->audit_log);
+        audit->knows_end = !is_torn || write(audit->file, "\n", 1) == 1;
+    }
+}
+
 enum columba_error audit_open(struct node *node, char *out_text)
 {
     if (*node->config->audit_log == '\0') {
@@ -33,6 +43,7 @@ enum columba_error audit_open(struct node *node, char *out_text)
                  strerror(errno));
         return ERR_CONFIGURATION;
     }
+    end_find(node); /* now: it may be rotated before the first line */
     return COLUMBA_OK;
 }
 
@@ -54,6 +65,69 @@ static void failure_tell(struct node *node)
     }
 }
 
+/* ---- lines ---- */
+
+static json_t *text_json(struct slice text)
+{
+    char shown[ARGUMENT_BYTES];
+    snprintf(shown, sizeof shown, "%.*s", (int)text.size, (const char *)text.data);
+    utf8_hide(shown);
+    return json_string(shown);
+}
+
+static json_t *line_new(const struct node *node)
+{
+    char time[LOG_TIME_BYTES];
+    log_time(wall_clock_ms(), time);
+    return json_pack("{s:s, s:s}", "time", time, "node", node->config->node_name);
+}
+
+static json_t *line_begin(const struct node *node, const struct stream *stream, const char *act)
+{
+    const struct channel *channel = stream->channel;
+    bool is_known =
+        channel != NULL && channel->is_proven && channel->other.kind != CERTIFICATE_NONE;
+    char from[ADDRESS_TEXT_BYTES] = "?", id[ID_TEXT_BYTES];
+    struct address address;
+    if (stream_address(stream, &address)) {
+        address_format(&address, from);
+    }
+    json_t *line = line_new(node);
+    json_object_set_new(line, "from", json_string(from));
+    json_object_set_new(line, "who",
+                        is_known ? json_string(certificate_kind_name(channel->other.kind))
+                                 : json_null());
+    if (is_known) {
+        id_to_text(&channel->other.subject, id);
+        json_object_set_new(line, "id", json_string(id));
+    }
+    json_object_set_new(line, "act", json_string(act));
+    return line;
+}
+
+static void line_end(struct node *node, json_t *line)
+{
+    struct audit *audit = &node->audit;
+    end_find(node);
+    json_object_set_new(line, "previous",
+                        *audit->chain.last != '\0' ? json_string(audit->chain.last) : json_null());
+    char *text = json_dumps(line, JSON_COMPACT);
+    json_decref(line);
+    size_t size = text == NULL ? 0 : strlen(text);
+    errno = text == NULL ? ENOMEM : ENOSPC; /* a short write sets none */
+    if (text != NULL) {
+        text[size] = '\n'; /* in the place of the end */
+    }
+    audit->knows_end =
+        audit->knows_end && text != NULL && write(audit->file, text, size + 1) == (ssize_t)size + 1;
+    if (audit->knows_end) {
+        audit_chain_add(&audit->chain, slice_of(text, size));
+    } else {
+        failure_tell(node);
+    }
+    free(text);
+}
+
 void audit_look(struct node *node)
 {
     struct stat own, there;
@@ -69,55 +143,11 @@ void audit_look(struct node *node)
     }
     close(node->audit.file);
     node->audit.file = next;
-}
-
-/* ---- lines ---- */
-
-static json_t *text_json(struct slice text)
-{
-    char shown[ARGUMENT_BYTES];
-    snprintf(shown, sizeof shown, "%.*s", (int)text.size, (const char *)text.data);
-    utf8_hide(shown);
-    return json_string(shown);
-}
-
-static json_t *line_begin(const struct node *node, const struct stream *stream, const char *act)
-{
-    const struct channel *channel = stream->channel;
-    bool is_known =
-        channel != NULL && channel->is_proven && channel->other.kind != CERTIFICATE_NONE;
-    char time[LOG_TIME_BYTES], from[ADDRESS_TEXT_BYTES] = "?", id[ID_TEXT_BYTES];
-    struct address address;
-    if (stream_address(stream, &address)) {
-        address_format(&address, from);
-    }
-    log_time(wall_clock_ms(), time);
-    json_t *line =
-        json_pack("{s:s, s:s, s:s}", "time", time, "node", node->config->node_name, "from", from);
-    json_object_set_new(line, "who",
-                        is_known ? json_string(certificate_kind_name(channel->other.kind))
-                                 : json_null());
-    if (is_known) {
-        id_to_text(&channel->other.subject, id);
-        json_object_set_new(line, "id", json_string(id));
-    }
-    json_object_set_new(line, "act", json_string(act));
-    return line;
-}
-
-static void line_end(struct node *node, json_t *line)
-{
-    char *text = json_dumps(line, JSON_COMPACT);
-    json_decref(line);
-    size_t size = text == NULL ? 0 : strlen(text);
-    errno = ENOMEM;
-    if (text != NULL) {
-        text[size] = '\n'; /* in the place of the end */
-    }
-    if (text == NULL || write(node->audit.file, text, size + 1) != (ssize_t)size + 1) {
-        failure_tell(node);
-    }
-    free(text);
+    node->audit.knows_end = false;
+    /* Where a node that starts before the next line finds the chain. */
+    json_t *line = line_new(node);
+    json_object_set_new(line, "act", json_string("rotated"));
+    line_end(node, line);
 }
 
 void audit_command(struct node *node, const struct stream *stream,

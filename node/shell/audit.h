@@ -6,8 +6,10 @@
  *    "from": "192.0.2.7:50412", "who": "operator",    whose certificate it showed; null: none
  *    "id": "8-4-4-4-12 hex",                          and the name in it: `columbactl keys list`
  *    "act": "removenode", "arguments": ["node3"]}     an administrator's command, as it begins
- *   { …, "act": "SEND", "error": "FORBIDDEN", "text": "…"}   a refused request, command or
- * connection { …, "left_out": 17}                              so many refused ones before it
+ *   { …, "act": "SEND", "error": "FORBIDDEN", "text": "…"}   a refused request, command, connection
+ *   { …, "left_out": 17}                              so many refused ones before it
+ *   {"time": …, "node": …, "act": "rotated"}          the first line of a file that was begun anew
+ *   { …, "previous": "64 hex"}                        in each: audit_chain.h
  *
  * Neither what people write nor keys are in it, and no command that only asks. Whoever can reach
  * the port can be refused as often as he likes: of that the log takes as much as log_limit.h says.
@@ -19,6 +21,7 @@
 #define COLUMBA_NODE_SHELL_AUDIT_H
 
 #include "base/error.h"
+#include "node/shell/audit_chain.h"
 #include "node/shell/log_limit.h"
 #include "node/shell/stream.h"
 
@@ -26,6 +29,8 @@ struct node;
 
 struct audit {
     int file; /* -1: none */
+    struct audit_chain chain;
+    bool knows_end; /* of the file: not at the start, nor behind a write that has failed */
     struct log_limit refusals;
     struct log_limit failures;
 };

@@ -6,6 +6,7 @@
  *     columbad --config FILE --check-config | --dry-run
  *     columbad [--config FILE] --print-config
  *     columbad [--config FILE] --check-data DIRECTORY
+ *     columbad --check-audit FILE
  *     columbad --config FILE --restore DIRECTORY [--label LABEL] [--rebuild]
  *     columbad --config FILE --restore DIRECTORY --until TIME
  *
@@ -22,6 +23,7 @@
 
 #include "base/utf8.h"
 #include "node/shell/account.h"
+#include "node/shell/audit_chain.h"
 #include "node/shell/check_data.h"
 #include "node/shell/key_source.h"
 #include "node/shell/log_stderr.h"
@@ -34,6 +36,7 @@
 struct arguments {
     char *config_path;
     char *checked_path;
+    char *audit_path;
     char *restored_path;
     char *label;
     char *until;
@@ -103,6 +106,8 @@ static int arguments_read(int argc, const char **argv, struct arguments *out_arg
         {"check-data", 0, POPT_ARG_STRING, &out_arguments->checked_path, 0,
          "read everything in a data directory that no node uses, compare checksums, and exit",
          "DIRECTORY"},
+        {"check-audit", 0, POPT_ARG_STRING, &out_arguments->audit_path, 0,
+         "check that an audit log (-: standard input) is one chain, and exit", "FILE"},
         {"restore", 0, POPT_ARG_STRING, &out_arguments->restored_path, 0,
          "make the node's data out of the cluster's backup (columbactl backup), and exit",
          "DIRECTORY"},
@@ -127,7 +132,7 @@ static int arguments_read(int argc, const char **argv, struct arguments *out_arg
                PROTOCOL_VERSION_MAX);
         code = EXIT_DONE;
     } else if (out_arguments->config_path == NULL && !out_arguments->print_config &&
-               out_arguments->checked_path == NULL) {
+               out_arguments->checked_path == NULL && out_arguments->audit_path == NULL) {
         code = arguments_wrong(context, "--config FILE must be given", "");
     } else if (out_arguments->until != NULL || out_arguments->label != NULL) {
         code = moment_read(context, out_arguments);
@@ -240,6 +245,15 @@ static int data_check(const char *directory, const struct data_keys *keys)
     return check_data(directory, keys) == COLUMBA_OK ? EXIT_DONE : EXIT_FAILED;
 }
 
+static int audit_check(const char *path)
+{
+    if (strcmp(path, "-") != 0 && freopen(path, "re", stdin) == NULL) {
+        say("columbad: %s: %s", path, strerror(errno));
+        return EXIT_FAILED;
+    }
+    return audit_chain_check(stdin, stdout) ? EXIT_DONE : EXIT_FAILED;
+}
+
 /* What only shows when the cluster is made of it counts as well. */
 static int config_check(const char *path, const struct config *config)
 {
@@ -317,10 +331,12 @@ int main(int argc, const char **argv)
     }
     int code = arguments_read(argc, argv, &arguments);
     if (code < 0) {
-        code = config_serve(&arguments);
+        code = arguments.audit_path != NULL ? audit_check(arguments.audit_path)
+                                            : config_serve(&arguments);
     }
     free(arguments.config_path);
     free(arguments.checked_path);
+    free(arguments.audit_path);
     free(arguments.restored_path);
     free(arguments.label);
     free(arguments.until);
