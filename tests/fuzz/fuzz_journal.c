@@ -26,8 +26,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     FILE *file = size == 0 ? NULL : fmemopen((void *)(uintptr_t)data, size, "r");
     if (file != NULL) {
         input = slice_of(data, size);
-        enum columba_error error =
-            journal_replay(&(struct journal){.file = file}, &(struct engine){&table}, UNTIL_MS);
+        enum columba_error error = journal_replay(&(struct journal){.file = file},
+                                                  &(struct engine){.table = &table}, UNTIL_MS);
         COLUMBA_ASSERT(error == COLUMBA_OK || error == ERR_CORRUPT);
         fclose(file);
     }
