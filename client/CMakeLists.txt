@@ -12,7 +12,7 @@ add_subdirectory(core)
 set(secure_sources secure/attachment.c secure/change.c secure/commit.c secure/deletion.c secure/device.c secure/enter.c secure/event.c secure/file.c secure/group.c
     secure/known.c secure/members.c secure/message.c secure/packages.c secure/people.c secure/person.c secure/roster.c secure/secure.c
     secure/endpoint.c secure/parts.c secure/question.c secure/task.c secure/transfer.c)
-list(APPEND secure_sources secure/handover.c secure/own_text.c secure/refusal.c secure/rollback.c secure/setback.c secure/trail.c)
+list(APPEND secure_sources secure/alert.c secure/handover.c secure/own_text.c secure/refusal.c secure/rollback.c secure/setback.c secure/trail.c)
 # The device's store (columba_store.h).
 set(store_sources store/blocked.c store/change.c store/changes.c store/choices.c store/conversation.c store/database.c store/direct.c store/follower.c
     store/inbox.c store/list.c store/loader.c store/markers.c store/post.c store/queue.c

@@ -369,6 +369,8 @@ COLUMBA_API const struct columba_secure_notice *columba_secure_next_notice(
 
 /* All other devices of the user are lost, or one was stolen that others still believe: this one
  * begins anew as the first, all others are out, and everybody who talks with the user is told.
+ * Once it is done, whoever sends next in a conversation puts them out before; docs/ENCRYPTION.md
+ * says what can delay that. Where it fails, call it again.
  * NOT_ALLOWED: somebody has done so with a newer identity than this device has. Where the cluster
  * has no keys they have to compare digits before they believe it. */
 COLUMBA_API struct columba_future *columba_secure_reset(struct columba_secure *secure,

@@ -28,6 +28,37 @@ bool change_is(struct slice key, const struct columba_cas_value *value)
     return slice_equal(key, slice_of(own, sizeof(own)));
 }
 
+struct slice alert_users(const struct columba_cas_value *value)
+{
+    size_t head = strlen(ALERT), size = value->value == NULL ? 0 : value->value_bytes;
+    bool is_alert = size > head && size <= ALERT_MAX_BYTES && (size - head) % ID_BYTES == 0 &&
+                    memcmp(value->value, ALERT, head) == 0;
+    return is_alert ? slice_of((const uint8_t *)value->value + head, size - head)
+                    : slice_of(NULL, 0);
+}
+
+size_t alert_make(const struct columba_cas_value *before, const struct id *user, uint8_t *out)
+{
+    const struct slice others = alert_users(before);
+    size_t size = sizeof(ALERT) - 1;
+    memcpy(out, ALERT, size);
+    memcpy(out + size, user->bytes, ID_BYTES);
+    size += ID_BYTES;
+    for (size_t at = 0; at < others.size && size < ALERT_MAX_BYTES; at += ID_BYTES) {
+        if (memcmp(others.data + at, user->bytes, ID_BYTES) != 0) {
+            memcpy(out + size, others.data + at, ID_BYTES);
+            size += ID_BYTES;
+        }
+    }
+    return size;
+}
+
+bool change_is_vacant(const struct columba_cas_value *value)
+{
+    return value->value == NULL || alert_users(value).size > 0 ||
+           slice_equal(slice_of(value->value, value->value_bytes), slice_of_text(ANNOUNCEMENT));
+}
+
 struct slice column_of(const struct columba_row *row, const char *name)
 {
     for (size_t i = 0; row != NULL && i < row->column_count; i++) {

@@ -319,7 +319,7 @@ static void commit_judged(struct device *device)
                                          .remove_count = removed(device, remove)};
     size_t devices = mls_group_member_count(group) + options.add_count - options.remove_count;
     if (options.add_count + options.remove_count == 0 && device->draft == NULL &&
-        !device_task(device)->must_commit) {
+        !device_task(device)->must_commit && !device->is_alerted) {
         device->committed(device);
     } else if (options.add_count > 0 && devices > GROUP_DEVICES_MAX) {
         task_fail(device, ERR_TOO_LARGE, TOO_MANY_FORMAT, GROUP_DEVICES_MAX);
@@ -401,6 +401,7 @@ static void commit_won(struct device *device)
     draft_drop(device);
     device->revision = 0;
     device->is_announced = false;
+    device->is_alerted = false;
     device->until = UINT64_MAX;
     if (parts_size(device->info) > 0 && device->ending > 1) {
         parts_sweep(device, device->ending - 1, swept);

@@ -49,6 +49,7 @@
  *   packages.c   key packages: publishing ours, claiming others'
  *   parts.c      what is too long for a register or a row
  *   group.c      finding a conversation's group, and following it
+ *   alert.c      making all who send look at our user's roster
  *   commit.c     changing a group
  *   setback.c    whether the nodes have lost commits, and giving them back
  *   enter.c      founding one, and coming back into one
@@ -114,6 +115,7 @@ enum ask_type {
     ASK_EDIT,            /* `edit` */
     ASK_REACT,           /* `react` */
     ASK_DELETE,          /* `deletion` */
+    ASK_INBOX,           /* `inbox` */
 };
 
 /* As columba.h describes them; what they point to lives until the answer. */
@@ -121,6 +123,7 @@ struct ask {
     enum ask_type type;
     bool may_fail;     /* the task goes on without an answer: who hears it looks for an error */
     uint32_t after_ms; /* a pause before it; shorter where the call has little time */
+    bool renews_time;  /* a long task gets on: its call has all of its time again */
     enum columba_consistency consistency;
     union {
         const char *name;
@@ -137,6 +140,7 @@ struct ask {
             struct slice sealed;
         } react;
         struct columba_message_delete deletion;
+        struct columba_inbox_read inbox;
     } of;
 };
 
@@ -147,6 +151,7 @@ struct answer {
     const struct columba_row_page *rows;
     const struct columba_member_page *members;
     const struct columba_conversation *conversation;
+    const struct columba_inbox_page *inbox;
 };
 
 /* ---- users ---- */
@@ -303,6 +308,7 @@ struct device {
     uint64_t revision; /* of the register that the next commit is written to */
     bool is_announced; /* it says that somebody is making one */
     bool is_offered;   /* it has something else, that ought to be one */
+    bool is_alerted;   /* it has an alert, which a commit has to replace */
     task_step found;
     task_step followed;
     uint8_t from[ID_BYTES + 8]; /* which welcomes are looked for */
@@ -383,6 +389,12 @@ struct device {
         struct columba_row_column column;
         task_step checked;
     } setback;
+
+    struct alert {
+        struct alert_page *pages; /* of conversations that have none yet */
+        struct columba_inbox_cursor cursor;
+        uint64_t epoch;
+    } alert;
 
     /* members.c: */
     uint64_t members_version;
@@ -485,6 +497,8 @@ bool trail_is_barred(struct device *device, struct slice key);
 bool trail_guard(struct device *device);
 /* The nodes ask for none of them any more. */
 bool trail_unbar(struct device *device);
+/* Before the next text the group is compared with its members. */
+bool trail_outdate(struct device *device);
 /* Our user wants this one in. */
 bool trail_forgive(struct device *device, const char *user);
 
@@ -688,8 +702,21 @@ const char *group_register(struct device *device, uint64_t epoch);
 /* Asks for the row of a commit, by its key (change_key). */
 void change_read(struct device *device, struct slice key, answer_step told);
 
+/* ---- alert.c: a task ---- */
+
+void alerts_write(struct device *device);
+
 /* ---- change.c: what a commit is known by ---- */
 
+/* In an epoch's register, with the ids of the last users who have begun anew: alert.c. */
+#define ALERT "begun anew "
+#define ALERT_MAX_BYTES (sizeof(ALERT) - 1 + 16u * ID_BYTES)
+/* With the users of `before`, if that is one. Returns the bytes. */
+size_t alert_make(const struct columba_cas_value *before, const struct id *user, uint8_t *out);
+/* The ids; empty: it is no alert. */
+struct slice alert_users(const struct columba_cas_value *value);
+/* Whether a register has nothing, an announcement or an alert. */
+bool change_is_vacant(const struct columba_cas_value *value);
 void change_key(uint64_t epoch, struct slice commit, uint8_t *out);
 uint64_t change_epoch(struct slice key);
 /* Whether a register has the commit of that row. */

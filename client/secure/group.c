@@ -289,13 +289,51 @@ static void commit_read(struct device *device, struct slice commit)
     }
 }
 
+static bool is_among(struct slice ids, struct slice user)
+{
+    const struct id id = id_of_name(ID_USER, user);
+    for (size_t at = 0; at < ids.size; at += ID_BYTES) {
+        if (memcmp(ids.data + at, id.bytes, ID_BYTES) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* However fresh their rosters seem. The group is then compared with the members, not with those
+ * who are in it: a commit for another purpose may leave none of such a user's devices. */
+static void alert_heed(struct device *device, struct slice ids)
+{
+    const struct mls_group *group = device->group->mls;
+    struct mls_credential_view member;
+    struct names users;
+    if (!trail_outdate(device) || !names_begin(device, mls_group_member_count(group), &users)) {
+        return;
+    }
+    for (uint32_t leaf = 0; !device->is_over && mls_group_next_member(group, &leaf, &member);
+         leaf++) {
+        struct slice user = credential_user(member.identity);
+        if (user.size > 0 && is_among(ids, user)) {
+            names_add(device, &users, user);
+        }
+    }
+    if (!device->is_over) {
+        people_look(device, users.names, users.count, head_reached);
+    }
+}
+
 static void commit_told(struct device *device, const struct answer *answer)
 {
     struct slice value = slice_of(answer->value->value,
                                   answer->value->value == NULL ? 0 : answer->value->value_bytes);
     device->revision = answer->value->revision;
     device->is_announced = slice_equal(value, slice_of_text(ANNOUNCEMENT));
-    device->is_offered = value.size > 0 && !device->is_announced;
+    device->is_alerted = alert_users(answer->value).size > 0;
+    device->is_offered = value.size > 0 && !device->is_announced && !device->is_alerted;
+    if (device->is_alerted) {
+        alert_heed(device, alert_users(answer->value));
+        return;
+    }
     change_key(mls_group_epoch(device->group->mls), value, device->step.key);
     parts_read(device, PARTS_COMMIT, mls_group_epoch(device->group->mls), value, commit_read);
 }

@@ -155,6 +155,7 @@ static void groups_update(struct job *job)
         job->future->deadline_ms = library_now(client) + client->timeout_ms;
     }
     job->task.begin = members_update;
+    job->task.shut_out = NULL;
     job->task.done = group_updated;
     device_do(job->secure->device, &job->task);
 }
@@ -164,6 +165,18 @@ static void roster_changed(struct task *task, const struct columba_error_info *e
     struct job *job = container_of(task, struct job, task);
     if (error->code == COLUMBA_ERROR_OK) {
         groups_update(job);
+    } else {
+        job_end(job, error);
+    }
+}
+
+static void roster_begun(struct task *task, const struct columba_error_info *error)
+{
+    struct job *job = container_of(task, struct job, task);
+    if (error->code == COLUMBA_ERROR_OK) {
+        task->begin = alerts_write;
+        task->done = roster_changed;
+        device_do(job->secure->device, task);
     } else {
         job_end(job, error);
     }
@@ -194,5 +207,5 @@ struct columba_future *columba_secure_reset(struct columba_secure *secure,
                                             const struct columba_call *call)
 {
     const char *own = secure == NULL ? NULL : secure->device->name;
-    return person_call(secure, people_reset, roster_changed, "device", own, NULL, call);
+    return person_call(secure, people_reset, roster_begun, "device", own, NULL, call);
 }

@@ -49,6 +49,8 @@ static struct columba_future *ask_call(struct columba_client *client, const stru
         return react_sealed(client, &ask->of.react.react, ask->of.react.sealed, call);
     case ASK_DELETE:
         return columba_delete(client, &ask->of.deletion, call);
+    case ASK_INBOX:
+        return columba_inbox(client, &ask->of.inbox, call);
     case ASK_NOTHING:
         break;
     }
@@ -80,7 +82,8 @@ static void secure_answered(struct columba_future *future, void *user)
                                        .value = columba_future_cas(future),
                                        .rows = columba_future_rows(future),
                                        .members = columba_future_members(future),
-                                       .conversation = columba_future_conversation(future)});
+                                       .conversation = columba_future_conversation(future),
+                                       .inbox = columba_future_inbox(future)});
         secure_go(secure);
     }
     columba_future_destroy(future);
@@ -88,6 +91,9 @@ static void secure_answered(struct columba_future *future, void *user)
 
 static struct columba_future *ask_begin(struct columba_secure *secure, const struct ask *ask)
 {
+    if (ask->renews_time) {
+        time_renew(secure);
+    }
     struct columba_call call = call_of(secure);
     call.consistency = ask->consistency;
     return ask_call(secure->client, ask, &call);

@@ -140,12 +140,6 @@ static void mark_put(struct device *device)
     }
 }
 
-static bool is_vacant(const struct columba_cas_value *value)
-{
-    return value->value == NULL ||
-           slice_equal(slice_of(value->value, value->value_bytes), slice_of_text(ANNOUNCEMENT));
-}
-
 static void commit_told(struct device *device, const struct answer *answer)
 {
     uint64_t epoch = change_epoch(key_of(device));
@@ -156,7 +150,7 @@ static void commit_told(struct device *device, const struct answer *answer)
         commit_give(device, epoch + 1);
     } else if (!device->setback.is_marked) {
         mark_put(device);
-    } else if (!is_vacant(answer->value)) {
+    } else if (!change_is_vacant(answer->value)) {
         astray(device);
     } else if (epoch == 0) {
         device->revision = answer->value->revision;

@@ -66,6 +66,7 @@ static void tasks_begin(struct device *device)
         device->has_barred = false;
         device->setback.is_astray = false;
         device->leavers.count = 0;
+        device->is_alerted = false;
         device->has_turn = false;
         device->waits = 0;
         device->widen = NULL;

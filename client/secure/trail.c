@@ -194,6 +194,13 @@ static void group_outdate(struct device *device)
     device->group->compare_again_s = 0;
 }
 
+bool trail_outdate(struct device *device)
+{
+    database_begin(&device->database, DATABASE_WRITE);
+    group_outdate(device);
+    return file_end(device);
+}
+
 bool trail_bar(struct device *device, struct slice mark)
 {
     struct database *database = &device->database;

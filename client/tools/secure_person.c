@@ -131,8 +131,15 @@ bool secure_unlink_run(struct tool *tool, struct columba_secure *secure)
 
 bool secure_reset_run(struct tool *tool, struct columba_secure *secure)
 {
-    return changed_wait(tool, secure, columba_secure_reset(secure, NULL), "a new beginning for",
-                        tool->arguments[1]);
+    bool is_done = changed_wait(tool, secure, columba_secure_reset(secure, NULL),
+                                "a new beginning for", tool->arguments[1]);
+    if (is_done) {
+        tool_say(tool, "whoever sends next in a conversation puts the other devices out first. A "
+                       "thief who still has a valid identity can delay that by 60 s for each 16 "
+                       "members: have it revoked");
+        tool_say(tool, "in a cluster without keys, nobody does before comparing digits with you");
+    }
+    return is_done;
 }
 
 /* ---- comparing ---- */

@@ -341,6 +341,7 @@ static inline struct told world_carry_out(const struct ask *ask)
     case ASK_NOTHING:
         break;
     case ASK_CONVERSATION:
+    case ASK_INBOX:
         break;
     case ASK_REGISTER:
         told.value = register_answer(ask->of.name, false);
@@ -426,11 +427,15 @@ static inline bool world_step_but(struct device *device, enum columba_error fail
     enum columba_error code = failure != COLUMBA_OK ? failure : told.error;
     error_fill(&error, code, "%s", code == COLUMBA_OK ? "" : error_text(code));
     told.page.members = told.members;
+    const struct id id = id_of_name(ID_CONVERSATION, slice_of_text("garden"));
+    const struct columba_inbox_entry garden = {.conversation = id_out(&id)};
+    const struct columba_inbox_page inbox = {.entries = &garden, .count = 1};
     device_answer(device, &(struct answer){.error = &error,
                                            .value = &told.value,
                                            .rows = &answer_page,
                                            .members = &told.page,
-                                           .conversation = &told.conversation});
+                                           .conversation = &told.conversation,
+                                           .inbox = &inbox});
     return true;
 }
 

@@ -961,6 +961,61 @@ static void a_stolen_device_does_not_outlive_a_new_beginning(void **state)
     device_close(laptop);
 }
 
+static uint64_t standing_s;
+
+static uint64_t standing_now_s(void *context)
+{
+    (void)context;
+    return standing_s;
+}
+
+static struct device *begun_anew(const struct device *lost)
+{
+    struct device *device = device_of(lost->user, "new");
+    device_speak_as(device, lost->speaks_as);
+    publish(device);
+    assert_string_equal(person_do(device, people_reset, "", NULL).said, "");
+    assert_string_equal(person_do(device, alerts_write, "", NULL).said, "");
+    return device;
+}
+
+/* For carl no time passes: all that he knows is fresh. The second alert keeps the first. */
+static void lost_devices_read_nothing_after_a_new_beginning(void **state)
+{
+    (void)state;
+    struct device *laptop = laptop_stolen();
+    const struct identity cluster = trust_cluster(1);
+    const struct identity of_carl = trust_somebody(&cluster, CERTIFICATE_USER, "carl", 0);
+    device_speak_as(carl, &of_carl);
+    publish(carl);
+    assert_string_equal(change(bob, members_add, "carl"), "");
+    standing_s = world_now_s(NULL) + 3600;
+    carl->environment.now_s = standing_now_s;
+    assert_string_equal(hear(laptop, say(carl, "to the old ones")), "to the old ones");
+    struct device *anns = begun_anew(ann), *bobs = begun_anew(bob);
+    size_t message = say(carl, "to the new ones");
+    assert_int_equal(hear(laptop, message)[0], '[');
+    assert_int_equal(hear(ann, message)[0], '[');
+    assert_int_equal(hear(bob, message)[0], '[');
+    assert_string_equal(hear(anns, message), "to the new ones");
+    assert_string_equal(hear(bobs, message), "to the new ones");
+    device_close(anns);
+    device_close(bobs);
+    device_close(laptop);
+}
+
+/* Else each message of that epoch would take the long way. */
+static void an_alert_for_nothing_is_ended_by_one_commit(void **state)
+{
+    (void)state;
+    say(bob, "first");
+    uint64_t epoch = mls_group_epoch(bob->group->mls);
+    assert_string_equal(person_do(ann, alerts_write, "", NULL).said, "");
+    say(bob, "second");
+    assert_string_equal(hear(ann, say(bob, "third")), "third");
+    assert_int_equal(mls_group_epoch(bob->group->mls), epoch + 1);
+}
+
 static void a_roster_that_a_stolen_device_has_filled_is_begun_anew(void **state)
 {
     (void)state;
@@ -1154,6 +1209,8 @@ int main(void)
         TEST(whoever_runs_the_nodes_is_nobodys_first_device),
         TEST(whoever_runs_the_nodes_writes_as_nobody),
         TEST(a_stolen_device_does_not_outlive_a_new_beginning),
+        TEST(lost_devices_read_nothing_after_a_new_beginning),
+        TEST(an_alert_for_nothing_is_ended_by_one_commit),
         TEST(a_roster_that_a_stolen_device_has_filled_is_begun_anew),
         TEST(a_roster_that_cannot_be_read_is_not_written_over),
         TEST(a_device_that_names_nobody_is_put_out),
