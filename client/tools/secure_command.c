@@ -267,10 +267,12 @@ static enum tool_exit action_run(struct tool *tool, struct secure_options *optio
     struct columba_secure *secure =
         command_secure(tool, tool->arguments[1], options->device, options->keys);
     bool is_done = secure != NULL;
-    if (secure && action->run != secure_reset_run) {
+    if (secure && (action->run == secure_link_run || action->run == secure_unlink_run)) {
+        is_done = command_link_check(tool, secure, options->device);
+    } else if (secure && action->run != secure_reset_run) {
         command_link_tell(tool, secure, tool->arguments[1], options->device);
     }
-    if (secure) {
+    if (is_done) {
         is_done = action->run ? action->run(tool, secure) : action->run_so(tool, secure, options);
     }
     columba_secure_close(secure);

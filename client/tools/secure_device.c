@@ -4,9 +4,34 @@
  */
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "client/tools/qr_code.h"
 #include "client/tools/secure_device.h"
+
+/* For a command that is copied into a shell. Without --device it would be another device's, which
+ * is not linked: a chat's has not the name that `secure` takes. */
+static const char *linked_name(const struct columba_secure_user *person)
+{
+    const char *name = person->device_count > 0 ? person->devices[0].name : NULL;
+    return name && !strchr(name, '\'') ? name : "DEVICE";
+}
+
+bool command_link_check(struct tool *tool, struct columba_secure *secure, const char *device)
+{
+    struct columba_future *told = columba_secure_person(secure, NULL, NULL);
+    columba_future_wait(told);
+    const struct columba_secure_user *person = columba_future_secure_person(told);
+    bool is_out = person && !person->is_linked;
+    if (is_out) {
+        tool_say(tool,
+                 "only a linked device can do that, and this command acts as '%s', which is not. "
+                 "Run it where one is, with its name: --device '%s'",
+                 device ? device : SECURE_DEVICE_DEFAULT, linked_name(person));
+    }
+    columba_future_destroy(told);
+    return !is_out;
+}
 
 bool command_link_tell(struct tool *tool, struct columba_secure *secure, const char *user,
                        const char *device)
@@ -19,8 +44,8 @@ bool command_link_tell(struct tool *tool, struct columba_secure *secure, const c
     if (is_out) {
         tool_say(tool,
                  "this device is not linked to %s yet, and can read nothing. On one that is: "
-                 "columba secure link %s '%s' %s",
-                 user, user, name, person->digits);
+                 "columba secure link %s '%s' %s --device '%s'",
+                 user, user, name, person->digits, linked_name(person));
         qr_code_print(stderr, person->digits);
     }
     columba_future_destroy(told);
@@ -52,7 +77,9 @@ struct columba_secure *command_secure(struct tool *tool, const char *user, const
     if (!secure) {
         tool_say_error(tool, "opening this device's keys", &error);
         if (error.code == COLUMBA_ERROR_IN_USE) {
-            tool_say(tool, "for a second program beside it, give it a --device of its own");
+            tool_say(tool,
+                     "end the program that is this device now, a chat perhaps; or, for a second "
+                     "program beside it, give it a --device of its own");
         }
     }
     free(store);

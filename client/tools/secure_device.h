@@ -16,6 +16,9 @@ struct columba_secure *command_secure(struct tool *tool, const char *user, const
 bool command_link_tell(struct tool *tool, struct columba_secure *secure, const char *user,
                        const char *device);
 
+/* The same, for what only a linked device does: it is said how to act as one. */
+bool command_link_check(struct tool *tool, struct columba_secure *secure, const char *device);
+
 /* secure_person.c: `secure` with these words, on the device. False: it failed, and why is said. */
 bool secure_devices_run(struct tool *tool, struct columba_secure *secure);
 bool secure_verify_run(struct tool *tool, struct columba_secure *secure);
