@@ -635,7 +635,7 @@ bool rollback_renewed(struct device *device);
 /* ---- people.c ---- */
 
 #define NOT_LISTED_TEXT                                                                            \
-    "this device is not linked to its user yet: one that is has to let it in, by its digits"
+    "this device is not linked to its user, or no more: one that is lets others in, by digits"
 
 /* Asks the nodes for these users' rosters. What they have to be is judged, and known from then on.
  */

@@ -71,11 +71,17 @@ static void pair_told(struct device *device, size_t index, const struct answer *
     }
 }
 
+/* One that was unlinked may not have heard of it yet, and no message lets it in. */
+static void outsider_refuse(struct device *device)
+{
+    task_fail(device, ERR_NOT_ALLOWED, "%s", device->is_listed ? NOT_IN_TEXT : NOT_LISTED_TEXT);
+}
+
 static void message_seal(struct device *device)
 {
     struct task *task = device_task(device);
     if (!group_is_ours(device)) {
-        task_fail(device, ERR_NOT_ALLOWED, NOT_IN_TEXT);
+        people_enter(device, outsider_refuse);
         return;
     }
     uint8_t *text = task_allocate(device, TEXT_HEAD_BYTES + task->body.size);

@@ -54,7 +54,8 @@
       "the\n"                                                                                          \
       "same; link: let another device of USER in, by the digits that it shows; unlink USER "           \
       "DEVICE:\n"                                                                                      \
-      "put it out; reset USER: all others are lost, and this one begins anew; compare USER\n"          \
+      "put it out, and end its session for good, as devices USER unlink does;\n"                       \
+      "reset USER: all others are lost, and this one begins anew; compare USER\n"                      \
       "CONVERSATION: digits that all members see alike, unless the nodes have split the group;\n"      \
       "refused USER: how much this device has refused of nodes and members that lie")                  \
     X("edit", edit_command, "--from USER --to CONVERSATION --message ID [--change ID] TEXT",           \
@@ -106,7 +107,8 @@
       "print what has come since the device was here last, and end")                                   \
     X("devices", devices_command, "USER [unlink DEVICE]",                                              \
       "list the devices for which the nodes keep what comes for a user; or unlink one for good:\n"     \
-      "nothing is kept for it any more, and no session is opened under its name again")                \
+      "nothing is kept for it any more, and no session is opened under its name again.\n"              \
+      "It stays in encrypted conversations: secure unlink does both")                                  \
     X("presence", presence_command, "USER", "say whether a user is there, or was seen last")           \
     X("typing", typing_command, "--from USER --to CONVERSATION",                                       \
       "tell the devices of the other members who listen now that USER is writing")                     \

@@ -60,11 +60,33 @@ static enum tool_exit devices_list(struct tool *tool, const char *user)
     return is_done ? TOOL_DONE : TOOL_FAILED;
 }
 
+/* By the register of the roster (client/secure/device.h): to ask through columba_secure.h this
+ * program would have to become a device. Where the nodes do not say, there may be one. */
+static bool may_have_roster(struct tool *tool, const char *user)
+{
+    const struct columba_id id = columba_user_id(user);
+    char text[COLUMBA_ID_TEXT_BYTES], name[sizeof("mls roster ") + COLUMBA_ID_TEXT_BYTES];
+    columba_id_to_text(&id, text);
+    snprintf(name, sizeof(name), "mls roster %s", text);
+    struct columba_future *read = columba_cas_read(tool->client, name, NULL);
+    columba_future_wait(read);
+    const struct columba_cas_value *roster = columba_future_cas(read);
+    bool may_have = roster == NULL || roster->value != NULL;
+    columba_future_destroy(read);
+    return may_have;
+}
+
 static enum tool_exit device_unlink(struct tool *tool, const char *user, const char *device)
 {
     struct columba_future *unlinked = columba_device_unlink(tool->client, user, device, NULL);
     bool is_done = tool_wait(tool, unlinked, "unlinking %s", device);
     columba_future_destroy(unlinked);
+    if (is_done && may_have_roster(tool, user)) {
+        tool_say(tool,
+                 "if it is linked for encrypted conversations it still has their keys, can send "
+                 "there, and can link others. On a linked device: columba secure unlink %s '%s'",
+                 user, device);
+    }
     if (is_done && tool->is_json) {
         tool_print_json(tool, json_pack("{s:s, s:s}", "user", user, "unlinked", device));
     }

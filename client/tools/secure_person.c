@@ -122,11 +122,29 @@ bool secure_link_run(struct tool *tool, struct columba_secure *secure)
                         device);
 }
 
+/* NOT_FOUND: it has never had a session, or that was ended before. */
+static bool session_end(struct tool *tool, const char *user, const char *device)
+{
+    struct columba_future *ended = columba_device_unlink(tool->client, user, device, NULL);
+    columba_future_wait(ended);
+    bool is_done = columba_future_code(ended) == COLUMBA_ERROR_NOT_FOUND ||
+                   tool_wait(tool, ended, "ending the session of %s", device);
+    columba_future_destroy(ended);
+    if (!is_done) {
+        tool_say(
+            tool,
+            "it reads nothing encrypted any more. For the rest: columba devices %s unlink '%s'",
+            user, device);
+    }
+    return is_done;
+}
+
 bool secure_unlink_run(struct tool *tool, struct columba_secure *secure)
 {
     const char *device = tool->arguments[2];
     return changed_wait(tool, secure, columba_secure_unlink(secure, device, NULL), "unlinking",
-                        device);
+                        device) &&
+           session_end(tool, tool->arguments[1], device);
 }
 
 bool secure_reset_run(struct tool *tool, struct columba_secure *secure)

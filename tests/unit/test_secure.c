@@ -961,6 +961,21 @@ static void a_stolen_device_does_not_outlive_a_new_beginning(void **state)
     device_close(laptop);
 }
 
+static void an_unlinked_device_is_told_why_it_cannot_send(void **state)
+{
+    (void)state;
+    struct device *laptop = laptop_stolen();
+    assert_string_equal(hear(ann, say(laptop, "here")), "here");
+    assert_string_equal(person_do(ann, people_unlink, "laptop", NULL).said, "");
+    update(ann);
+    struct doing doing = say_begin(laptop, "still here?");
+    all_read(laptop);
+    doing_begin(laptop, &doing, message_send);
+    doing_end(laptop, &doing);
+    assert_string_equal(doing.said, NOT_LISTED_TEXT);
+    device_close(laptop);
+}
+
 static uint64_t standing_s;
 
 static uint64_t standing_now_s(void *context)
@@ -1209,6 +1224,7 @@ int main(void)
         TEST(whoever_runs_the_nodes_is_nobodys_first_device),
         TEST(whoever_runs_the_nodes_writes_as_nobody),
         TEST(a_stolen_device_does_not_outlive_a_new_beginning),
+        TEST(an_unlinked_device_is_told_why_it_cannot_send),
         TEST(lost_devices_read_nothing_after_a_new_beginning),
         TEST(an_alert_for_nothing_is_ended_by_one_commit),
         TEST(a_roster_that_a_stolen_device_has_filled_is_begun_anew),
