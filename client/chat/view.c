@@ -250,10 +250,12 @@ static void update_state(struct chat *chat)
     bool is_unlinked = status.error.code == COLUMBA_ERROR_UNLINKED;
     chat->looks_at_all |= has_come || chat->talk_limit == 0;
     chat->state = status.state;
-    screen_stand(chat->screen, is_away         ? "offline: what you write is sent later"
-                               : is_unlinked   ? "unlinked: use a new --device"
-                               : is_in_trouble ? status.error.text
-                                               : "");
+    screen_stand(chat->screen,
+                 is_away         ? "offline: what you write is sent later"
+                 : is_unlinked   ? "unlinked: use a new --device"
+                 : is_in_trouble ? status.error.text
+                                 : "",
+                 is_away);
     if (has_come && chat->shown) {
         chat_load_members(chat, chat->shown);
     }

@@ -57,8 +57,9 @@ void screen_notice(struct screen *screen, bool is_trouble, const char *format, .
     screen->is_trouble = is_trouble;
 }
 
-void screen_stand(struct screen *screen, const char *text)
+void screen_stand(struct screen *screen, const char *text, bool is_offline)
 {
+    screen->is_offline = is_offline;
     snprintf(screen->standing, sizeof(screen->standing), "%s", text);
 }
 

@@ -133,6 +133,7 @@ struct screen {
     uint64_t post;      /* the number of the message that is chosen; 0: none */
     char notice[256];   /* "": none */
     char standing[256]; /* a notice that stays until it is over; "": none */
+    bool is_offline;    /* it is that no node answers */
     bool is_trouble;
     bool is_away; /* the person looks at another window: nothing is read */
     int rows;
@@ -183,7 +184,7 @@ void screen_put_hit(struct screen *screen, struct talk *talk, uint64_t number, u
 /* A page of history is in; `has_older`: there is more before it. */
 void screen_loaded(struct screen *screen, struct talk *talk, bool has_older);
 /* What holds until it is said otherwise: "" for nothing. */
-void screen_stand(struct screen *screen, const char *text);
+void screen_stand(struct screen *screen, const char *text, bool is_offline);
 __attribute__((format(printf, 3, 4))) void screen_notice(struct screen *screen, bool is_trouble,
                                                          const char *format, ...);
 

@@ -141,7 +141,8 @@ static void draw_nothing(const struct screen *screen, struct picture *picture, i
                       : screen->standing[0] ? "nothing is here yet"
                                             : "no conversations yet";
     const char *what = is_looking            ? "older ones: F3 in one"
-                       : screen->standing[0] ? "no node answers yet"
+                       : screen->is_offline  ? "no node answers yet"
+                       : screen->standing[0] ? "the last row says why"
                                              : "F2 begins one";
     put(picture, 2, 1, end, STYLE_FAINT, why);
     put(picture, 3, 1, end, STYLE_FAINT, what);

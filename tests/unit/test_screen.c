@@ -166,7 +166,9 @@ static void a_narrow_list_says_what_is_wrong(void **state)
 {
     (void)state;
     struct screen *screen = screen_of(8, 50);
-    screen_stand(screen, "offline");
+    screen_stand(screen, "unlinked", false);
+    assert_true(shows(screen, " the last row says why\n\n\n\nfind:  unlinked"));
+    screen_stand(screen, "offline", true);
     assert_true(shows(screen, " nothing is here yet\n no node answers yet\n\n\n\nfind:  offline"));
     screen_notice(screen, true, "no node answers");
     assert_true(shows(screen, "find:  no node answers"));
