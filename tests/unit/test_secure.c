@@ -968,6 +968,7 @@ static void an_unlinked_device_is_told_why_it_cannot_send(void **state)
     assert_string_equal(hear(ann, say(laptop, "here")), "here");
     assert_string_equal(person_do(ann, people_unlink, "laptop", NULL).said, "");
     update(ann);
+    assert_int_equal(hear(laptop, say(ann, "it is gone"))[0], '[');
     struct doing doing = say_begin(laptop, "still here?");
     all_read(laptop);
     doing_begin(laptop, &doing, message_send);
