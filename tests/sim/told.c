@@ -71,7 +71,7 @@ static struct row_key key_of(const struct id *conversation, enum table table, co
 {
     struct row_key key = {.token = token_of_partition(PARTITION_CONVERSATION, conversation),
                           .partition = *conversation,
-                          .table = table,
+                          .table = (uint8_t)table,
                           .clustering_size = ID_BYTES};
     clustering_of_id(table, id, key.clustering);
     return key;
