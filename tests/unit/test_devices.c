@@ -19,6 +19,7 @@
 #include "proto/content.h"
 #include "proto/happening.h"
 #include "race_world.h"
+#include "ring/consistency.h"
 
 #define MESSAGES_MAX 512u
 #define HOUR_MS 3600000u
@@ -579,6 +580,47 @@ static void an_older_act_takes_nobody_out_of_a_channel(void **state)
     assert_false(follow_find(&session->follows, &channel)->is_in);
 }
 
+/* Everything but commits. */
+static void parcels_deliver(void)
+{
+    while (race_parcels(scene.world) > 0) {
+        race_deliver(scene.world, 0);
+    }
+}
+
+/* Should the device move on then, it would never be told of the choice by this log. */
+static void a_position_lies_in_front_of_what_waits_for_the_disk(void **state)
+{
+    (void)state;
+    const struct message choice = {.type = MESSAGE_INBOX_SET,
+                                   .inbox_set = {.user = scene.user,
+                                                 .conversation = scene.conversation,
+                                                 .choices = INBOX_CHOICE_MUTED,
+                                                 .muted_until_ms = UINT64_MAX}};
+    const struct message inbox = {
+        .type = MESSAGE_INBOX_READ,
+        .inbox_read = {.user = scene.user, .consistency = CONSISTENCY_ONE}};
+    const struct core *core = race_core(scene.world, 0);
+    struct device phone = device_make(1);
+    phone.session = race_unix_ms(scene.world) << 16;
+    assert_true(device_ask(&phone, 0, false) && phone.is_complete);
+    messages_send(1);
+    uint64_t durable = core->user_log.sequence;
+    race_ask(scene.world, 0, ++scene.call, &choice);
+    parcels_deliver();
+    race_ask(scene.world, 0, ++scene.call, &inbox); /* both become a row of the log */
+    parcels_deliver();
+    assert_true(core->user_log.sequence > durable);
+    device_begin(&phone, 0, false);
+    parcels_deliver();
+    assert_got(&phone, 0, 1);
+    uint32_t own = 0;
+    while (phone.positions[own].incarnation != core->config.log_incarnation) {
+        assert_true(++own < phone.position_count);
+    }
+    assert_in_range(phone.positions[own].sequence, 1, durable);
+}
+
 /* ---- what is kept ---- */
 
 static uint64_t rows_trimmed(uint16_t node)
@@ -1108,6 +1150,8 @@ int main(void)
             a_session_that_comes_while_the_unlinking_waits_for_the_disk_ends_too, begin, end),
         cmocka_unit_test_setup_teardown(confirming_what_was_never_told_is_refused_and_loses_nothing,
                                         begin, end),
+        cmocka_unit_test_setup_teardown(a_position_lies_in_front_of_what_waits_for_the_disk, begin,
+                                        end),
         cmocka_unit_test_setup_teardown(a_session_from_the_future_is_refused, begin, end),
     };
     /* Of a channel, which its members' devices follow. */
