@@ -423,7 +423,8 @@ static inline struct message fake_sync(struct fake_node *node, const struct mess
 static inline struct message fake_answer(struct fake_node *node, const struct message *request)
 {
     struct message scripted;
-    if (node->script != NULL && node->script(node, request, &scripted)) {
+    fake_script *script = atomic_load(&node->script); /* once: the test may take it away */
+    if (script != NULL && script(node, request, &scripted)) {
         return scripted;
     }
     const struct slice alice = slice_of_text("alice"), bob = slice_of_text("bob");
