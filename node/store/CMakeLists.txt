@@ -13,8 +13,8 @@ columba_library(columba_store_files
     LIBS columba_store)
 if(COLUMBA_ROCKSDB)
     columba_library(columba_store_rocksdb
-        SOURCES engine_rocksdb.c rocksdb_options.c rocksdb_gap.c rocksdb_log.c rocksdb_merge.c rocksdb_snapshot.c rocksdb_status.c rocksdb_waits.c data_format.c
-                durable_mark.c rocksdb_files.cc
+        SOURCES engine_rocksdb.c rocksdb_options.c rocksdb_gap.c rocksdb_log.c rocksdb_merge.c rocksdb_reader.c rocksdb_snapshot.c rocksdb_status.c rocksdb_waits.c data_format.c
+                deep_rows.c durable_mark.c rocksdb_files.cc
         LIBS columba_store_files ${ROCKSDB_LIBRARY})
     # These checks need a library which clang does not give to programs that are linked as C.
     if(CMAKE_CXX_COMPILER_ID MATCHES Clang)

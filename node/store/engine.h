@@ -58,6 +58,7 @@ struct engine_stats {
     uint64_t keys_estimate;
     uint64_t commits;
     uint64_t rows_written;
+    uint64_t rows_flattened; /* written anew as one value (deep_rows.h) */
     uint64_t compaction_pending_bytes;
     uint64_t block_cache_bytes;
     uint64_t disk_free_bytes; /* 0: not known, or no disk */

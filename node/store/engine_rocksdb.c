@@ -11,22 +11,20 @@
  */
 #include <inttypes.h>
 #include <limits.h>
-#include <pthread.h>
 #include <rocksdb/c.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "base/assert.h"
 #include "base/limits.h"
 #include "node/store/data_format.h"
 #include "node/store/disk_space.h"
 #include "node/store/durable_mark.h"
 #include "node/store/engine.h"
-#include "node/store/rocksdb_gap.h"
 #include "node/store/rocksdb_log.h"
 #include "node/store/rocksdb_options.h"
+#include "node/store/rocksdb_reader.h"
 #include "node/store/rocksdb_snapshot.h"
 #include "node/store/rocksdb_status.h"
 #include "node/store/store_files.h"
@@ -46,18 +44,17 @@ struct rocksdb_engine {
     rocksdb_t *database;
     rocksdb_column_family_handle_t *families[SPACES];
     struct rocksdb_setup setup;
+    struct rocksdb_reader reader;
     rocksdb_writeoptions_t *write_options[2]; /* by sync */
     char directory[PATH_MAX];
     struct disk_space disk;
     uint64_t unflushed_max_bytes;
-    size_t readahead_bytes; /* of scans; 0: as RocksDB finds best */
     bool dates_commits;
     atomic_bool is_full;
     struct durable_mark mark; /* the committing thread's */
     atomic_uint_fast64_t commits;
     atomic_uint_fast64_t rows_written;
-    pthread_mutex_t damage_mutex; /* guards the next */
-    struct engine_damage damage;
+    atomic_uint_fast64_t rows_flattened;
     atomic_bool is_failed;
     char failure[ENGINE_TEXT_MAX_BYTES]; /* written before is_failed is set, never again */
 };
@@ -146,6 +143,31 @@ static void synced_tell(struct rocksdb_engine *rocksdb)
     durable_mark_set(&rocksdb->mark, rocksdb_get_latest_sequence_number(rocksdb->database));
 }
 
+static enum columba_error writes_commit(struct rocksdb_engine *rocksdb,
+                                        rocksdb_writebatch_t *writes, bool sync)
+{
+    if (rocksdb->dates_commits) {
+        rocksdb_log_date(writes);
+    }
+    char *errptr = NULL;
+    rocksdb_write(rocksdb->database, rocksdb->write_options[sync], writes, &errptr);
+    return commit_done(rocksdb, errptr);
+}
+
+static enum columba_error deep_rows_flatten(struct rocksdb_engine *rocksdb)
+{
+    if (atomic_load(&rocksdb->is_full)) {
+        return COLUMBA_OK;
+    }
+    rocksdb_writebatch_t *writes = rocksdb_writebatch_create();
+    rocksdb_reader_flatten(&rocksdb->reader, writes);
+    int count = rocksdb_writebatch_count(writes);
+    enum columba_error error = count > 0 ? writes_commit(rocksdb, writes, false) : COLUMBA_OK;
+    atomic_fetch_add(&rocksdb->rows_flattened, (uint64_t)count);
+    rocksdb_writebatch_destroy(writes);
+    return error;
+}
+
 static enum columba_error rocksdb_commit(struct engine *engine, struct engine_batch *batch,
                                          bool sync)
 {
@@ -153,12 +175,10 @@ static enum columba_error rocksdb_commit(struct engine *engine, struct engine_ba
     if (atomic_load(&rocksdb->is_failed)) {
         return ERR_IO;
     }
-    if (rocksdb->dates_commits) {
-        rocksdb_log_date(batch->writes);
+    enum columba_error error = deep_rows_flatten(rocksdb);
+    if (error == COLUMBA_OK) {
+        error = writes_commit(rocksdb, batch->writes, sync);
     }
-    char *errptr = NULL;
-    rocksdb_write(rocksdb->database, rocksdb->write_options[sync], batch->writes, &errptr);
-    enum columba_error error = commit_done(rocksdb, errptr);
     if (error == COLUMBA_OK) {
         if (sync) {
             synced_tell(rocksdb);
@@ -193,281 +213,22 @@ static void rocksdb_failure(struct engine *engine, char *out_text)
 
 /* ---- reads ---- */
 
-/* ReadTier::kBlockCacheTier */
-#define READ_TIER_MEMORY 1
-
-static void damage_note(struct rocksdb_engine *rocksdb, const char *text)
-{
-    pthread_mutex_lock(&rocksdb->damage_mutex);
-    rocksdb->damage.count++;
-    snprintf(rocksdb->damage.text, sizeof(rocksdb->damage.text), "%s", text);
-    pthread_mutex_unlock(&rocksdb->damage_mutex);
-}
-
-/* What a read of this range said, and whether it met damage. */
-static enum columba_error read_done(struct rocksdb_engine *rocksdb, char *errptr,
-                                    struct slice begin, struct slice end)
-{
-    char said[ENGINE_TEXT_MAX_BYTES];
-    enum columba_error error = rocksdb_status_take(errptr, said);
-    if (error == ERR_CORRUPT) {
-        char text[DAMAGE_TEXT_MAX_BYTES];
-        damage_say(said, begin, end, rocksdb->engine.is_encrypted, text);
-        damage_note(rocksdb, text);
-    }
-    return error;
-}
-
-static void rocksdb_damage(struct engine *engine, struct engine_damage *out_damage)
-{
-    struct rocksdb_engine *rocksdb = rocksdb_engine_of(engine);
-    pthread_mutex_lock(&rocksdb->damage_mutex);
-    *out_damage = rocksdb->damage;
-    pthread_mutex_unlock(&rocksdb->damage_mutex);
-}
-
-static rocksdb_readoptions_t *read_options_create(enum engine_tier tier)
-{
-    rocksdb_readoptions_t *options = rocksdb_readoptions_create();
-    rocksdb_readoptions_set_background_purge_on_iterator_cleanup(options, 1);
-    if (tier == TIER_MEMORY) {
-        rocksdb_readoptions_set_read_tier(options, READ_TIER_MEMORY);
-    }
-    return options;
-}
-
-static enum columba_error pinned_copy(rocksdb_pinnableslice_t *pinned, struct arena *arena,
-                                      struct slice *out_value)
-{
-    size_t size;
-    const char *value = rocksdb_pinnableslice_value(pinned, &size);
-    bool is_copied = arena_copy(arena, slice_of(value, size), out_value) == 0;
-    return is_copied ? COLUMBA_OK : ERR_NO_MEMORY;
-}
-
-static rocksdb_pinnableslice_t *key_pin(struct rocksdb_engine *rocksdb, enum engine_space space,
-                                        enum engine_tier tier, struct slice key,
-                                        enum columba_error *out_error)
-{
-    rocksdb_readoptions_t *options = read_options_create(tier);
-    char *errptr = NULL;
-    rocksdb_pinnableslice_t *pinned =
-        rocksdb_get_pinned_cf(rocksdb->database, options, rocksdb->families[space],
-                              (const char *)key.data, key.size, &errptr);
-    rocksdb_readoptions_destroy(options);
-    *out_error = read_done(rocksdb, errptr, key, key);
-    return pinned;
-}
-
 static enum columba_error rocksdb_engine_get(struct engine *engine, enum engine_space space,
                                              enum engine_tier tier, struct slice key,
                                              struct arena *arena, struct slice *out_value)
 {
-    enum columba_error error;
-    rocksdb_pinnableslice_t *pinned = key_pin(rocksdb_engine_of(engine), space, tier, key, &error);
-    if (error == COLUMBA_OK) {
-        error = pinned == NULL ? ERR_NOT_FOUND : pinned_copy(pinned, arena, out_value);
-    }
-    rocksdb_pinnableslice_destroy(pinned);
-    return error;
-}
-
-/* Whether all keys of the range begin with the first key's prefix: the end is at most the prefix
- * that follows it. */
-static bool scan_is_of_one_prefix(const struct engine_scan *scan)
-{
-    if (scan->begin.size < ROCKSDB_PREFIX_BYTES) {
-        return false;
-    }
-    uint8_t following[ROCKSDB_PREFIX_BYTES];
-    memcpy(following, scan->begin.data, sizeof(following));
-    for (size_t i = sizeof(following); i-- > 0 && ++following[i] == 0;) {
-    }
-    return slice_compare(scan->end, slice_of(following, sizeof(following))) <= 0;
-}
-
-/* Whether there is a row that can be read. */
-static bool nothing_visit(void *context, struct slice key, struct slice value)
-{
-    (void)context;
-    (void)key;
-    (void)value;
-    return false;
-}
-
-static rocksdb_readoptions_t *scan_options_create(const struct rocksdb_engine *rocksdb,
-                                                  const struct engine_scan *scan)
-{
-    rocksdb_readoptions_t *options = read_options_create(scan->tier);
-    /* Seeking backwards starts at the end of the range, which has another prefix. */
-    bool by_prefix = !scan->backwards && scan_is_of_one_prefix(scan);
-    rocksdb_readoptions_set_total_order_seek(options, !by_prefix);
-    rocksdb_readoptions_set_readahead_size(
-        options, scan->visit == nothing_visit ? 0 : rocksdb->readahead_bytes);
-    rocksdb_readoptions_set_iterate_upper_bound(options, (const char *)scan->end.data,
-                                                scan->end.size);
-    if (scan->backwards) {
-        rocksdb_readoptions_set_iterate_lower_bound(options, (const char *)scan->begin.data,
-                                                    scan->begin.size);
-    }
-    return options;
-}
-
-/* The last key that was visited. */
-static void visited_keep(struct key_bytes *visited, struct slice key)
-{
-    if (key.size <= sizeof(visited->bytes)) {
-        visited->size = (uint8_t)key.size;
-        memcpy(visited->bytes, key.data, key.size);
-    }
-}
-
-static bool iterator_visit(rocksdb_iterator_t *iterator, const struct engine_scan *scan,
-                           struct key_bytes *visited)
-{
-    size_t key_size;
-    size_t value_size;
-    const char *key = rocksdb_iter_key(iterator, &key_size);
-    const char *value = rocksdb_iter_value(iterator, &value_size);
-    if (visited != NULL) {
-        visited_keep(visited, slice_of(key, key_size));
-    }
-    return scan->visit(scan->context, slice_of(key, key_size), slice_of(value, value_size));
-}
-
-static void scan_walk(rocksdb_iterator_t *iterator, const struct engine_scan *scan,
-                      struct key_bytes *visited)
-{
-    if (scan->backwards) {
-        rocksdb_iter_seek_for_prev(iterator, (const char *)scan->end.data, scan->end.size);
-        while (rocksdb_iter_valid(iterator) && iterator_visit(iterator, scan, visited)) {
-            rocksdb_iter_prev(iterator);
-        }
-    } else {
-        rocksdb_iter_seek(iterator, (const char *)scan->begin.data, scan->begin.size);
-        while (rocksdb_iter_valid(iterator) && iterator_visit(iterator, scan, visited)) {
-            rocksdb_iter_next(iterator);
-        }
-    }
-}
-
-/* Only one key can be in the range: the end is the key that follows the first one. */
-static bool scan_is_of_one_key(const struct engine_scan *scan)
-{
-    size_t size = scan->begin.size;
-    return size > 0 && scan->end.size == size + 1 && scan->end.data[size] == 0 &&
-           memcmp(scan->begin.data, scan->end.data, size) == 0;
-}
-
-/* Costs a fraction of what an iterator does. */
-static enum columba_error key_scan(struct rocksdb_engine *rocksdb, const struct engine_scan *scan)
-{
-    enum columba_error error;
-    rocksdb_pinnableslice_t *pinned =
-        key_pin(rocksdb, scan->space, scan->tier, scan->begin, &error);
-    if (pinned != NULL) {
-        size_t size;
-        const char *value = rocksdb_pinnableslice_value(pinned, &size);
-        scan->visit(scan->context, scan->begin, slice_of(value, size));
-    }
-    rocksdb_pinnableslice_destroy(pinned);
-    return error;
-}
-
-/* What RocksDB said; NULL: nothing was wrong. */
-static char *range_scan(struct rocksdb_engine *rocksdb, const struct engine_scan *scan,
-                        struct key_bytes *visited)
-{
-    rocksdb_readoptions_t *options = scan_options_create(rocksdb, scan);
-    rocksdb_iterator_t *iterator =
-        rocksdb_create_iterator_cf(rocksdb->database, options, rocksdb->families[scan->space]);
-    scan_walk(iterator, scan, visited);
-    char *said = NULL;
-    rocksdb_iter_get_error(iterator, &said);
-    rocksdb_iter_destroy(iterator);
-    rocksdb_readoptions_destroy(options);
-    return said;
-}
-
-struct gap {
-    struct rocksdb_engine *rocksdb;
-    enum engine_space space;
-    struct slice end;
-};
-
-static enum gap_probe gap_probe(void *context, struct slice key)
-{
-    const struct gap *gap = context;
-    const struct engine_scan scan = {.space = gap->space,
-                                     .tier = TIER_ALL,
-                                     .begin = key,
-                                     .end = gap->end,
-                                     .visit = nothing_visit};
-    char *said = range_scan(gap->rocksdb, &scan, NULL);
-    return rocksdb_status_take(said, NULL) == COLUMBA_OK ? PROBE_READABLE : PROBE_DAMAGED;
-}
-
-/* From where the gap is searched. In the rows space a key may be of any size, and the next one is
- * the next of the longest: a shorter one would step over all that begins with it. */
-static struct key_bytes gap_begin(const struct engine_scan *scan, const struct key_bytes *visited)
-{
-    struct key_bytes at = *visited;
-    if (at.size == 0) {
-        visited_keep(&at, scan->begin);
-    }
-    if (scan->space == SPACE_ROWS) {
-        at.size = sizeof(at.bytes);
-    }
-    return at;
-}
-
-/* What cannot be read is noted and passed over. */
-static enum columba_error passing_scan(struct rocksdb_engine *rocksdb,
-                                       const struct engine_scan *scan)
-{
-    struct engine_scan rest = *scan;
-    struct gap gap = {.rocksdb = rocksdb, .space = scan->space, .end = scan->end};
-    struct key_bytes at = {0};
-    for (;;) {
-        struct key_bytes visited = {0};
-        char said[ENGINE_TEXT_MAX_BYTES];
-        char text[DAMAGE_TEXT_MAX_BYTES];
-        enum columba_error error = rocksdb_status_take(range_scan(rocksdb, &rest, &visited), said);
-        if (error != ERR_CORRUPT) {
-            return error;
-        }
-        struct key_bytes begin = gap_begin(&rest, &visited);
-        at = begin;
-        bool goes_on =
-            scan->tier == TIER_ALL && at.size > 0 && gap_pass(&at, scan->end, gap_probe, &gap);
-        damage_say(said, key_slice(&begin), goes_on ? key_slice(&at) : scan->end,
-                   rocksdb->engine.is_encrypted, text);
-        damage_note(rocksdb, text);
-        if (scan->damaged != NULL) {
-            scan->damaged(scan->context, text);
-        }
-        if (!goes_on) {
-            return scan->tier == TIER_ALL && begin.size > 0 ? COLUMBA_OK : error;
-        }
-        rest.begin = key_slice(&at);
-    }
+    return rocksdb_reader_get(&rocksdb_engine_of(engine)->reader, space, tier, key, arena,
+                              out_value);
 }
 
 static enum columba_error rocksdb_scan(struct engine *engine, const struct engine_scan *scan)
 {
-    struct rocksdb_engine *rocksdb = rocksdb_engine_of(engine);
-    if (slice_compare(scan->begin, scan->end) >= 0) {
-        return COLUMBA_OK;
-    }
-    if (scan_is_of_one_key(scan) && scan->damaged == NULL) {
-        return key_scan(rocksdb, scan);
-    }
-    COLUMBA_ASSERT(scan->damaged == NULL || !scan->backwards);
-    if ((scan->space == SPACE_LOCAL || scan->damaged != NULL) && !scan->backwards) {
-        return passing_scan(rocksdb, scan);
-    }
-    char *said = range_scan(rocksdb, scan, NULL);
-    return read_done(rocksdb, said, scan->begin, scan->end);
+    return rocksdb_reader_scan(&rocksdb_engine_of(engine)->reader, scan);
+}
+
+static void rocksdb_damage(struct engine *engine, struct engine_damage *out_damage)
+{
+    rocksdb_reader_damage(&rocksdb_engine_of(engine)->reader, out_damage);
 }
 
 /* ---- upkeep ---- */
@@ -538,6 +299,7 @@ static void rocksdb_stats(struct engine *engine, struct engine_stats *out_stats)
         .keys_estimate = property(rocksdb, "rocksdb.estimate-num-keys"),
         .commits = atomic_load(&rocksdb->commits),
         .rows_written = atomic_load(&rocksdb->rows_written),
+        .rows_flattened = atomic_load(&rocksdb->rows_flattened),
         .compaction_pending_bytes = property(rocksdb, "rocksdb.estimate-pending-compaction-bytes"),
         .block_cache_bytes = rocksdb_cache_get_usage(rocksdb->setup.cache),
         .disk_free_bytes = disk_space_free(&rocksdb->disk),
@@ -583,7 +345,7 @@ static void rocksdb_engine_destroy(struct rocksdb_engine *rocksdb)
         rocksdb_writeoptions_destroy(rocksdb->write_options[i]);
     }
     rocksdb_setup_clear(&rocksdb->setup);
-    pthread_mutex_destroy(&rocksdb->damage_mutex);
+    rocksdb_reader_clear(&rocksdb->reader);
     free(rocksdb);
 }
 
@@ -623,10 +385,10 @@ static const struct engine_table rocksdb_table = {
 static struct rocksdb_engine *rocksdb_engine_create(const struct engine_rocksdb_options *options)
 {
     struct rocksdb_engine *rocksdb = calloc(1, sizeof(*rocksdb));
-    if (rocksdb == NULL || pthread_mutex_init(&rocksdb->damage_mutex, NULL) != 0) {
-        free(rocksdb);
+    if (rocksdb == NULL) {
         return NULL;
     }
+    rocksdb_reader_init(&rocksdb->reader, options->keys != NULL);
     rocksdb->engine =
         (struct engine){.table = &rocksdb_table, .is_encrypted = options->keys != NULL};
     rocksdb->mark.fd = -1;
@@ -675,6 +437,8 @@ static enum columba_error database_open(struct rocksdb_engine *rocksdb, const ch
                                                          0, &errptr)
             : rocksdb_open_column_families(rocksdb->setup.rows, directory, SPACES, family_names,
                                            options, rocksdb->families, &errptr);
+    rocksdb->reader.database = rocksdb->database;
+    rocksdb->reader.families = rocksdb->families;
     enum columba_error error = rocksdb_status_take(errptr, said);
     if (error != COLUMBA_OK) {
         open_failure_tell(error, directory, said, out_text);
@@ -775,7 +539,7 @@ enum columba_error engine_rocksdb_open_to_read(const char *directory, const stru
         return ERR_NO_MEMORY;
     }
     rocksdb_setup_to_read(&rocksdb->setup, directory, reading);
-    rocksdb->readahead_bytes = READING_AHEAD_BYTES;
+    rocksdb->reader.readahead_bytes = READING_AHEAD_BYTES;
     snprintf(rocksdb->failure, sizeof(rocksdb->failure), "the store is open for reading only");
     atomic_store(&rocksdb->is_failed, true);
     error = database_open(rocksdb, directory, true, out_text);

@@ -105,6 +105,22 @@ static char *operands_merge(struct slice key, const struct operands *operands,
     return result;
 }
 
+static _Thread_local struct deep_rows *watching;
+
+void rocksdb_merge_watch(struct deep_rows *rows)
+{
+    watching = rows;
+}
+
+static void depth_tell(struct slice key, const struct operands *operands, size_t merged_bytes)
+{
+    struct merged_row row = {.key = key, .bytes = merged_bytes, .versions = operands->count};
+    for (size_t i = 0; i < operands->count; i++) {
+        row.versions_bytes += operands->sizes[i];
+    }
+    deep_rows_tell(watching, &row);
+}
+
 static char *full_merge(void *state, const char *key, size_t key_size, const char *existing,
                         size_t existing_size, const char *const *list, const size_t *sizes,
                         int count, unsigned char *success, size_t *out_size)
@@ -115,7 +131,11 @@ static char *full_merge(void *state, const char *key, size_t key_size, const cha
                                       .list = list,
                                       .sizes = sizes,
                                       .count = (size_t)count};
-    return operands_merge(slice_of(key, key_size), &operands, success, out_size);
+    char *row = operands_merge(slice_of(key, key_size), &operands, success, out_size);
+    if (operands.count >= DEEP_VERSIONS && row != NULL && watching != NULL) {
+        depth_tell(slice_of(key, key_size), &operands, *out_size);
+    }
+    return row;
 }
 
 static char *partial_merge(void *state, const char *key, size_t key_size, const char *const *list,

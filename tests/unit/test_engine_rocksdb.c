@@ -8,6 +8,7 @@
 #include "base/memory.h"
 #include "engine_disk.h"
 #include "node/store/data_format.h"
+#include "node/store/deep_rows.h"
 #include "node/store/key.h"
 
 /* In front of the C library's: the disk of these tests, if its size is not 0. In MiB. */
@@ -346,6 +347,86 @@ static void assert_cell(struct engine *engine, uint64_t token, uint8_t column, c
     arena_clear(&arena);
 }
 
+static struct engine_stats stats_of(struct engine *engine)
+{
+    struct engine_stats stats;
+    engine->table->stats(engine, &stats);
+    return stats;
+}
+
+/* More tables than may be open at a time, as in every store that has grown large. */
+static void a_row_in_a_table_that_is_not_open_is_not_in_memory(void **state)
+{
+    (void)state;
+    enum { TABLES = 40 };
+    struct engine *engine = opened();
+    for (uint64_t token = 0; token < TABLES; token++) {
+        conversation_write(engine, token, COLUMN_CONVERSATION_KIND, 1, "2");
+        assert_int_equal(engine->table->flush(engine), COLUMBA_OK);
+    }
+    engine->table->close(engine);
+    engine = opened();
+    struct arena arena;
+    arena_init(&arena, memory_system(), MIB);
+    for (uint64_t token = 0; token < TABLES; token++) {
+        struct key_bytes key = conversation_key(token);
+        struct slice row;
+        if (token % 2 == 0) { /* a part of it is in memory */
+            conversation_write(engine, token, COLUMN_CONVERSATION_NAME, 1, "name");
+        }
+        assert_int_equal(
+            engine->table->get(engine, SPACE_ROWS, TIER_MEMORY, key_slice(&key), &arena, &row),
+            ERR_OVERLOADED);
+    }
+    for (uint64_t token = 0; token < TABLES; token++) {
+        assert_cell(engine, token, COLUMN_CONVERSATION_KIND, "2");
+    }
+    arena_clear(&arena);
+    engine->table->close(engine);
+}
+
+/* Else each read would merge all that was written since the last flush. */
+static void a_row_that_is_written_and_read_all_the_time_is_kept_flat(void **state)
+{
+    (void)state;
+    enum { ROUNDS = 4 };
+    struct engine *engine = opened();
+    conversation_write(engine, 1, COLUMN_CONVERSATION_NAME, 1, "name");
+    char kind[2] = "";
+    for (uint64_t time = 1; time <= ROUNDS * DEEP_VERSIONS; time++) {
+        kind[0] = (char)('1' + time % 3);
+        conversation_write(engine, 1, COLUMN_CONVERSATION_KIND, time, kind);
+        conversation_write(engine, 2, COLUMN_CONVERSATION_KIND, time, kind); /* nobody reads it */
+        assert_cell(engine, 1, COLUMN_CONVERSATION_KIND, kind);
+    }
+    assert_int_equal(stats_of(engine).rows_flattened, ROUNDS);
+    engine->table->close(engine);
+    engine = opened();
+    assert_cell(engine, 1, COLUMN_CONVERSATION_KIND, kind);
+    assert_cell(engine, 1, COLUMN_CONVERSATION_NAME, "name");
+    engine->table->close(engine);
+}
+
+static void a_deep_row_that_is_dropped_does_not_come_back(void **state)
+{
+    (void)state;
+    struct engine *engine = opened();
+    struct key_bytes key = conversation_key(1);
+    for (uint64_t time = 1; time <= DEEP_VERSIONS; time++) {
+        conversation_write(engine, 1, COLUMN_CONVERSATION_KIND, time, "2");
+    }
+    assert_cell(engine, 1, COLUMN_CONVERSATION_KIND, "2");
+    struct engine_batch *batch = engine->table->batch_create(engine);
+    engine->table->batch_drop(batch, key_slice(&key));
+    assert_int_equal(engine->table->commit(engine, batch, true), COLUMBA_OK);
+    engine->table->batch_destroy(batch);
+    assert_int_equal(stats_of(engine).rows_flattened, 1);
+    struct slice row;
+    assert_int_equal(engine->table->get(engine, SPACE_ROWS, TIER_ALL, key_slice(&key), NULL, &row),
+                     ERR_NOT_FOUND);
+    engine->table->close(engine);
+}
+
 /*
  * Files that overlap, so that compaction has to merge and cannot only move them: what comes out is
  * a plain value, and later writes are merged with that.
@@ -478,6 +559,9 @@ int main(void)
         TEST(a_row_that_does_not_merge_is_told_and_not_dropped),
         TEST(what_is_only_on_the_disk_is_not_in_memory),
         TEST(after_a_failed_commit_the_engine_refuses_more_until_a_restart),
+        TEST(a_row_in_a_table_that_is_not_open_is_not_in_memory),
+        TEST(a_row_that_is_written_and_read_all_the_time_is_kept_flat),
+        TEST(a_deep_row_that_is_dropped_does_not_come_back),
         TEST(a_row_that_was_compacted_keeps_its_cells_at_the_next_write),
         TEST(a_range_of_partitions_is_read_whole_wherever_it_begins),
         TEST(a_disk_is_full_below_its_reserve_and_has_room_well_above),
