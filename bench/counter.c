@@ -36,6 +36,8 @@ struct counter {
     const struct counter_options *options;
     struct adder *adders;
     uint32_t busy;
+    uint64_t end_us;   /* no addition is asked for after it */
+    bool is_cut_short; /* by that */
     uint64_t added;
     uint64_t attempts;
     uint64_t failed;
@@ -81,7 +83,9 @@ static void answered(struct columba_future *future, void *user)
         counter->added++;
     }
     columba_future_destroy(future);
-    if (adder->left > 0) {
+    counter->is_cut_short =
+        counter->is_cut_short || (adder->left > 0 && load_now_us() >= counter->end_us);
+    if (adder->left > 0 && !counter->is_cut_short) {
         add(adder);
     } else {
         counter->busy--;
@@ -151,7 +155,7 @@ static bool counter_drive(struct counter *counter)
         return false;
     }
     uint64_t start_us = load_now_us();
-    uint64_t end_us = start_us + (uint64_t)(SECONDS_MAX * 1e6);
+    counter->end_us = start_us + (uint64_t)(SECONDS_MAX * 1e6);
     for (uint32_t i = 0; i < options->adders; i++) {
         struct adder *adder = &counter->adders[i];
         *adder =
@@ -160,7 +164,7 @@ static bool counter_drive(struct counter *counter)
         counter->busy++;
         add(adder);
     }
-    while (counter->busy > 0 && load_now_us() < end_us) {
+    while (counter->busy > 0) {
         columba_dispatch(counter->tool->client, 50);
     }
     double seconds = (double)(load_now_us() - start_us) / 1e6;
@@ -169,8 +173,9 @@ static bool counter_drive(struct counter *counter)
         return false;
     }
     print(counter, seconds, sum - before);
-    if (counter->busy > 0) {
-        tool_say(counter->tool, "%u had not ended after %.0f s", counter->busy, seconds);
+    if (counter->is_cut_short) {
+        tool_say(counter->tool, "not all had ended after %.0f s: ask for fewer --additions",
+                 seconds);
         return false;
     }
     /* What failed may have been done all the same. */
