@@ -458,30 +458,51 @@ static void diagnose(struct audit *audit, uint32_t index, const struct model_mem
 static bool unread_is_right(const struct audit *audit, uint32_t index,
                             const struct message_inbox_row *row, const struct expectation *expected)
 {
-    uint32_t least = expected->unread_least;
+    uint32_t message_count = audit->world->model->conversations[index].message_count;
     if (row->unread_is_at_least && audit->is_channel[index]) {
         return row->has_unread && row->unread <= expected->unread_most &&
-               audit->world->model->conversations[index].message_count > RECENT_IDS_MAX;
+               message_count > RECENT_IDS_MAX;
     }
-    if (row->unread_is_at_least) {
-        least = least < UNREAD_IDS_MAX ? least : UNREAD_IDS_MAX;
-        return row->has_unread && row->unread >= least && expected->unread_most > UNREAD_IDS_MAX;
+    return row->has_unread && row->unread >= expected->unread_least &&
+           row->unread <= expected->unread_most &&
+           (!row->unread_is_at_least || message_count > UNREAD_IDS_MAX);
+}
+
+/* What a row has to count lies above this: its marker, and where it says "at least", what may have
+ * found no room. Messages that are deleted or over take room too. */
+static const struct id *counted_above(const struct model_conversation *conversation,
+                                      const struct message_inbox_row *row)
+{
+    if (!row->unread_is_at_least || conversation->message_count <= UNREAD_IDS_MAX) {
+        return &row->marker;
     }
-    return row->has_unread && row->unread >= least && row->unread <= expected->unread_most;
+    const struct id *floor =
+        &conversation->messages[conversation->message_count - UNREAD_IDS_MAX]->id;
+    return id_compare(floor, &row->marker) > 0 ? floor : &row->marker;
 }
 
 static void check_inbox_row(struct audit *audit, uint32_t index, const struct model_member *member,
                             const struct message_inbox_row *row)
 {
     struct findings *findings = &audit->world->findings;
-    const char *name = audit->world->model->conversations[index].name;
+    const struct model_conversation *conversation = &audit->world->model->conversations[index];
+    const char *name = conversation->name;
+    const struct id *above = counted_above(conversation, row);
     struct expectation expected = expect(audit, index, member, &row->marker);
+    if (above != &row->marker) {
+        struct expectation counted = expect(audit, index, member, above);
+        expected.unread_least = counted.unread_least;
+        expected.mentions_least = counted.mentions_least;
+    }
+    if (expected.mentions_least > MENTION_IDS_MAX) {
+        expected.mentions_least = MENTION_IDS_MAX;
+    }
     if (!unread_is_right(audit, index, row, &expected)) {
         findings_add(findings, "user %u has %u unread in %s, should have %u to %u", member->user,
                      row->unread, name, expected.unread_least, expected.unread_most);
         /* A channel's count is made when it is asked for: no row of the user's has it. */
         if (!audit->is_channel[index]) {
-            diagnose(audit, index, member, &row->marker);
+            diagnose(audit, index, member, above);
         }
     }
     if (row->mentions < expected.mentions_least || row->mentions > expected.mentions_most) {
