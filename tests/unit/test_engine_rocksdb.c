@@ -377,6 +377,17 @@ static void a_row_in_a_table_that_is_not_open_is_not_in_memory(void **state)
         assert_int_equal(
             engine->table->get(engine, SPACE_ROWS, TIER_MEMORY, key_slice(&key), &arena, &row),
             ERR_OVERLOADED);
+        struct key_bytes end = conversation_key(token + 1);
+        unsigned count = 0;
+        const struct engine_scan scan = {.space = SPACE_ROWS,
+                                         .tier = TIER_MEMORY,
+                                         .backwards = token % 4 >= 2,
+                                         .begin = key_slice(&key),
+                                         .end = key_slice(&end),
+                                         .visit = visit_all,
+                                         .context = &count};
+        assert_int_equal(engine->table->scan(engine, &scan), ERR_OVERLOADED);
+        assert_int_equal(count, 0);
     }
     for (uint64_t token = 0; token < TABLES; token++) {
         assert_cell(engine, token, COLUMN_CONVERSATION_KIND, "2");
