@@ -46,7 +46,7 @@ static void damage_take(void *context, const char *said)
 static bool progress_take(void *context, uint32_t permille, const struct check_result *so_far)
 {
     const struct verifying *verifying = context;
-    job_pace(verifying->job, so_far->bytes);
+    job_pace(verifying->job, so_far->bytes + so_far->file_bytes);
     return job_advance(verifying->job, permille, 1000);
 }
 

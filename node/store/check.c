@@ -5,8 +5,8 @@
 
 /* Progress is told after so many rows. */
 #define ROWS_BETWEEN 4096u
-/* Of the whole, beside the rows: the local space is small. */
-#define ROWS_PERMILLE 990u
+/* Of the whole; the local space is small, and the rest is for the files. */
+#define ROWS_PERMILLE 500u
 
 struct check {
     const struct check_watch *watch;
@@ -78,6 +78,15 @@ static enum columba_error space_check(struct engine *engine, struct check *check
     return error == COLUMBA_OK && check->is_stopped ? ERR_CANCELLED : error;
 }
 
+static bool file_read(void *context, uint64_t bytes, uint64_t all_bytes)
+{
+    struct check *check = context;
+    check->result.file_bytes += bytes;
+    uint64_t share = check->result.file_bytes * (1000 - ROWS_PERMILLE) / (all_bytes + 1);
+    progress_tell(check, share < 1000 - ROWS_PERMILLE ? ROWS_PERMILLE + (uint32_t)share : 999);
+    return !check->is_stopped;
+}
+
 enum columba_error check_store(struct engine *engine, const struct check_watch *watch,
                                struct check_result *out_result)
 {
@@ -85,6 +94,12 @@ enum columba_error check_store(struct engine *engine, const struct check_watch *
     enum columba_error error = space_check(engine, &check, SPACE_ROWS);
     if (error == COLUMBA_OK) {
         error = space_check(engine, &check, SPACE_LOCAL);
+    }
+    /* Else the same damage would be told twice; and any damage has all files written anew. */
+    if (error == COLUMBA_OK && check.result.damaged == 0 && engine->table->files_check != NULL) {
+        const struct engine_files_watch files = {
+            .context = &check, .damaged = damage_take, .read = file_read};
+        error = engine->table->files_check(engine, &files);
     }
     if (error == COLUMBA_OK) {
         progress_tell(&check, 1000);

@@ -1,6 +1,7 @@
 /*
  * Reads everything in a store and compares checksums: RocksDB's of every block, and the form that
  * each row must have. What is damaged is told place by place, and the rest is read all the same.
+ * Where the rows are whole, the files are read once more, for the bytes that no row needs.
  */
 #ifndef COLUMBA_NODE_STORE_CHECK_H
 #define COLUMBA_NODE_STORE_CHECK_H
@@ -9,8 +10,9 @@
 
 struct check_result {
     uint64_t rows;
-    uint64_t bytes;   /* of keys and values */
-    uint64_t damaged; /* places */
+    uint64_t bytes;      /* of keys and values */
+    uint64_t file_bytes; /* that were read once more */
+    uint64_t damaged;    /* places */
 };
 
 struct check_watch {

@@ -107,7 +107,7 @@ static enum columba_error mark_read(struct durable_mark *mark, const char *path,
     return COLUMBA_OK;
 }
 
-static enum columba_error mark_open(struct durable_mark *mark, const char *directory,
+static enum columba_error mark_open(struct durable_mark *mark, const char *directory, int access,
                                     bool has_database, char *out_text)
 {
     char path[PATH_MAX];
@@ -115,7 +115,7 @@ static enum columba_error mark_open(struct durable_mark *mark, const char *direc
         snprintf(out_text, ENGINE_TEXT_MAX_BYTES, "the path of %.200s… is too long", directory);
         return ERR_IO;
     }
-    mark->fd = open(path, O_RDWR | O_CLOEXEC);
+    mark->fd = open(path, access | O_CLOEXEC);
     if (mark->fd >= 0) {
         return mark_read(mark, path, has_database, out_text);
     }
@@ -134,7 +134,7 @@ enum columba_error durable_mark_open(struct durable_mark *mark, const char *dire
                                      bool has_database, char *out_text)
 {
     struct durable_mark made = {.fd = -1};
-    enum columba_error error = mark_open(&made, directory, has_database, out_text);
+    enum columba_error error = mark_open(&made, directory, O_RDWR, has_database, out_text);
     if (error != COLUMBA_OK) {
         durable_mark_close(&made);
         return error;
@@ -143,6 +143,19 @@ enum columba_error durable_mark_open(struct durable_mark *mark, const char *dire
     made.synced_sequence = made.sequence;
     *mark = made;
     return COLUMBA_OK;
+}
+
+enum columba_error durable_mark_read(const char *directory, uint64_t *out_sequence, char *out_text)
+{
+    struct durable_mark mark = {.fd = -1};
+    enum columba_error error = mark_open(&mark, directory, O_RDONLY, true, out_text);
+    if (mark.fd >= 0) {
+        close(mark.fd);
+    }
+    if (error == COLUMBA_OK) {
+        *out_sequence = mark.sequence;
+    }
+    return error;
 }
 
 static void mark_sync(struct durable_mark *mark, uint64_t now_ns)

@@ -38,6 +38,8 @@ struct durable_mark {
  */
 enum columba_error durable_mark_open(struct durable_mark *mark, const char *directory,
                                      bool has_database, char *out_text);
+/* Of a database that is only looked at; errors as above. */
+enum columba_error durable_mark_read(const char *directory, uint64_t *out_sequence, char *out_text);
 /* The log is synced up to this sequence; it never falls. */
 void durable_mark_set(struct durable_mark *mark, uint64_t sequence);
 /* Synced first. May be called twice. */

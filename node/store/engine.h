@@ -95,6 +95,13 @@ struct engine_log_table {
     enum columba_error (*apply)(struct engine *engine, const struct engine_commit *commit);
 };
 
+struct engine_files_watch {
+    void *context;
+    void (*damaged)(void *context, const char *text); /* with the file */
+    /* So many more bytes were read, of `all_bytes`. False: stop here. */
+    bool (*read)(void *context, uint64_t bytes, uint64_t all_bytes);
+};
+
 struct engine_table {
     void (*close)(struct engine *engine);
 
@@ -144,6 +151,10 @@ struct engine_table {
      * no such directory.
      */
     enum columba_error (*snapshot)(struct engine *engine, const char *directory, char *out_text);
+    /* Reads its files for damage in what no scan needs: filters, footers, padding. ERR_CANCELLED,
+     * ERR_IO, ERR_NO_MEMORY. NULL: it has no files (memory). */
+    enum columba_error (*files_check)(struct engine *engine,
+                                      const struct engine_files_watch *watch);
     const struct engine_log_table *log; /* NULL: it has none (memory) */
 };
 

@@ -9,7 +9,6 @@
  * refused with ERR_IO (engine.h says why). A row that does not merge makes the reads that meet it
  * ERR_CORRUPT. Running out of memory inside RocksDB ends the process.
  */
-#include <inttypes.h>
 #include <limits.h>
 #include <rocksdb/c.h>
 #include <stdatomic.h>
@@ -25,14 +24,11 @@
 #include "node/store/rocksdb_log.h"
 #include "node/store/rocksdb_options.h"
 #include "node/store/rocksdb_reader.h"
+#include "node/store/rocksdb_replay.h"
 #include "node/store/rocksdb_snapshot.h"
 #include "node/store/rocksdb_status.h"
+#include "node/store/rocksdb_sums.h"
 #include "node/store/store_files.h"
-
-#define SPACES 2
-
-/* The rows space is the family every database has. */
-static const char *const family_names[SPACES] = {"default", "local"};
 
 struct engine_batch {
     struct rocksdb_engine *owner;
@@ -312,6 +308,12 @@ static enum columba_error rocksdb_snapshot(struct engine *engine, const char *di
     return rocksdb_snapshot_make(rocksdb_engine_of(engine)->database, directory, out_text);
 }
 
+static enum columba_error files_check(struct engine *engine, const struct engine_files_watch *watch)
+{
+    struct rocksdb_engine *rocksdb = rocksdb_engine_of(engine);
+    return rocksdb_sums_check(rocksdb->database, &rocksdb->setup, rocksdb->directory, watch);
+}
+
 static uint64_t log_end(struct engine *engine)
 {
     return rocksdb_get_latest_sequence_number(rocksdb_engine_of(engine)->database);
@@ -379,6 +381,7 @@ static const struct engine_table rocksdb_table = {
     .failure = rocksdb_failure,
     .damage = rocksdb_damage,
     .snapshot = rocksdb_snapshot,
+    .files_check = files_check,
     .log = &(const struct engine_log_table){.end = log_end, .read = log_read, .apply = log_apply},
 };
 
@@ -407,41 +410,24 @@ static struct rocksdb_engine *rocksdb_engine_create(const struct engine_rocksdb_
     return rocksdb;
 }
 
-static void open_failure_tell(enum columba_error error, const char *directory, const char *said,
-                              char *out_text)
-{
-    if (error == ERR_IN_USE) {
-        snprintf(out_text, ENGINE_TEXT_MAX_BYTES,
-                 "another node uses the data directory %.250s: stop it, or give this node a"
-                 " directory of its own",
-                 directory);
-    } else if (error == ERR_CORRUPT) {
-        snprintf(out_text, ENGINE_TEXT_MAX_BYTES,
-                 "the database in %.130s is damaged (%.150s). " DATA_LOSS_ADVICE, directory, said);
-    } else {
-        snprintf(out_text, ENGINE_TEXT_MAX_BYTES, "cannot open the database in %.200s: %.250s",
-                 directory, said);
-    }
-}
-
 static enum columba_error database_open(struct rocksdb_engine *rocksdb, const char *directory,
                                         bool is_to_read, char *out_text)
 {
     const rocksdb_options_t *const options[SPACES] = {rocksdb->setup.rows, rocksdb->setup.local};
     char said[ENGINE_TEXT_MAX_BYTES];
     char *errptr = NULL;
-    rocksdb->database =
-        is_to_read
-            ? rocksdb_open_for_read_only_column_families(rocksdb->setup.rows, directory, SPACES,
-                                                         family_names, options, rocksdb->families,
-                                                         0, &errptr)
-            : rocksdb_open_column_families(rocksdb->setup.rows, directory, SPACES, family_names,
-                                           options, rocksdb->families, &errptr);
+    rocksdb->database = is_to_read
+                            ? rocksdb_open_for_read_only_column_families(
+                                  rocksdb->setup.rows, directory, SPACES, rocksdb_family_names,
+                                  options, rocksdb->families, 0, &errptr)
+                            : rocksdb_open_column_families(rocksdb->setup.rows, directory, SPACES,
+                                                           rocksdb_family_names, options,
+                                                           rocksdb->families, &errptr);
     rocksdb->reader.database = rocksdb->database;
     rocksdb->reader.families = rocksdb->families;
     enum columba_error error = rocksdb_status_take(errptr, said);
     if (error != COLUMBA_OK) {
-        open_failure_tell(error, directory, said, out_text);
+        rocksdb_open_failure_tell(error, directory, said, out_text);
     }
     return error;
 }
@@ -453,33 +439,24 @@ static bool database_is_there(const char *directory)
            access(path, F_OK) == 0;
 }
 
-/* Whether all is there that was synced before. */
-static enum columba_error log_check(struct rocksdb_engine *rocksdb, const char *directory,
-                                    char *out_text)
-{
-    uint64_t sequence = rocksdb_get_latest_sequence_number(rocksdb->database);
-    if (sequence >= rocksdb->mark.sequence) {
-        return COLUMBA_OK;
-    }
-    snprintf(out_text, ENGINE_TEXT_MAX_BYTES,
-             "the write-ahead log in %.130s ends at write %" PRIu64 ", but write %" PRIu64
-             " had been synced: it was deleted or cut. " DATA_LOSS_ADVICE,
-             directory, sequence, rocksdb->mark.sequence);
-    return ERR_CORRUPT;
-}
-
-static enum columba_error parts_open(struct rocksdb_engine *rocksdb, const char *directory,
-                                     char *out_text)
+/* Only with all in it that was synced before. */
+static enum columba_error checked_open(struct rocksdb_engine *rocksdb, const char *directory,
+                                       bool is_to_read, char *out_text)
 {
     enum columba_error error =
-        durable_mark_open(&rocksdb->mark, directory, database_is_there(directory), out_text);
+        is_to_read
+            ? durable_mark_read(directory, &rocksdb->mark.sequence, out_text)
+            : durable_mark_open(&rocksdb->mark, directory, database_is_there(directory), out_text);
     if (error == COLUMBA_OK) {
-        error = database_open(rocksdb, directory, false, out_text);
+        error = rocksdb_replay_try(&rocksdb->setup, directory, rocksdb->mark.sequence, out_text);
+    }
+    if (error == COLUMBA_OK) {
+        error = database_open(rocksdb, directory, is_to_read, out_text);
     }
     if (error != COLUMBA_OK) {
         return error;
     }
-    error = log_check(rocksdb, directory, out_text);
+    error = rocksdb_replay_check(rocksdb->database, directory, rocksdb->mark.sequence, out_text);
     if (error != COLUMBA_OK) {
         database_close(rocksdb);
     }
@@ -501,7 +478,7 @@ enum columba_error engine_rocksdb_open(const struct engine_rocksdb_options *opti
         snprintf(out_text, ENGINE_TEXT_MAX_BYTES, "out of memory");
         return ERR_NO_MEMORY;
     }
-    error = parts_open(rocksdb, options->directory, out_text);
+    error = checked_open(rocksdb, options->directory, false, out_text);
     if (error != COLUMBA_OK) {
         rocksdb_engine_destroy(rocksdb);
         return error;
@@ -542,7 +519,8 @@ enum columba_error engine_rocksdb_open_to_read(const char *directory, const stru
     rocksdb->reader.readahead_bytes = READING_AHEAD_BYTES;
     snprintf(rocksdb->failure, sizeof(rocksdb->failure), "the store is open for reading only");
     atomic_store(&rocksdb->is_failed, true);
-    error = database_open(rocksdb, directory, true, out_text);
+    error = reading == READING_TO_CHECK ? checked_open(rocksdb, directory, true, out_text)
+                                        : database_open(rocksdb, directory, true, out_text);
     if (error != COLUMBA_OK) {
         rocksdb_engine_destroy(rocksdb);
         return error;

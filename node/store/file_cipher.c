@@ -5,11 +5,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "node/store/log_frames.h"
+
 #define STREAM_BLOCK_BYTES 64u
-/* RocksDB's logs are blocks of records: [checksum u32][size u16, little-endian][type u8][bytes]. */
-#define LOG_BLOCK_BYTES 32768u
-#define RECORD_HEAD_BYTES 7u
-#define RECORD_SIZE_AT 4u
 
 _Static_assert(FILE_NONCE_BYTES == crypto_stream_xchacha20_NONCEBYTES, "it is XChaCha20's");
 _Static_assert(DATA_KEY_BYTES == crypto_stream_xchacha20_KEYBYTES, "it is XChaCha20's");
@@ -135,7 +133,7 @@ void file_cipher_decrypt(const struct file_cipher *cipher, uint64_t offset, stru
 }
 
 /* A record may end with zeros like any other bytes, so only its size tells where it ends. But it
- * does not begin with RECORD_HEAD_BYTES of them, save once in 2^56. */
+ * does not begin with LOG_HEAD_BYTES of them, save once in 2^56. */
 void file_cipher_decrypt_log(const struct file_cipher *cipher, uint64_t offset, struct slice stored,
                              uint8_t *out_bytes)
 {
@@ -144,13 +142,12 @@ void file_cipher_decrypt_log(const struct file_cipher *cipher, uint64_t offset, 
         zeros_from--;
     }
     stream_xor(cipher, offset, stored, out_bytes);
-    if (offset % LOG_BLOCK_BYTES != 0 || stored.size - zeros_from < RECORD_HEAD_BYTES) {
+    if (offset % LOG_BLOCK_BYTES != 0 || stored.size - zeros_from < LOG_HEAD_BYTES) {
         return;
     }
     size_t record = 0;
     while (record < zeros_from) {
-        const uint8_t *size = out_bytes + record + RECORD_SIZE_AT;
-        record += RECORD_HEAD_BYTES + size[0] + 256u * size[1];
+        record += log_record_bytes(out_bytes + record);
     }
     if (record < stored.size) {
         memset(out_bytes + record, 0, stored.size - record);

@@ -1,5 +1,6 @@
 #include "node/store/file_header.h"
 
+#include <sodium.h>
 #include <string.h>
 #include <xxhash.h>
 
@@ -14,6 +15,7 @@ enum {
     KEY_ID_AT = FORMAT_AT + 1,
     NONCE_AT = KEY_ID_AT + DATA_KEY_ID_BYTES,
     CHECKSUM_AT = NONCE_AT + FILE_NONCE_BYTES,
+    PADDING_AT = CHECKSUM_AT + sizeof(uint64_t),
 };
 
 static uint64_t checksum_of(const uint8_t *bytes)
@@ -57,6 +59,8 @@ struct file_header file_header_decode(struct slice begin)
     if (header.kind == FILE_ENCRYPTED) {
         memcpy(header.key_id, begin.data + KEY_ID_AT, DATA_KEY_ID_BYTES);
         memcpy(header.nonce, begin.data + NONCE_AT, FILE_NONCE_BYTES);
+        header.has_bad_padding =
+            !sodium_is_zero(begin.data + PADDING_AT, FILE_HEADER_BYTES - PADDING_AT);
     }
     return header;
 }

@@ -29,8 +29,9 @@ enum file_kind {
 
 struct file_header {
     enum file_kind kind;
-    uint8_t key_id[DATA_KEY_ID_BYTES]; /* FILE_ENCRYPTED, as the next */
+    uint8_t key_id[DATA_KEY_ID_BYTES]; /* FILE_ENCRYPTED, as the rest */
     uint8_t nonce[FILE_NONCE_BYTES];
+    bool has_bad_padding; /* its zeros have rotted: the file can be read all the same */
 };
 
 void file_header_encode(const struct file_header *header, uint8_t out_bytes[FILE_HEADER_BYTES]);

@@ -1,21 +1,34 @@
 #include <rocksdb/c.h>
+#include <rocksdb/db.h>
 #include <rocksdb/env.h>
+#include <rocksdb/file_checksum.h>
 #include <rocksdb/file_system.h>
+#include <xxhash.h>
 
 #include <cstdlib>
 #include <memory>
 #include <string>
 
 extern "C" {
+#include "base/bytes.h"
 #include "node/store/file_cipher.h"
+#include "node/store/log_frames.h"
 #include "node/store/rocksdb_files.h"
 #include "node/store/store_files.h"
 }
 
-/* As RocksDB's C interface has it (db/c.cc), which has no call that makes one of an Env. */
+/* As RocksDB's C interface has them (db/c.cc), which has no calls for what is done here. */
 struct rocksdb_env_t {
     rocksdb::Env *rep;
     bool is_default;
+};
+
+struct rocksdb_t {
+    rocksdb::DB *rep;
+};
+
+struct rocksdb_options_t {
+    rocksdb::Options rep;
 };
 
 namespace
@@ -52,6 +65,9 @@ class SequentialReader : public FSSequentialFile
         IOStatus status = file_->Read(size, options, result, scratch, debug);
         if (status.ok()) {
             file_cipher_decrypt_log(&cipher_, offset_, slice_from(*result), bytes_from(scratch));
+            if (offset_ % LOG_BLOCK_BYTES == 0) {
+                log_block_disarm(bytes_from(scratch), result->size());
+            }
             *result = Slice(scratch, result->size());
             offset_ += result->size();
         }
@@ -231,7 +247,7 @@ class Files : public FileSystemWrapper
         buffered.use_direct_reads = false;
         IOStatus status = target()->NewSequentialFile(path, buffered, file, debug);
         status = status.ok() ? CipherOpen(path, &cipher) : status;
-        if (status.ok() && cipher.header.kind != FILE_PLAIN) {
+        if (status.ok() && store_file_holds_rows(path.c_str())) {
             status = (*file)->Skip(file_cipher_offset(&cipher));
             *file = std::make_unique<SequentialReader>(std::move(*file), cipher);
         }
@@ -337,9 +353,88 @@ class Files : public FileSystemWrapper
     const data_keys *const keys_;
 };
 
+const char SUM_NAME[] = "ColumbaXXH3";
+
+class Sum : public FileChecksumGenerator
+{
+  public:
+    Sum()
+    {
+        XXH3_64bits_reset(state_.get());
+    }
+
+    void Update(const char *bytes, size_t size) override
+    {
+        XXH3_64bits_update(state_.get(), bytes, size);
+    }
+
+    void Finalize() override
+    {
+    }
+
+    string GetChecksum() const override
+    {
+        string sum(sizeof(uint64_t), 0);
+        bytes_put_u64_be(bytes_from(sum.data()), XXH3_64bits_digest(state_.get()));
+        return sum;
+    }
+
+    const char *Name() const override
+    {
+        return SUM_NAME;
+    }
+
+  private:
+    const unique_ptr<XXH3_state_t, decltype(&XXH3_freeState)> state_{XXH3_createState(),
+                                                                     XXH3_freeState};
+};
+
+class Sums : public FileChecksumGenFactory
+{
+  public:
+    unique_ptr<FileChecksumGenerator> CreateFileChecksumGenerator(
+        const FileChecksumGenContext &) override
+    {
+        return std::make_unique<Sum>();
+    }
+
+    const char *Name() const override
+    {
+        return SUM_NAME;
+    }
+};
+
 } // namespace
 
 rocksdb_env_t *rocksdb_files_env_create(const struct data_keys *keys)
 {
     return new rocksdb_env_t{NewCompositeEnv(std::make_shared<Files>(keys)).release(), false};
+}
+
+void rocksdb_files_sum_tables(rocksdb_options_t *options)
+{
+    options->rep.file_checksum_gen_factory = std::make_shared<Sums>();
+}
+
+void rocksdb_files_each_sum(rocksdb_t *database,
+                            bool (*visit)(void *context, const table_sum *table), void *context)
+{
+    std::vector<LiveFileMetaData> files;
+    std::vector<table_sum> tables;
+    uint64_t all_bytes = 0;
+    database->rep->GetLiveFilesMetaData(&files);
+    for (LiveFileMetaData &file : files) {
+        if (file.file_checksum_func_name == SUM_NAME &&
+            file.file_checksum.size() == sizeof(uint64_t)) {
+            tables.push_back({file.relative_filename.c_str(),
+                              bytes_get_u64_be(bytes_from(file.file_checksum.data())), 0});
+            all_bytes += file.size;
+        }
+    }
+    for (table_sum &table : tables) {
+        table.all_bytes = all_bytes;
+        if (!visit(context, &table)) {
+            return;
+        }
+    }
 }

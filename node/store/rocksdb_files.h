@@ -3,7 +3,9 @@
  * are encrypted (file_cipher.h), and those that are there are read as their headers say, plain ones
  * too. RocksDB sees content only: sizes and offsets are without the header.
  *
- * RocksDB has this hook in C++ alone. rocksdb_files.cc is the glue; formats and cryptography are
+ * With or without keys, the manifest has a sum of every table's content (rocksdb_sums.h).
+ *
+ * RocksDB has these hooks in C++ alone. rocksdb_files.cc is the glue; formats and cryptography are
  * not in it.
  */
 #ifndef COLUMBA_NODE_STORE_ROCKSDB_FILES_H
@@ -13,7 +15,22 @@
 
 #include "base/data_keys.h"
 
-/* The keys outlive it. For rocksdb_env_destroy. */
+/* The keys outlive it; NULL only for a store that is not written to. Logs are read with care for
+ * rot (log_block_disarm). For rocksdb_env_destroy. */
 rocksdb_env_t *rocksdb_files_env_create(const struct data_keys *keys);
+
+/* Of the tables that a database with these options writes. */
+void rocksdb_files_sum_tables(rocksdb_options_t *options);
+
+struct table_sum {
+    const char *name;
+    uint64_t sum;       /* XXH3-64 */
+    uint64_t all_bytes; /* of all tables that have one */
+};
+
+/* Each table that has a sum, until `visit` returns false. */
+void rocksdb_files_each_sum(rocksdb_t *database,
+                            bool (*visit)(void *context, const struct table_sum *table),
+                            void *context);
 
 #endif

@@ -52,6 +52,9 @@ _Static_assert(ROCKSDB_PREFIX_BYTES == 25, "the option above names the prefix");
  */
 #define LOGS_KNOWN_OPTION "track_and_verify_wals_in_manifest=true"
 
+/* The rows space is the family every database has. */
+const char *const rocksdb_family_names[SPACES] = {"default", "local"};
+
 static rocksdb_options_t *named_option_add(rocksdb_options_t *options, const char *option)
 {
     rocksdb_options_t *added = rocksdb_options_create();
@@ -116,6 +119,7 @@ static void database_set(rocksdb_options_t *database, const struct engine_rocksd
     rocksdb_options_set_create_if_missing(database, 1);
     rocksdb_options_set_create_missing_column_families(database, 1);
     rocksdb_options_set_env(database, env);
+    rocksdb_files_sum_tables(database);
     rocksdb_options_set_max_background_jobs(database, (int)options->background_threads);
     rocksdb_options_set_max_open_files(database, (int)options->open_files_max);
     rocksdb_options_set_max_total_wal_size(database, LOG_MEMTABLES_MAX * options->memtable_bytes);
@@ -206,6 +210,7 @@ void rocksdb_setup_init(struct rocksdb_setup *setup, const struct engine_rocksdb
 {
     rocksdb_waits_use();
     setup->cache = rocksdb_cache_create_lru(options->block_cache_bytes);
+    setup->keys = options->keys;
     setup->env = options->keys == NULL ? rocksdb_create_default_env()
                                        : rocksdb_files_env_create(options->keys);
     setup->compaction = compaction_options_create(options);
@@ -246,6 +251,9 @@ void rocksdb_setup_to_read(struct rocksdb_setup *setup, const char *directory,
     rocksdb_options_set_use_direct_reads(setup->rows, reading == READING_TO_CHECK &&
                                                           direct_reads_work(directory));
     if (reading == READING_TO_SALVAGE) {
+        rocksdb_env_destroy(setup->env);
+        setup->env = rocksdb_files_env_create(setup->keys); /* also without keys: for its logs */
+        rocksdb_options_set_env(setup->rows, setup->env);
         /* Else a single table without an index keeps the whole database from opening. */
         rocksdb_options_set_paranoid_checks(setup->rows, 0);
         rocksdb_options_set_wal_recovery_mode(setup->rows,

@@ -19,11 +19,15 @@
 /* Of both spaces. */
 #define UNFLUSHED_MEMTABLES_MAX (2u * MEMTABLES_MAX)
 
+#define SPACES 2
+extern const char *const rocksdb_family_names[SPACES];
+
 struct rocksdb_setup {
     rocksdb_options_t *rows; /* also the options of the database itself */
     rocksdb_options_t *local;
     rocksdb_cache_t *cache;
     rocksdb_env_t *env;
+    const struct data_keys *keys;   /* NULL: none */
     rocksdb_ratelimiter_t *limiter; /* NULL: no limit */
     rocksdb_compactionfilter_t *filter;
     rocksdb_compactoptions_t *compaction; /* that an operator asks for */

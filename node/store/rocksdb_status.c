@@ -3,6 +3,8 @@
 #include <rocksdb/c.h>
 #include <stdio.h>
 
+#include "node/store/data_format.h"
+
 struct status_row {
     const char *begin; /* RocksDB's Status::ToString begins with its code */
     enum columba_error error;
@@ -36,4 +38,21 @@ enum columba_error rocksdb_status_take(char *errptr, char *out_text)
     }
     rocksdb_free(errptr);
     return error;
+}
+
+void rocksdb_open_failure_tell(enum columba_error error, const char *directory, const char *said,
+                               char *out_text)
+{
+    if (error == ERR_IN_USE) {
+        snprintf(out_text, ENGINE_TEXT_MAX_BYTES,
+                 "another node uses the data directory %.250s: stop it, or give this node a"
+                 " directory of its own",
+                 directory);
+    } else if (error == ERR_CORRUPT) {
+        snprintf(out_text, ENGINE_TEXT_MAX_BYTES,
+                 "the database in %.130s is damaged (%.150s). " DATA_LOSS_ADVICE, directory, said);
+    } else {
+        snprintf(out_text, ENGINE_TEXT_MAX_BYTES, "cannot open the database in %.200s: %.250s",
+                 directory, said);
+    }
 }

@@ -11,5 +11,8 @@
  * ENGINE_TEXT_MAX_BYTES that receive RocksDB's words; untouched on success.
  */
 enum columba_error rocksdb_status_take(char *errptr, char *out_text);
+/* What it `said` of a database that it could not open, and what to do. */
+void rocksdb_open_failure_tell(enum columba_error error, const char *directory, const char *said,
+                               char *out_text);
 
 #endif

@@ -39,10 +39,15 @@ static bool folder_each(const char *directory, const char *folder, store_file_vi
     return goes_on;
 }
 
+bool store_files_each_live(const char *directory, store_file_visit *visit, void *context)
+{
+    return folder_each(directory, "", visit, context);
+}
+
 /* In this order: a log that moves to the archive meanwhile is met there. */
 bool store_files_each(const char *directory, store_file_visit *visit, void *context)
 {
-    return folder_each(directory, "", visit, context) &&
+    return store_files_each_live(directory, visit, context) &&
            folder_each(directory, "archive/", visit, context);
 }
 

@@ -17,6 +17,8 @@ bool store_file_holds_rows(const char *path);
  * A store that is open may have deleted a file by then. */
 typedef bool store_file_visit(void *context, const char *path);
 bool store_files_each(const char *directory, store_file_visit *visit, void *context);
+/* The same without the logs that are kept: what an opening store may read. */
+bool store_files_each_live(const char *directory, store_file_visit *visit, void *context);
 
 /*
  * Before a store is opened: is the key of every file among these (NULL: none)? RocksDB would take

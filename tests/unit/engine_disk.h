@@ -2,6 +2,7 @@
 #ifndef COLUMBA_TESTS_UNIT_ENGINE_DISK_H
 #define COLUMBA_TESTS_UNIT_ENGINE_DISK_H
 
+#include <glob.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -11,7 +12,7 @@
 
 #include "base/limits.h"
 #include "directory.h"
-#include "node/store/engine.h"
+#include "node/store/check.h"
 
 static char *directory;
 static const struct data_keys *engine_keys; /* that it is opened with */
@@ -50,6 +51,52 @@ static inline struct engine *opened(void)
         fail_msg("%s", text);
     }
     return engine;
+}
+
+/* The last one of that pattern. */
+static inline const char *path_of(const char *pattern)
+{
+    static char path[4096];
+    glob_t found;
+    snprintf(path, sizeof path, "%s/%s", directory, pattern);
+    assert_int_equal(glob(path, 0, NULL, &found), 0);
+    snprintf(path, sizeof path, "%s", found.gl_pathv[found.gl_pathc - 1]);
+    globfree(&found);
+    return path;
+}
+
+static inline void bits_flip(const char *path, off_t at, int bits)
+{
+    FILE *file = fopen(path, "r+");
+    assert_non_null(file);
+    assert_int_equal(fseek(file, at, SEEK_SET), 0);
+    int was = fgetc(file);
+    assert_int_equal(fseek(file, at, SEEK_SET), 0);
+    fputc(was ^ bits, file);
+    assert_int_equal(fclose(file), 0);
+}
+
+static inline void damage_keep(void *context, const char *said)
+{
+    (void)context;
+    snprintf(text, sizeof text, "%s", said);
+}
+
+/* Does a check of the closed store notice it? They are flipped back. */
+static inline bool flip_is_noticed(const char *path, off_t at, int bits)
+{
+    const struct check_watch watch = {.damaged = damage_keep};
+    struct check_result result = {0};
+    struct engine *engine;
+    bits_flip(path, at, bits);
+    enum columba_error error =
+        engine_rocksdb_open_to_read(directory, engine_keys, READING_TO_CHECK, &engine, text);
+    if (error == COLUMBA_OK) {
+        error = check_store(engine, &watch, &result);
+        engine->table->close(engine);
+    }
+    bits_flip(path, at, bits);
+    return error == ERR_CORRUPT || result.damaged > 0;
 }
 
 #endif

@@ -1,6 +1,5 @@
 /* A store under data keys: what its files show, which keys it asks for, and what is taken for
  * damage. */
-#include <glob.h>
 #include <sodium.h>
 #include <sys/stat.h>
 
@@ -117,28 +116,6 @@ static uint64_t files_look(void)
     return hash[0];
 }
 
-/* The last one of that pattern. */
-static const char *path_of(const char *pattern)
-{
-    static char path[4096];
-    glob_t found;
-    snprintf(path, sizeof path, "%s/%s", directory, pattern);
-    assert_int_equal(glob(path, 0, NULL, &found), 0);
-    snprintf(path, sizeof path, "%s", found.gl_pathv[found.gl_pathc - 1]);
-    globfree(&found);
-    return path;
-}
-
-static void bit_flip(const char *path, long at)
-{
-    FILE *file = fopen(path, "r+");
-    assert_int_equal(fseek(file, at, SEEK_SET), 0);
-    int was = fgetc(file);
-    assert_int_equal(fseek(file, at, SEEK_SET), 0);
-    fputc(was ^ 1, file);
-    assert_int_equal(fclose(file), 0);
-}
-
 /* ---- the tests ---- */
 
 static void no_file_of_a_store_or_its_snapshot_tells_of_a_row(void **state)
@@ -200,13 +177,31 @@ static void rot_is_damage_in_a_header_as_behind_it(void **state)
     struct engine *engine;
     store_make(&old_key);
     for (size_t i = 0; i < sizeof places / sizeof *places; i++) {
-        bit_flip(path_of("*.log"), places[i]);
+        bits_flip(path_of("*.log"), places[i], 1);
         assert_int_equal(open_engine(&engine), ERR_CORRUPT);
         must_have(opened_to_read(directory, READING_TO_SALVAGE), ROWS);
-        bit_flip(path_of("*.log"), places[i]);
+        bits_flip(path_of("*.log"), places[i], 1);
     }
-    bit_flip(path_of("*.sst"), 10);
+    bits_flip(path_of("*.sst"), 10, 1);
     assert_int_equal(open_engine(&engine), ERR_CORRUPT);
+}
+
+/* Zeros stand in front of the last 12 bytes of a table, and at the end of a header. */
+static void a_check_notices_rot_in_bytes_that_no_read_needs(void **state)
+{
+    (void)state;
+    const struct data_keys *const given[] = {NULL, &old_key};
+    for (size_t i = 0; i < sizeof given / sizeof *given; i++) {
+        struct stat status;
+        store_make(given[i]);
+        const char *table = path_of("*.sst");
+        assert_int_equal(stat(table, &status), 0);
+        assert_false(flip_is_noticed(table, 0, 0));
+        assert_true(flip_is_noticed(table, status.st_size - 13, 1));
+        assert_non_null(strstr(text, table));
+    }
+    assert_true(flip_is_noticed(path_of("*.sst"), FILE_HEADER_BYTES - 1, 1));
+    assert_true(flip_is_noticed(path_of("*.log"), FILE_HEADER_BYTES - 1, 1));
 }
 
 static void told_without_keys(void *context, const char *said)
@@ -222,7 +217,7 @@ static void damage_is_told_without_the_keys_of_rows(void **state)
     const struct check_watch watch = {.damaged = told_without_keys};
     struct check_result result;
     store_make(&old_key);
-    bit_flip(path_of("*.sst"), FILE_HEADER_BYTES + ROWS * VALUE_BYTES / 2);
+    bits_flip(path_of("*.sst"), FILE_HEADER_BYTES + ROWS * VALUE_BYTES / 2, 1);
     struct engine *engine = opened();
     struct engine_batch *batch = engine->table->batch_create(engine);
     engine->table->batch_merge(batch, slice_of_text(WORD), slice_of_text("no row"));
@@ -324,6 +319,7 @@ int main(void)
         TEST(a_plain_store_comes_under_a_key_and_then_under_the_next),
         TEST(without_its_key_a_store_is_refused_and_left_alone),
         TEST(rot_is_damage_in_a_header_as_behind_it),
+        TEST(a_check_notices_rot_in_bytes_that_no_read_needs),
         TEST(damage_is_told_without_the_keys_of_rows),
         TEST(what_power_loss_leaves_of_logs_is_no_damage),
         TEST(a_file_that_was_there_is_not_written_to),

@@ -19,6 +19,7 @@
 #include "base/limits.h"
 #include "engine_disk.h"
 #include "node/store/key.h"
+#include "node/store/log_frames.h"
 #include "node/store/row.h"
 
 #define VALUE_BYTES 1000u
@@ -106,17 +107,6 @@ static off_t file_bytes(const char *path)
     return status.st_size;
 }
 
-static void file_damage(const char *path, off_t at)
-{
-    FILE *file = fopen(path, "r+");
-    assert_non_null(file);
-    assert_int_equal(fseek(file, at, SEEK_SET), 0);
-    int was = fgetc(file);
-    assert_int_equal(fseek(file, at, SEEK_SET), 0);
-    fputc(was ^ 0x55, file);
-    assert_int_equal(fclose(file), 0);
-}
-
 static void refused(const char *expected)
 {
     struct engine *engine = NULL;
@@ -179,6 +169,112 @@ static void a_torn_end_that_was_never_synced_is_no_damage(void **state)
     assert_int_equal(truncate(log_path(true), synced + VALUE_BYTES * 2), 0);
     engine = opened();
     assert_in_range(rows(engine), 5, 9);
+    closed(engine);
+}
+
+/* Of a record's head: with these it seems to be of an earlier use of the file, or to go on behind
+ * its end. RocksDB leaves the rest of the log out then, and says nothing. */
+enum { SIZE_HIGH_AT = 5, SIZE_BIT = 0x80, TYPE_AT = 6, TYPE_BIT = 0x04 };
+
+static void a_check_notices_a_record_that_only_looks_torn(void **state)
+{
+    (void)state;
+    struct engine *engine = opened();
+    put_many(engine, 0, 5, true);
+    closed(engine);
+    assert_false(flip_is_noticed(log_path(true), 0, 0));
+    assert_true(flip_is_noticed(log_path(true), SIZE_HIGH_AT, SIZE_BIT));
+    assert_true(flip_is_noticed(log_path(true), TYPE_AT, TYPE_BIT));
+}
+
+/* The older one stays for its row of the rows space. */
+static void two_logs_write(void)
+{
+    const struct key_bytes key = row_key_encode(&(struct row_key){.table = TABLE_CONVERSATION});
+    struct engine *engine = opened();
+    struct engine_batch *batch = engine->table->batch_create(engine);
+    engine->table->batch_drop(batch, key_slice(&key));
+    assert_int_equal(engine->table->commit(engine, batch, false), COLUMBA_OK);
+    engine->table->batch_destroy(batch);
+    put_many(engine, 0, 1200, false); /* more than a memtable */
+    put(engine, 1200, true);
+    closed(engine);
+}
+
+static off_t last_record_at(const char *path)
+{
+    uint8_t head[LOG_HEAD_BYTES];
+    off_t last = 0;
+    FILE *file = fopen(path, "r");
+    for (off_t at = (file_bytes(path) - 1) / LOG_BLOCK_BYTES * LOG_BLOCK_BYTES;
+         pread(fileno(file), head, sizeof head, at) > 0; at += (off_t)log_record_bytes(head)) {
+        last = at;
+    }
+    fclose(file);
+    return last;
+}
+
+/* The newest log ends where it should. */
+static void an_older_log_that_breaks_off_is_noticed(void **state)
+{
+    (void)state;
+    char older[4096];
+    two_logs_write();
+    snprintf(older, sizeof older, "%s", log_path(false));
+    assert_string_not_equal(older, log_path(true));
+    const struct {
+        off_t at;
+        int bit;
+    } places[] = {{TYPE_AT, TYPE_BIT}, {last_record_at(older) + SIZE_HIGH_AT, SIZE_BIT}};
+    for (size_t i = 0; i < sizeof places / sizeof *places; i++) {
+        bits_flip(older, places[i].at, places[i].bit);
+        refused("damaged");
+        bits_flip(older, places[i].at, places[i].bit);
+    }
+    struct engine *engine = opened();
+    assert_int_equal(rows(engine), 1201);
+    closed(engine);
+}
+
+/* Told to pass over damage, RocksDB would read that record again for ever. */
+static void what_lies_behind_a_rotten_type_is_salvaged(void **state)
+{
+    (void)state;
+    struct engine *engine = opened();
+    put_many(engine, 0, 40, true); /* more than a block */
+    closed(engine);
+    bits_flip(log_path(true), TYPE_AT, TYPE_BIT);
+    refused("damaged");
+    assert_int_equal(
+        engine_rocksdb_open_to_read(directory, NULL, READING_TO_SALVAGE, &engine, text),
+        COLUMBA_OK);
+    assert_in_range(rows(engine), 1, 39);
+    closed(engine);
+}
+
+/* They are the only bytes of a log that no check covers. */
+static void the_zeros_that_fill_a_block_carry_nothing(void **state)
+{
+    (void)state;
+    static const uint8_t filler[LOG_BLOCK_BYTES];
+    const off_t head_bytes = 28; /* of the record, the commit and the row, with a key of 3 bytes */
+    const off_t zeros_at = LOG_BLOCK_BYTES - (LOG_HEAD_BYTES - 1);
+    struct engine *engine = opened();
+    struct engine_batch *batch = engine->table->batch_create(engine);
+    engine->table->batch_put(batch, slice_of_text("far"),
+                             slice_of(filler, (size_t)(zeros_at - head_bytes)));
+    assert_int_equal(engine->table->commit(engine, batch, true), COLUMBA_OK);
+    engine->table->batch_destroy(batch);
+    assert_int_equal(file_bytes(log_path(true)), zeros_at);
+    put_many(engine, 0, 3, true);
+    closed(engine);
+    assert_true(flip_is_noticed(log_path(true), zeros_at - 1, 1));
+    assert_true(flip_is_noticed(log_path(true), LOG_BLOCK_BYTES, 1));
+    for (off_t at = zeros_at; at < LOG_BLOCK_BYTES; at++) {
+        bits_flip(log_path(true), at, 0xff);
+    }
+    engine = opened();
+    assert_int_equal(rows(engine), 3);
     closed(engine);
 }
 
@@ -256,7 +352,7 @@ static void damage_in_the_middle_of_the_log_is_noticed(void **state)
     struct engine *engine = opened();
     put_many(engine, 0, 20, true);
     closed(engine);
-    file_damage(log_path(true), file_bytes(log_path(true)) / 2);
+    bits_flip(log_path(true), file_bytes(log_path(true)) / 2, 0x55);
     refused("damaged");
 }
 
@@ -267,7 +363,7 @@ static void damage_before_what_is_whole_is_never_passed_over(void **state)
     struct engine *engine = opened();
     put_many(engine, 0, 20, false);
     closed(engine);
-    file_damage(log_path(true), VALUE_BYTES / 2);
+    bits_flip(log_path(true), VALUE_BYTES / 2, 0x55);
     refused("damaged");
 }
 
@@ -322,10 +418,10 @@ static void a_mark_that_is_gone_or_damaged_is_told(void **state)
     put_many(engine, 0, 1, true);
     closed(engine);
     snprintf(path, sizeof path, "%s/DURABLE", directory);
-    file_damage(path, 3);
+    bits_flip(path, 3, 0x55);
     engine = opened(); /* the other slot is whole */
     closed(engine);
-    file_damage(path, 4096 + 3);
+    bits_flip(path, 4096 + 3, 0x55);
     refused("damaged");
     assert_int_equal(unlink(path), 0);
     refused("DURABLE");
@@ -367,6 +463,10 @@ int main(void)
         TEST(a_log_that_is_gone_is_noticed),
         TEST(a_log_that_was_cut_is_noticed_wherever),
         TEST(a_torn_end_that_was_never_synced_is_no_damage),
+        TEST(a_check_notices_a_record_that_only_looks_torn),
+        TEST(an_older_log_that_breaks_off_is_noticed),
+        TEST(what_lies_behind_a_rotten_type_is_salvaged),
+        TEST(the_zeros_that_fill_a_block_carry_nothing),
         TEST(of_a_torn_commit_nothing_counts_and_nothing_before_it_is_lost),
         TEST(damage_in_the_middle_of_the_log_is_noticed),
         TEST(damage_before_what_is_whole_is_never_passed_over),

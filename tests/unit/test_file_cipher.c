@@ -34,7 +34,8 @@ static struct file_cipher begun(void)
 static void a_header_has_its_golden_bytes(void **state)
 {
     (void)state;
-    const struct file_header header = {FILE_ENCRYPTED, "key---id", "a nonce of 24 characters"};
+    const struct file_header header = {
+        .kind = FILE_ENCRYPTED, .key_id = "key---id", .nonce = "a nonce of 24 characters"};
     file_header_encode(&header, file);
     assert_memory_equal(file, golden, GOLDEN_BYTES);
     assert_true(sodium_is_zero(file + GOLDEN_BYTES, FILE_HEADER_BYTES - GOLDEN_BYTES));
