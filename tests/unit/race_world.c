@@ -259,11 +259,15 @@ static void deliver_message(struct race_world *world, const struct parcel *parce
 }
 
 /* The store is looked at when the read is delivered. */
-static void deliver_read(struct race_world *world, const struct parcel *parcel)
+static void deliver_read(struct race_world *world, const struct parcel *parcel,
+                         void (*meanwhile)(void))
 {
     struct scan_result found = found_create(world->players[parcel->to].engine, &parcel->query);
     race_note(world, "    %u has read %u rows", parcel->to, found.row_count);
     world->looked += found.looked;
+    if (meanwhile != NULL) {
+        meanwhile();
+    }
     struct event event = {.type = EVENT_READ_DONE};
     event.read_done.read_id = parcel->number;
     event.read_done.error = found.error;
@@ -284,17 +288,22 @@ static void deliver_committed(struct race_world *world, const struct parcel *par
     step(world, parcel->to, &event);
 }
 
-void race_deliver(struct race_world *world, uint32_t place)
+void race_deliver_late(struct race_world *world, uint32_t place, void (*meanwhile)(void))
 {
     struct parcel *parcel = parcel_take(world, place);
     if (parcel->kind == PARCEL_READ) {
-        deliver_read(world, parcel);
+        deliver_read(world, parcel, meanwhile);
     } else if (parcel->kind == PARCEL_COMMITTED) {
         deliver_committed(world, parcel);
     } else {
         deliver_message(world, parcel);
     }
     free(parcel);
+}
+
+void race_deliver(struct race_world *world, uint32_t place)
+{
+    race_deliver_late(world, place, NULL);
 }
 
 bool race_lose(struct race_world *world, uint32_t place)

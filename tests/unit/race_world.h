@@ -50,6 +50,8 @@ void race_world_destroy(struct race_world *world);
 uint32_t race_parcels(const struct race_world *world);
 /* The order of the others stays. */
 void race_deliver(struct race_world *world, uint32_t parcel);
+/* A read sees the store as it is now, and is told to its node after `meanwhile`. */
+void race_deliver_late(struct race_world *world, uint32_t parcel, void (*meanwhile)(void));
 /* A message is lost; false: this is not one that can be. */
 bool race_lose(struct race_world *world, uint32_t parcel);
 /* The node's open batch becomes durable, and will be told so. False: it has none, or its commit

@@ -13,6 +13,7 @@
 #include "base/id.h"
 #include "base/random.h"
 #include "node/core/replica/dead_runs_kept.h"
+#include "node/core/state.h"
 #include "node/store/engine.h"
 #include "node/store/key.h"
 #include "node/store/message_end.h"
@@ -353,7 +354,7 @@ static void garden_check(struct garden *garden, bool oldest_first)
     }
 }
 
-static void message_send(struct garden *garden, uint32_t number)
+static void message_send(uint16_t node, uint32_t number)
 {
     static uint8_t bytes[128];
     const struct content content = {.type = CONTENT_TYPE_TEXT,
@@ -364,7 +365,7 @@ static void message_send(struct garden *garden, uint32_t number)
     message.send = (struct message_send){.conversation = scene.conversation,
                                          .message = message_at(number),
                                          .content = slice_of(bytes, content_size(&content))};
-    race_ask(scene.world, (uint16_t)pick(garden, RACE_NODES), ++scene.call, &message);
+    race_ask(scene.world, node, ++scene.call, &message);
 }
 
 static void message_delete(struct garden *garden, uint32_t number)
@@ -387,7 +388,7 @@ static void garden_change(struct garden *garden)
     uint32_t commits = pick(garden, 3) * 30; /* of a thousand steps */
     enum fate *fate = &garden->fates[number];
     if (*fate == ABSENT) {
-        message_send(garden, number);
+        message_send((uint16_t)pick(garden, RACE_NODES), number);
         *fate = ALIVE;
     } else if (*fate == ALIVE) {
         message_delete(garden, number);
@@ -433,6 +434,60 @@ static void pages_show_what_is_there(void **state)
     }
 }
 
+/* ---- between two scans of one page ---- */
+
+#define BETWEEN 10u
+
+static void deleted_store(uint32_t first, uint32_t last)
+{
+    struct engine *engine = race_engine(scene.world, 0);
+    struct engine_batch *batch = engine->table->batch_create(engine);
+    for (uint32_t i = first; i <= last; i++) {
+        message_store(batch, engine, i, DELETED);
+    }
+    assert_int_equal(engine->table->commit(engine, batch, true), COLUMBA_OK);
+    engine->table->batch_destroy(batch);
+}
+
+/* Another conversation takes the place of this one's runs. */
+static void runs_are_forgotten_and_a_message_comes(void)
+{
+    struct id other = scene.conversation;
+    other.bytes[ID_BYTES / 2] ^= 1;
+    dead_runs_put(&race_core(scene.world, 0)->dead_runs, &other,
+                  &(struct dead_run){.passes = PASSES_DEAD});
+    message_send(1, BETWEEN);
+    race_settle(scene.world);
+    assert_int_equal(scene.sent, COLUMBA_OK);
+}
+
+/* The first scan ends at a run that is known, and has not seen the message in front of it. The
+ * second one finds that run anew, in a conversation that is quiet by then. */
+static void a_run_does_not_reach_back_over_the_end_of_an_earlier_scan(void **state)
+{
+    (void)state;
+    const struct message_history_read read = {.without_deleted = true,
+                                              .consistency = CONSISTENCY_ONE};
+    begin(2);
+    const struct id between = message_at(BETWEEN);
+    deleted_store(0, BETWEEN - 1);
+    page_ask(0, &read);
+    race_settle(scene.world);
+    deleted_store(BETWEEN + 1, 2 * BETWEEN);
+
+    page_ask(0, &read);
+    race_deliver_late(scene.world, 0, runs_are_forgotten_and_a_message_comes);
+    race_settle(scene.world);
+    assert_int_equal(scene.error, COLUMBA_OK);
+    assert_int_equal(scene.shown_count, 0);
+
+    page_ask(0, &read);
+    race_settle(scene.world);
+    assert_int_equal(scene.shown_count, 1);
+    assert_true(id_equal(&scene.shown[0], &between));
+    race_world_destroy(scene.world);
+}
+
 int main(int argc, char **argv)
 {
     many = argc > 1 ? (uint32_t)strtoul(argv[1], NULL, 10) : many;
@@ -442,6 +497,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(a_page_costs_what_it_shows_behind_many_that_are_over),
         cmocka_unit_test(the_first_page_after_a_start_costs_no_more),
         cmocka_unit_test(a_clock_that_is_ahead_hides_nothing_from_others),
+        cmocka_unit_test(a_run_does_not_reach_back_over_the_end_of_an_earlier_scan),
         cmocka_unit_test(long_messages_take_more_pages),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

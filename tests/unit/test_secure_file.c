@@ -266,6 +266,37 @@ static void what_was_broken_off_goes_on(void **state)
     chunks_left = -1;
 }
 
+/* As two of a user's ten thousand files may have (proto/sharing.c), all have one partition. */
+static bool crowding_answer(struct fake_node *whose, const struct message *request,
+                            struct message *answer)
+{
+    struct message moved = *request;
+    if (moved.type == MESSAGE_WIDE_WRITE && moved.wide_write.key.size == CHUNK_KEY_BYTES) {
+        moved.wide_write.partition = (struct id){{1}};
+    } else if (moved.type == MESSAGE_WIDE_READ && moved.wide_read.from.size == CHUNK_KEY_BYTES) {
+        moved.wide_read.partition = (struct id){{1}};
+    }
+    return group_answer(whose, &moved, answer);
+}
+
+static void two_files_in_one_partition_leave_each_other_whole(void **state)
+{
+    char first[COLUMBA_MEDIA_URL_MAX_BYTES + 1];
+    (void)state;
+    pthread_mutex_lock(&node->lock);
+    node->script = crowding_answer;
+    pthread_mutex_unlock(&node->lock);
+    file_make(FILE_BYTES);
+    snprintf(first, sizeof(first), "%s", attach(NULL));
+    file_make(FILE_BYTES / 2);
+    assert_int_equal(save(attach(NULL), NULL), COLUMBA_ERROR_OK);
+    assert_true(is_as_it_was());
+    assert_int_equal(unlink(saved), 0);
+    file_make(FILE_BYTES);
+    assert_int_equal(save(first, NULL), COLUMBA_ERROR_OK);
+    assert_true(is_as_it_was());
+}
+
 static void a_part_of_another_file_stops_nobody(void **state)
 {
     char command[300];
@@ -333,6 +364,7 @@ int main(void)
         TEST(a_message_that_lies_about_its_file_is_refused),
         TEST(what_cannot_be_sent_says_why),
         TEST(what_was_broken_off_goes_on),
+        TEST(two_files_in_one_partition_leave_each_other_whole),
         TEST(a_part_of_another_file_stops_nobody),
         TEST(a_directory_serves_as_well),
     };
