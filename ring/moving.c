@@ -103,7 +103,7 @@ static uint16_t holders_of(const struct replica_set *set, const struct replica_s
     return (uint16_t)holders;
 }
 
-static bool set_make(const struct topology *topology, const struct replica_set *before,
+static bool set_make(const struct topology *topology, bool thins, const struct replica_set *before,
                      const struct replica_set *after, struct replica_set *out_set)
 {
     const struct replica_set *first = topology->is_changing ? before : after;
@@ -114,7 +114,7 @@ static bool set_make(const struct topology *topology, const struct replica_set *
     out_set->settled = first->count;
     if (topology->is_changing) {
         out_set->after = holders_of(out_set, after);
-        out_set->is_thinned = is_thinned(topology);
+        out_set->is_thinned = thins;
     } else {
         out_set->former = (uint8_t)(out_set->count - after->count);
         out_set->count = after->count;
@@ -151,11 +151,12 @@ enum columba_error moving_place(const struct topology *topology, struct topology
         return problem_about(problem, "cluster", topology->cluster_name,
                              "would have no node before or afterwards");
     }
+    const bool thins = is_thinned(topology);
     uint32_t old = 0, new = 0;
     for (uint32_t i = 0; i < ring->count && error == COLUMBA_OK; i++) {
         old = place_find(&before, old, ring->tokens[i]);
         new = place_find(&after, new, ring->tokens[i]);
-        if (!set_make(topology, &before.replicas[old % before.count],
+        if (!set_make(topology, thins, &before.replicas[old % before.count],
                       &after.replicas[new % after.count], &ring->replicas[i])) {
             error = problem_about(problem, "keyspace", topology->keyspaces[0].name,
                                   "keeps so many replicas that they cannot move: 16 are the most, "

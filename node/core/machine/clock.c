@@ -101,24 +101,26 @@ bool clock_doubts_row(const struct core *core, const struct packed_row *row)
     return hlc_unix_ms(bytes_get_u64_be(cell.value.data)) > latest_ms;
 }
 
-/* Did the wall clock go on as the monotonic one? */
+static bool is_jump(uint64_t one_ms, uint64_t other_ms)
+{
+    return (one_ms > other_ms ? one_ms - other_ms : other_ms - one_ms) > CLOCK_WRONG_MS;
+}
+
+/* Did the wall clock go on as the monotonic one, in the period that is being proved? */
 static bool clock_is_steady(const struct core *core)
 {
     const struct clock_watch *watch = &core->clock_watch;
     COLUMBA_ASSERT(watch->since_ms != 0 && core->now_ms >= watch->since_ms);
-    uint64_t expected_ms = watch->unix_ms + (core->now_ms - watch->since_ms);
-    uint64_t off_ms =
-        expected_ms > core->unix_ms ? expected_ms - core->unix_ms : core->unix_ms - expected_ms;
-    return off_ms <= CLOCK_WRONG_MS;
+    return !is_jump(watch->unix_ms + (core->now_ms - watch->since_ms), core->unix_ms);
 }
 
+/* Not the same watch: that one begins anew with each period, this one with a jump only. So a drift
+ * adds up here, and a clock stays settled from one period to the next. */
 static void jumps_watch(struct core *core)
 {
     struct clock_watch *watch = &core->clock_watch;
     uint64_t ahead_ms = core->unix_ms - core->now_ms;
-    uint64_t jump_ms =
-        ahead_ms > watch->ahead_ms ? ahead_ms - watch->ahead_ms : watch->ahead_ms - ahead_ms;
-    if (core->clock_is_wrong || jump_ms > CLOCK_WRONG_MS) {
+    if (core->clock_is_wrong || is_jump(ahead_ms, watch->ahead_ms)) {
         watch->ahead_ms = ahead_ms;
         watch->steady_ms = core->now_ms;
     }

@@ -63,16 +63,13 @@ bool partition_is_held(const struct cluster *cluster, const struct id *id,
     if (is_newer && !cluster_has_keyspace(cluster, id)) {
         return false;
     }
-    unsigned former = is_newer ? 0 : replicas->former;
+    bool former_counts = !is_newer;
 #ifdef COLUMBA_BUG_former_takes_newer
-    former = replicas->former;
+    former_counts = true;
 #endif
-    for (unsigned i = 0; i < replicas->count + former; i++) {
-        if (cluster->handles[replicas->node[i]] == cluster->self) {
-            return true;
-        }
-    }
-    return false;
+    const struct partition partition = {.replicas = replicas};
+    return partition_is_here(cluster, &partition) ||
+           (former_counts && partition_former_position(cluster, &partition) >= 0);
 }
 
 enum columba_error partition_check(const struct cluster *cluster, const struct partition *partition,

@@ -476,16 +476,19 @@ void outbox_tick(struct core *core)
     }
 }
 
+static bool entry_is_former(const struct core *core, const struct outbox_entry *entry)
+{
+    const struct partition partition = partition_conversation(&core->cluster, &entry->conversation);
+    return partition_former_position(&core->cluster, &partition) >= 0;
+}
+
 bool outbox_has_former(const struct core *core)
 {
     for (unsigned i = 0; i <= OUTBOX_QUEUES; i++) {
         list_for_each(link, &core->outbox.queues[i])
         {
             const struct outbox_entry *entry = container_of(link, struct outbox_entry, in_queue);
-            const struct partition partition =
-                partition_conversation(&core->cluster, &entry->conversation);
-            if (entry->kind != HAPPENED_PUSH &&
-                partition_former_position(&core->cluster, &partition) >= 0) {
+            if (entry->kind != HAPPENED_PUSH && entry_is_former(core, entry)) {
                 return true;
             }
         }
