@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "node/core/coordinator/hints.h"
 #include "node/core/coordinator/peer_answer.h"
+#include "node/core/replica/hint_entry.h"
 #include "node/core/state.h"
 
 /* ---- replicas that miss it ---- */
@@ -25,8 +26,7 @@ static void late_heard(struct core *core, struct tail *tail, uint16_t node,
 }
 
 /* As what others hold already (a replica that found its time to be ahead would keep all later hints
- * waiting for that), and without an outbox entry where the fan-out has happened. Else
- * those who have the message see to it, but give it up if its range moves before this arrives. */
+ * waiting for that). */
 static void missed(struct core *core, struct op *op, struct tail *tail)
 {
     const struct coordinated_write *write = container_of(tail, struct coordinated_write, tail);
@@ -37,7 +37,7 @@ static void missed(struct core *core, struct op *op, struct tail *tail)
         return; /* what nobody has must not show up later */
     }
     struct message hint = {.type = MESSAGE_WRITE, .write = write->message->write};
-    hint.write.has_outbox = hint.write.has_outbox && write->has_failed;
+    hint.write.has_outbox = hint_entry_is_kept(&hint.write, write->has_failed);
     hint.write.membership_version = 0;
     hint.write.is_repair = true;
     for (unsigned i = 0; i < write->partition.replicas->count; i++) {

@@ -9,6 +9,7 @@
 #include "node/core/replica/dead_runs_kept.h"
 #include "node/core/replica/fold.h"
 #include "node/core/replica/growth.h"
+#include "node/core/replica/hint_entry.h"
 #include "node/core/replica/look.h"
 #include "node/core/replica/newest.h"
 #include "node/core/state.h"
@@ -469,17 +470,10 @@ static void message_expect(struct core *core, const struct message_write *write)
     prefetch(dead_runs_place(&core->dead_runs, &write->partition));
 }
 
-/* A hint's entry is a precaution (coordinator/write.c). It must neither take the room of clients'
- * messages nor hold up the hints behind it, for which a rebuild may wait. */
-static bool entry_is_left_out(const struct core *core, const struct message_write *write)
-{
-    return write->is_repair && write->has_outbox && core->outbox.count >= core->outbox.capacity / 2;
-}
-
 void replica_write(struct core *core, const struct message_write *write, const struct answer_to *to)
 {
     struct message_write rows_alone;
-    if (entry_is_left_out(core, write)) {
+    if (hint_entry_is_crowded_out(write, &core->outbox)) {
         rows_alone = *write;
         rows_alone.has_outbox = false;
         write = &rows_alone;

@@ -6,6 +6,7 @@
 #include "node/core/coordinator/peer_answer.h"
 #include "node/core/machine/clock.h"
 #include "node/core/machine/mail.h"
+#include "node/core/replica/hint_entry.h"
 #include "node/core/state.h"
 #include "node/store/key.h"
 #include "proto/codec.h"
@@ -180,9 +181,7 @@ static bool message_renew(struct core *core, uint16_t node, struct message *mess
     COLUMBA_ASSERT(message->type == MESSAGE_WRITE || message->type == MESSAGE_FANOUT);
     if (message->type == MESSAGE_WRITE) {
         struct message_write *write = &message->write;
-        /* While no range has moved, those who have the row still have their outbox entries. */
-        write->has_outbox =
-            write->has_outbox && write->topology_version != core->cluster.topology->version;
+        write->has_outbox = hint_entry_is_sent(write, core->cluster.topology->version);
         write->topology_version = core->cluster.topology->version;
         *out_is_wanted = is_its_own(core, node, write->partition_kind, &write->partition);
         return true;
