@@ -40,9 +40,8 @@ bool mending_is_possible(const struct node *node)
 static bool has_room(struct node *node)
 {
     const struct config *config = node->config;
-    const struct disk_space disk = {.directory = node->directory.path,
-                                    .reserve_bytes = config->disk_reserve_bytes,
-                                    .least_bytes = OPENING_MEMTABLES_MAX * config->memtable_bytes};
+    const struct disk_space disk =
+        disk_space_of(node->directory.path, config->disk_reserve_bytes, config->memtable_bytes);
     uint64_t store = tree_bytes(node->directory.store_path);
     uint64_t logs = store < config->memtable_bytes ? store : config->memtable_bytes;
     int64_t needed = (int64_t)(store + logs), room = disk_space_room(&disk, true);

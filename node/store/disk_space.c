@@ -3,6 +3,17 @@
 #include <sys/statvfs.h>
 
 #define RESERVE_DISK_SHARE 20u
+/* Beside what is not flushed yet, a store needs this much to open: a new log is made as large as a
+ * memtable, and so was the last one of the store that crashed; the rest is for its small files. */
+#define OPENING_MEMTABLES_MAX 4u
+
+struct disk_space disk_space_of(const char *directory, uint64_t reserve_bytes,
+                                uint64_t memtable_bytes)
+{
+    return (struct disk_space){.directory = directory,
+                               .reserve_bytes = reserve_bytes,
+                               .least_bytes = OPENING_MEMTABLES_MAX * memtable_bytes};
+}
 
 static uint64_t reserve_of(const struct disk_space *disk, uint64_t disk_bytes)
 {

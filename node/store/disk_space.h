@@ -18,15 +18,15 @@ struct disk_space {
     uint64_t least_bytes;   /* never below this */
 };
 
+/* Of a store with such memtables. */
+struct disk_space disk_space_of(const char *directory, uint64_t reserve_bytes,
+                                uint64_t memtable_bytes);
 /* Asks the file system how much is free above the reserve; below zero: so much of the reserve is
  * used. Where it was short, a quarter of the reserve has to be free above it. */
 int64_t disk_space_room(const struct disk_space *disk, bool was_short);
 /* All that is free, the reserve included; 0 where the file system does not tell. */
 uint64_t disk_space_free(const struct disk_space *disk);
 
-/* Beside what is not flushed yet, a store needs this much to open: a new log is made as large as a
- * memtable, and so was the last one of the store that crashed; the rest is for its small files. */
-#define OPENING_MEMTABLES_MAX 4u
 #define DISK_RESERVE_MAX_BYTES (UINT64_C(1) << 30)
 
 #endif

@@ -398,9 +398,7 @@ static struct rocksdb_engine *rocksdb_engine_create(const struct engine_rocksdb_
     rocksdb->dates_commits = options->log_kept_s > 0;
     snprintf(rocksdb->directory, sizeof(rocksdb->directory), "%s", options->directory);
     rocksdb->disk =
-        (struct disk_space){.directory = rocksdb->directory,
-                            .reserve_bytes = options->disk_reserve_bytes,
-                            .least_bytes = OPENING_MEMTABLES_MAX * options->memtable_bytes};
+        disk_space_of(rocksdb->directory, options->disk_reserve_bytes, options->memtable_bytes);
     rocksdb->unflushed_max_bytes = UNFLUSHED_MEMTABLES_MAX * options->memtable_bytes;
     rocksdb_setup_init(&rocksdb->setup, options);
     for (unsigned i = 0; i < 2; i++) {
