@@ -632,6 +632,14 @@ static void subjects_sort(struct act *act)
                    id_compare(&act->subjects[0].user, &act->subjects[kept - 1].user) < 0);
 }
 
+bool act_actor_keep(struct op *op, struct act *act, struct slice by)
+{
+    if (by.size > 0) {
+        act->actor = id_of_name_beside(&act->conversation, ID_USER, by);
+    }
+    return op_keep(op, by, &act->by);
+}
+
 bool act_subjects_keep(struct op *op, struct act *act, const struct message_member *members,
                        uint32_t count)
 {

@@ -87,6 +87,8 @@ struct act {
 };
 
 struct message_member;
+/* Who does it, into the operation's arena; empty: an administrator. False: no memory. */
+bool act_actor_keep(struct op *op, struct act *act, struct slice by);
 /* Names into the operation's arena, ascending by user, each once. False: no memory. */
 bool act_subjects_keep(struct op *op, struct act *act, const struct message_member *members,
                        uint32_t count);

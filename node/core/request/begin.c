@@ -95,3 +95,13 @@ bool request_is_named(enum id_kind kind, const struct id *id, struct slice name)
     struct id named = id_of_name_beside(id, kind, name);
     return id_equal(&named, id);
 }
+
+bool request_names_members(const struct message_member *members, uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        if (name_problem(members[i].name) != NULL) {
+            return false;
+        }
+    }
+    return true;
+}

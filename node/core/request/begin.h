@@ -29,5 +29,8 @@ bool request_id_is_ahead(const struct core *core, const struct id *message);
 
 /* A user or a device by id, and by name if that is given: do they belong together? */
 bool request_is_named(enum id_kind kind, const struct id *id, struct slice name);
+struct message_member;
+/* Is each one's name a name? */
+bool request_names_members(const struct message_member *members, uint32_t count);
 
 #endif

@@ -52,10 +52,7 @@ static bool set_keep(struct op *op, const struct message_conversation_set *reque
                                      .may_send = (uint8_t)request->may_send,
                                      .may_add = (uint8_t)request->may_add,
                                      .retention_s = request->retention_s}};
-    if (request->by.size > 0) {
-        act->actor = id_of_name_beside(&act->conversation, ID_USER, request->by);
-    }
-    return op_keep(op, request->by, &act->by) &&
+    return act_actor_keep(op, act, request->by) &&
            op_keep(op, request->title, &act->settings.title) && act_subjects_keep(op, act, NULL, 0);
 }
 

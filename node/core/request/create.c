@@ -53,10 +53,8 @@ static const char *create_problem(const struct message_conversation_create *requ
     if (request->by.size > 0 && name_problem(request->by) != NULL) {
         return "the name of who makes it " NAME_RULE;
     }
-    for (uint32_t i = 0; i < request->member_count; i++) {
-        if (name_problem(request->members[i].name) != NULL) {
-            return "a member's name " NAME_RULE;
-        }
+    if (!request_names_members(request->members, request->member_count)) {
+        return "a member's name " NAME_RULE;
     }
     if (pair_is_named(request->name) && !pair_fits(request)) {
         return "a name that begins with 'direct:' is that of a conversation of two users, made for "
@@ -116,10 +114,7 @@ static bool create_keep(struct op *op, const struct message_conversation_create 
                             pair_is_named(request->name) ? KIND_DIRECT : request->kind,
                         .created_at_ms = request->created_at_ms,
                         .owner = owner_of(request, &conversation)};
-    if (request->by.size > 0) {
-        act->actor = id_of_name_beside(&conversation, ID_USER, request->by);
-    }
-    return op_keep(op, request->name, &act->name) && op_keep(op, request->by, &act->by) &&
+    return op_keep(op, request->name, &act->name) && act_actor_keep(op, act, request->by) &&
            members_keep(op, request);
 }
 

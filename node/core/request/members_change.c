@@ -29,10 +29,8 @@ static const char *change_problem(const struct message_members_change *request)
     if (request->by.size > 0 && name_problem(request->by) != NULL) {
         return "the name of who does it " NAME_RULE;
     }
-    for (uint32_t i = 0; i < request->member_count; i++) {
-        if (name_problem(request->members[i].name) != NULL) {
-            return "a member's name " NAME_RULE;
-        }
+    if (!request_names_members(request->members, request->member_count)) {
+        return "a member's name " NAME_RULE;
     }
     return NULL;
 }
@@ -49,10 +47,7 @@ static bool change_keep(struct op *op, const struct message_members_change *requ
     *act = (struct act){.conversation = request->conversation,
                         .kind = (uint8_t)request->kind,
                         .role = request->role == 0 ? MEMBER_PLAIN : (uint8_t)request->role};
-    if (request->by.size > 0) {
-        act->actor = id_of_name_beside(&act->conversation, ID_USER, request->by);
-    }
-    return op_keep(op, request->by, &act->by) &&
+    return act_actor_keep(op, act, request->by) &&
            act_subjects_keep(op, act, request->members, request->member_count);
 }
 
