@@ -31,23 +31,6 @@ struct selection {
     bool has_reinit;
 };
 
-static enum mls_error read_pending(struct mls_maker *maker, const struct mls_pending *pending,
-                                   struct mls_item *out)
-{
-    struct mls_authenticated message;
-    struct reader reader = reader_of(mls_buffer_done(&pending->authenticated));
-    enum mls_error error = mls_read_authenticated(&reader, &maker->arena, &message);
-    if (error == MLS_OK) {
-        *out = (struct mls_item){
-            .proposal = message.frame.proposal,
-            .sender = message.frame.sender,
-            .pending = pending,
-            .checked = true,
-        };
-    }
-    return error;
-}
-
 static void claim_leaf(struct selection *selection, uint32_t at, uint32_t leaf, bool is_remove)
 {
     struct claim *claim = &selection->claims[leaf];
@@ -195,7 +178,8 @@ static enum mls_error take_pending(struct mls_maker *maker,
         }
     }
     for (uint32_t i = 0; i < selection.count; i++) {
-        enum mls_error error = read_pending(maker, &group->pending[i], &selection.items[i]);
+        enum mls_error error =
+            mls_item_of_pending(&maker->arena, &group->pending[i], &selection.items[i]);
         if (error != MLS_OK) {
             return error;
         }

@@ -30,7 +30,6 @@ struct taker {
 static enum mls_error find_reference(struct taker *taker, struct slice reference,
                                      struct mls_item *out)
 {
-    struct mls_authenticated message;
     const struct mls_pending *pending = mls_group_find_pending(taker->group, reference);
     if (taker->change.is_external) {
         return MLS_ERR_EXTERNAL_REFERENCE;
@@ -38,17 +37,7 @@ static enum mls_error find_reference(struct taker *taker, struct slice reference
     if (pending == NULL) {
         return MLS_ERR_UNKNOWN_PROPOSAL;
     }
-    struct reader reader = reader_of(mls_buffer_done(&pending->authenticated));
-    enum mls_error error = mls_read_authenticated(&reader, taker->change.arena, &message);
-    if (error == MLS_OK) {
-        *out = (struct mls_item){
-            .proposal = message.frame.proposal,
-            .sender = message.frame.sender,
-            .pending = pending,
-            .checked = true,
-        };
-    }
-    return error;
+    return mls_item_of_pending(taker->change.arena, pending, out);
 }
 
 static enum mls_error collect_items(struct taker *taker)

@@ -279,6 +279,10 @@ struct mls_item {
     bool checked;                      /* its signatures were verified before */
 };
 
+/* Its lists live in the arena. */
+enum mls_error mls_item_of_pending(struct arena *arena, const struct mls_pending *pending,
+                                   struct mls_item *out);
+
 /* What is to be committed and what comes of it. Lists live in the arena. */
 struct mls_change {
     struct arena *arena;

@@ -23,18 +23,9 @@ struct joiner {
 
 static enum mls_error read_welcome(struct joiner *joiner, struct slice message)
 {
-    enum mls_wire_format format;
-    struct reader reader = reader_of(message);
-    enum mls_error error = mls_read_message_head(&reader, &format);
+    enum mls_error error = mls_read_welcome_message(message, &joiner->welcome);
     if (error != MLS_OK) {
         return error;
-    }
-    if (format != MLS_WIRE_WELCOME) {
-        return MLS_ERR_WIRE_FORMAT;
-    }
-    mls_read_welcome(&reader, &joiner->welcome);
-    if (!reader_is_done(&reader)) {
-        return MLS_ERR_MALFORMED;
     }
     return joiner->welcome.suite == joiner->group->suite->id ? MLS_OK : MLS_ERR_SUITE;
 }

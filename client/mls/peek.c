@@ -126,15 +126,9 @@ enum mls_error mls_peek_key_package(struct slice message, struct mls_key_package
 
 bool mls_peek_welcome(struct slice message, size_t *index, struct slice *out_reference)
 {
-    enum mls_wire_format format;
     struct mls_welcome welcome;
     struct mls_welcome_entry entry;
-    struct reader reader = reader_of(message);
-    if (mls_read_message_head(&reader, &format) != MLS_OK || format != MLS_WIRE_WELCOME) {
-        return false;
-    }
-    mls_read_welcome(&reader, &welcome);
-    if (!reader_is_done(&reader) || *index > welcome.secrets.size) {
+    if (mls_read_welcome_message(message, &welcome) != MLS_OK || *index > welcome.secrets.size) {
         return false;
     }
     struct reader rest =
@@ -186,21 +180,12 @@ static bool has_entries(const struct mls_welcome *welcome, const struct slice *r
 enum mls_error mls_welcome_select(struct slice message, const struct slice *references,
                                   size_t count, struct memory *memory, struct mls_buffer *out)
 {
-    enum mls_wire_format format;
     struct mls_welcome welcome;
     struct mls_welcome_entry entry;
-    struct reader reader = reader_of(message);
     *out = mls_buffer_of(memory == NULL ? memory_system() : memory);
-    enum mls_error error = mls_read_message_head(&reader, &format);
+    enum mls_error error = mls_read_welcome_message(message, &welcome);
     if (error != MLS_OK) {
         return error;
-    }
-    if (format != MLS_WIRE_WELCOME) {
-        return MLS_ERR_WIRE_FORMAT;
-    }
-    mls_read_welcome(&reader, &welcome);
-    if (!reader_is_done(&reader)) {
-        return MLS_ERR_MALFORMED;
     }
     if (!has_entries(&welcome, references, count)) {
         return MLS_ERR_NOT_FOR_US;

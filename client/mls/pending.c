@@ -31,6 +31,23 @@ const struct mls_pending *mls_group_find_pending(const struct mls_group *group, 
     return NULL;
 }
 
+enum mls_error mls_item_of_pending(struct arena *arena, const struct mls_pending *pending,
+                                   struct mls_item *out)
+{
+    struct mls_authenticated message;
+    struct reader reader = reader_of(mls_buffer_done(&pending->authenticated));
+    enum mls_error error = mls_read_authenticated(&reader, arena, &message);
+    if (error == MLS_OK) {
+        *out = (struct mls_item){
+            .proposal = message.frame.proposal,
+            .sender = message.frame.sender,
+            .pending = pending,
+            .checked = true,
+        };
+    }
+    return error;
+}
+
 static void note_slot(struct mls_group *group, size_t index)
 {
     size_t mask = 2 * group->pending_capacity - 1;

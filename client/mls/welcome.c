@@ -1,6 +1,7 @@
 #include "client/mls/welcome.h"
 
 #include "client/mls/extension.h"
+#include "client/mls/frame.h"
 #include "client/mls/label.h"
 #include "client/mls/limits.h"
 
@@ -59,6 +60,21 @@ void mls_read_welcome(struct reader *reader, struct mls_welcome *out)
         out->secret_count++;
     }
     reader->failed = reader->failed || inner.failed || out->secret_count > MLS_WELCOME_MAX;
+}
+
+enum mls_error mls_read_welcome_message(struct slice message, struct mls_welcome *out)
+{
+    enum mls_wire_format format;
+    struct reader reader = reader_of(message);
+    enum mls_error error = mls_read_message_head(&reader, &format);
+    if (error != MLS_OK) {
+        return error;
+    }
+    if (format != MLS_WIRE_WELCOME) {
+        return MLS_ERR_WIRE_FORMAT;
+    }
+    mls_read_welcome(&reader, out);
+    return reader_is_done(&reader) ? MLS_OK : MLS_ERR_MALFORMED;
 }
 
 void mls_write_welcome(struct mls_buffer *buffer, const struct mls_welcome *welcome)

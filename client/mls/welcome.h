@@ -45,6 +45,8 @@ enum mls_error mls_group_info_verify(const struct mls_suite *suite, struct memor
                                      const struct mls_group_info *info, struct slice public_key);
 
 void mls_read_welcome(struct reader *reader, struct mls_welcome *out);
+/* A whole MLSMessage that has to be a welcome. */
+enum mls_error mls_read_welcome_message(struct slice message, struct mls_welcome *out);
 void mls_write_welcome(struct mls_buffer *buffer, const struct mls_welcome *welcome);
 /* Steps through the entries: `reader` is over welcome->secrets. False at the end. */
 bool mls_welcome_entry_next(struct reader *reader, struct mls_welcome_entry *out);
