@@ -17,7 +17,7 @@ if(NOT TARGET columba_core)
 endif()
 
 columba_program(columba-sim
-    SOURCES actor.c actor_change.c actor_content.c actor_create.c actor_put.c actor_read.c actor_send.c agent.c audit.c caller.c channels.c club.c actor_mark.c
+    SOURCES actor.c actor_change.c actor_content.c actor_create.c actor_put.c actor_read.c actor_send.c agent.c audit.c caller.c channels.c club.c club_check.c actor_mark.c
             diagnosis.c forgery.c host_clock.c host_directory.c host_disk.c host_effects.c host_gossip.c host_intake.c host_life.c host_links.c host_log.c host_requests.c
             host_turn.c importer.c lies.c listener.c main.c
             circle.c circle_audit.c circle_end.c deceit.c handset.c member.c plaintext.c
