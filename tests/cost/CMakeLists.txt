@@ -8,9 +8,8 @@ if(NOT COLUMBA_HAS_CALLGRIND)
 endif()
 
 columba_program(columba-cost
-    SOURCES main.c ${CMAKE_SOURCE_DIR}/tests/golden/stage.c
-    LIBS columba_sim_parts columba_core columba_store columba_proto columba_ring columba_base
-         PkgConfig::SODIUM)
+    SOURCES main.c
+    LIBS columba_stage PkgConfig::SODIUM)
 
 # Another compiler, or code that is not optimised, takes another number.
 if(CMAKE_C_COMPILER_ID STREQUAL GNU AND NOT COLUMBA_SANITIZE AND NOT CMAKE_BUILD_TYPE STREQUAL Debug)

@@ -2,21 +2,18 @@ if(NOT TARGET columba_core)
     return()
 endif()
 
+columba_library(columba_stage
+    SOURCES stage.c stage_play.c
+    LIBS columba_sim_parts columba_core columba_store columba_proto columba_ring columba_base)
 columba_program(columba-golden
-    SOURCES abuse.c main.c scene.c stage.c
-    LIBS columba_sim_parts columba_core columba_store columba_proto columba_ring columba_base)
-columba_unit_test(request_bounds SOURCES stage.c
-    LIBS columba_sim_parts columba_core columba_store columba_proto columba_ring columba_base)
-columba_unit_test(inbox_import SOURCES stage.c
-    LIBS columba_sim_parts columba_core columba_store columba_proto columba_ring columba_base)
-columba_unit_test(signals SOURCES stage.c
-    LIBS columba_sim_parts columba_core columba_store columba_proto columba_ring columba_base)
-columba_unit_test(any_request SOURCES stage.c
-    LIBS columba_sim_parts columba_core columba_store columba_proto columba_ring columba_base)
-columba_unit_test(channels SOURCES stage.c
-    LIBS columba_sim_parts columba_core columba_store columba_proto columba_ring columba_base)
-columba_unit_test(outsiders SOURCES stage.c
-    LIBS columba_sim_parts columba_core columba_store columba_proto columba_ring columba_base)
+    SOURCES abuse.c main.c scene.c
+    LIBS columba_stage)
+columba_unit_test(request_bounds LIBS columba_stage)
+columba_unit_test(inbox_import LIBS columba_stage)
+columba_unit_test(signals LIBS columba_stage)
+columba_unit_test(any_request LIBS columba_stage)
+columba_unit_test(channels LIBS columba_stage)
+columba_unit_test(outsiders LIBS columba_stage)
 file(GLOB scenes CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/scenes/*.txt)
 add_test(NAME golden_counters COMMAND columba-golden --counters ${scenes})
 foreach(scene IN LISTS scenes)
@@ -25,8 +22,8 @@ foreach(scene IN LISTS scenes)
 endforeach()
 
 columba_program(columba-mishaps
-    SOURCES abuse.c mishap.c scene.c stage.c sweep.c
-    LIBS columba_sim_parts columba_core columba_store columba_proto columba_ring columba_base)
+    SOURCES abuse.c mishap.c scene.c sweep.c
+    LIBS columba_stage)
 foreach(name arena_allocate arena_allocate_array arena_allocate_zero arena_copy core_batch_close
         core_create core_step stage_ask stage_destroy)
     target_link_options(columba-mishaps PRIVATE -Wl,--wrap=${name})
