@@ -66,7 +66,7 @@ columba_race_test(hot_group)
 columba_race_test(outbox)
 columba_race_test(moved)
 columba_race_test(retry)
-columba_race_test(sync)
+columba_race_test(sync ${CMAKE_SOURCE_DIR}/tests/unit/test_sync_calm.c)
 columba_race_test(garbage)
 columba_race_test(tasks)
 columba_race_test(forged_answer)
@@ -76,10 +76,12 @@ if(COLUMBA_TESTS)
     set_tests_properties(living_page_million PROPERTIES LABELS slow)
 endif()
 columba_race_test(wide_rows ${CMAKE_SOURCE_DIR}/tests/sim/wide_history.c)
-columba_race_test(devices)
+columba_race_test(devices ${CMAKE_SOURCE_DIR}/tests/unit/test_devices_trimming.c
+    ${CMAKE_SOURCE_DIR}/tests/unit/test_devices_unlinking.c)
 columba_unit_test(user_log LIBS columba_core)
 columba_unit_test(replica_write LIBS columba_core
-    SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/ring_cluster.c ${CMAKE_SOURCE_DIR}/tests/sim/found.c)
+    SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/ring_cluster.c ${CMAKE_SOURCE_DIR}/tests/sim/found.c
+            ${CMAKE_SOURCE_DIR}/tests/unit/test_replica_write_ids.c)
 columba_unit_test(version_cache LIBS columba_core)
 columba_unit_test(waiters LIBS columba_core)
 

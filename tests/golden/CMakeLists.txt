@@ -8,7 +8,9 @@ columba_library(columba_stage
 columba_program(columba-golden
     SOURCES abuse.c main.c scene.c
     LIBS columba_stage)
-columba_unit_test(request_bounds LIBS columba_stage)
+columba_unit_test(request_bounds LIBS columba_stage
+    SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/test_request_bounds_memory.c
+            ${CMAKE_SOURCE_DIR}/tests/unit/test_request_bounds_pushes.c)
 columba_unit_test(inbox_import LIBS columba_stage)
 columba_unit_test(signals LIBS columba_stage)
 columba_unit_test(any_request LIBS columba_stage)

@@ -2,29 +2,9 @@
  * Requests keep to their bounds, whatever is asked at once, stored already, or told by a peer.
  * Three cores; what they said to each other is searched for the answers.
  */
-#include "rows.h"
-
-#include <stdlib.h>
-#include <string.h>
-
-#include "base/limits.h"
-#include "node/core/coordinator/members.h"
-#include "node/core/replica/dead_runs.h"
-#include "node/core/replica/session.h"
-#include "node/store/key.h"
-#include "proto/act.h"
-#include "proto/change.h"
-#include "proto/content.h"
-#include "ring/token.h"
-#include "tests/unit/stage_world.h"
+#include "request_bounds.h"
 
 #define PINS 50u
-
-static int open_stage_for_large_groups(void **state)
-{
-    (void)state;
-    return open_stage_for(FANOUT_GROUP_MAX);
-}
 
 /* To all replicas, as if another one had coordinated it. */
 static void peers_write(struct slice packed, bool is_repair)
@@ -44,37 +24,6 @@ static void rows_store(struct slice packed)
 {
     peers_write(packed, false);
     assert_int_equal(times_said("WRITTEN OK"), STAGE_NODES);
-}
-
-static struct id message_send_with(struct id conversation, size_t bytes, uint32_t lifetime_s)
-{
-    struct id id = stage_message_id(stage, &ann);
-    uint8_t *body = calloc(1, bytes);
-    uint8_t *buffer = malloc(bytes + 256);
-    struct content content = {.type = CONTENT_TYPE_TEXT,
-                              .created_at_ms = stage_unix_ms(stage),
-                              .sender = slice_of_text("ann"),
-                              .lifetime_s = lifetime_s,
-                              .body = slice_of(body, bytes)};
-    content_encode(&content, buffer);
-    struct message send = {.type = MESSAGE_SEND};
-    send.send.conversation = conversation;
-    send.send.message = id;
-    send.send.content = slice_of(buffer, content_size(&content));
-    stage_ask(stage, 0, &send);
-    free(buffer);
-    free(body);
-    return id;
-}
-
-static struct id message_send_to(struct id conversation, size_t bytes)
-{
-    return message_send_with(conversation, bytes, 0);
-}
-
-static struct id message_send(size_t bytes)
-{
-    return message_send_to(club, bytes);
 }
 
 static void message_pin(const struct id *message)
@@ -583,111 +532,6 @@ static void a_page_by_a_wrong_clock_hides_nothing_from_others(void **state)
     assert_int_equal(times_said("client: HISTORY 50 rows"), 1);
 }
 
-/* ---- who is woken ---- */
-
-static void device_set(const char *device, const char *token)
-{
-    struct message set = {.type = MESSAGE_DEVICE_SET};
-    set.device_set.user = slice_of_text("ben");
-    set.device_set.device = slice_of_text(device);
-    set.device_set.push_token = slice_of_text(token);
-    stage_ask(stage, 0, &set);
-}
-
-/* How often ben's device is woken for a message. */
-static unsigned times_woken(const char *device)
-{
-    char woken[64];
-    const struct message_member members[] = {{.name = slice_of_text("ben")}};
-    struct message create = {.type = MESSAGE_CONVERSATION_CREATE};
-    create.conversation_create.name = slice_of_text("club");
-    create.conversation_create.members = members;
-    create.conversation_create.member_count = 1;
-    stage_ask(stage, 0, &create);
-    listen_from_here();
-    message_send(10);
-    snprintf(woken, sizeof woken, "wakes the %s of ben", device);
-    return times_said(woken);
-}
-
-/* Somebody else may have it by now. */
-static void an_unlinked_device_is_woken_no_more(void **state)
-{
-    (void)state;
-    struct message sync = {.type = MESSAGE_SYNC};
-    sync.sync.user = id_of_name(ID_USER, slice_of_text("ben"));
-    sync.sync.device = id_of_name(ID_DEVICE, slice_of_text("phone"));
-    sync.sync.session = 1;
-    device_set("phone", "token");
-    stage_ask(stage, 0, &sync);
-    stage_wait(stage, 2 * SESSION_IDLE_MS);
-    assert_int_equal(times_woken("phone"), 1);
-    struct message unlink = {.type = MESSAGE_DEVICE_UNLINK};
-    unlink.device_unlink.user = sync.sync.user;
-    unlink.device_unlink.device = sync.sync.device;
-    listen_from_here();
-    stage_ask(stage, 0, &unlink);
-    assert_int_equal(times_said("client: STATUS OK"), 1);
-    assert_int_equal(times_woken("phone"), 0);
-    device_set("phone", "token"); /* as an application does whenever it starts */
-    assert_int_equal(times_woken("phone"), 0);
-}
-
-/* Rows stay: those of a user who has a new phone each year must not hide the newest. */
-static void devices_without_a_token_hide_none(void **state)
-{
-    (void)state;
-    enum { OLD = 40 };
-    char last[16] = "phone 0", name[16];
-    for (unsigned i = 0; i <= OLD; i++) {
-        snprintf(name, sizeof name, "phone %u", i);
-        struct id id = id_of_name(ID_DEVICE, slice_of_text(name));
-        struct id last_id = id_of_name(ID_DEVICE, slice_of_text(last));
-        if (id_compare(&id, &last_id) > 0) {
-            memcpy(last, name, sizeof last);
-        }
-        device_set(name, "token");
-        device_set(name, "");
-    }
-    device_set(last, "token");
-    assert_int_equal(times_woken(last), 1);
-}
-
-static void conversation_make(const char *name, uint32_t kind, const struct message_member *members,
-                              uint32_t count)
-{
-    struct message create = {.type = MESSAGE_CONVERSATION_CREATE};
-    create.conversation_create.name = slice_of_text(name);
-    create.conversation_create.kind = kind;
-    create.conversation_create.members = members;
-    create.conversation_create.member_count = count;
-    stage_ask(stage, 0, &create);
-}
-
-/* Ann, who owns the club, and as many others as one request may name with her. */
-static struct message_member club_members[ACT_SUBJECTS_MAX];
-
-static void club_fill(void)
-{
-    static char names[ACT_SUBJECTS_MAX][8];
-    club_members[0].name = slice_of_text("ann");
-    for (unsigned i = 1; i < ACT_SUBJECTS_MAX; i++) {
-        snprintf(names[i], sizeof names[i], "m%u", i);
-        club_members[i].name = slice_of_text(names[i]);
-    }
-    conversation_make("club", 0, club_members, ACT_SUBJECTS_MAX);
-}
-
-static struct message club_removal(uint32_t count)
-{
-    struct message leave = {.type = MESSAGE_MEMBERS_CHANGE};
-    leave.members_change.conversation = club;
-    leave.members_change.kind = ACT_REMOVE;
-    leave.members_change.members = club_members;
-    leave.members_change.member_count = count;
-    return leave;
-}
-
 /* Whoever is left owns it then, which is one more row. */
 static void as_many_leave_as_one_request_names_and_the_owner_with_them(void **state)
 {
@@ -722,137 +566,36 @@ static void the_owner_of_more_than_a_page_of_members_may_leave(void **state)
     assert_int_equal(times_said("client: STATUS OK"), 1);
 }
 
-/* What a node answers when it is short of memory: what it answers with enough of it, or that it
- * cannot, or nothing; never less than there is. Each allocation fails in turn. */
-static void assert_whole_or_refused(const struct message *request, const char *whole,
-                                    void (*prepare)(void))
-{
-    bool has_failed = true;
-    for (uint32_t blocks = 0; has_failed; blocks++) {
-        prepare();
-        listen_from_here();
-        stage_memory_fails(stage, 0, blocks);
-        stage_ask(stage, 0, request);
-        has_failed = stage_memory_has_failed(stage, 0);
-        if (times_said("-> client: ") == 0) {
-            stage_wait(stage, 10000);
-        }
-        unsigned refusals =
-            times_said("client: STATUS NO_MEMORY") + times_said("client: STATUS OVERLOADED") +
-            times_said("client: STATUS TIMEOUT") + times_said("client: STATUS UNAVAILABLE");
-        assert_int_equal(times_said("-> client: "), times_said(whole) + refusals);
-    }
-    assert_int_equal(times_said(whole), 1);
-}
-
-static void nothing(void)
-{
-}
-
-static void an_inbox_is_whole_or_refused_where_memory_is_short(void **state)
-{
-    (void)state;
-    enum { TALKS = 240 }; /* more than a chunk of an arena holds */
-    const struct message_member member = {.name = slice_of_text("ann")};
-    conversation_make("news", KIND_BROADCAST, &member, 1);
-    for (unsigned i = 0; i < TALKS; i++) {
-        char name[16];
-        snprintf(name, sizeof name, "talk%u", i);
-        conversation_make(name, 0, &member, 1);
-        club = id_of_name(ID_CONVERSATION, slice_of_text(name));
-        message_send(5);
-    }
-    struct message read = {.type = MESSAGE_INBOX_READ};
-    read.inbox_read.user = ann;
-    read.inbox_read.limit = 2 * TALKS;
-    assert_whole_or_refused(&read, "client: INBOX 241 rows", nothing);
-}
-
-static void so_is_a_history(void **state)
-{
-    (void)state;
-    enum { MESSAGES = 60 };
-    for (unsigned i = 0; i < MESSAGES; i++) {
-        message_send(KIB);
-    }
-    struct message read = {.type = MESSAGE_HISTORY_READ};
-    read.history_read.conversation = club;
-    read.history_read.reader = ann;
-    read.history_read.limit = 2 * MESSAGES;
-    assert_whole_or_refused(&read, "client: HISTORY 60 rows", nothing);
-}
-
-static void so_is_a_list_of_members(void **state)
-{
-    (void)state;
-    club_fill();
-    struct message read = {.type = MESSAGE_MEMBERS_READ};
-    read.members_read.conversation = club;
-    read.members_read.reader = ann;
-    assert_whole_or_refused(&read, "client: MEMBERS 997 rows", nothing);
-}
-
-static void an_act_is_judged_by_the_members_there_are_or_refused(void **state)
-{
-    (void)state;
-    struct message leave = club_removal(ACT_SUBJECTS_MAX);
-    leave.members_change.by = slice_of_text("ann");
-    leave.members_change.members++; /* all but her */
-    leave.members_change.member_count--;
-    assert_whole_or_refused(&leave, "client: STATUS OK", club_fill);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(large_messages_count_as_pins_like_small_ones, open_stage,
-                                        close_stage),
-        cmocka_unit_test_setup_teardown(a_pin_is_found_behind_many_that_were_taken_down, open_stage,
-                                        close_stage),
-        cmocka_unit_test_setup_teardown(an_inbox_of_large_rows_comes_in_pages_that_can_be_sent,
-                                        open_stage, close_stage),
+        TEST(large_messages_count_as_pins_like_small_ones),
+        TEST(a_pin_is_found_behind_many_that_were_taken_down),
+        TEST(an_inbox_of_large_rows_comes_in_pages_that_can_be_sent),
         cmocka_unit_test_setup_teardown(one_conversation_of_an_inbox_is_found_at_once,
                                         open_stage_for_channels, close_stage),
-        cmocka_unit_test_setup_teardown(many_marks_are_set_a_few_at_a_time, open_stage,
-                                        close_stage),
-        cmocka_unit_test_setup_teardown(pins_behind_many_that_were_taken_down_count, open_stage,
-                                        close_stage),
+        TEST(many_marks_are_set_a_few_at_a_time),
+        TEST(pins_behind_many_that_were_taken_down_count),
         cmocka_unit_test_setup_teardown(members_with_long_names_are_a_group,
                                         open_stage_for_large_groups, close_stage),
         cmocka_unit_test_setup_teardown(all_of_a_large_group_hear_that_it_is_a_channel,
                                         open_stage_for_large_groups, close_stage),
-        cmocka_unit_test_setup_teardown(no_peer_can_use_up_the_versions_of_members, open_stage,
-                                        close_stage),
-        cmocka_unit_test_setup_teardown(an_event_of_an_unknown_kind_is_taken_from_no_peer,
-                                        open_stage, close_stage),
-        cmocka_unit_test_setup_teardown(an_act_of_the_last_version_stops_no_inbox, open_stage,
-                                        close_stage),
-        cmocka_unit_test_setup_teardown(nor_is_one_beside_a_row, open_stage, close_stage),
-        cmocka_unit_test_setup_teardown(a_page_by_a_wrong_clock_hides_nothing_from_others,
-                                        open_stage, close_stage),
-        cmocka_unit_test_setup_teardown(an_unlinked_device_is_woken_no_more, open_stage,
-                                        close_stage),
-        cmocka_unit_test_setup_teardown(devices_without_a_token_hide_none, open_stage, close_stage),
-        cmocka_unit_test_setup_teardown(a_device_has_a_name_or_none, open_stage, close_stage),
-        cmocka_unit_test_setup_teardown(
-            a_replica_takes_reactions_until_its_share_of_the_row_is_full, open_stage, close_stage),
-        cmocka_unit_test_setup_teardown(a_message_from_the_future_goes_to_no_replica, open_stage,
-                                        close_stage),
-        cmocka_unit_test_setup_teardown(what_would_mean_nothing_is_refused_with_a_reason,
-                                        open_stage, close_stage),
-        cmocka_unit_test_setup_teardown(a_user_listens_with_so_many_devices_and_no_more, open_stage,
-                                        close_stage),
+        TEST(no_peer_can_use_up_the_versions_of_members),
+        TEST(an_event_of_an_unknown_kind_is_taken_from_no_peer),
+        TEST(an_act_of_the_last_version_stops_no_inbox),
+        TEST(nor_is_one_beside_a_row),
+        TEST(a_page_by_a_wrong_clock_hides_nothing_from_others),
+        TEST(a_device_has_a_name_or_none),
+        TEST(a_replica_takes_reactions_until_its_share_of_the_row_is_full),
+        TEST(a_message_from_the_future_goes_to_no_replica),
+        TEST(what_would_mean_nothing_is_refused_with_a_reason),
+        TEST(a_user_listens_with_so_many_devices_and_no_more),
         cmocka_unit_test_setup_teardown(as_many_leave_as_one_request_names_and_the_owner_with_them,
                                         open_stage_for_large_groups, close_stage),
         cmocka_unit_test_setup_teardown(the_owner_of_more_than_a_page_of_members_may_leave,
                                         open_stage_for_large_groups, close_stage),
-        cmocka_unit_test_setup_teardown(an_inbox_is_whole_or_refused_where_memory_is_short,
-                                        open_stage, close_stage),
-        cmocka_unit_test_setup_teardown(so_is_a_history, open_stage, close_stage),
-        cmocka_unit_test_setup_teardown(so_is_a_list_of_members, open_stage_for_large_groups,
-                                        close_stage),
-        cmocka_unit_test_setup_teardown(an_act_is_judged_by_the_members_there_are_or_refused,
-                                        open_stage_for_large_groups, close_stage),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    failed += test_request_bounds_pushes();
+    return failed + test_request_bounds_memory();
 }
