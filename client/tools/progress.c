@@ -59,12 +59,14 @@ void progress_set(uint64_t done)
     fprintf(stderr, "\r%s [%.*s%*s] %" PRIu64 "/%" PRIu64 "  %" PRIu64 "/s\033[K", bar.label,
             filled, "##############################", BAR_CELLS - filled, "", done, bar.total,
             rate);
+    fflush(stderr);
 }
 
 void progress_hide(void)
 {
     if (bar.is_visible) {
         fputs("\r\033[K", stderr);
+        fflush(stderr);
         bar.is_visible = false;
         bar.drawn_ms = 0;
     }

@@ -154,6 +154,9 @@ static void set_locale(void)
 enum tool_exit tool_run(struct tool *tool, int argc, const char **argv,
                         const struct tool_command *commands, size_t count)
 {
+    /* A line in one write: unbuffered, programs that share a log mix their letters. */
+    static char line[2 * BUFSIZ];
+    setvbuf(stderr, line, _IOLBF, sizeof(line));
     set_locale();
     int left_count = 0;
     const char **left = NULL;
