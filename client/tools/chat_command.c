@@ -235,7 +235,7 @@ static bool keys_open(struct tool *tool, struct chat *chat, const struct chat_op
     chat->secure = command_secure(tool, chat->user, options->device, keys);
     free(keys);
     chat->is_unlinked =
-        chat->secure && !command_link_tell(tool, chat->secure, chat->user, options->device);
+        chat->secure && !command_is_linked(tool, chat->secure, options->device, ADVISE_LINKING);
     return chat->secure && !(chat->is_unlinked && options->is_secure);
 }
 

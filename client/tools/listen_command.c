@@ -401,7 +401,7 @@ static bool listener_open(struct tool *tool, struct listener *listener, const ch
         listener->secure = command_secure(tool, user, listener->device, listener->keys);
         listener->session = columba_secure_session(listener->secure);
         if (listener->secure) {
-            command_link_tell(tool, listener->secure, user, listener->device);
+            command_is_linked(tool, listener->secure, listener->device, ADVISE_LINKING);
         }
         return listener->session != NULL;
     }

@@ -268,9 +268,9 @@ static enum tool_exit action_run(struct tool *tool, struct secure_options *optio
         command_secure(tool, tool->arguments[1], options->device, options->keys);
     bool is_done = secure != NULL;
     if (secure && (action->run == secure_link_run || action->run == secure_unlink_run)) {
-        is_done = command_link_check(tool, secure, options->device);
+        is_done = command_is_linked(tool, secure, options->device, ADVISE_ANOTHER_DEVICE);
     } else if (secure && action->run != secure_reset_run) {
-        command_link_tell(tool, secure, tool->arguments[1], options->device);
+        command_is_linked(tool, secure, options->device, ADVISE_LINKING);
     }
     if (is_done) {
         is_done = action->run ? action->run(tool, secure) : action->run_so(tool, secure, options);

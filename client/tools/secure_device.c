@@ -17,35 +17,24 @@ static const char *linked_name(const struct columba_secure_user *person)
     return name && !strchr(name, '\'') ? name : "DEVICE";
 }
 
-bool command_link_check(struct tool *tool, struct columba_secure *secure, const char *device)
-{
-    struct columba_future *told = columba_secure_person(secure, NULL, NULL);
-    columba_future_wait(told);
-    const struct columba_secure_user *person = columba_future_secure_person(told);
-    bool is_out = person && !person->is_linked;
-    if (is_out) {
-        tool_say(tool,
-                 "only a linked device can do that, and this command acts as '%s', which is not. "
-                 "Run it where one is, with its name: --device '%s'",
-                 device ? device : SECURE_DEVICE_DEFAULT, linked_name(person));
-    }
-    columba_future_destroy(told);
-    return !is_out;
-}
-
-bool command_link_tell(struct tool *tool, struct columba_secure *secure, const char *user,
-                       const char *device)
+bool command_is_linked(struct tool *tool, struct columba_secure *secure, const char *device,
+                       enum link_advice advice)
 {
     const char *name = device ? device : SECURE_DEVICE_DEFAULT;
     struct columba_future *told = columba_secure_person(secure, NULL, NULL);
     columba_future_wait(told);
     const struct columba_secure_user *person = columba_future_secure_person(told);
     bool is_out = person && !person->is_linked;
-    if (is_out) {
+    if (is_out && advice == ADVISE_ANOTHER_DEVICE) {
+        tool_say(tool,
+                 "only a linked device can do that, and this command acts as '%s', which is not. "
+                 "Run it where one is, with its name: --device '%s'",
+                 name, linked_name(person));
+    } else if (is_out) {
         tool_say(tool,
                  "this device is not linked to %s yet, and can read nothing. On one that is: "
                  "columba secure link %s '%s' %s --device '%s'",
-                 user, user, name, person->digits, linked_name(person));
+                 person->user, person->user, name, person->digits, linked_name(person));
         qr_code_print(stderr, person->digits);
     }
     columba_future_destroy(told);

@@ -12,12 +12,14 @@
 struct columba_secure *command_secure(struct tool *tool, const char *user, const char *device,
                                       const char *keys);
 
-/* False: the device reads nothing until another one has let it in, which is said. */
-bool command_link_tell(struct tool *tool, struct columba_secure *secure, const char *user,
-                       const char *device);
+enum link_advice {
+    ADVISE_LINKING,       /* how another device lets this one in */
+    ADVISE_ANOTHER_DEVICE /* for what only a linked device does: how to act as one */
+};
 
-/* The same, for what only a linked device does: it is said how to act as one. */
-bool command_link_check(struct tool *tool, struct columba_secure *secure, const char *device);
+/* False: the device reads nothing until another one has let it in, and the advice is said. */
+bool command_is_linked(struct tool *tool, struct columba_secure *secure, const char *device,
+                       enum link_advice advice);
 
 /* secure_person.c: `secure` with these words, on the device. False: it failed, and why is said. */
 bool secure_devices_run(struct tool *tool, struct columba_secure *secure);
