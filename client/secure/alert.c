@@ -36,12 +36,12 @@ static void alert_offer(struct device *device, const struct columba_cas_value *b
     }
 }
 
+/* A group that is clogged goes without: anybody can make one with the user, and must not keep the
+ * alert from all others by that. */
 static void offer_told(struct device *device, const struct answer *answer)
 {
-    if (answer->value->was_changed) {
+    if (answer->value->was_changed || ++device->races > RACES_MAX) {
         conversation_next(device);
-    } else if (++device->races > RACES_MAX) {
-        task_fail(device, ERR_OVERLOADED, "too many change the conversation's members at once");
     } else if (change_is_vacant(answer->value)) {
         alert_offer(device, answer->value);
     } else {

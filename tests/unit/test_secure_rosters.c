@@ -411,6 +411,22 @@ static void an_alert_for_nothing_is_ended_by_one_commit(void **state)
     assert_int_equal(mls_group_epoch(bob->group->mls), epoch + 1);
 }
 
+/* Anybody can make a conversation with the user, and fill the registers of its epochs. */
+static void a_group_that_is_clogged_keeps_no_alert_from_the_others(void **state)
+{
+    (void)state;
+    say(bob, "first");
+    const uint64_t epoch = mls_group_epoch(bob->group->mls);
+    char name[100], id[ID_TEXT_BYTES];
+    id_to_text(&bob->conversation, id);
+    for (unsigned i = 0; i <= RACES_MAX; i++) {
+        snprintf(name, sizeof(name), "mls epoch %s %u", id, (unsigned)epoch + i);
+        world_carry_out(&(struct ask){.type = ASK_REGISTER_CHANGE,
+                                      .of.cas = {.name = name, .value = "?", .value_bytes = 1}});
+    }
+    assert_string_equal(person_do(ann, alerts_write, "", NULL).said, "");
+}
+
 static void a_roster_that_a_stolen_device_has_filled_is_begun_anew(void **state)
 {
     (void)state;
@@ -578,6 +594,7 @@ int test_secure_rosters(void)
         TEST(an_unlinked_device_is_told_why_it_cannot_send),
         TEST(lost_devices_read_nothing_after_a_new_beginning),
         TEST(an_alert_for_nothing_is_ended_by_one_commit),
+        TEST(a_group_that_is_clogged_keeps_no_alert_from_the_others),
         TEST(a_roster_that_a_stolen_device_has_filled_is_begun_anew),
         TEST(a_roster_that_cannot_be_read_is_not_written_over),
         TEST(a_device_that_names_nobody_is_put_out),
