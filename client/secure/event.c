@@ -32,6 +32,12 @@ static bool is_sealed(struct slice bytes)
     return content_decode(bytes, &content) == COLUMBA_OK && content.type == COLUMBA_TYPE_SECURE;
 }
 
+static bool is_plain(struct slice bytes)
+{
+    struct content content;
+    return content_decode(bytes, &content) == COLUMBA_OK && content.type != COLUMBA_TYPE_SECURE;
+}
+
 /* Without what was done to it since: that comes with events of its own. */
 static struct message_history_row as_sent(const struct message_history_row *row)
 {
@@ -77,6 +83,23 @@ static bool reaction_sealed(const struct columba_session_event *event,
     return false;
 }
 
+/* Whether an edit or a reaction is to be opened. One that is not as its message is refused: beside
+ * a true change the nodes could show a text of their own, and it would be kept as opened. */
+static bool change_fits(struct columba_future *page, struct columba_session_event *event,
+                        const struct message_history_row *row, bool is_encrypted)
+{
+    if (is_encrypted && is_plain(row->content)) {
+        event_refuse(page, event,
+                     "this change is encrypted, and its message is not: that may be anybody's");
+        return false;
+    }
+    if (!is_encrypted && is_sealed(row->content)) {
+        event_refuse(page, event,
+                     "the message is encrypted, and this change is not: it may be anybody's");
+    }
+    return is_encrypted;
+}
+
 bool event_sealed(struct columba_future *page, struct columba_session_event *event,
                   struct sealed *out_sealed)
 {
@@ -88,33 +111,18 @@ bool event_sealed(struct columba_future *page, struct columba_session_event *eve
         *out_sealed = (struct sealed){.read = deletion_read, .from = event->message.from};
         return event->type == COLUMBA_SESSION_DELETED;
     }
-    bool was_sealed = is_sealed(row.content), was_edited = is_sealed(row.edited);
+    const bool has_sealed = is_sealed(row.content) || is_sealed(row.edited);
     switch (event->type) {
     case COLUMBA_SESSION_MESSAGE:
         row = as_sent(&row);
-        return (was_sealed || was_edited) && event_fill(page, event, &row) &&
+        return has_sealed && event_fill(page, event, &row) &&
                text_sealed(event, TEXT_MESSAGE, out_sealed);
     case COLUMBA_SESSION_EDITED:
-        if (text_sealed(event, TEXT_EDIT, out_sealed)) {
-            return true;
-        }
-        if (was_sealed) {
-            event_refuse(page, event,
-                         "the message was encrypted, and this edit is not: it may be anybody's");
-        }
-        return false;
+        return change_fits(page, event, &row, text_sealed(event, TEXT_EDIT, out_sealed));
     case COLUMBA_SESSION_REACTION:
-        if (reaction_sealed(event, &row, out_sealed)) {
-            return true;
-        }
-        if (was_sealed) {
-            event_refuse(page, event,
-                         "the message is encrypted, and this reaction is not: it may be "
-                         "anybody's");
-        }
-        return false;
+        return change_fits(page, event, &row, reaction_sealed(event, &row, out_sealed));
     default:
-        if (was_sealed || was_edited) {
+        if (has_sealed) {
             event_close(event);
         }
         return false;

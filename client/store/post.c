@@ -278,6 +278,9 @@ bool post_put(struct columba_store *store, const struct id *conversation,
     bool is_sealed = post.is_sealed || is_opened;
     struct message_history_row older, merged = *row;
     if (row_decode(post.row, &store->scratch, &older)) {
+        if (is_opened && !post.is_sealed) {
+            older = row_distrust(&older, row, &store->scratch);
+        }
         merged = is_sealed ? row_merge_opened(&older, row, is_opened, &store->scratch)
                            : row_merge_told(&older, row);
     }

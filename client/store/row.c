@@ -164,3 +164,16 @@ struct message_history_row row_merge_opened(const struct message_history_row *ol
     merged.marks = marks_merge(older->marks, newer->marks, is_opened, arena);
     return merged;
 }
+
+struct message_history_row row_distrust(const struct message_history_row *told,
+                                        const struct message_history_row *opened,
+                                        struct arena *arena)
+{
+    if (told->is_deleted) {
+        return *told;
+    }
+    return (struct message_history_row){
+        .message = told->message,
+        .content = opened->content,
+        .marks = marks_merge(slice_of(NULL, 0), told->marks, false, arena)};
+}

@@ -28,6 +28,12 @@ struct message_history_row row_merge_opened(const struct message_history_row *ol
                                             const struct message_history_row *newer, bool is_opened,
                                             struct arena *arena);
 
+/* What stays of a row that only the nodes vouch for, when this device opens something of that
+ * message for the first time: no text, edit or reaction of theirs may pass for opened then. */
+struct message_history_row row_distrust(const struct message_history_row *told,
+                                        const struct message_history_row *opened,
+                                        struct arena *arena);
+
 /* Whether it has its text, or is deleted. */
 bool row_is_opened(const struct message_history_row *row);
 
