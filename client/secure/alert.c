@@ -1,8 +1,9 @@
 /*
- * A device that has begun anew is in none of its user's groups, and can put nobody out. Those who
- * are in take the roster that they know for fresh, for a while. But each of them reads the register
- * of its epoch before it sends: so an alert is written there, in all conversations of the user.
- * Whoever finds it looks at that user's roster, and replaces it by a commit (group.c).
+ * A device that has begun anew is in none of its user's groups, and can put nobody out; one that
+ * unlinks another may not be in all, and comes to them one after the other. Those who are in take
+ * the roster that they know for fresh, for a while. But each of them reads the register of its
+ * epoch before it sends: so an alert is written there, in all conversations of the user. Whoever
+ * finds it looks at that user's roster, and replaces it by a commit (group.c).
  *
  * An alert is advice, and not signed: it is believed no further than to look.
  */

@@ -313,6 +313,18 @@ void people_link(struct device *device)
     people_enter(device, link_entered);
 }
 
+static bool was_ever_in(const struct roster *roster, struct slice name)
+{
+    struct roster_act act;
+    for (struct slice rest = roster->bytes; roster_next_act(&rest, &act);) {
+        if (slice_equal(act.name, name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* It may be repeated: what follows it may have failed. */
 static void unlink_entered(struct device *device)
 {
     struct known known;
@@ -321,11 +333,13 @@ static void unlink_entered(struct device *device)
     }
     struct slice name = slice_of_text(device_task(device)->members[0]);
     const struct roster_act *listed = roster_find(&known.roster, name);
-    if (listed == NULL) {
+    if (listed != NULL) {
+        act_offer(device, &known.roster, ROSTER_REMOVE, name, listed->key, task_finish);
+    } else if (was_ever_in(&known.roster, name)) {
+        task_finish(device);
+    } else {
         task_fail(device, ERR_NOT_FOUND, "%s has no device %s", device->user,
                   device_task(device)->members[0]);
-    } else {
-        act_offer(device, &known.roster, ROSTER_REMOVE, name, listed->key, task_finish);
     }
 }
 

@@ -170,7 +170,9 @@ static void roster_changed(struct task *task, const struct columba_error_info *e
     }
 }
 
-static void roster_begun(struct task *task, const struct columba_error_info *error)
+/* Others are told first: they may send before this device has come to their group, or in one that
+ * it has not joined. */
+static void roster_shrunk(struct task *task, const struct columba_error_info *error)
 {
     struct job *job = container_of(task, struct job, task);
     if (error->code == COLUMBA_ERROR_OK) {
@@ -200,12 +202,12 @@ struct columba_future *columba_secure_link(struct columba_secure *secure, const 
 struct columba_future *columba_secure_unlink(struct columba_secure *secure, const char *device,
                                              const struct columba_call *call)
 {
-    return person_call(secure, people_unlink, roster_changed, "device", device, NULL, call);
+    return person_call(secure, people_unlink, roster_shrunk, "device", device, NULL, call);
 }
 
 struct columba_future *columba_secure_reset(struct columba_secure *secure,
                                             const struct columba_call *call)
 {
     const char *own = secure == NULL ? NULL : secure->device->name;
-    return person_call(secure, people_reset, roster_begun, "device", own, NULL, call);
+    return person_call(secure, people_reset, roster_shrunk, "device", own, NULL, call);
 }
