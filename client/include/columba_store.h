@@ -17,6 +17,8 @@
  *         columba_dispatch(client, -1);
  *     }
  *
+ * Opened so, without `secure`, it sends what the nodes can read; see Secrets, below.
+ *
  * The store is one SQLite file, which columba_store_open makes where there is none. From then on it
  * works inside columba_dispatch, without a call: it listens as a device of its user (a
  * columba_session of its own: make no other with this device's name), keeps what comes, fetches
@@ -109,8 +111,7 @@ struct columba_store_new {
     /* The keys of the same user and device, on the same client: everything that is sent is
      * encrypted from device to device, and what comes so is opened. Closed after the store; its
      * session is the store's. A file that was opened with them once is written with them only
-     * (INVALID). NULL: none.
-     */
+     * (INVALID). NULL: none, and nothing is encrypted from device to device. */
     struct columba_secure *secure;
     /* What the file is sealed with: COLUMBA_KEY_BYTES random bytes (from the system's key ring,
      * say), or a passphrase, byte for byte (Argon2id: the call blocks a moment, and takes 64 MiB).
@@ -205,7 +206,8 @@ COLUMBA_API enum columba_error_code columba_store_send(struct columba_store *sto
  * one line with the conversation's messages, once: a change never leaves before the message that it
  * is about. One that has not left gives way to a later one of its kind.
  *
- * UNKNOWN_MESSAGE: none of this number; NOT_THE_SENDER, MESSAGE_DELETED; TOO_LARGE; OVERLOADED,
+ * UNKNOWN_MESSAGE: none of this number; NOT_THE_SENDER, MESSAGE_DELETED; NOT_ALLOWED: an edit of or
+ * a reaction to a plain message where the conversation is_encrypted; TOO_LARGE; OVERLOADED,
  * DISK_FULL, IO, CORRUPT: as columba_store_send's. What the nodes refuse has failed. */
 
 /* Another text for one of the user's messages; its medium and mentions stay. One that has not left,
@@ -353,7 +355,8 @@ COLUMBA_API enum columba_error_code columba_store_mark_read(struct columba_store
  * devices as soon as a node can be reached. */
 COLUMBA_API enum columba_error_code columba_store_choose(struct columba_store *store,
                                                          const struct columba_inbox_choice *choice);
-/* The same, of a draft: what was written and not sent; "" or NULL: nothing. */
+/* The same, of a draft: what was written and not sent; "" or NULL: nothing. That of a conversation
+ * that is_encrypted stays on this device. */
 COLUMBA_API enum columba_error_code columba_store_set_draft(struct columba_store *store,
                                                             const char *conversation,
                                                             const char *text);

@@ -4,6 +4,9 @@
  * What the user has chosen for conversations (muted, archived, pinned, marked as unread, drafts)
  * and the cluster does not know yet: one conversation after the other, each as often as it takes.
  * What is chosen while it is on its way is told anew.
+ *
+ * Nothing seals a draft for devices: that of an encrypted conversation stays here, and the nodes
+ * are told that there is none.
  */
 
 /* Somebody who writes a draft is not followed letter by letter. */
@@ -43,6 +46,11 @@ static void choice_taken(struct columba_future *future, void *user)
 static struct columba_future *choice_send(struct choices *choices, sqlite3_stmt *row)
 {
     struct columba_store *store = choices->retry.store;
+    choices->conversation = column_id(row, 0);
+    choices->choice = column_number(row, 3);
+    const char *draft = conversation_encrypts(store, &choices->conversation)
+                            ? ""
+                            : (const char *)sqlite3_column_text(row, 8);
     const struct columba_inbox_choice choice = {.user = store->user,
                                                 .conversation =
                                                     (const char *)sqlite3_column_text(row, 1),
@@ -51,9 +59,7 @@ static struct columba_future *choice_send(struct choices *choices, sqlite3_stmt 
                                                 .is_archived = column_number(row, 5) != 0,
                                                 .is_pinned = column_number(row, 6) != 0,
                                                 .is_marked_unread = column_number(row, 7) != 0,
-                                                .draft = (const char *)sqlite3_column_text(row, 8)};
-    choices->conversation = column_id(row, 0);
-    choices->choice = column_number(row, 3);
+                                                .draft = draft};
     return columba_inbox_set(store->client, &choice, NULL);
 }
 

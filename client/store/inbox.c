@@ -14,15 +14,17 @@
 
 static void inbox_go(struct inbox *inbox);
 
-/* What the user has chosen here, and the nodes do not know yet, stays. */
-static void choice_keep(struct database *database, const struct id *conversation,
+/* What the user has chosen here, and the nodes do not know yet, stays. Nor do they write
+ * drafts into an encrypted conversation. */
+static void choice_keep(struct columba_store *store, const struct id *conversation,
                         const struct columba_inbox_entry *entry)
 {
+    struct database *database = &store->database;
     sqlite3_stmt *found = database_ask(database, "SELECT chosen FROM conversation WHERE id = ?1",
                                        VALUES(of_id(conversation)));
     uint32_t own = database_row(database, found) ? (uint32_t)column_number(found, 0) : 0;
     database_enough(found);
-    if (entry->draft_problem != COLUMBA_ERROR_OK) {
+    if (entry->draft_problem != COLUMBA_ERROR_OK || conversation_encrypts(store, conversation)) {
         own |= COLUMBA_INBOX_SET_DRAFT;
     }
     database_do(database, "UPDATE conversation SET is_request = ?2 WHERE id = ?1",
@@ -38,8 +40,9 @@ static void choice_keep(struct database *database, const struct id *conversation
                                                        .draft = entry->draft});
 }
 
-static void entry_keep(struct database *database, const struct columba_inbox_entry *entry)
+static void entry_keep(struct columba_store *store, const struct columba_inbox_entry *entry)
 {
+    struct database *database = &store->database;
     struct id conversation = id_in(&entry->conversation);
     struct id last = id_in(&entry->last), marker = id_in(&entry->marker);
     conversation_know(database, &conversation, entry->name);
@@ -54,7 +57,7 @@ static void entry_keep(struct database *database, const struct columba_inbox_ent
                        of_number(entry->unread_is_at_least), of_number(!entry->has_unread),
                        of_number(entry->has_left)));
     conversation_touch(database, &conversation);
-    choice_keep(database, &conversation, entry);
+    choice_keep(store, &conversation, entry);
 }
 
 static enum columba_error page_keep(struct columba_store *store,
@@ -62,7 +65,7 @@ static enum columba_error page_keep(struct columba_store *store,
 {
     database_begin(&store->database, DATABASE_WRITE);
     for (size_t i = 0; i < page->count; i++) {
-        entry_keep(&store->database, &page->entries[i]);
+        entry_keep(store, &page->entries[i]);
     }
     return database_end(&store->database);
 }

@@ -240,6 +240,20 @@ static enum columba_error change_problem(struct columba_store *store, const stru
     return is_deleted && kind != CHANGE_DELETION ? ERR_MESSAGE_DELETED : COLUMBA_OK;
 }
 
+/* A message is changed as it was sent. What could not be read was encrypted, and can be reacted
+ * to so. */
+static bool would_be_plain(struct columba_store *store, const struct post *post,
+                           enum change_kind kind, struct slice value)
+{
+    struct message_history_row row;
+    if (post->is_sealed || !conversation_encrypts(store, &post->conversation)) {
+        return false;
+    }
+    return kind == CHANGE_EDIT ||
+           (value.size > 0 &&
+            (!row_decode(post->row, &store->scratch, &row) || row_is_opened(&row)));
+}
+
 static void change_accept(struct columba_store *store, const struct post *post,
                           enum change_kind kind, struct slice value)
 {
@@ -251,6 +265,10 @@ static void change_accept(struct columba_store *store, const struct post *post,
         post_remove(store, post);
     } else if (is_here_only(post) && kind == CHANGE_EDIT) {
         rewrite(store, post, value);
+    } else if (would_be_plain(store, post, kind, value)) {
+        database_fail(&store->database, ERR_NOT_ALLOWED,
+                      "this conversation is encrypted, and a change of that message would not be: "
+                      "write a new one");
     } else if (has_room(store)) {
         change_queue(store, post, kind, value);
     }

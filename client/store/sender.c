@@ -132,7 +132,8 @@ struct change_target {
     struct columba_stored_message shown;
 };
 
-/* False: it cannot leave now, or never. */
+/* False: it cannot leave now, or never. Where nothing is left plain, no text that was queued before
+ * the store had keys is. */
 static bool target_find(struct sender *sender, struct columba_future *desk,
                         struct change_target *out_target)
 {
@@ -144,7 +145,10 @@ static bool target_find(struct sender *sender, struct columba_future *desk,
     }
     out_target->message = id_out(&post.id);
     out_target->change = id_out(&sender->change.id);
-    out_target->secure = post.is_sealed ? store->secure : NULL;
+    const bool is_unread = out_target->shown.message.type == COLUMBA_TYPE_SECURE;
+    const bool has_text = sender->change.value.size > 0;
+    const bool is_sealed = post.is_sealed || (has_text && (is_unread || !store->leaves_plain));
+    out_target->secure = is_sealed ? store->secure : NULL;
     return name_find(store, &post.conversation, out_target->conversation);
 }
 
