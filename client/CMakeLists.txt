@@ -106,6 +106,7 @@ columba_unit_test(store_news LIBS libcolumba columba_proto PkgConfig::SQLITE LAB
 columba_unit_test(store_channels LIBS libcolumba columba_proto PkgConfig::SQLITE LABELS threads)
 columba_unit_test(store_crash LIBS libcolumba columba_proto PkgConfig::SQLITE LABELS threads)
 columba_unit_test(store_secure LIBS libcolumba columba_proto PkgConfig::SQLITE LABELS threads)
+columba_unit_test(secrecy LIBS libcolumba columba_proto LABELS threads)
 columba_unit_test(secure_file LIBS libcolumba columba_proto PkgConfig::SODIUM LABELS threads)
 if(COLUMBA_TESTS)
     add_test(NAME store_crash_all COMMAND test_store_crash all)

@@ -117,6 +117,22 @@ bool call_conversation(struct columba_future *future, const char *name, struct i
     return true;
 }
 
+bool call_may_be_plain(struct columba_future *future, struct slice user,
+                       const struct id *conversation)
+{
+    list_for_each(link, &future->client->guards)
+    {
+        struct text_guard *guard = container_of(link, struct text_guard, link);
+        if (guard->encrypts(guard, user, conversation)) {
+            future_refuse(future, ERR_NOT_ALLOWED,
+                          "this client's device encrypts in that conversation, and this call "
+                          "would not: use those of columba_secure.h");
+            return false;
+        }
+    }
+    return true;
+}
+
 static void refuse_no_memory(struct columba_future *future)
 {
     future_refuse(future, ERR_NO_MEMORY, "%s", error_text(ERR_NO_MEMORY));

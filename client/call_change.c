@@ -188,12 +188,21 @@ static void change_timed(struct columba_future *future)
     }
 }
 
+/* Columns have no other way, and are said to be the nodes' to read. */
+static bool has_plain_text(const struct change_call *change)
+{
+    return change->kind == CHANGE_EDIT
+               ? change->content.type != COLUMBA_TYPE_SECURE
+               : change->kind == CHANGE_REACTION && change->value.size > 0 && !change->is_sealed;
+}
+
 static void change_submit(struct columba_future *future, const struct change_call *change)
 {
     struct slice from;
     struct id conversation;
     if (!call_conversation(future, change->conversation, &conversation) ||
-        !call_name(future, "sender", change->from, &from)) {
+        !call_name(future, "sender", change->from, &from) ||
+        (has_plain_text(change) && !call_may_be_plain(future, from, &conversation))) {
         return;
     }
     struct message_change request = {.conversation = conversation,

@@ -61,7 +61,9 @@ static void choice_submit(struct columba_future *future, const struct columba_in
                                     .is_pinned = choice->is_pinned,
                                     .is_marked_unread = choice->is_marked_unread,
                                     .consistency = future->consistency};
-    if (!draft_make(future, choice->draft != NULL ? choice->draft : "", &set)) {
+    const bool has_draft = (choice->set & COLUMBA_INBOX_SET_DRAFT) != 0 && choice->draft != NULL;
+    if (!draft_make(future, has_draft ? choice->draft : "", &set) ||
+        (set.draft.size > 0 && !call_may_be_plain(future, user, &conversation))) {
         return;
     }
     struct part *part = &future->first;

@@ -186,6 +186,10 @@ static void send_submit(struct columba_future *future, const struct columba_mess
         return;
     }
     content.conversation_id = id_of_name(ID_CONVERSATION, content.conversation);
+    if (send->type != COLUMBA_TYPE_SECURE &&
+        !call_may_be_plain(future, from, &content.conversation_id)) {
+        return;
+    }
     if (send->message == NULL && !client_time_is_known(future->client->core)) {
         send_when_timed(future, direct, &content);
         return;

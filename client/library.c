@@ -150,6 +150,7 @@ static void client_init(struct columba_client *client, const struct columba_opti
     list_init(&client->dirty);
     list_init(&client->dead);
     list_init(&client->connecting);
+    list_init(&client->guards);
     list_init(&client->alarms);
     resolver_init(&client->resolver);
     list_init(&client->futures);

@@ -187,6 +187,7 @@ struct columba_client {
     bool is_dispatching;
     uint32_t done_count; /* futures, since the dispatch began */
 
+    struct list guards;    /* struct text_guard */
     struct list alarms;    /* that are set */
     uint64_t last_session; /* a device's later sessions have greater numbers */
     struct resolver resolver;
@@ -294,6 +295,15 @@ bool call_name(struct columba_future *future, const char *what, const char *name
                struct slice *out_name);
 /* The id of the conversation of that name; false, and the future is refused, if it is no name. */
 bool call_conversation(struct columba_future *future, const char *name, struct id *out_id);
+/* A device's keys on a client: they know where its user's texts have to be encrypted. */
+struct text_guard {
+    struct list link;
+    bool (*encrypts)(struct text_guard *guard, struct slice user, const struct id *conversation);
+};
+/* Before a text that is not sealed for devices leaves. False, and the future is refused, where a
+ * guard encrypts. */
+bool call_may_be_plain(struct columba_future *future, struct slice user,
+                       const struct id *conversation);
 /* A name, kept in the future's arena; NULL is nobody, and empty. */
 bool call_user(struct columba_future *future, const char *what, const char *name,
                struct slice *out_name);

@@ -17,6 +17,9 @@
  *     columba_future_destroy(sent);
  *     columba_client_destroy(client);
  *
+ * Whoever runs the nodes can read what is sent so. Messages that only the members' devices read are
+ * sent by columba_secure.h; no call of this header encrypts from device to device.
+ *
  * Futures. Every call that asks the cluster returns a future at once and never blocks. A future is
  * done exactly once, with a result or an error; a call that was refused before anything was sent
  * (an argument out of its limits, say) returns a future that is done already. NULL comes back only
@@ -274,10 +277,10 @@ COLUMBA_API enum columba_error_code columba_options_set_key_file(struct columba_
 
 /* Whom to trust, and who the program is: the text of an identity (or a token: columba_token_use),
  * or the file that has it, made by `columbactl keys` (docs/SECURITY.md). With one all connections
- * are encrypted, and only nodes of this cluster are talked to (else NO_NODE). One that holds
- * nothing but the cluster's public key is no secret. Without one that of the file that the
- * environment variable COLUMBA_IDENTITY names counts; without that connections are plain, which
- * only clusters on one machine allow. IO, INVALID. */
+ * are encrypted as far as the nodes, and only nodes of this cluster are talked to (else NO_NODE).
+ * One that holds nothing but the cluster's public key is no secret. Without one that of the file
+ * that the environment variable COLUMBA_IDENTITY names counts; without that connections are plain,
+ * which only clusters on one machine allow. IO, INVALID. */
 COLUMBA_API enum columba_error_code columba_options_set_identity(struct columba_options *options,
                                                                  const char *text);
 COLUMBA_API enum columba_error_code columba_options_set_identity_file(
@@ -388,7 +391,7 @@ COLUMBA_API struct columba_future *columba_ping(struct columba_client *client, c
 #define COLUMBA_TYPE_AUDIO 4
 #define COLUMBA_TYPE_VIDEO 5
 #define COLUMBA_TYPE_SYSTEM 6
-#define COLUMBA_TYPE_SECURE 7 /* sealed for the members' devices: columba_secure.h */
+#define COLUMBA_TYPE_SECURE 7 /* columba_secure.h gives it to what it seals; it seals nothing */
 
 #define COLUMBA_MENTIONS_MAX 64
 #define COLUMBA_MEDIA_HASH_BYTES 32
@@ -426,9 +429,11 @@ struct columba_message_send {
     const char *to_user;
 };
 
-/* Sends a message. Its id carries the nodes' time, whatever the device's clock says. Errors:
- * UNKNOWN_CONVERSATION, NOT_A_MEMBER, NOT_ALLOWED (only admins send there), TOO_LARGE, CLOCK_AHEAD,
- * ID_CONFLICT, WRONG_SENDER, INVALID (a name), and those of any call. */
+/* Sends a message that the nodes can read, unless an application key is set; for the members'
+ * devices alone: columba_secure_send. Its id carries the nodes' time, whatever the device's clock
+ * says. Errors: UNKNOWN_CONVERSATION, NOT_A_MEMBER, NOT_ALLOWED (only admins send there; or this
+ * client has the sender's keys open, and they encrypt there), TOO_LARGE, CLOCK_AHEAD, ID_CONFLICT,
+ * WRONG_SENDER, INVALID (a name), and those of any call. */
 COLUMBA_API struct columba_future *columba_send(struct columba_client *client,
                                                 const struct columba_message_send *send,
                                                 const struct columba_call *call);

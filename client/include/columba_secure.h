@@ -32,7 +32,12 @@
  * columba_store.h do so.
  * Ratchet step and text are one transaction of the file, so whenever the program ends, no key is
  * used twice and no text is lost. Messages that somebody sent in the clear come as in any session,
- * with is_encrypted false.
+ * with is_encrypted false: the nodes may have written them.
+ *
+ * Only the calls of this header encrypt. While the keys are open, columba_send, _edit, _react and a
+ * draft of columba_inbox_set are refused on their client (NOT_ALLOWED) for their user, wherever the
+ * device has written or read an encrypted message; before that they go in the clear. Names, titles
+ * and columns (columba_set_column) always do.
  *
  * The file holds the device's keys, readable for its owner only (mode 0600), and encrypted if it is
  * given a store key or a passphrase. An old copy that is put back is noticed by a count at the
@@ -101,7 +106,8 @@ COLUMBA_API void columba_secure_close(struct columba_secure *secure);
 COLUMBA_API struct columba_session *columba_secure_session(struct columba_secure *secure);
 
 /* Sends a message to the devices that can read the conversation. `from` is NULL or the device's
- * user; created_at_ms and to_user are left out (INVALID). What the message replies to, whom it
+ * user; created_at_ms and to_user are left out (INVALID): a direct conversation is made by
+ * columba_conversation_create under its columba_direct_name. What the message replies to, whom it
  * mentions and its medium's URL are sealed with its text; a lifetime is told to the nodes as well,
  * who keep to it. They see who sent how much to which conversation, and when.
  * columba_future_message has its id. Errors: as columba_send's; NOT_ALLOWED also if this device is
@@ -118,7 +124,7 @@ COLUMBA_API struct columba_future *columba_secure_send(struct columba_secure *se
  * out. The nodes see who changes which message and when; of a reaction not even whether it was
  * taken back. A message has room for some hundred of these (TOO_LARGE). columba_future_change has
  * the change's id. Deletions by columba_delete are refused by the devices that have read the
- * message: these are signed. */
+ * message: these are signed. Edits and reactions are refused by them if the message is plain. */
 COLUMBA_API struct columba_future *columba_secure_edit(struct columba_secure *secure,
                                                        const struct columba_message_edit *edit,
                                                        const struct columba_call *call);
@@ -350,8 +356,9 @@ COLUMBA_API struct columba_future *columba_secure_link(struct columba_secure *se
                                                        const char *device, const char *digits,
                                                        const struct columba_call *call);
 /* Puts a device of the user out, this one or another, and out of all conversations: a lost or
- * stolen one, say. NOT_FOUND, NOT_ALLOWED. columba_device_unlink ends what the nodes keep for it.
- */
+ * stolen one, say. Whoever sends next then puts it out before, as after columba_secure_reset;
+ * where it fails, call it again. NOT_FOUND (it never was one), NOT_ALLOWED. columba_device_unlink
+ * ends what the nodes keep for it. */
 COLUMBA_API struct columba_future *columba_secure_unlink(struct columba_secure *secure,
                                                          const char *device,
                                                          const struct columba_call *call);

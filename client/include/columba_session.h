@@ -16,7 +16,8 @@ extern "C" {
 /* --- session: what comes for a user, told to a device ----------------------------------------- */
 
 /* A device that listens. It is told every message that its user gets, whether it was there or not:
- * where it is, is known by its cursor, which it may keep, and by the nodes under its name.
+ * where it is, is known by its cursor, which it may keep, and by the nodes under its name. It has
+ * no keys: what is encrypted from device to device is opened by columba_secure_session alone.
  *
  *     struct columba_session *session = columba_session_open(
  *         client, &(struct columba_session_new){.user = "alice", .device = "phone"}, NULL);

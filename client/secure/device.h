@@ -509,6 +509,8 @@ bool file_open(struct device *device, const struct file_secret *secret,
 /* device->group is the conversation's as it was left; NULL: there is none. False: it cannot be
  * read, and the task has failed. */
 bool file_group(struct device *device);
+/* Of the conversation's group in the file; 0: it has none. Needs no task. */
+int64_t file_group_number(struct device *device, const struct id *conversation);
 /* Puts a group that has no storage yet into the file, in place of what the conversation had there;
  * it becomes device->group, and *mls NULL. False: the task has failed; *mls is NULL or the
  * caller's. */
@@ -708,7 +710,7 @@ void alerts_write(struct device *device);
 
 /* ---- change.c: what a commit is known by ---- */
 
-/* In an epoch's register, with the ids of the last users who have begun anew: alert.c. */
+/* In an epoch's register, with the ids of the last users who have put devices out: alert.c. */
 #define ALERT "begun anew "
 #define ALERT_MAX_BYTES (sizeof(ALERT) - 1 + 16u * ID_BYTES)
 /* With the users of `before`, if that is one. Returns the bytes. */

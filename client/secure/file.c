@@ -477,7 +477,7 @@ static bool records_load(struct device *device, int64_t number, struct mls_recor
 
 /* The number of the group that we are in; 0: there is none. A program that ended while one was
  * adopted has left a place without records: the welcome is still to be taken. */
-static int64_t group_number(struct device *device)
+int64_t file_group_number(struct device *device, const struct id *conversation)
 {
     struct database *database = &device->database;
     database_begin(database, DATABASE_READ);
@@ -485,7 +485,7 @@ static int64_t group_number(struct device *device)
         database_ask(database,
                      "SELECT number FROM groups WHERE conversation = ?1"
                      " AND EXISTS (SELECT 1 FROM records WHERE owner = number)",
-                     VALUES(of_id(&device->conversation)));
+                     VALUES(of_id(conversation)));
     int64_t number = database_row(database, statement) ? (int64_t)column_number(statement, 0) : 0;
     database_enough(statement);
     database_end(database);
@@ -500,7 +500,7 @@ bool file_group(struct device *device)
     }
     struct mls_record *records;
     size_t count;
-    int64_t number = group_number(device);
+    int64_t number = file_group_number(device, &device->conversation);
     if (number == 0) {
         return true;
     }

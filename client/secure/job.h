@@ -18,6 +18,7 @@ struct columba_secure {
     struct device *device;
     struct columba_session *session;
     struct session_opener opener;
+    struct text_guard guard;
     bool has_store;                      /* the session is a columba_store's */
     uint64_t pages;                      /* begun: a future's address may be another one's later */
     size_t event;                        /* of the opener's page that is being opened */

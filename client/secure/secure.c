@@ -405,6 +405,14 @@ static void publish(struct alarm *alarm)
 
 /* ---- open and close ---- */
 
+static bool guard_encrypts(struct text_guard *guard, struct slice user,
+                           const struct id *conversation)
+{
+    struct device *device = container_of(guard, struct columba_secure, guard)->device;
+    return slice_equal(user, slice_of_text(device->user)) &&
+           file_group_number(device, conversation) != 0;
+}
+
 struct columba_secure *columba_secure_open(struct columba_client *client,
                                            const struct columba_secure_new *given,
                                            struct columba_error_info *out_error)
@@ -447,6 +455,9 @@ struct columba_secure *columba_secure_open(struct columba_client *client,
     secure->opener.open = page_open;
     secure->opener.taken = page_taken;
     session_open_by(secure->session, &secure->opener);
+    secure->guard.encrypts = guard_encrypts;
+    list_init(&secure->guard.link);
+    list_append(&client->guards, &secure->guard.link);
     publish(&secure->publishing);
     error_fill(error, COLUMBA_OK, "%s", "");
     return secure;
@@ -457,6 +468,7 @@ void columba_secure_close(struct columba_secure *secure)
     if (secure == NULL) {
         return;
     }
+    list_remove(&secure->guard.link);
     columba_session_destroy(secure->session);
     questions_clear(secure);
     alarm_clear(&secure->publishing);
