@@ -30,10 +30,21 @@ static void value_told(struct part *part, const struct message *answer)
     future_done(future);
 }
 
+/* Empty where the nodes do not ask for it. */
+static struct slice name_shown(struct columba_future *future, const struct id *id,
+                               struct slice name)
+{
+    return sharing_needs_name(id) ? slice_of(call_copy(future, name), name.size)
+                                  : slice_of(NULL, 0);
+}
+
 static void register_submit(struct columba_future *future, const struct id *id,
                             const struct message *message)
 {
     struct part *part = &future->first;
+    if (future->is_done) {
+        return; /* there was no memory for the name */
+    }
     part->request = (struct client_request){.node = CLIENT_NODE_ANY};
     part->request.message = *message;
     call_route(part, PARTITION_REGISTER, id);
@@ -47,7 +58,9 @@ struct columba_future *columba_cas_read(struct columba_client *client, const cha
     struct slice kept;
     if (call_is_begun(future) && call_name(future, "value", name, &kept)) {
         struct id id = sharing_id(ID_REGISTER, kept);
-        const struct message message = {.type = MESSAGE_REGISTER_READ, .register_read = {.id = id}};
+        const struct message message = {
+            .type = MESSAGE_REGISTER_READ,
+            .register_read = {.id = id, .name = name_shown(future, &id, kept)}};
         register_submit(future, &id, &message);
     }
     return call_end(future);
@@ -87,13 +100,9 @@ struct columba_future *columba_cas(struct columba_client *client,
                               .register_change = {.id = id,
                                                   .revision = change.revision,
                                                   .value = slice_of(value, change.value_bytes),
-                                                  .is_removal = change.value == NULL}};
+                                                  .is_removal = change.value == NULL,
+                                                  .name = name_shown(future, &id, name)}};
     randombytes_buf(message.register_change.operation.bytes, ID_BYTES);
-    if (sharing_needs_name(&id)) {
-        message.register_change.name = slice_of(call_copy(future, name), name.size);
-    }
-    if (!future->is_done) {
-        register_submit(future, &id, &message);
-    }
+    register_submit(future, &id, &message);
     return call_end(future);
 }

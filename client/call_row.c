@@ -35,8 +35,8 @@ static bool bytes_check(struct columba_future *future, const char *what, const v
     return true;
 }
 
-/* [table's name][0][partition's key], hashed: a name has no zero byte. Who writes gives `out_name`:
- * it is set where the nodes ask for it. */
+/* [table's name][0][partition's key], hashed: a name has no zero byte. `out_name` is set
+ * where the nodes ask for it. */
 static bool partition_id(struct columba_future *future, const char *table, struct slice partition,
                          struct id *out_id, struct slice *out_name)
 {
@@ -53,7 +53,7 @@ static bool partition_id(struct columba_future *future, const char *table, struc
     writer_bytes(&both, partition);
     name = writer_done(&both);
     *out_id = sharing_id(ID_WIDE, name);
-    if (out_name != NULL && sharing_needs_name(out_id)) {
+    if (sharing_needs_name(out_id)) {
         *out_name = slice_of(call_copy(future, name), name.size);
     }
     return !future->is_done;
@@ -402,7 +402,7 @@ static bool range_take(struct columba_future *future, const struct columba_row_r
 }
 
 static struct message *read_begin(struct columba_future *future, const char *table,
-                                  struct slice partition, struct slice *out_name)
+                                  struct slice partition)
 {
     struct message *message = arena_allocate_zero(&future->arena, sizeof(*message));
     if (message == NULL) {
@@ -412,8 +412,8 @@ static struct message *read_begin(struct columba_future *future, const char *tab
     message->type = MESSAGE_WIDE_READ;
     message->wide_read.consistency = future->consistency;
     future->state = message;
-    return partition_id(future, table, partition, &message->wide_read.partition, out_name) ? message
-                                                                                           : NULL;
+    struct message_wide_read *read = &message->wide_read;
+    return partition_id(future, table, partition, &read->partition, &read->name) ? message : NULL;
 }
 
 /* ---- removing a range ---------------------------------------------------------------------------
@@ -461,9 +461,8 @@ struct columba_future *columba_row_delete_range(struct columba_client *client,
     if (!call_is_begun(future) || !call_arguments(future, given, &range, sizeof(range))) {
         return call_end(future);
     }
-    struct slice name = {0};
     struct message *message =
-        read_begin(future, range.table, slice_of(range.partition, range.partition_bytes), &name);
+        read_begin(future, range.table, slice_of(range.partition, range.partition_bytes));
     if (message != NULL &&
         (range.cursor != NULL || range.backwards || range.limit != 0 || range.column_count != 0)) {
         future_refuse(
@@ -476,7 +475,7 @@ struct columba_future *columba_row_delete_range(struct columba_client *client,
                                                    .from = read.from,
                                                    .to = read.to,
                                                    .consistency = read.consistency,
-                                                   .name = name}};
+                                                   .name = read.name}};
         call_when_timed(future, clear_timed);
     }
     return call_end(future);
@@ -493,7 +492,7 @@ struct columba_future *columba_row_get(struct columba_client *client,
     }
     struct slice key = slice_of(read.row, read.row_bytes);
     struct message *message =
-        read_begin(future, read.table, slice_of(read.partition, read.partition_bytes), NULL);
+        read_begin(future, read.table, slice_of(read.partition, read.partition_bytes));
     if (message != NULL &&
         bytes_check(future, "row's key", key.data, key.size, COLUMBA_ROW_KEY_MAX_BYTES) &&
         bound_take(future, key, false, &message->wide_read.from) &&
@@ -515,7 +514,7 @@ struct columba_future *columba_row_scan(struct columba_client *client,
         return call_end(future);
     }
     struct message *message =
-        read_begin(future, range.table, slice_of(range.partition, range.partition_bytes), NULL);
+        read_begin(future, range.table, slice_of(range.partition, range.partition_bytes));
     if (message != NULL && range_take(future, &range, &message->wide_read) &&
         names_take(future, range.columns, range.column_count, &message->wide_read.names)) {
         message->wide_read.backwards = range.backwards;

@@ -53,9 +53,10 @@ struct message_send {
 
 /* A register: a value of the application's own that changes by compare-and-set. */
 struct message_register_read {
-    struct id id; /* ID_REGISTER */
+    struct id id;      /* ID_REGISTER */
+    struct slice name; /* as of a REGISTER_CHANGE */
 };
-#define REGISTER_READ_FIELDS(F) F(NAMED, id)
+#define REGISTER_READ_FIELDS(F) F(NAMED, id) F(BYTES, name)
 
 struct message_register_change {
     struct id id;
@@ -103,10 +104,12 @@ struct message_wide_read {
     uint32_t limit;     /* 0: PAGE_MAX_ROWS */
     struct slice names; /* [sized]*: of columns that are wanted; empty: all */
     uint32_t consistency;
+    struct slice name; /* as of a REGISTER_CHANGE */
 };
 #define WIDE_READ_FIELDS(F)                                                                        \
     F(NAMED, partition)                                                                            \
-    F(BYTES, from) F(BYTES, to) F(BOOL, backwards) F(U32, limit) F(BYTES, names) F(U32, consistency)
+    F(BYTES, from)                                                                                 \
+    F(BYTES, to) F(BOOL, backwards) F(U32, limit) F(BYTES, names) F(U32, consistency) F(BYTES, name)
 
 /* Rows of a range are removed, as many as a page has. */
 struct message_wide_clear {

@@ -6,6 +6,7 @@
 
 /* A register says by an id whose it is: its name may not be longer than the user's. */
 #define ROSTER "mls roster "
+#define WELCOMES "mls welcomes"
 
 /* The first that the name begins with counts. */
 struct rule {
@@ -126,19 +127,24 @@ static bool conversation_of_register(struct slice name, struct id *out_conversat
 static bool conversation_of_row(struct slice name, struct slice row, struct id *out_conversation)
 {
     struct slice table = part_take(&name);
-    struct slice key = slice_equal(table, slice_of_text("mls welcomes")) ? row : name;
+    struct slice key = slice_equal(table, slice_of_text(WELCOMES)) ? row : name;
     return key.size >= ID_BYTES && id_from_slice(slice_of(key.data, ID_BYTES), out_conversation);
+}
+
+static bool is_named_truly(const struct sharing_place *place)
+{
+    if (sharing_of_name(place->name) != SHARED_WITH_ALL) {
+        return false;
+    }
+    struct id named = sharing_id(place->kind, place->name);
+    id_keyspace_set(&named, id_keyspace(&place->id));
+    return id_equal(&named, &place->id);
 }
 
 enum sharing_writers sharing_writers_of(const struct sharing_place *place,
                                         struct id *out_conversation)
 {
-    if (sharing_of_name(place->name) != SHARED_WITH_ALL) {
-        return WRITERS_NONE;
-    }
-    struct id named = sharing_id(place->kind, place->name);
-    id_keyspace_set(&named, id_keyspace(&place->id));
-    if (!id_equal(&named, &place->id)) {
+    if (!is_named_truly(place)) {
         return WRITERS_NONE;
     }
     bool is_register = place->kind == ID_REGISTER;
@@ -151,4 +157,23 @@ enum sharing_writers sharing_writers_of(const struct sharing_place *place,
     }
     id_keyspace_set(out_conversation, id_keyspace(&place->id));
     return WRITERS_MEMBERS;
+}
+
+enum sharing_readers sharing_readers_of(const struct sharing_place *place, const struct id *user,
+                                        struct id *out_conversation)
+{
+    struct slice rest = place->name;
+    if (is_named_truly(place) && slice_equal(part_take(&rest), slice_of_text(WELCOMES))) {
+        const struct id owner = id_of_name_beside(&place->id, ID_USER, part_take(&rest));
+        return id_equal(&owner, user) ? READERS_THIS_USER : READERS_NOT_THIS_USER;
+    }
+    switch (sharing_writers_of(place, out_conversation)) {
+    case WRITERS_MEMBERS:
+        return READERS_MEMBERS;
+    case WRITERS_CLAIMANTS:
+        return READERS_THIS_USER;
+    case WRITERS_NONE:
+        break;
+    }
+    return READERS_NOT_THIS_USER;
 }

@@ -3,8 +3,8 @@
  * node knows these by an id only, so the id says it, in its last two bits:
  *
  *   SHARED_WITH_NOBODY    services have them
- *   SHARED_WITH_ALL       every user reads them; who writes shows the name, which says who may
- *                         (sharing_writers_of)
+ *   SHARED_WITH_ALL       who reads or writes shows the name, which says who may
+ *                         (sharing_readers_of, sharing_writers_of)
  *   SHARED_BY_OWNER       every user reads them; whose they are, writes them: the first 12 bytes
  * are those of the user's id, two of them the keyspace's
  *
@@ -26,8 +26,8 @@ struct id sharing_id(enum id_kind kind, struct slice name);
  * 32 bytes). Users have no other way to it. */
 struct id sharing_token_id(const uint8_t *key);
 
-bool sharing_may_read(const struct id *id);
 /* As far as the id tells. */
+bool sharing_may_read(const struct id *id);
 bool sharing_may_write(const struct id *id, const struct id *user);
 
 /*
@@ -44,13 +44,20 @@ enum sharing_writers { WRITERS_NONE, WRITERS_CLAIMANTS, WRITERS_MEMBERS };
 struct sharing_place {
     enum id_kind kind;
     struct id id;
-    struct slice name; /* as the writer says */
+    struct slice name; /* as the one who asks says */
     struct slice row;  /* its key; empty: a register, or a range of rows */
 };
 
 bool sharing_needs_name(const struct id *id);
 /* NONE too, if the id is not the name's. The conversation, of MEMBERS, is in the id's keyspace. */
 enum sharing_writers sharing_writers_of(const struct sharing_place *place,
+                                        struct id *out_conversation);
+
+/* Who reads it: those who write it, and those who were members before. But the welcomes of a device
+ * are its user's to read: they would tell others with whom that user talks. */
+enum sharing_readers { READERS_NOT_THIS_USER, READERS_THIS_USER, READERS_MEMBERS };
+
+enum sharing_readers sharing_readers_of(const struct sharing_place *place, const struct id *user,
                                         struct id *out_conversation);
 
 #endif

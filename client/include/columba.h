@@ -605,7 +605,8 @@ COLUMBA_API struct columba_future *columba_conversation_set(
     const struct columba_call *call);
 
 /* The name of the direct conversation of two users, which is the same whoever asks: columba_send
- * with `to_user` makes it. False, and nothing written: one of them is no name, or both are one. */
+ * with `to_user` makes it. To all other users it is an UNKNOWN_CONVERSATION. False, and nothing
+ * written: one of them is no name, or both are one. */
 COLUMBA_API bool columba_direct_name(const char *user, const char *other,
                                      char out_name[COLUMBA_NAME_MAX_BYTES + 1]);
 

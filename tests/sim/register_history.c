@@ -22,7 +22,8 @@ struct message register_question_ask(const struct register_history *history,
 {
     question->told = history->told;
     if (question->change == 0) {
-        return (struct message){.type = MESSAGE_REGISTER_READ, .register_read = {question->id}};
+        return (struct message){.type = MESSAGE_REGISTER_READ,
+                                .register_read = {.id = question->id}};
     }
     return (struct message){
         .type = MESSAGE_REGISTER_CHANGE,

@@ -5,6 +5,7 @@
 #include "proto/act.h"
 #include "proto/change.h"
 #include "proto/content.h"
+#include "proto/sharing.h"
 #include "tests/unit/stage_world.h"
 
 static void speak_as(const char *name)
@@ -150,6 +151,129 @@ static void only_a_column_has_a_key(void **state)
     }
 }
 
+/* ---- who talks with whom ---- */
+
+/* The table's name, a zero byte, and the partition's key. */
+static struct message rows_read(const char *table, struct slice key, uint8_t name[64])
+{
+    const size_t head = strlen(table) + 1;
+    memcpy(name, table, head);
+    memcpy(name + head, key.data, key.size);
+    const struct slice shown = slice_of(name, head + key.size);
+    return (struct message){.type = MESSAGE_WIDE_READ,
+                            .wide_read = {.partition = sharing_id(ID_WIDE, shown), .name = shown}};
+}
+
+static struct message epoch_read(const struct id *conversation, char name[64])
+{
+    char id[ID_TEXT_BYTES];
+    id_to_text(conversation, id);
+    snprintf(name, 64, "mls epoch %s 0", id);
+    const struct slice shown = slice_of_text(name);
+    return (struct message){.type = MESSAGE_REGISTER_READ,
+                            .register_read = {.id = sharing_id(ID_REGISTER, shown), .name = shown}};
+}
+
+static void is_told(const char *user, struct message request, const char *answer)
+{
+    speak_as(user);
+    stage_ask(stage, 1, &request);
+    if (times_said(answer) != 1) {
+        fail_msg("%s is not told %s:\n%s", user, answer, said + heard_bytes);
+    }
+}
+
+static void a_group_is_read_by_those_who_are_members_or_were(void **state)
+{
+    (void)state;
+    char name[64];
+    uint8_t table[64];
+    struct message epoch = epoch_read(&club, name);
+    struct message changes = rows_read("mls changes", slice_of(club.bytes, ID_BYTES), table);
+    act_ask(0, "ann", ACT_ADD, "ben", 0);
+    act_ask(0, "ann", ACT_REMOVE, "ben", 0);
+    static const char *const readers[] = {"ann", "ben", ""};
+    for (unsigned i = 0; i < sizeof readers / sizeof *readers; i++) {
+        is_told(readers[i], epoch, "client: REGISTER_STATE");
+        is_told(readers[i], changes, "client: WIDE_PAGE");
+    }
+    is_told("eve", epoch, "client: STATUS NOT_A_MEMBER");
+    is_told("eve", changes, "client: STATUS NOT_A_MEMBER");
+    epoch.register_read.name = slice_of_text("mls claims eve");
+    changes.wide_read.name = slice_of(NULL, 0);
+    is_told("eve", epoch, "client: STATUS FORBIDDEN");
+    is_told("eve", changes, "client: STATUS FORBIDDEN");
+}
+
+static void the_welcomes_of_a_device_are_read_by_its_user(void **state)
+{
+    (void)state;
+    uint8_t anns[64], eves[64];
+    struct message read = rows_read("mls welcomes", slice_of("ann\0phone", 9), anns);
+    is_told("ann", read, "client: WIDE_PAGE");
+    is_told("eve", read, "client: STATUS FORBIDDEN");
+    read.wide_read.name = rows_read("mls welcomes", slice_of("eve\0phone", 9), eves).wide_read.name;
+    is_told("eve", read, "client: STATUS FORBIDDEN");
+}
+
+/* Twice: the second time the node knows the members. */
+static void eve_finds_none(const char *name)
+{
+    const struct id pair = id_of_name(ID_CONVERSATION, slice_of_text(name));
+    const struct slice by = slice_of_text("eve");
+    const struct id eve = id_of_name(ID_USER, by), id = stage_message_id(stage, &eve);
+    const struct content content = {
+        .type = CONTENT_TYPE_TEXT, .created_at_ms = stage_unix_ms(stage), .sender = by, .body = by};
+    const struct message_member member = {.name = by};
+    const struct message_delivered_mark mark = {.conversation = pair, .up_to = id};
+    uint8_t bytes[64], table[64];
+    char epoch[64];
+    content_encode(&content, bytes);
+    const struct message requests[] = {
+        {.type = MESSAGE_SEND,
+         .send = {.conversation = pair, .message = id, .content = {bytes, content_size(&content)}}},
+        {.type = MESSAGE_CHANGE,
+         .change =
+             {.conversation = pair, .message = id, .change = id, .kind = CHANGE_PIN, .actor = by}},
+        {.type = MESSAGE_MEMBERS_CHANGE,
+         .members_change = {.conversation = pair,
+                            .by = by,
+                            .kind = ACT_ADD,
+                            .members = &member,
+                            .member_count = 1}},
+        {.type = MESSAGE_CONVERSATION_SET,
+         .conversation_set = {.conversation = pair, .by = by, .sets_title = true}},
+        {.type = MESSAGE_CONVERSATION_GET, .conversation_get = {.conversation = pair}},
+        {.type = MESSAGE_MEMBERS_READ, .members_read = {.conversation = pair}},
+        {.type = MESSAGE_HISTORY_READ, .history_read = {.conversation = pair}},
+        {.type = MESSAGE_MARK_READ, .mark_read = {.user = eve, .conversation = pair, .up_to = id}},
+        {.type = MESSAGE_MARK_DELIVERED,
+         .mark_delivered = {.user = eve, .marks = &mark, .mark_count = 1}},
+        {.type = MESSAGE_INBOX_SET,
+         .inbox_set = {.user = eve, .conversation = pair, .choices = INBOX_CHOICE_PINNED}},
+        {.type = MESSAGE_TYPING, .typing = {.conversation = pair, .from = by}},
+        epoch_read(&pair, epoch),
+        rows_read("mls changes", slice_of(pair.bytes, ID_BYTES), table),
+    };
+    for (unsigned i = 0; i < 2 * sizeof requests / sizeof *requests; i++) {
+        is_told("eve", requests[i / 2], "client: STATUS UNKNOWN_CONVERSATION\n");
+    }
+}
+
+static void to_others_a_direct_conversation_is_none(void **state)
+{
+    (void)state;
+    const struct message_member ben = {.name = slice_of_text("ben")};
+    const struct message create = {.type = MESSAGE_CONVERSATION_CREATE,
+                                   .conversation_create = {.name = slice_of_text("direct:ann,ben"),
+                                                           .by = slice_of_text("ann"),
+                                                           .members = &ben,
+                                                           .member_count = 1}};
+    eve_finds_none("direct:ann,ben");
+    is_told("ann", create, "client: STATUS OK");
+    eve_finds_none("direct:ann,ben");
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, open_stage, close_stage)
@@ -159,6 +283,9 @@ int main(void)
         TEST(nobody_makes_his_own_what_one_replica_has_missed),
         TEST(nobody_acts_where_one_replica_has_missed_his_removal),
         TEST(only_a_column_has_a_key),
+        TEST(a_group_is_read_by_those_who_are_members_or_were),
+        TEST(the_welcomes_of_a_device_are_read_by_its_user),
+        TEST(to_others_a_direct_conversation_is_none),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

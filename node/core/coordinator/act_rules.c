@@ -122,7 +122,9 @@ struct act_verdict act_judge(const struct act *act)
 {
     /* First: every other verdict tells who is in the conversation, and with which role. */
     if (act->by.size > 0 && !act->actor_was.is_in && !repeats_leaving(act)) {
-        return verdict(ERR_NOT_A_MEMBER, "who does it is not in the conversation", NULL);
+        return act->is_pair /* as in admission.h */
+                   ? verdict(ERR_UNKNOWN_CONVERSATION, NULL, NULL)
+                   : verdict(ERR_NOT_A_MEMBER, "who does it is not in the conversation", NULL);
     }
     struct act_verdict found = subjects_judge(act);
     if (found.error != COLUMBA_OK || !found.changes) {

@@ -7,6 +7,7 @@
 #include "node/core/coordinator/members.h"
 #include "node/core/coordinator/read.h"
 #include "node/core/state.h"
+#include "proto/pair.h"
 
 /* Admissions that are looked at before another one reads the members. */
 #define LOOKED_AT_MAX 16u
@@ -27,6 +28,9 @@ static void admission_end(struct core *core, struct op *op, enum columba_error e
     COLUMBA_ASSERT(list_is_empty(&admission->loading) && list_is_empty(&admission->waiting));
     if (op->status.error == COLUMBA_OK) {
         op->status = (struct message_status){.error = error};
+    }
+    if (op->status.error == ERR_NOT_A_MEMBER && admission->is_pair) {
+        op->status = (struct message_status){.error = ERR_UNKNOWN_CONVERSATION};
     }
     op->admission->next(core, op);
 }
@@ -174,6 +178,7 @@ static void admission_loaded(struct core *core, struct op *op)
     admission->membership_version = load->version;
     admission->only_admins_send = load->may_send == ADMINS_MAY;
     admission->has_blocked = load->has_blocked;
+    admission->is_pair = pair_is_named(load->name);
     admission->retention_s = members_retention(core, load);
     bool denies = !load->found || (!is_anybody(admission) && !needs_row(admission) && !is_in);
     if (denies && !admission->load_confirms) {
@@ -213,6 +218,7 @@ static bool admission_cached(struct core *core, struct op *op)
     admission->membership_version = members->version;
     admission->only_admins_send = members->only_admins_send;
     admission->has_blocked = members->has_blocked;
+    admission->is_pair = members->is_pair;
     admission->retention_s = members->retention_s;
     if (admission->wants == ADMIT_SENDING && members->is_channel &&
         members_saw_sender(members, &admission->user)) {

@@ -3,6 +3,8 @@
  * read of the members. Below a quorum a replica that is behind may deny what a quorum knows, so a
  * denial is confirmed at the keyspace's level.
  *
+ * The name of a direct conversation says who talks: to all others it is one that does not exist.
+ *
  * When a message has come to a thousand members, each of them marks it as delivered: who finds that
  * the members are being read for another one waits for that.
  */
@@ -36,6 +38,7 @@ struct admission {
 
     op_next *next;
     uint8_t wants;        /* enum admission_wants */
+    bool is_pair;         /* proto/pair.h */
     bool load_confirms;   /* the conversation is read at the keyspace's level: a denial counts */
     bool member_confirms; /* the same, of a channel's member */
     struct list loading;  /* in core.admissions, while the members are read for the first time */

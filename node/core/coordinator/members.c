@@ -11,6 +11,7 @@
 #include "node/core/coordinator/reading.h"
 #include "node/core/state.h"
 #include "proto/content.h"
+#include "proto/pair.h"
 
 /* Most conversations have no more members; and the row alone tells of a channel. */
 #define FIRST_PAGE_ROWS 100u
@@ -220,6 +221,7 @@ static void load_finish(struct core *core, struct op *op)
         if (members != NULL) {
             members->only_admins_send = load->may_send == ADMINS_MAY;
             members->has_blocked = load->has_blocked;
+            members->is_pair = pair_is_named(load->name);
             members->retention_s = members_retention(core, load);
             members->channel_since = load->channel_since;
         }

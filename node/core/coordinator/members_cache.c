@@ -107,6 +107,7 @@ struct members *members_cache_put(struct members_cache *cache, const struct id *
     entry->is_channel = is_channel;
     entry->only_admins_send = false;
     entry->has_blocked = false;
+    entry->is_pair = false;
     entry->retention_s = 0;
     entry->channel_since = 0;
     entry->count = count;

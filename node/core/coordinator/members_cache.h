@@ -24,6 +24,7 @@ struct members {
     bool is_channel; /* more members than are fanned out to; `users` is then empty */
     bool only_admins_send;
     bool has_blocked;
+    bool is_pair;           /* proto/pair.h */
     uint64_t channel_since; /* … by this act, so that they follow it; 0: by their number alone */
     uint32_t retention_s;   /* of what is sent; 0: for ever */
     uint32_t count;

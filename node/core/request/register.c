@@ -17,6 +17,17 @@ static bool is_for_nodes(const struct event *event, const struct id *id)
     return id_equal(id, &document) && event->request.connection != CONNECTION_OWN;
 }
 
+static void wish_admitted(struct core *core, struct op *op)
+{
+    const struct register_wish *wish = op->request;
+    COLUMBA_ASSERT(wish->change.value.size <= REGISTER_VALUE_MAX_BYTES);
+    if (op->status.error != COLUMBA_OK) {
+        op_finish(core, op);
+        return;
+    }
+    register_ask(core, op, &wish->change.id);
+}
+
 void request_register_read(struct core *core, const struct event *event)
 {
     const struct message_register_read *request = &event->request.message->register_read;
@@ -25,21 +36,15 @@ void request_register_read(struct core *core, const struct event *event)
         return;
     }
     struct op *op = request_begin(core, event, 0, sizeof(struct register_wish));
-    if (op != NULL) {
-        ((struct register_wish *)op->request)->is_read = true;
-        register_ask(core, op, &request->id);
-    }
-}
-
-static void change_admitted(struct core *core, struct op *op)
-{
-    const struct register_wish *wish = op->request;
-    COLUMBA_ASSERT(!wish->is_read && wish->change.value.size <= REGISTER_VALUE_MAX_BYTES);
-    if (op->status.error != COLUMBA_OK) {
-        op_finish(core, op);
+    if (op == NULL) {
         return;
     }
-    register_ask(core, op, &wish->change.id);
+    struct register_wish *wish = op->request;
+    wish->is_read = true;
+    wish->change = (struct message_register_change){.id = request->id};
+    const struct sharing_place place = {
+        .kind = ID_REGISTER, .id = request->id, .name = request->name};
+    shared_read_admit(core, op, event, &place, wish_admitted);
 }
 
 void request_register_change(struct core *core, const struct event *event)
@@ -74,5 +79,5 @@ void request_register_change(struct core *core, const struct event *event)
     }
     const struct sharing_place place = {
         .kind = ID_REGISTER, .id = request->id, .name = request->name};
-    shared_write_admit(core, op, event, &place, change_admitted);
+    shared_write_admit(core, op, event, &place, wish_admitted);
 }

@@ -31,3 +31,25 @@ void shared_write_admit(struct core *core, struct op *op, const struct event *ev
         break;
     }
 }
+
+void shared_read_admit(struct core *core, struct op *op, const struct event *event,
+                       const struct sharing_place *place, op_next *next)
+{
+    COLUMBA_ASSERT(place->kind == ID_REGISTER || place->kind == ID_WIDE);
+    const struct id *user = &event->request.user;
+    struct id conversation;
+    const bool is_judged = id_is_zero(user) || !sharing_needs_name(&place->id);
+    switch (is_judged ? READERS_THIS_USER : sharing_readers_of(place, user, &conversation)) {
+    case READERS_MEMBERS:
+        admission_begin(core, op, &conversation, user, ADMIT_MARKING, next);
+        break;
+    case READERS_THIS_USER:
+        next(core, op);
+        break;
+    case READERS_NOT_THIS_USER:
+        op_refuse(core, op, ERR_FORBIDDEN,
+                  "what belongs to an encrypted conversation is read by its members, and a "
+                  "device's welcomes by its user");
+        break;
+    }
+}

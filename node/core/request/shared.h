@@ -1,5 +1,5 @@
 /*
- * Writes of users to the registers and rows of encrypted groups (proto/sharing.h): by the
+ * What users ask of the registers and rows of encrypted groups (proto/sharing.h): these are for the
  * conversation's members alone.
  */
 #ifndef COLUMBA_NODE_CORE_REQUEST_SHARED_H
@@ -12,5 +12,8 @@
  * is refused here (FORBIDDEN, RATE_LIMITED), and the operation is over. */
 void shared_write_admit(struct core *core, struct op *op, const struct event *event,
                         const struct sharing_place *place, op_next *next);
+/* The same. Who has left still reads: what was sent before may need commits of before. */
+void shared_read_admit(struct core *core, struct op *op, const struct event *event,
+                       const struct sharing_place *place, op_next *next);
 
 #endif

@@ -13,6 +13,7 @@
 #include "node/core/machine/clock.h"
 #include "node/core/request/begin.h"
 #include "node/core/request/page.h"
+#include "node/core/request/shared.h"
 #include "node/core/request/table.h"
 #include "node/core/state.h"
 #include "node/store/key.h"
@@ -123,6 +124,11 @@ static void wide_look(struct core *core, struct op *op)
                wide_read_done);
 }
 
+static void reader_admitted(struct core *core, struct op *op)
+{
+    (op->status.error == COLUMBA_OK ? wide_look : op_finish)(core, op);
+}
+
 static const char *reading_problem(const struct message_wide_read *request)
 {
     const char *problem = wide_range_problem(request->from, request->to);
@@ -145,6 +151,7 @@ void request_wide_read(struct core *core, const struct event *event)
     }
     struct wide_reading *reading = op->request;
     reading->asked = *request;
+    reading->asked.name = slice_of(NULL, 0); /* it goes with this step */
     reading->limit = page_limit(request->limit, PAGE_MAX_ROWS);
     if (!op_keep(op, request->from, &reading->asked.from) ||
         !op_keep(op, request->to, &reading->asked.to) ||
@@ -152,5 +159,7 @@ void request_wide_read(struct core *core, const struct event *event)
         op_refuse(core, op, ERR_NO_MEMORY, NULL);
         return;
     }
-    wide_look(core, op);
+    const struct sharing_place place = {
+        .kind = ID_WIDE, .id = request->partition, .name = request->name};
+    shared_read_admit(core, op, event, &place, reader_admitted);
 }
