@@ -172,8 +172,9 @@ void audit_refusal(struct node *node, const struct stream *stream, const char *a
                    enum columba_error error, const char *text)
 {
     uint64_t left_out;
-    if (node->audit.file < 0 ||
-        !log_limit_allows(&node->audit.refusals, node_now_ms(node), &left_out)) {
+    const bool is_stranger = passport_flaw(node, stream, ROLE_CLIENT) != NULL;
+    struct log_limit *limit = is_stranger ? &node->audit.strangers : &node->audit.refusals;
+    if (node->audit.file < 0 || !log_limit_allows(limit, node_now_ms(node), &left_out)) {
         return;
     }
     json_t *line = line_begin(node, stream, act);

@@ -12,7 +12,8 @@
  *   { …, "previous": "64 hex"}                        in each: audit_chain.h
  *
  * Neither what people write nor keys are in it, and no command that only asks. Whoever can reach
- * the port can be refused as often as he likes: of that the log takes as much as log_limit.h says.
+ * the port can be refused as often as he likes: of that the log takes as much as log_limit.h says,
+ * and as much again of those who are let in, so that no stranger hides what they try.
  * The file is begun anew when it was renamed or removed, as logrotate does it.
  *
  * Belongs to the core thread: a line is one write, without a sync.
@@ -31,7 +32,8 @@ struct audit {
     int file; /* -1: none */
     struct audit_chain chain;
     bool knows_end; /* of the file: not at the start, nor behind a write that has failed */
-    struct log_limit refusals;
+    struct log_limit refusals;  /* of clients whose certificate is good */
+    struct log_limit strangers; /* of all others */
     struct log_limit failures;
 };
 

@@ -556,6 +556,17 @@ static void who_did_what_is_written_down(void **state)
     shell_client_close(&client);
     line_has(file, (const char *const[]){"\"who\":\"user\"", "\"act\":\"SEND\"",
                                          "\"error\":\"FORBIDDEN\"", NULL});
+    const struct identity expired =
+        trust_somebody(&signer, CERTIFICATE_USER, "eve", TRUST_ISSUED_MS + 1);
+    for (unsigned i = 0; i < LOG_LIMIT_LINES; i++) { /* strangers use up their own lines only */
+        assert_true(connect_as(&client, &expired));
+        assert_int_equal(greet(&client, ROLE_CLIENT, 0).status.error, ERR_UNTRUSTED);
+        shell_client_close(&client);
+    }
+    assert_int_equal(fseek(file, 0, SEEK_END), 0);
+    ask_as(CERTIFICATE_USER, "bob", &send, &client);
+    shell_client_close(&client);
+    line_has(file, (const char *const[]){"\"act\":\"SEND\"", NULL});
     fclose(file);
     assert_int_equal(rename(path, moved), 0);
     for (unsigned i = 0; i < 500 && access(path, F_OK) != 0; i++) {
