@@ -22,6 +22,7 @@
 #include "node/shell/path.h"
 #include "node/shell/tree.h"
 #include "node/store/data_format.h"
+#include "node/store/store_files.h"
 
 /* In the data directory: what the backup is made of. */
 #define SNAPSHOT "backup"
@@ -129,7 +130,7 @@ static void tables_remember(struct backup *backup)
     json_array_foreach(json_object_get(newest, "files"), i, file)
     {
         const char *name = json_string_value(json_object_get(file, "name"));
-        if (name != NULL && file_is_table(name) && is_of_same_store(backup, newest)) {
+        if (name != NULL && store_file_is_table(name) && is_of_same_store(backup, newest)) {
             json_object_set(backup->before, name, file);
         }
     }

@@ -13,7 +13,6 @@
 #include "node/shell/path.h"
 
 #define PART_BYTES (1u * MIB)
-#define TABLE_SUFFIX ".sst"
 #define SUFFIX ".json"
 
 static void hash_text(const uint8_t hash[FILE_HASH_BYTES], char out_text[FILE_HASH_TEXT_BYTES])
@@ -221,13 +220,6 @@ json_t *manifests_files(const json_t *manifests)
 }
 
 /* ---- files ---- */
-
-bool file_is_table(const char *name)
-{
-    size_t size = strlen(name);
-    return size > sizeof TABLE_SUFFIX - 1 &&
-           strcmp(name + size - (sizeof TABLE_SUFFIX - 1), TABLE_SUFFIX) == 0;
-}
 
 static bool part_copy(int copy, const uint8_t *bytes, size_t size)
 {

@@ -53,9 +53,6 @@ uint64_t manifest_number(const json_t *manifest, const char *key);
 /* What they name: {hash: bytes, …}. */
 json_t *manifests_files(const json_t *manifests);
 
-/* One of a store's files that never change. */
-bool file_is_table(const char *name);
-
 /* Hashes a file; with `copy` above -1 its bytes go there as well. `step` is told of every part and
  * may end it: ERR_CANCELLED. ERR_IO: errno. */
 typedef bool (*hash_step)(void *context, uint64_t bytes);

@@ -31,6 +31,7 @@
 #include "node/store/key.h"
 #include "node/store/row.h"
 #include "node/store/union.h"
+#include "node/store/store_files.h"
 #include "ring/document.h"
 #include "ring/factors.h"
 #include "ring/placement.h"
@@ -147,7 +148,7 @@ static enum columba_error file_place(struct restore *restore, const json_t *memb
     const char *name = json_string_value(json_object_get(file, "name"));
     const char *hash = file_locate(member, file, from);
     path_print(to, "%s/%s", store, name);
-    if (file_is_table(name)) {
+    if (store_file_is_table(name)) {
         return symlink(from, to) == 0 ? file_compare(restore, from, hash, -1)
                                       : io_fail(restore, "make", to);
     }

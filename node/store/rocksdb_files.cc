@@ -48,12 +48,12 @@ uint8_t *bytes_from(char *text)
     return reinterpret_cast<uint8_t *>(text);
 }
 
-/* Logs and manifests. Never direct. */
+/* Logs and manifests; tables where a snapshot cannot link them. Never direct. */
 class SequentialReader : public FSSequentialFile
 {
   public:
-    SequentialReader(unique_ptr<FSSequentialFile> file, const file_cipher &cipher)
-        : file_(std::move(file)), cipher_(cipher)
+    SequentialReader(unique_ptr<FSSequentialFile> file, const file_cipher &cipher, bool is_table)
+        : file_(std::move(file)), cipher_(cipher), is_table_(is_table)
     {
     }
 
@@ -64,10 +64,7 @@ class SequentialReader : public FSSequentialFile
         size = cipher_.header.kind == FILE_EMPTY ? 0 : size;
         IOStatus status = file_->Read(size, options, result, scratch, debug);
         if (status.ok()) {
-            file_cipher_decrypt_log(&cipher_, offset_, slice_from(*result), bytes_from(scratch));
-            if (offset_ % LOG_BLOCK_BYTES == 0) {
-                log_block_disarm(bytes_from(scratch), result->size());
-            }
+            Decrypt(slice_from(*result), bytes_from(scratch));
             *result = Slice(scratch, result->size());
             offset_ += result->size();
         }
@@ -81,8 +78,21 @@ class SequentialReader : public FSSequentialFile
     }
 
   private:
+    void Decrypt(struct slice stored, uint8_t *out_bytes) const
+    {
+        if (is_table_) {
+            file_cipher_decrypt(&cipher_, offset_, stored, out_bytes);
+            return;
+        }
+        file_cipher_decrypt_log(&cipher_, offset_, stored, out_bytes);
+        if (offset_ % LOG_BLOCK_BYTES == 0) {
+            log_block_disarm(out_bytes, stored.size);
+        }
+    }
+
     unique_ptr<FSSequentialFile> file_;
     const file_cipher cipher_;
+    const bool is_table_;
     uint64_t offset_ = 0;
 };
 
@@ -249,7 +259,8 @@ class Files : public FileSystemWrapper
         status = status.ok() ? CipherOpen(path, &cipher) : status;
         if (status.ok() && store_file_holds_rows(path.c_str())) {
             status = (*file)->Skip(file_cipher_offset(&cipher));
-            *file = std::make_unique<SequentialReader>(std::move(*file), cipher);
+            *file = std::make_unique<SequentialReader>(std::move(*file), cipher,
+                                                       store_file_is_table(path.c_str()));
         }
         return status;
     }

@@ -12,11 +12,16 @@
 
 _Static_assert(FILE_CIPHER_TEXT_BYTES == ENGINE_TEXT_MAX_BYTES, "its words are handed on");
 
+bool store_file_is_table(const char *path)
+{
+    return fnmatch("*.sst", path, 0) == 0;
+}
+
 bool store_file_holds_rows(const char *path)
 {
     const char *slash = strrchr(path, '/');
     const char *name = slash == NULL ? path : slash + 1;
-    return fnmatch("*.sst", name, 0) == 0 || fnmatch("*.log", name, 0) == 0 ||
+    return store_file_is_table(name) || fnmatch("*.log", name, 0) == 0 ||
            fnmatch("MANIFEST-*", name, 0) == 0;
 }
 

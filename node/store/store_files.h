@@ -12,6 +12,8 @@
 #include "base/error.h"
 
 bool store_file_holds_rows(const char *path);
+/* One of those that never change. */
+bool store_file_is_table(const char *path);
 
 /* Each of them, until `visit` returns false. False: it did, or the folder cannot be read (errno).
  * A store that is open may have deleted a file by then. */

@@ -1,5 +1,7 @@
 /* A store under data keys: what its files show, which keys it asks for, and what is taken for
  * damage. */
+#include <errno.h>
+#include <fcntl.h>
 #include <sodium.h>
 #include <sys/stat.h>
 
@@ -132,6 +134,30 @@ static void no_file_of_a_store_or_its_snapshot_tells_of_a_row(void **state)
     must_have(opened_to_read(snapshot, READING_TO_CHECK), 2 * ROWS);
     files_look();
     assert_int_equal(telling, 0);
+}
+
+/* In front of the C library's: as where snapshots lie on another file system. */
+static bool is_without_links;
+
+__attribute__((visibility("default"))) int link(const char *from, const char *to)
+{
+    errno = EXDEV;
+    return is_without_links ? -1 : linkat(AT_FDCWD, from, AT_FDCWD, to, 0);
+}
+
+static void tables_that_cannot_be_linked_are_copied_as_they_are(void **state)
+{
+    (void)state;
+    char snapshot[4096];
+    store_make(&old_key);
+    struct engine *engine = opened();
+    snprintf(snapshot, sizeof snapshot, "%s/snapshot", directory);
+    is_without_links = true;
+    enum columba_error error = engine->table->snapshot(engine, snapshot, text);
+    is_without_links = false;
+    assert_int_equal(error, COLUMBA_OK);
+    must_have(engine, 2 * ROWS);
+    must_have(opened_to_read(snapshot, READING_TO_CHECK), 2 * ROWS);
 }
 
 static void a_plain_store_comes_under_a_key_and_then_under_the_next(void **state)
@@ -316,6 +342,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(no_file_of_a_store_or_its_snapshot_tells_of_a_row),
+        TEST(tables_that_cannot_be_linked_are_copied_as_they_are),
         TEST(a_plain_store_comes_under_a_key_and_then_under_the_next),
         TEST(without_its_key_a_store_is_refused_and_left_alone),
         TEST(rot_is_damage_in_a_header_as_behind_it),
