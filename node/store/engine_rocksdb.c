@@ -487,7 +487,8 @@ enum columba_error engine_rocksdb_open(const struct engine_rocksdb_options *opti
 
 /* Small: what is read is read once. */
 #define READING_CACHE_BYTES (8u * MIB)
-#define READING_OPEN_FILES 256u
+/* A check runs beside the node's own store, and a restore reads several stores at once. */
+#define READING_OPEN_FILES 40u
 /* All of it is read, in order. */
 #define READING_AHEAD_BYTES (1u * MIB)
 

@@ -250,6 +250,8 @@ void rocksdb_setup_to_read(struct rocksdb_setup *setup, const char *directory,
 {
     rocksdb_options_set_use_direct_reads(setup->rows, reading == READING_TO_CHECK &&
                                                           direct_reads_work(directory));
+    /* Else each of 64 shards keeps a table open, however few may be. */
+    rocksdb_options_set_table_cache_numshardbits(setup->rows, 0);
     if (reading == READING_TO_SALVAGE) {
         rocksdb_env_destroy(setup->env);
         setup->env = rocksdb_files_env_create(setup->keys); /* also without keys: for its logs */
