@@ -58,6 +58,12 @@ static rocksdb_readoptions_t *read_options_create(enum engine_tier tier)
 {
     rocksdb_readoptions_t *options = rocksdb_readoptions_create();
     rocksdb_readoptions_set_background_purge_on_iterator_cleanup(options, 1);
+    /*
+     * No range is ever removed. Where RocksDB (before 8.7) looks out for them, it loses what goes
+     * wrong as a scan steps from one table of a level into the next: "not in memory" or damage. The
+     * scan then goes on without the rest of that level, and ends as if it had seen all.
+     */
+    rocksdb_readoptions_set_ignore_range_deletions(options, 1);
     if (tier == TIER_MEMORY) {
         rocksdb_readoptions_set_read_tier(options, READ_TIER_MEMORY);
     }

@@ -2,6 +2,7 @@
 #ifndef COLUMBA_TESTS_UNIT_DIRECTORY_H
 #define COLUMBA_TESTS_UNIT_DIRECTORY_H
 
+#include <dirent.h>
 #include <ftw.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -37,6 +38,21 @@ static inline void directory_destroy(char *path)
         abort();
     }
     free(path);
+}
+
+/* Of this process. */
+static inline size_t files_open(void)
+{
+    size_t count = 0;
+    DIR *all = opendir("/proc/self/fd");
+    if (all == NULL) {
+        abort();
+    }
+    while (readdir(all) != NULL) {
+        count++;
+    }
+    closedir(all);
+    return count;
 }
 
 #endif

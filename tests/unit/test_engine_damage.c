@@ -342,18 +342,6 @@ static void a_snapshot_is_a_store_that_can_be_checked(void **state)
     assert_int_equal(check(engine, &told).rows, 2 * ROWS);
 }
 
-static size_t files_open(void)
-{
-    size_t count = 0;
-    DIR *all = opendir("/proc/self/fd");
-    assert_non_null(all);
-    while (readdir(all) != NULL) {
-        count++;
-    }
-    closedir(all);
-    return count;
-}
-
 /* They are taken every few minutes, for as long as the node runs. */
 static void snapshots_leave_no_files_open(void **state)
 {

@@ -2,7 +2,6 @@
  * What a node answers to administrators: the shapes that node/shell/admin.h promises, and that what
  * they say is so. Only what a test can know is written here; members may be added.
  */
-#include <dirent.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -13,6 +12,7 @@
 
 #include <cmocka.h>
 
+#include "tests/unit/directory.h"
 #include "tests/unit/shell_cluster.h"
 
 #define TRIES_MAX 4000u /* of 5 ms */
@@ -249,18 +249,6 @@ static void of_a_cluster_that_is_well(void **state)
     snprintf(command, sizeof command, "getendpoints user n%0*d", NAME_MAX_BYTES - 1, 1);
     snprintf(answer, sizeof answer, "{'name': 'n%0*d'}", NAME_MAX_BYTES - 1, 1);
     assert_answers(&(struct expected){command, answer}, 1);
-}
-
-static size_t files_open(void)
-{
-    size_t count = 0;
-    DIR *all = opendir("/proc/self/fd");
-    assert_non_null(all);
-    while (readdir(all) != NULL) {
-        count++;
-    }
-    closedir(all);
-    return count;
 }
 
 /* Monitors ask every few seconds. The nodes' own connections come and go meanwhile. */
