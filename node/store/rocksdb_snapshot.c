@@ -12,6 +12,11 @@
 /* All of it in tables: a snapshot has no log that goes on in the store it was taken of. */
 #define FLUSH_ALWAYS 0u
 
+/* RocksDB reads the beginning of each, though a snapshot needs none, and does not name the file. */
+#define KEPT_LOG_ADVICE                                                                            \
+    ". If the node tells of no other damage, it is in a log that is kept for backups: delete the " \
+    "files in store/archive. The next backup then has no journal"
+
 static enum columba_error checkpoint_make(rocksdb_t *database, const char *directory,
                                           char *out_text)
 {
@@ -24,8 +29,8 @@ static enum columba_error checkpoint_make(rocksdb_t *database, const char *direc
     rocksdb_checkpoint_object_destroy(checkpoint);
     enum columba_error error = rocksdb_status_take(errptr, said);
     if (error != COLUMBA_OK) {
-        snprintf(out_text, ENGINE_TEXT_MAX_BYTES, "cannot make the snapshot %.200s: %.250s",
-                 directory, said);
+        snprintf(out_text, ENGINE_TEXT_MAX_BYTES, "cannot make the snapshot %.160s: %.160s%s",
+                 directory, said, error == ERR_CORRUPT ? KEPT_LOG_ADVICE : "");
     }
     return error;
 }

@@ -16,6 +16,7 @@
 
 static char *directory;
 static const struct data_keys *engine_keys; /* that it is opened with */
+static uint64_t engine_log_kept_s;
 static char text[ENGINE_TEXT_MAX_BYTES];
 
 static inline int make_directory(void **state)
@@ -23,6 +24,7 @@ static inline int make_directory(void **state)
     (void)state;
     directory = directory_create();
     text[0] = '\0';
+    engine_log_kept_s = 0;
     return 0;
 }
 
@@ -39,6 +41,7 @@ static inline enum columba_error open_engine(struct engine **out_engine)
                                                    .keys = engine_keys,
                                                    .memtable_bytes = 1 * MIB,
                                                    .block_cache_bytes = 1 * MIB,
+                                                   .log_kept_s = engine_log_kept_s,
                                                    .background_threads = 1,
                                                    .open_files_max = 100};
     return engine_rocksdb_open(&options, out_engine, text);
@@ -53,16 +56,23 @@ static inline struct engine *opened(void)
     return engine;
 }
 
-/* The last one of that pattern. */
-static inline const char *path_of(const char *pattern)
+/* Of those with that pattern, from 0; the last one if there are fewer. */
+static inline const char *path_at(const char *pattern, size_t number)
 {
     static char path[4096];
     glob_t found;
     snprintf(path, sizeof path, "%s/%s", directory, pattern);
     assert_int_equal(glob(path, 0, NULL, &found), 0);
-    snprintf(path, sizeof path, "%s", found.gl_pathv[found.gl_pathc - 1]);
+    number = number < found.gl_pathc ? number : found.gl_pathc - 1;
+    snprintf(path, sizeof path, "%s", found.gl_pathv[number]);
     globfree(&found);
     return path;
+}
+
+/* The last one of that pattern. */
+static inline const char *path_of(const char *pattern)
+{
+    return path_at(pattern, SIZE_MAX);
 }
 
 static inline void bits_flip(const char *path, off_t at, int bits)

@@ -90,15 +90,9 @@ static void a_scan_that_leaves_memory_between_two_tables_says_so(void **state)
 static void damage_at_the_beginning_of_a_table_is_told_and_hides_no_other(void **state)
 {
     (void)state;
-    char pattern[4096];
-    glob_t tables;
     struct engine_damage damage;
     struct engine *engine = level_make(3);
-    snprintf(pattern, sizeof pattern, "%s/*.sst", directory);
-    assert_int_equal(glob(pattern, 0, NULL, &tables), 0);
-    assert_int_equal(tables.gl_pathc, 3);
-    bits_flip(tables.gl_pathv[1], 0, 1);
-    globfree(&tables);
+    bits_flip(path_at("*.sst", 1), 0, 1);
     assert_int_equal(arrivals_see(engine, TIER_ALL, false, 0, 3 * TABLE_ROWS).rows, 2 * TABLE_ROWS);
     engine->table->damage(engine, &damage);
     assert_int_equal(damage.count, 1);
@@ -122,6 +116,22 @@ static void a_check_keeps_few_tables_open(void **state)
     assert_int_equal(result.rows, TABLES * TABLE_ROWS);
     assert_int_equal(result.damaged, 0);
     assert_in_range(files_open() - before, 1, 40);
+    engine->table->close(engine);
+}
+
+static void a_rotten_log_that_is_only_kept_is_told_with_what_helps(void **state)
+{
+    (void)state;
+    char snapshot[4096];
+    snprintf(snapshot, sizeof snapshot, "%s/snapshot", directory);
+    engine_log_kept_s = 3600;
+    struct engine *engine = level_make(1);
+    const char *log = path_at("archive/*.log", 0);
+    bits_flip(log, 0, 1);
+    assert_int_equal(engine->table->snapshot(engine, snapshot, text), ERR_CORRUPT);
+    assert_non_null(strstr(text, "store/archive"));
+    assert_int_equal(unlink(log), 0);
+    assert_int_equal(engine->table->snapshot(engine, snapshot, text), COLUMBA_OK);
     engine->table->close(engine);
 }
 
@@ -219,6 +229,7 @@ int main(void)
         TEST(a_scan_that_leaves_memory_between_two_tables_says_so),
         TEST(damage_at_the_beginning_of_a_table_is_told_and_hides_no_other),
         TEST(a_check_keeps_few_tables_open),
+        TEST(a_rotten_log_that_is_only_kept_is_told_with_what_helps),
         TEST(every_scan_yields_what_the_engine_in_memory_does),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
