@@ -176,7 +176,7 @@
     X(NUMBER, conversations_cached_max, "limits.conversations_cached", "100000", 16, 10000000, "",  \
       "Conversations whose membership is kept in memory.")                                          \
     X(NUMBER, engine_open_files_max, "limits.engine_open_files", "512", 64, 1000000, "",            \
-      "Files the storage engine keeps open; a table holds about 64 MiB. Reading one that is closed costs its index first.") \
+      "Files the storage engine keeps open; a table holds up to 64 MiB. Reading one that is closed costs its index first.") \
     X(CHOICE, log_level, "log_level", "info", 0, 0, "debug|info|warning|error",                     \
       "The least severe messages that are logged.")                                                 \
     X(CHOICE, log_format, "log_format", "text", 0, 0, "text|json",                                  \

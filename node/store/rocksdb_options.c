@@ -14,8 +14,10 @@
 /* A page of 50 small rows lies in two or three blocks; larger blocks read more than is asked. */
 #define BLOCK_BYTES (16u * KIB)
 #define FILTER_BITS_PER_KEY 10.0
-#define LEVEL_BASE_BYTES (256u * MIB)
-#define TABLE_FILE_BYTES (64u * MIB)
+/* The first level holds what four flushes bring, and a table one at most: so a store with small
+ * memtables has the shape of a large one, and tests meet it. */
+#define LEVEL_BASE_MEMTABLES 4u
+#define TABLE_FILE_MAX_BYTES (64u * MIB)
 /* Tables are written out in steps, so that the last sync of a flush does not hold up the log's. */
 #define BYTES_PER_SYNC (1u * MIB)
 /* Short steps: what one step allows is written at once, and must not be a burst itself. */
@@ -91,8 +93,11 @@ static void space_set(rocksdb_options_t *space, const struct engine_rocksdb_opti
     rocksdb_block_based_options_destroy(table);
     rocksdb_options_set_compaction_style(space, rocksdb_level_compaction);
     rocksdb_options_set_level_compaction_dynamic_level_bytes(space, 1);
-    rocksdb_options_set_max_bytes_for_level_base(space, LEVEL_BASE_BYTES);
-    rocksdb_options_set_target_file_size_base(space, TABLE_FILE_BYTES);
+    rocksdb_options_set_max_bytes_for_level_base(space,
+                                                 LEVEL_BASE_MEMTABLES * options->memtable_bytes);
+    rocksdb_options_set_target_file_size_base(space, options->memtable_bytes < TABLE_FILE_MAX_BYTES
+                                                         ? options->memtable_bytes
+                                                         : TABLE_FILE_MAX_BYTES);
     /* Bodies are ciphertext: there is nothing to compress but what costs more than it saves. */
     rocksdb_options_set_compression(space, rocksdb_no_compression);
 }

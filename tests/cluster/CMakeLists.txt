@@ -28,6 +28,7 @@ if(NOT COLUMBA_SANITIZE)
     columba_cluster_test(stalled LABELS slow TIMEOUT 400) # nor is its memory a measure
 endif()
 columba_cluster_test(contacts)
+columba_cluster_test(grown LABELS heavy)
 columba_cluster_test(devices)
 columba_cluster_test(trust)
 columba_cluster_test(audit)
