@@ -534,7 +534,8 @@ bool file_text(struct device *device, struct task *task);
 /* What we have sealed ourselves, in the arena; it stays in the file. Empty: it is not there. Needs
  * no task. */
 struct slice file_own_text(struct device *device, const struct id *conversation,
-                           const struct id *message, struct slice sealed, struct arena *arena);
+                           const struct id *message, uint8_t kind, struct slice sealed,
+                           struct arena *arena);
 /* Whether the task's message was read here. */
 bool file_has_read(struct device *device, const struct task *task);
 /* Texts that were given out are the application's now. */

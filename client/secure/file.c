@@ -17,7 +17,7 @@
 #define SUITE MLS_SUITE_X25519_CHACHA20POLY1305_SHA256_ED25519
 /* "cmls" */
 #define APPLICATION_ID "1668115571"
-#define FORMAT 6
+#define FORMAT 7
 #define TEXT_OF(number) #number
 #define TEXT(number) TEXT_OF(number)
 /* 30 days, and some for clocks that are wrong. */
@@ -25,7 +25,7 @@
 /* Of a hash: by which a sealed text is known. */
 #define SEAL_BYTES 16u
 
-/* All that format 5 lacks: refusal.c */
+/* Since format 6: refusal.c */
 #define REFUSALS_TABLE                                                                             \
     "CREATE TABLE refusals (kind INTEGER NOT NULL, number INTEGER NOT NULL, mark BLOB NOT NULL,"   \
     " at_s INTEGER NOT NULL, PRIMARY KEY (kind, number), UNIQUE (kind, mark)) WITHOUT ROWID;"
@@ -60,9 +60,10 @@ static const char schema[] =
     "CREATE TABLE welcomed (epoch BLOB PRIMARY KEY) WITHOUT ROWID;"
     /* Of a message there are several: what was sent, edits, reactions. `seal` says which; `sender`
      * is the key of the device that wrote it, NULL: this one. `state`: 0 kept, 1 given to the
-     * application, 2 confirmed by it: then the body is gone. */
+     * application, 2 confirmed by it: then the body is gone. `kind`: TEXT_…; NULL: from before
+     * format 7, and not known. */
     "CREATE TABLE texts (conversation BLOB NOT NULL, message BLOB NOT NULL, seal BLOB NOT NULL,"
-    " body BLOB NOT NULL, sender BLOB, state INTEGER NOT NULL DEFAULT 0,"
+    " body BLOB NOT NULL, sender BLOB, state INTEGER NOT NULL DEFAULT 0, kind INTEGER,"
     " PRIMARY KEY (conversation, message, seal)) WITHOUT ROWID;"
     "CREATE INDEX texts_given ON texts (state) WHERE state = 1;"
     /* roster: as it was seen last; problem: with what the nodes showed since, NULL: none. */
@@ -167,6 +168,9 @@ static bool is_of_this_format(struct database *database)
 {
     if (number_of(database, "PRAGMA user_version") == 5) {
         database_do_once(database, REFUSALS_TABLE "PRAGMA user_version = 6");
+    }
+    if (number_of(database, "PRAGMA user_version") == 6) {
+        database_do_once(database, "ALTER TABLE texts ADD kind INTEGER; PRAGMA user_version = 7");
     }
     uint64_t format = number_of(database, "PRAGMA user_version");
     if (format > FORMAT) {
@@ -297,11 +301,11 @@ static void text_keep(struct device *device, const struct task *task, struct sli
 {
     uint8_t seal[SEAL_BYTES];
     database_do(&device->database,
-                "INSERT INTO texts (conversation, message, seal, body, sender, state)"
-                " VALUES (?1, ?2, ?3, ?4, ?5, length(?5) > 0) ON CONFLICT DO NOTHING",
+                "INSERT INTO texts (conversation, message, seal, body, sender, state, kind)"
+                " VALUES (?1, ?2, ?3, ?4, ?5, length(?5) > 0, ?6) ON CONFLICT DO NOTHING",
                 VALUES(of_id(&device->conversation),
                        of_bytes(slice_of(task->message.bytes, ID_BYTES)), seal_of(sealed, seal),
-                       of_bytes(body), of_bytes(sender)));
+                       of_bytes(body), of_bytes(sender), of_number(task->kind)));
 }
 
 /* A last resort stays. */
@@ -604,10 +608,12 @@ bool file_text(struct device *device, struct task *task)
     const struct value message = of_bytes(slice_of(task->message.bytes, ID_BYTES));
     const struct value sealed = seal_of(task->body, seal);
     database_begin(database, DATABASE_WRITE);
-    sqlite3_stmt *statement = database_ask(database,
-                                           "SELECT body, sender, state FROM texts WHERE"
-                                           " conversation = ?1 AND message = ?2 AND seal = ?3",
-                                           VALUES(conversation, message, sealed));
+    sqlite3_stmt *statement =
+        database_ask(database,
+                     "SELECT body, sender, state FROM texts WHERE"
+                     " conversation = ?1 AND message = ?2 AND seal = ?3"
+                     " AND ifnull(kind, ?4) = ?4",
+                     VALUES(conversation, message, sealed, of_number(task->kind)));
     if (database_row(database, statement)) {
         is_there = arena_copy(&device->arena, column_bytes(statement, 0), &task->body) == 0 &&
                    arena_copy(&device->arena, column_bytes(statement, 1), &device->sender) == 0;
@@ -625,17 +631,18 @@ bool file_text(struct device *device, struct task *task)
 }
 
 struct slice file_own_text(struct device *device, const struct id *conversation,
-                           const struct id *message, struct slice sealed, struct arena *arena)
+                           const struct id *message, uint8_t kind, struct slice sealed,
+                           struct arena *arena)
 {
     struct database *database = &device->database;
     struct slice text = slice_of(NULL, 0);
     uint8_t seal[SEAL_BYTES];
     database_begin(database, DATABASE_READ);
-    sqlite3_stmt *statement =
-        database_ask(database,
-                     "SELECT body FROM texts WHERE conversation = ?1 AND message = ?2 AND seal = ?3"
-                     " AND length(sender) = 0",
-                     VALUES(of_id(conversation), of_id(message), seal_of(sealed, seal)));
+    sqlite3_stmt *statement = database_ask(
+        database,
+        "SELECT body FROM texts WHERE conversation = ?1 AND message = ?2 AND seal = ?3"
+        " AND length(sender) = 0 AND ifnull(kind, ?4) = ?4",
+        VALUES(of_id(conversation), of_id(message), seal_of(sealed, seal), of_number(kind)));
     bool is_there = database_row(database, statement) &&
                     arena_copy(arena, column_bytes(statement, 0), &text) == 0;
     database_enough(statement);

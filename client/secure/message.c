@@ -225,9 +225,17 @@ static void unreadable(struct device *device, enum columba_error problem, const 
     task_finish(device);
 }
 
+/* What this device has written is kept without a key. */
+static bool sender_fits(struct device *device)
+{
+    const char *from = device_task(device)->from;
+    return device->sender.size == 0 ? strcmp(from, device->user) == 0
+                                    : known_had(device, slice_of_text(from), device->sender);
+}
+
 static void sender_looked(struct device *device)
 {
-    if (known_had(device, slice_of_text(device_task(device)->from), device->sender)) {
+    if (sender_fits(device)) {
         task_finish(device);
     } else {
         refusal_count_message(device, REFUSED_FORGERY);
@@ -242,8 +250,7 @@ static void text_judge(struct device *device)
     const struct task *task = device_task(device);
     if (task->was_taken) {
         unreadable(device, ERR_WRONG_KEY, "the application has had it before");
-    } else if (device->sender.size == 0 ||
-               known_had(device, slice_of_text(task->from), device->sender)) {
+    } else if (sender_fits(device)) {
         task_finish(device);
     } else {
         people_look(device, &task->from, 1, sender_looked);

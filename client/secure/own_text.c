@@ -7,13 +7,14 @@
 
 /* The content that was sealed as `sealed`, in the arena. Empty: the file has none. */
 static struct slice text_find(struct device *device, const struct id *conversation,
-                              const struct id *message, struct slice sealed, struct arena *arena)
+                              const struct id *message, uint8_t kind, struct slice sealed,
+                              struct arena *arena)
 {
     struct content content;
     struct slice text = slice_of(NULL, 0);
     if (content_decode(sealed, &content) == COLUMBA_OK && content.type == COLUMBA_TYPE_SECURE &&
         slice_equal(content.sender, slice_of_text(device->user))) {
-        text = file_own_text(device, conversation, message, content.body, arena);
+        text = file_own_text(device, conversation, message, kind, content.body, arena);
     }
     /* The nodes may show one of our reactions in its place. */
     return content_decode(text, &content) == COLUMBA_OK ? text : slice_of(NULL, 0);
@@ -25,7 +26,9 @@ bool secure_own_row(struct columba_secure *secure, const struct id *conversation
 {
     *out_row = *row;
     out_row->marks = slice_of(NULL, 0);
-    out_row->content = text_find(secure->device, conversation, &row->message, row->content, arena);
-    out_row->edited = text_find(secure->device, conversation, &row->message, row->edited, arena);
+    out_row->content =
+        text_find(secure->device, conversation, &row->message, TEXT_MESSAGE, row->content, arena);
+    out_row->edited =
+        text_find(secure->device, conversation, &row->message, TEXT_EDIT, row->edited, arena);
     return out_row->content.size > 0 && (row->edited.size == 0 || out_row->edited.size > 0);
 }

@@ -318,8 +318,10 @@ static void refusals_are_counted_once_and_kept_also_in_a_file_from_before(void *
     (void)state;
     struct refusals refusals;
     size_t message = say(ann, "before");
+    assert_string_equal(hear(bob, message), "before");
     database_begin(&bob->database, DATABASE_WRITE);
-    database_do_once(&bob->database, "DROP TABLE refusals; PRAGMA user_version = 5");
+    database_do_once(&bob->database,
+                     "DROP TABLE refusals; ALTER TABLE texts DROP kind; PRAGMA user_version = 5");
     assert_int_equal(database_end(&bob->database), COLUMBA_OK);
     bob = reopened(bob);
     assert_string_equal(hear(bob, message), "before");
@@ -411,6 +413,20 @@ static void nodes_pass_nothing_off_as_an_edit(void **state)
     size_t of_ann = amend(ann, TEXT_REACTION, message, "+1");
     assert_int_equal(hear_as(bob, of_ann, "bob")[0], '[');
     assert_string_equal(hear(bob, message), "yes");
+}
+
+/* Such a text is taken from the file, and not opened again. */
+static void a_text_that_is_kept_passes_for_nothing_else(void **state)
+{
+    (void)state;
+    size_t message = say(ann, "who pays?");
+    size_t reaction = amend(ann, TEXT_REACTION, message, "me");
+    assert_int_equal(hear_as(ann, reaction, "bob")[0], '[');
+    assert_string_equal(hear(ann, reaction), "me");
+    assert_string_equal(hear(bob, message), "who pays?");
+    sents[message].kind = TEXT_EDIT;
+    assert_int_equal(hear(ann, message)[0], '[');
+    assert_int_equal(hear(bob, message)[0], '[');
 }
 
 /* What the device makes of the nodes' word that a message's sender has deleted it. */
@@ -618,6 +634,7 @@ int main(void)
         TEST(edits_and_reactions_are_read_by_all),
         TEST(nobody_edits_what_another_one_sent),
         TEST(nodes_pass_nothing_off_as_an_edit),
+        TEST(a_text_that_is_kept_passes_for_nothing_else),
         TEST(a_device_forgets_what_its_sender_has_deleted_and_nothing_else),
         TEST(who_may_claim_no_more_adds_by_the_last_resort),
         TEST(a_broken_package_keeps_nobody_out),
