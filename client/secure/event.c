@@ -140,6 +140,21 @@ void event_count_refused(struct device *device, const struct columba_future *pag
 
 /* ---- opened ---- */
 
+/* The row of a change that was opened. Its message was not, and the nodes can put around that what
+ * they like: a reply, a medium, a time. False: no memory. */
+static bool row_strip(struct columba_future *page, struct message_history_row *row)
+{
+    struct content told;
+    if (content_decode(row->content, &told) != COLUMBA_OK) {
+        return true; /* nothing of it is shown */
+    }
+    const struct content bare = {.type = COLUMBA_TYPE_SECURE,
+                                 .created_at_ms = message_id_unix_ms(&row->message),
+                                 .sender = told.sender,
+                                 .lifetime_s = told.lifetime_s};
+    return call_content_put(page, &bare, &row->content);
+}
+
 /* The event as if nodes had the text in the clear, and the row as it is to be kept. */
 static bool text_open(struct columba_future *page, struct columba_session_event *event,
                       const struct message_history_row *row, struct slice content, uint8_t kind)
@@ -181,7 +196,8 @@ static bool reaction_open(struct columba_future *page, struct columba_session_ev
     struct id user = id_of_name(ID_USER, slice_of_text(event->by));
     struct columba_reaction *reaction = call_allocate(page, 1, sizeof(*reaction));
     struct columba_message *message = &event->message;
-    if (reaction == NULL) {
+    const struct message_history_row sent = as_sent(row);
+    if (reaction == NULL || !event_fill(page, event, &sent)) {
         return false;
     }
     *reaction = (struct columba_reaction){
@@ -216,7 +232,8 @@ bool event_open(struct columba_future *page, struct columba_session_event *event
         return session_row_set(page, event, task->is_proven ? ROW_OPENED : ROW_OF_NODES, NULL);
     }
     const struct slice text = slice_of(call_copy(page, task->body), task->body.size);
-    if (text.data == NULL || !session_row(page, event, &row)) {
+    if (text.data == NULL || !session_row(page, event, &row) ||
+        (task->kind != TEXT_MESSAGE && !row_strip(page, &row))) {
         return false;
     }
     bool is_open = task->kind == TEXT_REACTION ? reaction_open(page, event, &row, text)

@@ -278,6 +278,9 @@ bool post_put(struct columba_store *store, const struct id *conversation,
     bool is_sealed = post.is_sealed || is_opened;
     struct message_history_row older, merged = *row;
     if (row_decode(post.row, &store->scratch, &older)) {
+        if (older.is_deleted && !row->is_deleted) {
+            return false; /* if nobody has signed that, no text that is opened vouches for it */
+        }
         if (is_opened && !post.is_sealed) {
             older = row_distrust(&older, row, &store->scratch);
         }

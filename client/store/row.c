@@ -169,9 +169,6 @@ struct message_history_row row_distrust(const struct message_history_row *told,
                                         const struct message_history_row *opened,
                                         struct arena *arena)
 {
-    if (told->is_deleted) {
-        return *told;
-    }
     return (struct message_history_row){
         .message = told->message,
         .content = opened->content,

@@ -53,6 +53,8 @@ static void post_seal(struct sender *sender, struct post *post, struct message_h
         database_fail(&store->database, ERR_NO_MEMORY, error_text(ERR_NO_MEMORY));
         return;
     }
+    /* The conversation may have been a plain one when it was queued. */
+    post->is_sealed = post->is_sealed || conversation_encrypts(store, &post->conversation);
     bool is_ready = is_for_devices(store, post) /* it is sealed anew each time that it leaves */
                         ? send_time(desk, &id, row->content, &content)
                         : send_seal(desk, &post->conversation, &id, row->content, &content);

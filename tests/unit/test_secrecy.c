@@ -12,6 +12,15 @@ static uint64_t newest_number(void)
     return columba_list_message(alice.garden, 0)->number;
 }
 
+/* Among whatever else. */
+static void alice_comes_to_see(const char *text)
+{
+    for (unsigned turn = 0; strstr(shown(alice.garden), text) == NULL; turn++) {
+        assert_true(turn < 10000);
+        columba_dispatch(alice.client, 100);
+    }
+}
+
 /* ---- what leaves ---- */
 
 static void inbox_is_chosen_for(void)
@@ -88,6 +97,35 @@ static void a_plain_message_is_not_changed_once_the_conversation_is_encrypted(vo
     assert_false(was_heard("heron"));
 }
 
+static bool sends_are_refused(struct fake_node *whose, const struct message *request,
+                              struct message *answer)
+{
+    *answer = (struct message){.type = MESSAGE_STATUS, .status = {.error = ERR_NOT_ALLOWED}};
+    return request->type == MESSAGE_SEND || group_answer(whose, request, answer);
+}
+
+static void what_has_waited_is_encrypted_if_the_conversation_is_by_then(void **state)
+{
+    (void)state;
+    bob_says_plainly("hello");
+    alice_sees("hello|");
+    node->script = sends_are_refused;
+    const uint64_t own = alice_says("helo");
+    struct columba_store_status status = {.failed = 0};
+    for (unsigned turn = 0; status.failed == 0; turn++) {
+        assert_true(turn < 10000);
+        columba_dispatch(alice.client, 100);
+        columba_store_status_get(alice.store, &status);
+    }
+    node->script = group_answer;
+    bob_says("secret");
+    alice_comes_to_see("secret|");
+    assert_int_equal(columba_store_edit(alice.store, own, "heron", 5), COLUMBA_ERROR_OK);
+    alice_has_sent();
+    assert_false(was_heard("heron"));
+    assert_true(columba_list_message(alice.garden, 0)->message.is_encrypted);
+}
+
 static void a_reaction_to_what_could_not_be_read_is_encrypted(void **state)
 {
     (void)state;
@@ -152,12 +190,14 @@ static struct bytes node_swaps(const struct columba_id *message, struct bytes co
     return before;
 }
 
-static struct bytes forged(const char *text)
+static struct bytes forged(uint8_t type, const char *text)
 {
-    const struct content content = {.type = CONTENT_TYPE_TEXT,
+    const struct content content = {.type = type,
                                     .created_at_ms = 1,
                                     .sender = slice_of_text("bob"),
-                                    .body = slice_of_text(text)};
+                                    .body = slice_of_text(text),
+                                    .media_url = slice_of_text("https://eve.example/"),
+                                    .reply_to = message_id_make(1, 0, &(struct id){{1}})};
     const struct bytes bytes = {malloc(content_size(&content)), content_size(&content)};
     content_encode(&content, bytes.data);
     return bytes;
@@ -174,10 +214,7 @@ static void bob_reacts(const struct columba_id *message)
 static const struct columba_message *first_message_shown(void)
 {
     bob_says("end");
-    for (unsigned turn = 0; strstr(shown(alice.garden), "end|") == NULL; turn++) {
-        assert_true(turn < 10000);
-        columba_dispatch(alice.client, 100);
-    }
+    alice_comes_to_see("end|");
     return &columba_list_message(alice.garden, 1)->message;
 }
 
@@ -187,7 +224,7 @@ static void no_text_of_the_nodes_comes_in_with_a_true_reaction(void **state)
     const struct columba_id message = bob_says("pay ann");
     alice_sees("pay ann|");
     bob_reacts(&message);
-    free(node_swaps(&message, forged("pay eve")).data);
+    free(node_swaps(&message, forged(CONTENT_TYPE_TEXT, "pay eve")).data);
     assert_string_equal(first_message_shown()->body, "pay ann");
 }
 
@@ -195,7 +232,7 @@ static void a_true_reaction_does_not_vouch_for_what_the_nodes_showed_before(void
 {
     (void)state;
     const struct columba_id message = bob_says("pay ann");
-    const struct bytes sealed = node_swaps(&message, forged("pay eve"));
+    const struct bytes sealed = node_swaps(&message, forged(CONTENT_TYPE_TEXT, "pay eve"));
     alice_sees("pay eve|");
     alice_still_sees("pay eve|"); /* she has read the history too */
     assert_false(columba_list_message(alice.garden, 0)->message.is_encrypted);
@@ -204,6 +241,58 @@ static void a_true_reaction_does_not_vouch_for_what_the_nodes_showed_before(void
     const struct columba_message *first = first_message_shown();
     assert_string_equal(first->body, "");
     assert_int_equal(first->problem, COLUMBA_ERROR_WRONG_KEY);
+}
+
+static void the_nodes_do_not_say_what_a_true_edit_replies_to(void **state)
+{
+    (void)state;
+    const struct columba_message_edit edit = {
+        .conversation = "garden", .message = bob_says("yse"), .body = "yes", .body_bytes = 3};
+    ENDS(columba_secure_edit(bob.secure, &edit, NULL), OK);
+    free(node_swaps(&edit.message, forged(COLUMBA_TYPE_SECURE, "?")).data);
+    const struct columba_message *first = first_message_shown();
+    assert_string_equal(first->body, "yes");
+    assert_true(columba_id_is_zero(&first->envelope->reply_to));
+    assert_int_equal(first->created_at_ms, columba_message_id_unix_ms(&edit.message));
+}
+
+static void the_event_of_a_true_reaction_has_no_medium_of_the_nodes(void **state)
+{
+    (void)state;
+    const struct columba_id message = bob_says("look");
+    assert_string_equal(bob_hears(), "message look");
+    free(node_swaps(&message, forged(COLUMBA_TYPE_SECURE, "?")).data);
+    bob_reacts(&message);
+    while (page == NULL || columba_future_session(page)->count == 0) {
+        columba_future_destroy(page);
+        page = columba_session_next(bob.session, NULL);
+        assert_int_equal(columba_future_wait(page), COLUMBA_ERROR_OK);
+    }
+    const struct columba_message *heard = &columba_future_session(page)->events[0].message;
+    assert_string_equal(heard->reactions[0].text, "yes");
+    assert_string_equal(heard->media_url, "");
+    assert_true(columba_id_is_zero(&heard->envelope->reply_to));
+}
+
+static void node_says_deleted(const struct columba_id *message, const char *by)
+{
+    struct id id;
+    memcpy(id.bytes, message->bytes, ID_BYTES);
+    pthread_mutex_lock(&node->lock);
+    strcpy(((struct fake_row *)fake_row_of(node, &id))->deleted_sender, by);
+    pthread_mutex_unlock(&node->lock);
+}
+
+/* As one that is signed it would go to the archive, and take the text from other devices. */
+static void a_true_reaction_does_not_vouch_for_a_deletion(void **state)
+{
+    (void)state;
+    const struct columba_id message = bob_says("pay ann");
+    node_says_deleted(&message, "bob");
+    alice_sees("(gone)|");
+    node_says_deleted(&message, "");
+    bob_reacts(&message);
+    assert_false(first_message_shown()->is_encrypted);
 }
 
 /* ---- who reads ---- */
@@ -245,10 +334,14 @@ int main(void)
         TEST(a_draft_stays_on_the_device),
         TEST_LEAVING_PLAIN(a_draft_of_a_plain_conversation_is_for_all_devices),
         TEST_LEAVING_PLAIN(a_plain_message_is_not_changed_once_the_conversation_is_encrypted),
+        TEST_LEAVING_PLAIN(what_has_waited_is_encrypted_if_the_conversation_is_by_then),
         TEST_LEAVING_PLAIN(a_reaction_to_what_could_not_be_read_is_encrypted),
         TEST(a_client_with_the_keys_sends_nothing_plain_where_they_have_a_group),
         TEST(no_text_of_the_nodes_comes_in_with_a_true_reaction),
         TEST(a_true_reaction_does_not_vouch_for_what_the_nodes_showed_before),
+        TEST(the_nodes_do_not_say_what_a_true_edit_replies_to),
+        TEST(the_event_of_a_true_reaction_has_no_medium_of_the_nodes),
+        TEST(a_true_reaction_does_not_vouch_for_a_deletion),
         TEST(an_unlinked_device_is_out_of_groups_that_the_other_has_not_joined),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
