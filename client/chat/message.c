@@ -100,6 +100,18 @@ static const char *trouble_of(const struct columba_message *message)
     return message->problem != COLUMBA_ERROR_OK ? message->problem_text : NULL;
 }
 
+/* Under the lock the nodes' words must not look like a member's. In a line of its own, which no
+ * text pushes out of sight. NULL: there is nothing to warn of. */
+static char *warning_of(const struct talk *talk, const struct columba_message *message)
+{
+    char *text = NULL;
+    if (!talk->is_encrypted || message->is_encrypted || message->is_deleted) {
+        return NULL;
+    }
+    const char *url = message->media_url;
+    return asprintf(&text, "not encrypted%s%s", url[0] ? ": " : "", url) >= 0 ? text : NULL;
+}
+
 void chat_put_message(struct chat *chat, struct talk *talk,
                       const struct columba_stored_message *stored)
 {
@@ -108,6 +120,7 @@ void chat_put_message(struct chat *chat, struct talk *talk,
     char *reply = reply_text(talk, message);
     enum post_state state = state_of(stored);
     const char *trouble = trouble_of(message);
+    char *warning = warning_of(talk, message);
     const struct post post = {
         .id = place_of(stored),
         .number = stored->number,
@@ -116,8 +129,9 @@ void chat_put_message(struct chat *chat, struct talk *talk,
         .text_bytes = trouble ? 0 : message->body_bytes,
         .remark = state == POST_FAILED ? stored->failure_text
                   : trouble            ? trouble
+                  : warning            ? warning
                                        : message->media_url,
-        .is_remark_trouble = trouble != NULL || state == POST_FAILED,
+        .is_remark_trouble = trouble != NULL || warning != NULL || state == POST_FAILED,
         .reactions = reactions,
         .reply = reply,
         .at_ms = message->created_at_ms,
@@ -129,6 +143,7 @@ void chat_put_message(struct chat *chat, struct talk *talk,
     talk_put(talk, &post);
     free(reactions);
     free(reply);
+    free(warning);
 }
 
 /* Of a text, the part that begins shortly before a word, if that is further on. */

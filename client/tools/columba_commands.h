@@ -161,7 +161,7 @@ void command_time_text(uint64_t unix_ms, char *out_text);
 
 /* What has come, as `listen` prints it. False: it did not leave, and is not to be confirmed. */
 bool command_print_page(struct tool *tool, const struct columba_session_page *page,
-                        const char *user);
+                        const char *user, bool has_keys);
 
 /* Calls `each` for every member that `reader` may see (NULL: for all), page by page, until it
  * returns false. False: said. */

@@ -4,9 +4,9 @@
  *
  *   a line for each event as it comes, under --format json an object a line:
  *   {"event", "conversation", "conversation_id", "id", "sender", "ts_ms", "text", "own", "deleted",
- *   "by"}, and "media_url" and what envelope.h has where it is said; of a reaction "reaction", null
- *   if it was taken back; where there is no message, without the fields that are one's; of a gap
- *   also "conversations", the names of those where something came since
+ *   "encrypted", "by"}, and "media_url" and what envelope.h has where it is said; of a reaction
+ * "reaction", null if it was taken back; where there is no message, without the fields that are
+ * one's; of a gap also "conversations", the names of those where something came since
  *
  * `listen` goes on until it is interrupted; `sync` ends when everything that was there has come.
  */
@@ -107,6 +107,7 @@ static void message_json(json_t *object, const struct columba_message *message)
         command_add_body(object, message);
     }
     json_object_set_new(object, "deleted", json_boolean(message->is_deleted));
+    json_object_set_new(object, "encrypted", json_boolean(message->is_encrypted));
     if (message->media_url[0]) {
         json_object_set_new(object, "media_url", json_string(message->media_url));
     }
@@ -194,8 +195,13 @@ static void print_file(const struct columba_message *message)
     }
 }
 
-static void print_message(const struct columba_message *message)
+/* `has_keys`: who reads expects encrypted texts, and the nodes may have written any other. */
+static void print_message(const struct columba_message *message, bool has_keys)
 {
+    if (has_keys && !message->is_encrypted && message->problem == COLUMBA_ERROR_OK &&
+        !message->is_deleted) {
+        printf("[not encrypted] ");
+    }
     printable_put(stdout, message->from);
     printf(": ");
     if (message->problem != COLUMBA_ERROR_OK) {
@@ -266,7 +272,7 @@ static void print_devices(const struct columba_session_event *event)
 }
 
 /* A message as in `history`; of all else the kind comes first. */
-static void print_text(const struct columba_session_event *event)
+static void print_text(const struct columba_session_event *event, bool has_keys)
 {
     const struct columba_message *message = &event->message;
     char time[COMMAND_TIME_BYTES];
@@ -285,7 +291,7 @@ static void print_text(const struct columba_session_event *event)
         printf("] ");
     }
     if (has_message(event)) {
-        print_message(message);
+        print_message(message, has_keys);
     } else if (event->type == COLUMBA_SESSION_MARKER || event->type == COLUMBA_SESSION_HIDDEN) {
         columba_id_to_text(&message->id, id);
         printf("%s", id);
@@ -294,7 +300,7 @@ static void print_text(const struct columba_session_event *event)
 }
 
 bool command_print_page(struct tool *tool, const struct columba_session_page *page,
-                        const char *user)
+                        const char *user, bool has_keys)
 {
     for (size_t i = 0; i < page->count; i++) {
         const struct columba_session_event *event = &page->events[i];
@@ -309,7 +315,7 @@ bool command_print_page(struct tool *tool, const struct columba_session_page *pa
         } else if (event->type == COLUMBA_SESSION_UNFOLLOWED) {
             printf("[%s] see the inbox for the others\n", event_name(event->type));
         } else {
-            print_text(event);
+            print_text(event, has_keys);
         }
         json_decref(conversations);
         tool->has_printed = true;
@@ -330,11 +336,20 @@ static bool page_wait(struct tool *tool, const struct columba_future *next)
     return columba_future_is_done(next);
 }
 
+/* Of a device with keys the session is the keys' owner's. */
+struct listener {
+    char *device;
+    char *keys;
+    int is_secure;
+    struct columba_secure *secure;
+    struct columba_session *session;
+};
+
 enum step { STEP_ON, STEP_COMPLETE, STEP_AGAIN, STEP_FAILED };
 
-static enum step page_take(struct tool *tool, struct columba_session *session, const char *user)
+static enum step page_take(struct tool *tool, const struct listener *listener, const char *user)
 {
-    struct columba_future *next = columba_session_next(session, NULL);
+    struct columba_future *next = columba_session_next(listener->session, NULL);
     enum step step = STEP_FAILED;
     if (!page_wait(tool, next)) {
         step = STEP_ON;
@@ -348,7 +363,7 @@ static enum step page_take(struct tool *tool, struct columba_session *session, c
         }
         bool passes = error->retryable || error->code == COLUMBA_ERROR_NO_NODE;
         step = passes ? STEP_AGAIN : STEP_FAILED;
-    } else if (command_print_page(tool, columba_future_session(next), user)) {
+    } else if (command_print_page(tool, columba_future_session(next), user, listener->is_secure)) {
         step = columba_future_session(next)->is_complete ? STEP_COMPLETE : STEP_ON;
     }
     columba_future_destroy(next);
@@ -364,11 +379,11 @@ static bool session_end(struct tool *tool, struct columba_session *session, cons
     return is_closed;
 }
 
-static bool listen_run(struct tool *tool, struct columba_session *session, const char *user,
+static bool listen_run(struct tool *tool, const struct listener *listener, const char *user,
                        bool ends_when_complete)
 {
     while (!is_interrupted) {
-        enum step step = page_take(tool, session, user);
+        enum step step = page_take(tool, listener, user);
         if (step == STEP_FAILED || (step == STEP_AGAIN && ends_when_complete)) {
             return false;
         }
@@ -380,17 +395,8 @@ static bool listen_run(struct tool *tool, struct columba_session *session, const
             break;
         }
     }
-    return session_end(tool, session, user);
+    return session_end(tool, listener->session, user);
 }
-
-/* Of a device with keys the session is the keys' owner's. */
-struct listener {
-    char *device;
-    char *keys;
-    int is_secure;
-    struct columba_secure *secure;
-    struct columba_session *session;
-};
 
 static bool listener_open(struct tool *tool, struct listener *listener, const char *user,
                           enum tool_exit *out_exit)
@@ -447,7 +453,7 @@ static enum tool_exit session_command(struct tool *tool, int argc, const char **
         const struct sigaction action = {.sa_handler = interrupted};
         sigaction(SIGINT, &action, NULL);
         sigaction(SIGTERM, &action, NULL);
-        bool is_good = listen_run(tool, listener.session, tool->arguments[0], ends_when_complete);
+        bool is_good = listen_run(tool, &listener, tool->arguments[0], ends_when_complete);
         listening = NULL;
         result = is_good ? TOOL_DONE : TOOL_FAILED;
     }

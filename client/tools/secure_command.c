@@ -92,7 +92,7 @@ static bool page_take(struct talk *talk)
         talk->has_failed = !is_good;
         usleep(is_good ? 500000 : 0);
     } else {
-        is_good = command_print_page(talk->tool, columba_future_session(next), talk->user);
+        is_good = command_print_page(talk->tool, columba_future_session(next), talk->user, true);
     }
     columba_future_destroy(next);
     return is_good;
