@@ -236,6 +236,11 @@ static enum columba_error factors_resolve(struct config_load *load)
 static enum columba_error listen_check(struct config_load *load)
 {
     const struct config *config = load->config;
+    if (*config->identity != '\0' && config->insecure_listen) {
+        return config_fail(load, config->lines[CONFIG_insecure_listen],
+                           "insecure_listen: a node with an identity takes no plain connections. "
+                           "Give one of the two");
+    }
     if (*config->identity != '\0' || address_is_loopback(&config->listen_address)) {
         return COLUMBA_OK;
     }
@@ -244,7 +249,7 @@ static enum columba_error listen_check(struct config_load *load)
         load, line != 0 ? line : load->nodes_line,
         "listen: %s is not a loopback address, and without an identity whoever "
         "reaches the port can read and write everything. `columbactl keys node` makes "
-        "one: name it in `identity`, or use 127.0.0.1",
+        "one: name it in `identity`, or use 127.0.0.1 with `insecure_listen: true`",
         config->listen_address.host);
 }
 

@@ -30,7 +30,9 @@
     X(TEXT, listen, "listen", "", 0, 64, "",                                                        \
       "Address and port, TCP and UDP. Empty: this node's address in `nodes`, or 127.0.0.1:7411.")   \
     X(TEXT, identity, "identity", "", 0, 1024, "",                                                  \
-      "File that `columbactl keys node` made for this node: connections are encrypted, and nobody but this cluster's nodes and operators is taken for one. Empty: plain connections, on loopback only.") \
+      "File that `columbactl keys node` made for this node: connections are encrypted, and nobody but this cluster's nodes and operators is taken for one. Empty: the node starts only with insecure_listen.") \
+    X(CHOICE, insecure_listen, "insecure_listen", "false", 0, 0, "false|true",                      \
+      "In the place of an identity, for trying things: connections are plain, and whoever reaches the port can read and write everything. On loopback only.") \
     X(TEXT, revoked, "revoked", "", 0, 1024, "",                                                    \
       "File of identities that count no more (`columbactl keys revoke` writes it). Read again when it changes; their connections end.") \
     X(TEXT, audit_log, "audit_log", "", 0, 1024, "",                                                \

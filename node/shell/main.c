@@ -284,6 +284,20 @@ static int join_plan(const char *path, const struct config *config)
     return error == COLUMBA_OK ? EXIT_DONE : EXIT_USAGE;
 }
 
+/* Not asked of what listens nowhere: printing the configuration, checking data, restoring. */
+static bool may_listen(const char *path, const struct config *config)
+{
+    if (*config->identity != '\0' || config->insecure_listen) {
+        return true;
+    }
+    say("columbad: %s: this node has no identity. `columbactl keys init`, once for the cluster, "
+        "and "
+        "`columbactl keys node %s` make one: name it in `identity`. Or, for plain connections on "
+        "loopback that let everybody do everything, set `insecure_listen: true`",
+        path, config->node_name);
+    return false;
+}
+
 /* The configuration where no file is given: the two options that have no default, and the rest. */
 static const char example[] = "node_name: node1\ndata_directory: /var/lib/columba\n";
 
@@ -306,6 +320,8 @@ static int config_serve(const struct arguments *arguments)
                    : EXIT_USAGE;
     } else if (arguments->print_config) {
         config_print(&config, stdout);
+    } else if (arguments->restored_path == NULL && !may_listen(arguments->config_path, &config)) {
+        code = EXIT_USAGE;
     } else if (arguments->check_config) {
         code = config_check(arguments->config_path, &config);
     } else if (arguments->dry_run) {
