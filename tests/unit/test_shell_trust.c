@@ -1,4 +1,4 @@
-/* What a node with an identity lets others do, and be. */
+/* What a node with an identity lets others do, and be. --update: writes SECURITY.md's table. */
 #include <arpa/inet.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -394,37 +394,85 @@ static void a_token_is_good_for_one_thing(void **state)
     shell_client_close(&client);
 }
 
-/* The rows of the page's table follow from the table of requests. */
-static void the_page_says_who_may_ask_what(void **state)
+#define TABLE_HEAD "| whose right | requests |\n|---|---|\n"
+
+static void table_print(FILE *out)
 {
-    (void)state;
-    static const char *const whose[] = {
-        [REQUEST_MAY_SENDER] = "the user who does it",
-        [REQUEST_MAY_USER] = "the user whose it is",
-        [REQUEST_MAY_MEMBER] = "the conversation's members",
-        [REQUEST_MAY_ANYBODY] = "every user",
-        [REQUEST_MAY_SHARED] = "with whom they are shared",
-        [REQUEST_MAY_SERVICE] = "no user",
+    static const struct {
+        unsigned may;
+        const char *whose;
+    } rows[] = {
+        {REQUEST_MAY_SENDER, "the user who does it"},
+        {REQUEST_MAY_USER, "the user whose it is"},
+        {REQUEST_MAY_MEMBER, "the conversation's members"},
+        {REQUEST_MAY_ANYBODY, "every user"},
+        {REQUEST_MAY_SHARED, "with whom they are shared"},
+        {REQUEST_MAY_SERVICE, "no user"},
     };
+    _Static_assert(sizeof rows / sizeof *rows == REQUEST_MAY_SERVICE - REQUEST_MAY_ANYBODY + 1,
+                   "a row for each right");
+    fputs(TABLE_HEAD, out);
+    for (size_t row = 0; row < sizeof rows / sizeof *rows; row++) {
+        fprintf(out, "| %s |", rows[row].whose);
+        for (unsigned i = 0; kinds_all(i) != NULL; i++) {
+            if (kinds_all(i)->may == rows[row].may) {
+                fprintf(out, " %s", message_type_name(kinds_all(i)->type));
+            }
+        }
+        fputs(" |\n", out);
+    }
+}
+
+static const char *page_read(void)
+{
     static char page[65536];
     FILE *file = fopen(SECURITY_PAGE, "r");
     assert_non_null(file);
     page[fread(page, 1, sizeof page - 1, file)] = '\0';
+    assert_true(feof(file));
     fclose(file);
-    for (unsigned may = REQUEST_MAY_ANYBODY; may <= REQUEST_MAY_SERVICE; may++) {
-        char row[2048];
-        int used = snprintf(row, sizeof row, "| %s |", whose[may]);
-        for (unsigned i = 0; kinds_all(i) != NULL; i++) {
-            if (kinds_all(i)->may == may) {
-                used += snprintf(row + used, sizeof row - (size_t)used, " %s",
-                                 message_type_name(kinds_all(i)->type));
-            }
-        }
-        snprintf(row + used, sizeof row - (size_t)used, " |\n");
-        if (strstr(page, row) == NULL) {
-            fail_msg("docs/SECURITY.md lacks: %s", row);
-        }
+    return page;
+}
+
+/* The page with the table that follows from that of requests. The caller's. */
+static char *page_renewed(const char *page)
+{
+    char *text = NULL;
+    size_t size = 0;
+    const char *table = strstr(page, TABLE_HEAD);
+    assert_non_null(table);
+    const char *end = strstr(table, "\n\n");
+    assert_non_null(end);
+    FILE *out = open_memstream(&text, &size);
+    assert_non_null(out);
+    fwrite(page, 1, (size_t)(table - page), out);
+    table_print(out);
+    fputs(end + 1, out);
+    assert_int_equal(fclose(out), 0);
+    return text;
+}
+
+static void the_page_says_who_may_ask_what(void **state)
+{
+    (void)state;
+    const char *page = page_read();
+    char *renewed = page_renewed(page);
+    const bool is_same = strcmp(page, renewed) == 0;
+    free(renewed);
+    if (!is_same) {
+        fail_msg("the table in docs/SECURITY.md is not the code's: test_shell_trust --update");
     }
+}
+
+static void the_page_is_written_anew(void **state)
+{
+    (void)state;
+    char *renewed = page_renewed(page_read());
+    FILE *file = fopen(SECURITY_PAGE, "w");
+    assert_non_null(file);
+    assert_true(fputs(renewed, file) >= 0);
+    assert_int_equal(fclose(file), 0);
+    free(renewed);
 }
 
 static struct message ask_as(enum certificate_kind kind, const char *name,
@@ -719,8 +767,12 @@ static void a_contact_that_dies_does_not_end_a_join(void **state)
     }
 }
 
-int main(void)
+int main(int argc, char **argv)
 {
+    if (argc > 1 && strcmp(argv[1], "--update") == 0) {
+        const struct CMUnitTest update[] = {cmocka_unit_test(the_page_is_written_anew)};
+        return cmocka_run_group_tests(update, NULL, NULL);
+    }
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(who_speaks_plainly_is_told_so),
         cmocka_unit_test(who_speaks_in_the_middle_of_the_handshake_is_refused_and_counted),
