@@ -342,7 +342,8 @@ struct columba_secure_refusals {
     uint64_t splits;
     uint64_t forgeries;   /* messages, edits, reactions, deletions that are not their sender's */
     uint64_t last_ms;     /* when the last of all these was met first; 0: never */
-    uint64_t reserved[8]; /* for later versions */
+    uint64_t welcomes;    /* and group infos, the ways into a group: broken, or to another one */
+    uint64_t reserved[7]; /* for later versions */
 };
 
 /* Asks no node. INVALID (NULL), IO, CORRUPT. */

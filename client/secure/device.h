@@ -602,6 +602,7 @@ enum refusal {
     REFUSED_REPLAY = 3,
     REFUSED_SPLIT = 4,
     REFUSED_FORGERY = 5,
+    REFUSED_WELCOME = 6,
     REFUSAL_KINDS
 };
 
@@ -615,6 +616,8 @@ struct refusals {
 void refusal_count(struct device *device, enum refusal kind, struct slice of, struct slice what);
 /* The task's message. */
 void refusal_count_message(struct device *device, enum refusal kind);
+/* Or a group info, of the task's conversation. */
+void refusal_count_welcome(struct device *device, struct slice bytes);
 enum columba_error refusals_read(struct device *device, struct refusals *out);
 
 /* ---- rollback.c ---- */

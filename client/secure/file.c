@@ -60,8 +60,7 @@ static const char schema[] =
     "CREATE TABLE welcomed (epoch BLOB PRIMARY KEY) WITHOUT ROWID;"
     /* Of a message there are several: what was sent, edits, reactions. `seal` says which; `sender`
      * is the key of the device that wrote it, NULL: this one. `state`: 0 kept, 1 given to the
-     * application, 2 confirmed by it: then the body is gone. `kind`: TEXT_…; NULL: from before
-     * format 7, and not known. */
+     * application, 2 confirmed by it: then the body is gone. `kind`: NULL before format 7. */
     "CREATE TABLE texts (conversation BLOB NOT NULL, message BLOB NOT NULL, seal BLOB NOT NULL,"
     " body BLOB NOT NULL, sender BLOB, state INTEGER NOT NULL DEFAULT 0, kind INTEGER,"
     " PRIMARY KEY (conversation, message, seal)) WITHOUT ROWID;"

@@ -31,6 +31,15 @@ static void place_skip(struct device *device)
     place_next(device);
 }
 
+/* One for a package that we do not have is no lie: we have used it, or another device had our name.
+ */
+static bool welcome_is_rubbish(struct slice welcome)
+{
+    struct slice reference;
+    size_t index = 0;
+    return welcome.size > 0 && !mls_peek_welcome(welcome, &index, &reference);
+}
+
 /* False: it is none for us, or not to this conversation; or the task is over. Group and package are
  * one transaction: with a welcome that can be taken twice the nodes could have us use keys again.
  */
@@ -39,13 +48,20 @@ static bool welcome_take(struct device *device, struct slice welcome)
     struct mls_key_package *package = file_package(device, welcome);
     struct mls_group *joined = NULL;
     bool is_taken = false;
-    if (package != NULL &&
-        mls_group_join(device->identity, &package, 1, welcome, NULL, &joined) == MLS_OK) {
+    bool is_bad = package == NULL && welcome_is_rubbish(welcome);
+    if (package != NULL) {
+        enum mls_error error =
+            mls_group_join(device->identity, &package, 1, welcome, NULL, &joined);
+        is_bad = error == MLS_OK ? !group_is_of(joined, &device->conversation)
+                                 : error != MLS_ERR_NO_MEMORY;
+    }
+    if (is_bad) {
+        refusal_count_welcome(device, welcome);
+    } else if (joined != NULL) {
         device->joined_by = mls_key_package_reference(package);
         device->step.commit = slice_of(NULL, 0);
         memcpy(device->step.key, device->places[device->place].data, CHANGE_KEY_BYTES);
-        is_taken = group_is_of(joined, &device->conversation) && trail_is_new(device, joined) &&
-                   file_group_adopt(device, &joined);
+        is_taken = trail_is_new(device, joined) && file_group_adopt(device, &joined);
         device->joined_by = slice_of(NULL, 0);
     }
     mls_group_destroy(joined);

@@ -121,6 +121,7 @@ enum columba_error_code columba_secure_refused(struct columba_secure *secure,
                                                      .replays = read.counts[REFUSED_REPLAY],
                                                      .splits = read.counts[REFUSED_SPLIT],
                                                      .forgeries = read.counts[REFUSED_FORGERY],
+                                                     .welcomes = read.counts[REFUSED_WELCOME],
                                                      .last_ms = read.last_s * 1000};
     return (enum columba_error_code)error;
 }

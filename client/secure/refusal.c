@@ -38,6 +38,11 @@ void refusal_count_message(struct device *device, enum refusal kind)
                   slice_of(device_task(device)->message.bytes, ID_BYTES));
 }
 
+void refusal_count_welcome(struct device *device, struct slice bytes)
+{
+    refusal_count(device, REFUSED_WELCOME, slice_of(device->conversation.bytes, ID_BYTES), bytes);
+}
+
 enum columba_error refusals_read(struct device *device, struct refusals *out)
 {
     struct database *database = &device->database;

@@ -4,7 +4,7 @@
  * secure verify USER OTHER [DIGITS …]: the same
  * secure compare USER CONVERSATION: {"conversation", "epoch", "devices", "digits"}
  * secure refused USER: {"rosters", "packages", "commits", "replays", "splits", "forgeries",
- *     "last_ms": null if there was none}
+ *     "welcomes", "last_ms": null if there was none}
  * secure link USER DEVICE DIGITS …, secure unlink USER DEVICE, secure reset USER: as devices USER
  */
 #include <inttypes.h>
@@ -252,6 +252,7 @@ static void refusals_print(struct tool *tool, const struct columba_secure_refusa
         {"replays", refused->replays, "messages whose key was used before"},
         {"splits", refused->splits, "messages of another view of their group, or altered ones"},
         {"forgeries", refused->forgeries, "messages and changes that are not their sender's"},
+        {"welcomes", refused->welcomes, "ways into a group that are broken, or lead to another"},
     };
     const size_t count = sizeof(kinds) / sizeof(kinds[0]);
     if (tool->is_json) {

@@ -628,7 +628,7 @@ static inline size_t amend(struct device *device, uint8_t kind, size_t number, c
     return sent_count - 1;
 }
 
-/* The counts in the order of enum refusal, a digit each: "010000". */
+/* The counts in the order of enum refusal, a digit each: "0100000". */
 static inline const char *refusals_of(struct device *device)
 {
     static char digits[REFUSAL_KINDS + 1];

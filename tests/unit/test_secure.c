@@ -494,7 +494,7 @@ static void a_broken_package_keeps_nobody_out(void **state)
     size_t message = say(ann, "for both");
     assert_string_equal(hear(bob, message), "for both");
     assert_string_equal(hear(carl, message), "for both");
-    assert_string_equal(refusals_of(ann), "020000");
+    assert_string_equal(refusals_of(ann), "0200000");
 }
 
 static void a_device_without_any_good_package_keeps_no_other_out(void **state)
@@ -531,7 +531,7 @@ static void a_message_is_taken_once_and_as_it_was_sent(void **state)
     sents[fourth].body[sents[fourth].size - 1] ^= 1;
     assert_int_equal(hear(bob, fourth)[0], '[');
     assert_string_equal(hear(bob, say(ann, "fifth")), "fifth");
-    assert_string_equal(refusals_of(bob), "000111");
+    assert_string_equal(refusals_of(bob), "0001110");
 }
 
 static struct entry *epoch_of(uint64_t epoch, bool is_made)
@@ -559,7 +559,44 @@ static void rubbish_in_place_of_a_commit_stops_nobody(void **state)
         assert_string_equal(hear(bob, say(ann, "goes on")), "goes on");
         assert_string_equal(hear(ann, say(bob, "and on")), "and on");
     }
-    assert_string_equal(refusals_of(ann), "002000"); /* where she changed the group */
+    assert_string_equal(refusals_of(ann), "0020000"); /* where she changed the group */
+}
+
+/* A bit of the first or the last byte, in the row of the garden's only commit. */
+static void column_flip(const char *column, bool is_last)
+{
+    for (size_t i = 0; i < entry_count; i++) {
+        for (size_t at = 0; at < entries[i].column_count; at++) {
+            if (strcmp(entries[i].columns[at].name, column) == 0) {
+                entries[i].columns[at].value[is_last ? entries[i].columns[at].size - 1 : 0] ^= 1;
+            }
+        }
+    }
+}
+
+static void bad_welcomes_and_group_infos_are_counted(void **state)
+{
+    (void)state;
+    size_t message = say(ann, "come in");
+    struct doing doing = say_begin(carl, "me too"); /* whose key is not in the group: no lie */
+    doing_begin(carl, &doing, message_send);
+    doing_end(carl, &doing);
+    assert_string_equal(refusals_of(carl), "0000000");
+    column_flip("welcome", true);
+    assert_int_equal(hear(bob, message)[0], '[');
+    assert_int_equal(hear(bob, message)[0], '[');
+    assert_string_equal(refusals_of(bob), "0000001");
+    column_flip("info", true);
+    doing = say_begin(bob, "let me in");
+    doing_begin(bob, &doing, message_send);
+    doing_end(bob, &doing);
+    assert_string_equal(refusals_of(bob), "0000002");
+    column_flip("welcome", true);
+    column_flip("welcome", false); /* it does not even say whom it is for */
+    assert_int_equal(hear(bob, message)[0], '[');
+    assert_string_equal(refusals_of(bob), "0000003");
+    column_flip("welcome", false);
+    assert_string_equal(hear(bob, message), "come in");
 }
 
 static bool digits_are_alike(struct device *one, struct device *other)
@@ -591,7 +628,7 @@ static void a_group_that_is_split_is_told_on_both_sides(void **state)
     free(entry->value);
     *entry = anns;
     assert_non_null(strstr(hear(ann, of_bob), "another change of the group"));
-    assert_string_equal(refusals_of(ann), "000010");
+    assert_string_equal(refusals_of(ann), "0000100");
 }
 
 static void a_withheld_commit_is_told_and_taken_later(void **state)
@@ -608,7 +645,7 @@ static void a_withheld_commit_is_told_and_taken_later(void **state)
     *entry = kept;
     assert_true(digits_are_alike(ann, bob));
     assert_string_equal(hear(bob, behind), "behind it");
-    assert_string_equal(refusals_of(bob), "000010");
+    assert_string_equal(refusals_of(bob), "0000100");
 }
 
 int main(void)
@@ -641,6 +678,7 @@ int main(void)
         TEST(a_device_without_any_good_package_keeps_no_other_out),
         TEST(a_message_is_taken_once_and_as_it_was_sent),
         TEST(rubbish_in_place_of_a_commit_stops_nobody),
+        TEST(bad_welcomes_and_group_infos_are_counted),
         TEST(a_group_that_is_split_is_told_on_both_sides),
         TEST(a_withheld_commit_is_told_and_taken_later),
     };
