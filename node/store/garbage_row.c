@@ -5,11 +5,12 @@
 #include "node/store/message_end.h"
 #include "node/store/row.h"
 
-/* Acts have rows in the same table, and stay: they are few, and say who is in a conversation. */
+/* Acts have rows in the same table, and stay: they are few, and an outbox needs them. */
 static bool is_recorded(struct slice row, uint64_t unix_ms)
 {
     struct cell cell;
-    return row_find(row, COLUMN_CHANGE_RECORD, &cell) && hlc_unix_ms(cell.timestamp) <= unix_ms;
+    return !row_find(row, COLUMN_CHANGE_ACT, &cell) && row_find(row, COLUMN_CHANGE_RECORD, &cell) &&
+           hlc_unix_ms(cell.timestamp) <= unix_ms;
 }
 
 static bool is_over(struct slice key, struct slice row, uint64_t unix_ms)

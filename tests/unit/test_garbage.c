@@ -352,6 +352,24 @@ static void records_go_when_everybody_was_told_long_ago(void **state)
     check_shown("third");
 }
 
+/* Without it an outbox that still has its entry could neither tell of it nor give it up. */
+static void the_record_of_an_act_stays(void **state)
+{
+    (void)state;
+    message_send(0);
+    const struct message title = {.type = MESSAGE_CONVERSATION_SET,
+                                  .conversation_set = {.conversation = conversation,
+                                                       .by = slice_of_text("alice"),
+                                                       .title = slice_of_text("plums"),
+                                                       .sets_title = true}};
+    race_ask(world, 0, CALL_EDIT, &title);
+    race_settle(world);
+    days_pass(61);
+    for (uint16_t i = 0; i < RACE_NODES; i++) {
+        assert_int_equal(rows_count(i, record_count), 1);
+    }
+}
+
 /* What was answered as done would be nowhere. */
 static void an_edit_of_a_clock_far_behind_is_made(void **state)
 {
@@ -482,6 +500,7 @@ int main(void)
                                         begin_differing, end),
         cmocka_unit_test_setup_teardown(records_go_when_everybody_was_told_long_ago, begin_empty,
                                         end),
+        cmocka_unit_test_setup_teardown(the_record_of_an_act_stays, begin_empty, end),
         cmocka_unit_test_setup_teardown(an_edit_of_a_clock_far_behind_is_made, begin_empty, end),
         cmocka_unit_test_setup_teardown(rows_go_when_all_of_them_went_long_ago, begin_empty, end),
         cmocka_unit_test_setup_teardown(a_late_hint_brings_no_removed_row_back, begin_empty, end),
