@@ -338,6 +338,18 @@ static void settle(struct world *world)
     }
 }
 
+/* In fair climate, where no host ever starts anew. */
+static uint64_t timeouts_of(const struct world *world)
+{
+    uint64_t timeouts = 0;
+    for (uint16_t i = 0; i < world->plan.node_count && world->plan.climate == CLIMATE_FAIR; i++) {
+        struct core_counters counters;
+        core_counters_get(world->hosts[i]->core, &counters);
+        timeouts += counters.timeouts;
+    }
+    return timeouts;
+}
+
 /* Where no answer is ever lost, what the nodes counted is what the actors saw. */
 static void check_counters(struct world *world)
 {
@@ -350,12 +362,15 @@ static void check_counters(struct world *world)
         struct core_counters counters;
         core_counters_get(world->hosts[i]->core, &counters);
         counted += counters.sends_acknowledged;
-        if (counters.timeouts > 0 || counters.effects_dropped > 0 || counters.overloaded > 0) {
-            findings_add(
-                &world->findings, "host %u counts %llu timeouts, %llu dropped, %llu overloaded", i,
-                (unsigned long long)counters.timeouts, (unsigned long long)counters.effects_dropped,
-                (unsigned long long)counters.overloaded);
+        if (counters.effects_dropped > 0 || counters.overloaded > 0) {
+            findings_add(&world->findings, "host %u counts %llu dropped, %llu overloaded", i,
+                         (unsigned long long)counters.effects_dropped,
+                         (unsigned long long)counters.overloaded);
         }
+    }
+    if (timeouts_of(world) > world->timeouts_excused) {
+        findings_add(&world->findings, "nodes count %llu timeouts while all were there",
+                     (unsigned long long)(timeouts_of(world) - world->timeouts_excused));
     }
     for (uint32_t i = 0; i < world->plan.actor_count; i++) {
         seen += world->actors[i]->sends_acknowledged;
@@ -543,6 +558,7 @@ static void run_listeners(struct world *world)
         uint64_t kept_us = world->plan.core.log_retention_ms * MICROSECONDS_PER_MS;
         run_until(world, world_now_us(world) + random_below(&world->random, 2 * kept_us));
     }
+    const uint64_t timeouts_before = timeouts_of(world);
     if (away != NULL) {
         host_pause(away);
         run_until(world, world_now_us(world) + SETTLE_MIN_US);
@@ -560,6 +576,7 @@ static void run_listeners(struct world *world)
     if (away != NULL) {
         host_resume(away);
         run_until(world, world_now_us(world) + SETTLE_MIN_US);
+        world->timeouts_excused += timeouts_of(world) - timeouts_before;
     }
     settle(world);
 }

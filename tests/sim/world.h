@@ -189,6 +189,7 @@ struct world {
     bool is_calm;          /* no faults any more */
     bool is_over;          /* nothing starts again */
     uint64_t ended_us;
+    uint64_t timeouts_excused; /* while the judge itself kept a host away: repairs ask all */
     struct id told[WORLD_TOLD];
 };
 
