@@ -17,18 +17,13 @@
 #define SUITE MLS_SUITE_X25519_CHACHA20POLY1305_SHA256_ED25519
 /* "cmls" */
 #define APPLICATION_ID "1668115571"
-#define FORMAT 7
+#define FORMAT 8
 #define TEXT_OF(number) #number
 #define TEXT(number) TEXT_OF(number)
 /* 30 days, and some for clocks that are wrong. */
 #define TEXTS_KEPT_S (35u * 24u * 3600u)
 /* Of a hash: by which a sealed text is known. */
 #define SEAL_BYTES 16u
-
-/* Since format 6: refusal.c */
-#define REFUSALS_TABLE                                                                             \
-    "CREATE TABLE refusals (kind INTEGER NOT NULL, number INTEGER NOT NULL, mark BLOB NOT NULL,"   \
-    " at_s INTEGER NOT NULL, PRIMARY KEY (kind, number), UNIQUE (kind, mark)) WITHOUT ROWID;"
 
 static const char schema[] =
     "CREATE TABLE owner (only_one INTEGER PRIMARY KEY CHECK (only_one = 1), user TEXT NOT NULL,"
@@ -60,10 +55,10 @@ static const char schema[] =
     "CREATE TABLE welcomed (epoch BLOB PRIMARY KEY) WITHOUT ROWID;"
     /* Of a message there are several: what was sent, edits, reactions. `seal` says which; `sender`
      * is the key of the device that wrote it, NULL: this one. `state`: 0 kept, 1 given to the
-     * application, 2 confirmed by it: then the body is gone. `kind`: NULL before format 7. */
+     * application, 2 confirmed by it: then the body is gone. `kind`: TEXT_MESSAGE … */
     "CREATE TABLE texts (conversation BLOB NOT NULL, message BLOB NOT NULL, seal BLOB NOT NULL,"
-    " body BLOB NOT NULL, sender BLOB, state INTEGER NOT NULL DEFAULT 0, kind INTEGER,"
-    " PRIMARY KEY (conversation, message, seal)) WITHOUT ROWID;"
+    " body BLOB NOT NULL, sender BLOB, state INTEGER NOT NULL DEFAULT 0,"
+    " kind INTEGER NOT NULL, PRIMARY KEY (conversation, message, seal)) WITHOUT ROWID;"
     "CREATE INDEX texts_given ON texts (state) WHERE state = 1;"
     /* roster: as it was seen last; problem: with what the nodes showed since, NULL: none. */
     "CREATE TABLE users (name BLOB PRIMARY KEY, roster BLOB NOT NULL, looked_s INTEGER NOT NULL,"
@@ -72,8 +67,11 @@ static const char schema[] =
     " is_problem INTEGER NOT NULL);"
     /* Files that are not yet all where they are put to. */
     "CREATE TABLE uploads (id BLOB PRIMARY KEY, hash BLOB NOT NULL, place TEXT NOT NULL,"
-    " key BLOB NOT NULL) WITHOUT ROWID;" REFUSALS_TABLE "PRAGMA application_id = " APPLICATION_ID
-    ";"
+    " key BLOB NOT NULL) WITHOUT ROWID;"
+    /* refusal.c */
+    "CREATE TABLE refusals (kind INTEGER NOT NULL, number INTEGER NOT NULL, mark BLOB NOT NULL,"
+    " at_s INTEGER NOT NULL, PRIMARY KEY (kind, number), UNIQUE (kind, mark)) WITHOUT ROWID;"
+    "PRAGMA application_id = " APPLICATION_ID ";"
     "PRAGMA user_version = " TEXT(FORMAT);
 
 /* ---- open ---- */
@@ -165,12 +163,6 @@ static void texts_begin(struct device *device)
 
 static bool is_of_this_format(struct database *database)
 {
-    if (number_of(database, "PRAGMA user_version") == 5) {
-        database_do_once(database, REFUSALS_TABLE "PRAGMA user_version = 6");
-    }
-    if (number_of(database, "PRAGMA user_version") == 6) {
-        database_do_once(database, "ALTER TABLE texts ADD kind INTEGER; PRAGMA user_version = 7");
-    }
     uint64_t format = number_of(database, "PRAGMA user_version");
     if (format > FORMAT) {
         database_fail(database, ERR_NEWER_FORMAT, "a newer version of this library wrote it");
@@ -611,7 +603,7 @@ bool file_text(struct device *device, struct task *task)
         database_ask(database,
                      "SELECT body, sender, state FROM texts WHERE"
                      " conversation = ?1 AND message = ?2 AND seal = ?3"
-                     " AND ifnull(kind, ?4) = ?4",
+                     " AND kind = ?4",
                      VALUES(conversation, message, sealed, of_number(task->kind)));
     if (database_row(database, statement)) {
         is_there = arena_copy(&device->arena, column_bytes(statement, 0), &task->body) == 0 &&
@@ -640,7 +632,7 @@ struct slice file_own_text(struct device *device, const struct id *conversation,
     sqlite3_stmt *statement = database_ask(
         database,
         "SELECT body FROM texts WHERE conversation = ?1 AND message = ?2 AND seal = ?3"
-        " AND length(sender) = 0 AND ifnull(kind, ?4) = ?4",
+        " AND length(sender) = 0 AND kind = ?4",
         VALUES(of_id(conversation), of_id(message), seal_of(sealed, seal), of_number(kind)));
     bool is_there = database_row(database, statement) &&
                     arena_copy(arena, column_bytes(statement, 0), &text) == 0;

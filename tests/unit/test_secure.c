@@ -313,18 +313,10 @@ static void a_text_comes_again_until_it_was_taken(void **state)
     assert_string_equal(hear(bob, message), "[the application has had it before]");
 }
 
-static void refusals_are_counted_once_and_kept_also_in_a_file_from_before(void **state)
+static void refusals_are_counted_once_and_kept(void **state)
 {
     (void)state;
     struct refusals refusals;
-    size_t message = say(ann, "before");
-    assert_string_equal(hear(bob, message), "before");
-    database_begin(&bob->database, DATABASE_WRITE);
-    database_do_once(&bob->database,
-                     "DROP TABLE refusals; ALTER TABLE texts DROP kind; PRAGMA user_version = 5");
-    assert_int_equal(database_end(&bob->database), COLUMBA_OK);
-    bob = reopened(bob);
-    assert_string_equal(hear(bob, message), "before");
     for (unsigned i = 0; i < 600; i++) {
         const unsigned lie = i / 2;
         refusal_count(bob, REFUSED_COMMIT, slice_of_text("garden"), slice_of(&lie, sizeof(lie)));
@@ -341,7 +333,7 @@ static void a_file_of_an_older_version_says_so(void **state)
     struct columba_error_info error;
     char path[160];
     database_begin(&bob->database, DATABASE_WRITE);
-    database_do_once(&bob->database, "PRAGMA user_version = 2");
+    database_do_once(&bob->database, "PRAGMA user_version = 7");
     assert_int_equal(database_end(&bob->database), COLUMBA_OK);
     snprintf(path, sizeof(path), "%s", bob->path);
     device_close(bob);
@@ -666,7 +658,7 @@ int main(void)
         TEST(a_device_that_ends_while_it_joins_joins_again),
         TEST(what_was_read_is_not_sure_before_the_disk_says_so),
         TEST(a_text_comes_again_until_it_was_taken),
-        TEST(refusals_are_counted_once_and_kept_also_in_a_file_from_before),
+        TEST(refusals_are_counted_once_and_kept),
         TEST(a_file_of_an_older_version_says_so),
         TEST(edits_and_reactions_are_read_by_all),
         TEST(nobody_edits_what_another_one_sent),
