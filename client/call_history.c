@@ -69,7 +69,8 @@ static bool edit_fill(struct columba_future *future, const struct id *conversati
                       struct columba_message *out)
 {
     struct content content;
-    out->edit_number = row->edit_number < UINT32_MAX ? (uint32_t)row->edit_number : UINT32_MAX;
+    const uint64_t number = row->edit_number > 0 ? row->edit_number : 1; /* whatever nodes say */
+    out->edit_number = number < UINT32_MAX ? (uint32_t)number : UINT32_MAX;
     if (content_decode(row->edited, &content) != COLUMBA_OK ||
         !slice_equal(content.sender, sent->sender)) {
         message_problem(out, ERR_MALFORMED, "what is stored is no edit by the message's sender");

@@ -190,6 +190,7 @@ static struct columba_session_event *events_fill(struct columba_future *future, 
     size_t count = gap_fill(page->session, page, events);
     count += unfollowed_fill(page->session, page, &events[count]);
     for (uint32_t i = 0; i < page->count; i++) {
+        page->items[i].place = count;
         if (!page->items[i].is_gone && !event_fill(future, &page->items[i], &events[count++])) {
             return NULL;
         }
@@ -203,21 +204,18 @@ static struct columba_session_event *events_fill(struct columba_future *future, 
     return events;
 }
 
-/* NULL: the event is about no message. */
+/* NULL: the event is about no message. By its place: nodes can make two events look alike, and what
+ * was opened of one must not vouch for the other. */
 static struct session_item *item_of(const struct columba_future *future,
                                     const struct columba_session_event *event)
 {
     const struct session_page *page = future->state;
-    struct id conversation = id_in(&event->conversation), happened = id_in(&event->change);
-    if (id_is_zero(&happened)) {
-        happened = id_in(&event->message.id);
-    }
+    const size_t place = (size_t)(event - future->result.session.events);
+    COLUMBA_ASSERT(place < future->result.session.count);
     for (uint32_t i = 0; i < page->count; i++) {
         struct session_item *item = &page->items[i];
-        if (!id_is_zero(&item->subject) && event_type(item) == event->type &&
-            id_equal(&item->event.message, &happened) &&
-            id_equal(&item->event.conversation, &conversation)) {
-            return item;
+        if (!item->is_gone && item->place == place) {
+            return id_is_zero(&item->subject) ? NULL : item;
         }
     }
     return NULL;
@@ -335,7 +333,16 @@ void session_event_drop(struct session_opener *opener, size_t event)
     struct columba_session_page *page = &opener->page->result.session;
     size_t count;
     struct columba_session_event *events = session_events(opener, &count);
+    const struct session_page *state = opener->page->state;
     COLUMBA_ASSERT(event < count);
+    for (uint32_t i = 0; i < state->count; i++) {
+        struct session_item *item = &state->items[i];
+        if (item->place == event) {
+            item->place = SIZE_MAX;
+        } else if (item->place > event && item->place != SIZE_MAX) {
+            item->place--;
+        }
+    }
     memmove(&events[event], &events[event + 1], (count - event - 1) * sizeof(events[0]));
     page->count--;
 }

@@ -12,6 +12,7 @@ struct session_item {
     struct id subject;                     /* the message it is about; zero: none */
     const struct message_history_row *row; /* that message; NULL: it did not come along */
     bool is_gone; /* it is over, or the user has deleted it for themselves: nothing is told */
+    size_t place; /* of its event among the page's; SIZE_MAX: it was dropped */
     enum row_origin origin; /* as the session's opener says */
 };
 

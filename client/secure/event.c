@@ -220,15 +220,26 @@ static bool event_fail(struct columba_future *page, struct columba_session_event
     return why != NULL;
 }
 
-bool event_open(struct columba_future *page, struct columba_session_event *event,
-                const struct task *task)
+/* The device has checked one name; nothing else that the nodes say of who has done it counts. */
+static void event_vouch(const struct device *device, struct columba_session_event *event)
+{
+    const char *who = event->type == COLUMBA_SESSION_REACTION ? event->by : event->message.from;
+    event->by = event->by[0] != '\0' ? who : "";
+    event->is_own = strcmp(who, device->user) == 0;
+    event->message.is_encrypted = true;
+}
+
+bool event_open(const struct device *device, struct columba_future *page,
+                struct columba_session_event *event, const struct task *task)
 {
     struct message_history_row row;
     if (task->problem != COLUMBA_OK) {
         return event_fail(page, event, task);
     }
     if (event->type == COLUMBA_SESSION_DELETED) {
-        event->message.is_encrypted = task->is_proven;
+        if (task->is_proven) {
+            event_vouch(device, event);
+        }
         return session_row_set(page, event, task->is_proven ? ROW_OPENED : ROW_OF_NODES, NULL);
     }
     const struct slice text = slice_of(call_copy(page, task->body), task->body.size);
@@ -238,6 +249,8 @@ bool event_open(struct columba_future *page, struct columba_session_event *event
     }
     bool is_open = task->kind == TEXT_REACTION ? reaction_open(page, event, &row, text)
                                                : text_open(page, event, &row, text, task->kind);
-    event->message.is_encrypted = true;
+    if (is_open) {
+        event_vouch(device, event);
+    }
     return is_open;
 }

@@ -23,7 +23,7 @@ bool event_sealed(struct columba_future *page, struct columba_session_event *eve
 void event_count_refused(struct device *device, const struct columba_future *page,
                          const struct columba_session_event *event);
 /* With what the task has read. False: no memory, and the page has failed. */
-bool event_open(struct columba_future *page, struct columba_session_event *event,
-                const struct task *task);
+bool event_open(const struct device *device, struct columba_future *page,
+                struct columba_session_event *event, const struct task *task);
 
 #endif

@@ -24,6 +24,9 @@ bool secure_own_row(struct columba_secure *secure, const struct id *conversation
                     const struct message_history_row *row, struct arena *arena,
                     struct message_history_row *out_row)
 {
+    if (row->is_deleted) {
+        return false; /* a text that the nodes put beside a deletion is no signature of it */
+    }
     *out_row = *row;
     out_row->marks = slice_of(NULL, 0);
     out_row->content =

@@ -130,7 +130,7 @@ static void event_read(struct task *task, const struct columba_error_info *error
         if (task->was_taken && task->kind != TEXT_MESSAGE && !secure->has_store) {
             session_event_drop(opener, secure->event);
         } else {
-            is_told = event_open(opener->page, &events[secure->event++], task);
+            is_told = event_open(secure->device, opener->page, &events[secure->event++], task);
         }
         if (is_told) {
             event_next(secure);

@@ -270,6 +270,9 @@ bool post_put(struct columba_store *store, const struct id *conversation,
 {
     struct post post;
     bool is_opened = origin == ROW_OPENED;
+    if (post_is_waiting(&row->message)) {
+        return false; /* no node has such an id: it would write what this device then sends */
+    }
     if (!post_find(store, conversation, &row->message, &post)) {
         post_insert(store, conversation, row, is_opened);
         return true;
