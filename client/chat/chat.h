@@ -42,8 +42,8 @@ void chat_put_message(struct chat *chat, struct talk *talk,
                       const struct columba_stored_message *stored);
 /* "bob: hello", of a longer one the part with the word that is wanted ("": its beginning). The
  * caller's, to free; NULL: no memory. */
-char *chat_line_of(const struct chat *chat, const struct columba_message *message,
-                   const char *wanted);
+char *chat_line_of(const struct chat *chat, const struct columba_stored_conversation *conversation,
+                   const struct columba_message *message, const char *wanted);
 
 /* ---- talk.c ---- */
 /* On the screen, called as the store calls it. NULL: it has no name yet, or no memory. */

@@ -10,6 +10,8 @@
 
 /* So much stands before a word that was found. */
 #define BEFORE_WORD_BYTES 4
+/* Before a message that is shown in one line, where no text pushes it out of sight. */
+#define PLAIN_MARK "[not encrypted] "
 
 uint64_t chat_now_ms(void)
 {
@@ -66,7 +68,8 @@ static char *reply_text(const struct talk *talk, const struct columba_message *m
     if (!post) {
         return strdup("an earlier message");
     }
-    return asprintf(&text, "%s: %s", post->from, post->is_deleted ? "deleted" : post->text) >= 0
+    return asprintf(&text, "%s%s: %s", post->is_exposed ? PLAIN_MARK : "", post->from,
+                    post->is_deleted ? "deleted" : post->text) >= 0
                ? text
                : NULL;
 }
@@ -100,12 +103,17 @@ static const char *trouble_of(const struct columba_message *message)
     return message->problem != COLUMBA_ERROR_OK ? message->problem_text : NULL;
 }
 
-/* Under the lock the nodes' words must not look like a member's. In a line of its own, which no
- * text pushes out of sight. NULL: there is nothing to warn of. */
+/* Under the lock the nodes' words must not look like a member's. */
+static bool is_exposed(bool is_under_lock, const struct columba_message *message)
+{
+    return is_under_lock && !message->is_encrypted && !message->is_deleted && !trouble_of(message);
+}
+
+/* In a line of its own, which no text pushes out of sight. NULL: there is nothing to warn of. */
 static char *warning_of(const struct talk *talk, const struct columba_message *message)
 {
     char *text = NULL;
-    if (!talk->is_encrypted || message->is_encrypted || message->is_deleted) {
+    if (!is_exposed(talk->is_encrypted, message)) {
         return NULL;
     }
     const char *url = message->media_url;
@@ -139,6 +147,7 @@ void chat_put_message(struct chat *chat, struct talk *talk,
         .is_own = strcmp(message->from, chat->user) == 0,
         .is_edited = message->edit_number > 0,
         .is_deleted = message->is_deleted,
+        .is_exposed = is_exposed(talk->is_encrypted, message),
     };
     talk_put(talk, &post);
     free(reactions);
@@ -159,8 +168,8 @@ static const char *part_with(const char *text, const char *wanted)
     return begin;
 }
 
-char *chat_line_of(const struct chat *chat, const struct columba_message *message,
-                   const char *wanted)
+char *chat_line_of(const struct chat *chat, const struct columba_stored_conversation *conversation,
+                   const struct columba_message *message, const char *wanted)
 {
     char *text = NULL;
     bool is_own = strcmp(message->from, chat->user) == 0;
@@ -170,8 +179,9 @@ char *chat_line_of(const struct chat *chat, const struct columba_message *messag
                        : message->body_bytes > 0 ? message->body
                                                  : message->media_url;
     const char *part = part_with(said, wanted);
-    return asprintf(&text, "%s: %s%s", is_own ? "you" : message->from, part > said ? "…" : "",
-                    part) >= 0
+    const char *mark = is_exposed(conversation->is_encrypted, message) ? PLAIN_MARK : "";
+    return asprintf(&text, "%s%s: %s%s", mark, is_own ? "you" : message->from,
+                    part > said ? "…" : "", part) >= 0
                ? text
                : NULL;
 }

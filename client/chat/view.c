@@ -46,7 +46,8 @@ static void take_talk(struct chat *chat, const struct columba_stored_conversatio
     talk_set_writer(talk, stored->typing[0] ? stored->typing : NULL,
                     chat_now_ms() + TYPING_SHOWN_MS);
     take_draft(chat, talk, stored->draft);
-    char *preview = stored->newest ? chat_line_of(chat, &stored->newest->message, "") : NULL;
+    char *preview =
+        stored->newest ? chat_line_of(chat, stored, &stored->newest->message, "") : NULL;
     if (preview || talk->preview) { /* the one that was shown may be hidden now */
         talk_set_preview(talk, preview ? preview : "");
         free(preview);
@@ -128,8 +129,10 @@ static void show_hits(struct chat *chat)
     screen_begin_hits(chat->screen);
     for (size_t row = 0; row < columba_list_count(chat->hits); row++) {
         const struct columba_stored_message *stored = columba_list_message(chat->hits, row);
-        struct talk *talk = chat_talk(chat, columba_list_conversation(chat->hits, row));
-        char *text = talk ? chat_line_of(chat, &stored->message, chat->searched) : NULL;
+        const struct columba_stored_conversation *place =
+            columba_list_conversation(chat->hits, row);
+        struct talk *talk = chat_talk(chat, place);
+        char *text = talk ? chat_line_of(chat, place, &stored->message, chat->searched) : NULL;
         if (text) {
             screen_put_hit(chat->screen, talk, stored->number, stored->message.created_at_ms, text);
             free(text);

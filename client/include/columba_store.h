@@ -279,7 +279,7 @@ struct columba_stored_conversation {
     bool is_marked_unread;
     bool has_left; /* the user is no member any more: nothing new comes, and nothing can be sent */
     bool is_request;   /* a message request (columba_contact.h): columba_store_requests */
-    bool is_encrypted; /* what is sent there now is, from device to device */
+    bool is_encrypted; /* what is sent there now is, from device to device; read-only: some was */
     /* What people call it: as it was set (columba_conversation_set); else of a direct conversation
      * the other user's name, if that is known, and of others their own. */
     const char *title;

@@ -37,6 +37,7 @@ struct post {
     bool is_own;
     bool is_edited;
     bool is_deleted;
+    bool is_exposed; /* not encrypted, in a conversation that is */
     bool is_remark_trouble;
 };
 

@@ -55,8 +55,12 @@ void conversation_heard(struct database *database, const struct id *conversation
                 VALUES(of_id(conversation), of_number(secrecy)));
 }
 
+/* Who reads along has no keys, and goes by what was said there. */
 static bool encrypts(const struct columba_store *store, uint64_t secrecy)
 {
+    if (store->is_read_only) {
+        return secrecy == SECRECY_ENCRYPTED;
+    }
     return store->secure != NULL && !(store->leaves_plain && secrecy == SECRECY_PLAIN);
 }
 

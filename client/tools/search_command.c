@@ -1,8 +1,8 @@
 /*
  * search USER TEXT [--store FILE] [--in CONVERSATION] [--limit N]
  *
- *   {"user", "text", "more", "messages": [{"conversation", "id", "sender", "ts_ms", "text"}, …]}
- *   newest first
+ *   {"user", "text", "more", "messages": [{"conversation", "id", "sender", "ts_ms", "text",
+ *   "encrypted"}, …]}, newest first
  *
  * The search is the device's: nodes cannot read what is sealed. FILE is the store of a program that
  * keeps one, which may have it open; that of columba chat if none is said.
@@ -33,6 +33,7 @@ static json_t *message_json(const struct columba_list *found, size_t row)
     json_object_set_new(object, "sender", json_string(message->from));
     json_object_set_new(object, "ts_ms", command_time_json(message->created_at_ms));
     command_add_body(object, message);
+    json_object_set_new(object, "encrypted", json_boolean(message->is_encrypted));
     return object;
 }
 
@@ -55,7 +56,9 @@ static void print_text(const struct columba_list *found)
         command_time_text(message->created_at_ms, time);
         printf("%s  ", time);
         printable_put(stdout, columba_list_conversation(found, row)->name);
-        printf("  ");
+        bool is_exposed =
+            columba_list_conversation(found, row)->is_encrypted && !message->is_encrypted;
+        printf(is_exposed ? "  [not encrypted] " : "  ");
         printable_put(stdout, message->from);
         printf(": ");
         printable_write(stdout, message->body, message->body_bytes, "    ");
