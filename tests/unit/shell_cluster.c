@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/socket.h>
+#include <sys/un.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -36,26 +37,50 @@ static uint64_t wall_ms(struct log *log)
     return (uint64_t)now.tv_sec * 1000u + (uint64_t)now.tv_nsec / 1000000u;
 }
 
-/* A port that was free a moment ago. */
-static uint16_t port_find(int *out_socket)
+/* Below those that the system gives out by itself, of which any other program may get one while a
+ * node is down; above those of the clusters' scripts. */
+#define PORTS_FIRST 30000u
+#define PORT_BLOCKS 80u
+#define BLOCK_PORTS 32u
+
+/* The first of some ports that no other test takes, for as long as this program runs. */
+static unsigned port_block_claim(void)
 {
-    struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-    socklen_t size = sizeof address;
-    *out_socket = socket(AF_INET, SOCK_STREAM, 0);
-    assert_true(*out_socket >= 0);
-    assert_int_equal(bind(*out_socket, (struct sockaddr *)&address, size), 0);
-    assert_int_equal(getsockname(*out_socket, (struct sockaddr *)&address, &size), 0);
-    return ntohs(address.sin_port);
+    int claim = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    for (unsigned i = 0; i < PORT_BLOCKS; i++) {
+        unsigned first = PORTS_FIRST + ((unsigned)getpid() + i) % PORT_BLOCKS * BLOCK_PORTS;
+        struct sockaddr_un name = {.sun_family = AF_UNIX};
+        snprintf(name.sun_path + 1, sizeof name.sun_path - 1, "columba test ports %u", first);
+        if (bind(claim, (struct sockaddr *)&name, sizeof name) == 0) {
+            return first;
+        }
+    }
+    fail_msg("no ports are left for this test");
+    return 0;
+}
+
+static bool port_is_free(uint16_t port, int type)
+{
+    const struct sockaddr_in address = {
+        .sin_family = AF_INET, .sin_port = htons(port), .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    const int reuses = type == SOCK_STREAM; /* as a node does: closed connections linger */
+    int probe = socket(AF_INET, type, 0);
+    assert_int_equal(setsockopt(probe, SOL_SOCKET, SO_REUSEADDR, &reuses, sizeof reuses), 0);
+    bool is_free = bind(probe, (const struct sockaddr *)&address, sizeof address) == 0;
+    close(probe);
+    return is_free;
 }
 
 static void ports_find(struct shell_cluster *cluster)
 {
-    int sockets[SHELL_NODES_MAX];
-    for (unsigned i = 0; i < cluster->count; i++) {
-        cluster->nodes[i].port = port_find(&sockets[i]);
-    }
-    for (unsigned i = 0; i < cluster->count; i++) {
-        close(sockets[i]);
+    static unsigned first, next;
+    first = first == 0 ? port_block_claim() : first;
+    for (unsigned found = 0, tries = 0; found < cluster->count; tries++) {
+        assert_true(tries < BLOCK_PORTS);
+        uint16_t port = (uint16_t)(first + next++ % BLOCK_PORTS);
+        if (port_is_free(port, SOCK_STREAM) && port_is_free(port, SOCK_DGRAM)) {
+            cluster->nodes[found++].port = port;
+        }
     }
 }
 
