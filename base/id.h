@@ -20,6 +20,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/bytes.h"
 #include "base/slice.h"
 
 #define ID_BYTES 16u
@@ -45,9 +46,22 @@ static inline bool id_equal(const struct id *a, const struct id *b)
     return memcmp(a->bytes, b->bytes, ID_BYTES) == 0;
 }
 
+/* Byte order, of ids that lie anywhere. Compilers leave this to a call of memcmp, which takes
+ * longer than comparing: sets of unread ids are walked at every merge. */
+static inline int id_bytes_compare(const uint8_t *a, const uint8_t *b)
+{
+    uint64_t left = bytes_get_u64_be(a);
+    uint64_t right = bytes_get_u64_be(b);
+    if (left == right) {
+        left = bytes_get_u64_be(a + 8);
+        right = bytes_get_u64_be(b + 8);
+    }
+    return (left > right) - (left < right);
+}
+
 static inline int id_compare(const struct id *a, const struct id *b)
 {
-    return memcmp(a->bytes, b->bytes, ID_BYTES);
+    return id_bytes_compare(a->bytes, b->bytes);
 }
 
 bool id_is_zero(const struct id *id);

@@ -65,7 +65,7 @@ static struct slice set_above(struct slice set, struct slice bar)
     size_t high = bar.size == 0 ? 0 : set_count(set);
     while (low < high) {
         size_t middle = low + (high - low) / 2;
-        if (memcmp(set_at(set, middle), bar.data, ID_BYTES) > 0) {
+        if (id_bytes_compare(set_at(set, middle), bar.data) > 0) {
             high = middle;
         } else {
             low = middle + 1;
@@ -146,7 +146,7 @@ static size_t sets_write(struct slice a, struct slice b, uint8_t *out)
     const uint8_t *end_a = a.data + a.size;
     const uint8_t *end_b = b.data + b.size;
     while (a.data < end_a && b.data < end_b) {
-        int order = memcmp(a.data, b.data, ID_BYTES);
+        int order = id_bytes_compare(a.data, b.data);
         memcpy(out, order <= 0 ? a.data : b.data, ID_BYTES);
         out += ID_BYTES;
         a.data += order <= 0 ? ID_BYTES : 0;

@@ -120,7 +120,7 @@ static bool set_is_ascending(struct slice value)
         return false;
     }
     for (size_t at = ID_BYTES; at < value.size; at += ID_BYTES) {
-        if (memcmp(value.data + at - ID_BYTES, value.data + at, ID_BYTES) >= 0) {
+        if (id_bytes_compare(value.data + at - ID_BYTES, value.data + at) >= 0) {
             return false;
         }
     }
