@@ -41,6 +41,14 @@ void deep_rows_tell(struct deep_rows *rows, const struct merged_row *row)
     pthread_mutex_unlock(&rows->mutex);
 }
 
+bool deep_rows_has_any(struct deep_rows *rows)
+{
+    pthread_mutex_lock(&rows->mutex);
+    bool has_any = rows->count > 0;
+    pthread_mutex_unlock(&rows->mutex);
+    return has_any;
+}
+
 bool deep_rows_take(struct deep_rows *rows, struct key_bytes *out_key)
 {
     pthread_mutex_lock(&rows->mutex);

@@ -41,6 +41,7 @@ void deep_rows_init(struct deep_rows *rows);
 void deep_rows_clear(struct deep_rows *rows);
 /* Noted, if it is deep. */
 void deep_rows_tell(struct deep_rows *rows, const struct merged_row *row);
+bool deep_rows_has_any(struct deep_rows *rows);
 /* False: none is noted. */
 bool deep_rows_take(struct deep_rows *rows, struct key_bytes *out_key);
 

@@ -152,7 +152,7 @@ static enum columba_error writes_commit(struct rocksdb_engine *rocksdb,
 
 static enum columba_error deep_rows_flatten(struct rocksdb_engine *rocksdb)
 {
-    if (atomic_load(&rocksdb->is_full)) {
+    if (atomic_load(&rocksdb->is_full) || !deep_rows_has_any(&rocksdb->reader.deep)) {
         return COLUMBA_OK;
     }
     rocksdb_writebatch_t *writes = rocksdb_writebatch_create();
