@@ -86,6 +86,17 @@ struct id sharing_token_id(const uint8_t *key)
     return sharing_id(ID_REGISTER, slice_of(name, sizeof name));
 }
 
+struct id sharing_maker_id(const struct id *conversation)
+{
+    static const char begin[] = "maker"; /* with its zero byte, as a token's */
+    uint8_t name[sizeof begin + ID_BYTES];
+    memcpy(name, begin, sizeof begin);
+    memcpy(name + sizeof begin, conversation->bytes, ID_BYTES);
+    struct id id = sharing_id(ID_REGISTER, slice_of(name, sizeof name));
+    id_keyspace_set(&id, id_keyspace(conversation));
+    return id;
+}
+
 static unsigned sharing_of(const struct id *id)
 {
     return id->bytes[ID_BYTES - 1] & SHARING_BITS;

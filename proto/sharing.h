@@ -25,6 +25,8 @@ struct id sharing_id(enum id_kind kind, struct slice name);
 /* The register where something lies ready for whoever has a token with this key (trust/enrolment.h;
  * 32 bytes). Users have no other way to it. */
 struct id sharing_token_id(const uint8_t *key);
+/* The register that says which user makes this conversation; in its keyspace, and no user's. */
+struct id sharing_maker_id(const struct id *conversation);
 
 /* As far as the id tells. */
 bool sharing_may_read(const struct id *id);

@@ -7,7 +7,7 @@ columba_library(columba_core
         replica/acceptor.c replica/collect.c replica/compare.c replica/fanout.c replica/fold.c replica/fold_for.c replica/follow.c replica/growth.c replica/ids_bound.c replica/interest.c replica/log_read.c replica/log_recovery.c replica/logs_read.c
         replica/log_rows.c replica/log_tail.c replica/session.c replica/signal.c replica/inbox_page.c replica/dead_runs.c replica/dead_runs_kept.c replica/living_page.c replica/newest.c replica/news.c
         replica/outbox.c replica/read.c replica/recent.c replica/relay.c replica/user_log.c replica/version_cache.c replica/look.c replica/write.c
-        coordinator/act.c coordinator/act_rows.c coordinator/act_rules.c coordinator/act_tell.c coordinator/contact.c coordinator/invitation.c coordinator/throttle.c
+        coordinator/act.c coordinator/act_rows.c coordinator/act_rules.c coordinator/act_tell.c coordinator/contact.c coordinator/invitation.c coordinator/maker.c coordinator/throttle.c
         coordinator/admission.c coordinator/attempts.c coordinator/device_row.c coordinator/channel_leave.c coordinator/channel_news.c coordinator/channel_rows.c coordinator/done.c coordinator/fanout.c coordinator/followed.c coordinator/heir.c coordinator/hints.c coordinator/levels.c coordinator/members.c
         coordinator/member_row.c coordinator/members_cache.c coordinator/message_row.c coordinator/pins.c coordinator/position.c coordinator/peer_answer.c coordinator/read.c
         coordinator/read_activity.c coordinator/read_living.c coordinator/reader.c coordinator/reading.c coordinator/read_merge.c coordinator/register_state.c coordinator/registers.c coordinator/session_logs.c coordinator/settle.c coordinator/shared_read.c coordinator/sync.c coordinator/previews.c coordinator/receipt.c coordinator/watermark.c
@@ -61,6 +61,7 @@ columba_unit_test(repair_map LIBS columba_core
 columba_unit_test(settle LIBS columba_core)
 columba_race_test(streaming)
 columba_race_test(taken_back)
+columba_race_test(makers)
 columba_race_test(removed_member)
 columba_race_test(hot_group)
 columba_race_test(outbox)

@@ -390,6 +390,13 @@ void race_ask_by(struct race_world *world, uint16_t node, uint64_t call,
     ask(world, node, call, &event);
 }
 
+void race_ask_as(struct race_world *world, uint16_t node, uint64_t call,
+                 const struct message *message, const struct id *user)
+{
+    struct event event = {.request = {.user = *user, .message = message}};
+    ask(world, node, call, &event);
+}
+
 void race_take_back(struct race_world *world, uint16_t node, uint64_t call,
                     const struct message *message)
 {

@@ -74,6 +74,9 @@ void race_ask(struct race_world *world, uint16_t node, uint64_t call,
 /* … whose own clock says this. */
 void race_ask_by(struct race_world *world, uint16_t node, uint64_t call,
                  const struct message *message, uint64_t unix_ms);
+/* … who has this user's identity. */
+void race_ask_as(struct race_world *world, uint16_t node, uint64_t call,
+                 const struct message *message, const struct id *user);
 /* The node itself asks for a register's change that ends that of the ring (registers.h). */
 void race_take_back(struct race_world *world, uint16_t node, uint64_t call,
                     const struct message *message);

@@ -101,6 +101,56 @@ static void nobody_makes_his_own_what_one_replica_has_missed(void **state)
     is_refused_and_nothing_written();
 }
 
+/* The more members are named, the longer it takes from finding the name free to writing. */
+static void nobody_makes_his_own_what_was_made_while_he_was_at_it(void **state)
+{
+    (void)state;
+    const struct message_member ann_alone = {.name = slice_of_text("ann")};
+    struct message create = {.type = MESSAGE_CONVERSATION_CREATE,
+                             .conversation_create = {.name = slice_of_text("board"),
+                                                     .by = slice_of_text("eve"),
+                                                     .members = &ann_alone,
+                                                     .member_count = 1}};
+    stage_node_hold(stage, 0);
+    stage_node_hold(stage, 1);
+    speak_as("eve");
+    stage_ask(stage, 2, &create);
+    stage_node_hold(stage, 2); /* before it hears that there is none */
+    stage_node_release(stage, 0);
+    stage_node_release(stage, 1);
+    create.conversation_create.by = slice_of(NULL, 0);
+    speak_as("");
+    stage_ask(stage, 0, &create);
+    stage_wait(stage, 100); /* until another one is read in the place of the silent one */
+    assert_int_equal(times_said("client: STATUS OK"), 1);
+    listen_from_here();
+    stage_node_release(stage, 2);
+    assert_int_equal(times_said("client: STATUS NOT_A_MEMBER"), 1);
+}
+
+static void two_who_name_each_other_at_once_are_both_in_it(void **state)
+{
+    (void)state;
+    const struct message_member both[] = {{slice_of_text("ann")}, {slice_of_text("ben")}};
+    struct message create = {.type = MESSAGE_CONVERSATION_CREATE,
+                             .conversation_create = {.name = slice_of_text("board"),
+                                                     .members = both,
+                                                     .member_count = 2}};
+    stage_node_hold(stage, 2);
+    for (uint16_t i = 0; i < 2; i++) {
+        stage_node_hold(stage, !i);
+        stage_node_release(stage, i);
+        create.conversation_create.by = both[i].name;
+        speak_as(i == 0 ? "ann" : "ben");
+        stage_ask(stage, i, &create);
+    }
+    stage_node_release(stage, 2);
+    stage_node_release(stage, 0);
+    stage_wait(stage, 500);
+    assert_int_equal(times_said("client: STATUS OK"), 2);
+    assert_int_equal(times_said("B, outbox"), 2); /* one act, to the two other replicas */
+}
+
 static void nobody_acts_where_one_replica_has_missed_his_removal(void **state)
 {
     (void)state;
@@ -281,6 +331,8 @@ int main(void)
         TEST(an_act_tells_outsiders_nothing_of_the_members),
         TEST(who_was_removed_reads_the_members_through_no_node),
         TEST(nobody_makes_his_own_what_one_replica_has_missed),
+        TEST(nobody_makes_his_own_what_was_made_while_he_was_at_it),
+        TEST(two_who_name_each_other_at_once_are_both_in_it),
         TEST(nobody_acts_where_one_replica_has_missed_his_removal),
         TEST(only_a_column_has_a_key),
         TEST(a_group_is_read_by_those_who_are_members_or_were),

@@ -11,6 +11,7 @@
 #include "node/core/coordinator/heir.h"
 #include "node/core/coordinator/invitation.h"
 #include "node/core/coordinator/levels.h"
+#include "node/core/coordinator/maker.h"
 #include "node/core/coordinator/read.h"
 #include "node/core/coordinator/write.h"
 #include "node/core/machine/answer.h"
@@ -164,6 +165,13 @@ static void channel_written(struct core *core, struct op *op)
     }
 }
 
+/* Replicas do not judge by 0. By 1, which is below every version, they refuse to make anew what a
+ * service has made since it was looked for: a user can make that time long. */
+static uint64_t version_judged_on(const struct op *op)
+{
+    return !op->load->found && op->act->has_rivals ? 1 : op->load->version;
+}
+
 static void act_write(struct core *core, struct op *op, const struct act_outcome *outcome,
                       uint8_t outbox_kind, enum consistency level, op_next *done)
 {
@@ -177,7 +185,7 @@ static void act_write(struct core *core, struct op *op, const struct act_outcome
                                   .outbox_kind = outbox_kind,
                                   .outbox_message = act_id_of_version(act->version),
                                   .outbox_sender = act->actor,
-                                  .membership_version = op->load->version};
+                                  .membership_version = version_judged_on(op)};
 #ifdef COLUMBA_BUG_acts_on_old_members
     write.membership_version = 0;
 #endif
@@ -584,6 +592,22 @@ static void rows_ask(struct core *core, struct op *op)
 
 /* ---- the beginning ---- */
 
+/* Who has lost may be among the winner's members: that is known when these are written. */
+static void name_claimed(struct core *core, struct op *op)
+{
+    if (op->status.error == COLUMBA_OK) {
+        act_carry_out(core, op);
+    } else if (op->status.error != ERR_STALE_MEMBERS || !act_again(core, op)) {
+        op_finish(core, op);
+    }
+}
+
+/* Last, so that who is refused for something else takes no name. */
+static void name_claim(struct core *core, struct op *op)
+{
+    maker_claim(core, op, name_claimed);
+}
+
 static void conversation_loaded(struct core *core, struct op *op)
 {
     struct act *act = op->act;
@@ -596,7 +620,7 @@ static void conversation_loaded(struct core *core, struct op *op)
         act->may_add = op->load->may_add;
         rows_ask(core, op);
     } else if (act->creates) {
-        invitations_check(core, op, act_carry_out);
+        invitations_check(core, op, act->has_rivals ? name_claim : act_carry_out);
     } else {
         op_refuse(core, op, ERR_UNKNOWN_CONVERSATION, NULL);
     }

@@ -56,6 +56,7 @@ struct act {
     uint32_t subject_count;
     /* ADD may make the conversation, too. */
     bool creates;
+    bool has_rivals; /* for its name, who would own it: maker.h */
     struct slice name;
     uint32_t conversation_kind; /* 0: by the number of members */
     uint64_t created_at_ms;     /* 0: now */

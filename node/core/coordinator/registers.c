@@ -76,10 +76,21 @@ static struct register_wish *wish_take(struct list *wishes)
     return wish;
 }
 
+static void wish_hand_back(struct core *core, struct register_wish *wish, enum columba_error error)
+{
+    op_deadline_clear(wish->op);
+    wish->op->status = (struct message_status){.error = error};
+    wish->done(core, wish->op);
+}
+
 static void wish_fail(struct core *core, struct register_wish *wish, enum columba_error error)
 {
     COLUMBA_ASSERT(error != COLUMBA_OK); /* nothing was decided */
     struct op *op = wish->op;
+    if (wish->done != NULL) {
+        wish_hand_back(core, wish, error);
+        return;
+    }
     op->status = (struct message_status){.error = error};
     op_finish(core, op);
 }
@@ -98,6 +109,10 @@ static void wishes_answer(struct core *core, struct list *wishes)
         struct op *op = wish->op;
         if (wish->is_lost) {
             wish_fail(core, wish, ERR_OUTCOME_UNKNOWN);
+            continue;
+        }
+        if (wish->done != NULL) {
+            wish_hand_back(core, wish, COLUMBA_OK);
             continue;
         }
         struct message *message = effects_message(&core->effects, MESSAGE_REGISTER_STATE);

@@ -46,11 +46,14 @@ struct register_wish {
     bool is_lost; /* it was proposed, and nobody can tell any more what became of it */
     struct message_register_change change;
     struct message_register_state told;
+    /* In place of the answer: it is called with op->status, on OK with `told`, whose value goes
+     * with the step, and the operation goes on. */
+    op_next *done;
 };
 
 void registers_init(struct registers *registers);
-/* Answers the operation's client, with REGISTER_STATE or a status, and ends it. What the change
- * points to must lie in the operation's arena. */
+/* Answers the operation's client, with REGISTER_STATE or a status, and ends it; unless the wish
+ * has `done`. What the change points to must lie in the operation's arena. */
 void register_ask(struct core *core, struct op *op, const struct id *id);
 
 #endif

@@ -135,5 +135,7 @@ void request_conversation_create(struct core *core, const struct event *event)
         op_refuse(core, op, ERR_NO_MEMORY, NULL);
         return;
     }
+    /* A direct conversation is the same whichever of the two makes it. */
+    op->act->has_rivals = !id_is_zero(&event->request.user) && !pair_is_named(request->name);
     act_begin(core, op);
 }
