@@ -62,6 +62,11 @@ bool certificate_view(const uint8_t *bytes, struct certificate *out_certificate)
     return true;
 }
 
+bool certificate_has_ended(const struct certificate *certificate, uint64_t now_ms)
+{
+    return certificate->expires_ms != 0 && certificate->expires_ms <= now_ms;
+}
+
 /* ---- one certificate ---- */
 
 static bool signature_is_right(const uint8_t *bytes, const uint8_t *signer_public,
@@ -91,8 +96,7 @@ static enum certificate_flaw certificate_read(const uint8_t *bytes, uint64_t now
         return CERTIFICATE_MALFORMED;
     }
     /* One from the future is none the worse: some clock is wrong, and others judge that. */
-    bool has_ended = now_ms != 0 && out->expires_ms != 0 && out->expires_ms <= now_ms;
-    return has_ended ? CERTIFICATE_EXPIRED : CERTIFICATE_FLAWLESS;
+    return certificate_has_ended(out, now_ms) ? CERTIFICATE_EXPIRED : CERTIFICATE_FLAWLESS;
 }
 
 /* A forged one is foreign, whatever it says of its time. */
@@ -202,6 +206,9 @@ static enum certificate_flaw issued_check(const struct chain *chain,
     out->is_issued = true;
     out->issuer = issuer.subject;
     out->issuer_issued_ms = issuer.issued_ms;
+    if (out->expires_ms == 0 || certificate_has_ended(&issuer, out->expires_ms)) {
+        out->expires_ms = issuer.expires_ms;
+    }
     authority_note(out, issuer.authority);
     return is_for_one_user(out) ? CERTIFICATE_FLAWLESS : CERTIFICATE_EXCEEDED;
 }

@@ -51,7 +51,7 @@ struct certificate {
     struct id subject;
     uint8_t key[NOISE_KEY_BYTES];
     uint64_t issued_ms;
-    uint64_t expires_ms;
+    uint64_t expires_ms; /* once checked: or its issuer's, if that is earlier */
     /* Of whom an issuer has signed for. */
     bool is_issued;
     struct id issuer;
@@ -70,6 +70,8 @@ enum certificate_flaw {
 
 /* What it says, whoever has signed it. False: it has no form that is known here. */
 bool certificate_view(const uint8_t *bytes, struct certificate *out_certificate);
+/* `now_ms`: 0: the time is not known, and it has not. */
+bool certificate_has_ended(const struct certificate *certificate, uint64_t now_ms);
 /* Writes CERTIFICATE_BYTES. */
 void certificate_sign(const struct certificate *certificate, const uint8_t *cluster_name,
                       const uint8_t *signing_secret, uint8_t *out);

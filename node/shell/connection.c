@@ -564,8 +564,23 @@ void connections_review(struct node *node)
     }
 }
 
+static void ended_refuse(struct node *node)
+{
+    list_for_each_safe(at, &node->connections.all)
+    {
+        struct connection *connection = container_of(at, struct connection, link);
+        if (connection->stream.state == STREAM_OPEN &&
+            passport_has_ended(node, &connection->stream)) {
+            node->counters.channels_refused++;
+            connection_refuse(connection, 0, ERR_UNTRUSTED,
+                              certificate_flaw_text(CERTIFICATE_EXPIRED));
+        }
+    }
+}
+
 void connections_sweep(struct node *node)
 {
+    ended_refuse(node);
     uint64_t patience_ns = node->request_patience_ms * 1000000u;
     if (node->turn.now_ns < patience_ns) {
         return;

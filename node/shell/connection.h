@@ -93,7 +93,8 @@ void connections_finish(struct node *node);
 void connections_close(struct node *node);
 /* Ends those that may not be there any more. */
 void connections_review(struct node *node);
-/* Gives up requests that the core has not answered for long. */
+/* Ends those whose certificates have, and gives up requests that the core has not answered for
+ * long. */
 void connections_sweep(struct node *node);
 
 #endif

@@ -274,6 +274,13 @@ const char *passport_flaw(const struct node *node, const struct stream *stream, 
     return role_flaw(role, channel->other.kind);
 }
 
+bool passport_has_ended(const struct node *node, const struct stream *stream)
+{
+    const struct channel *channel = stream->channel;
+    return channel != NULL && is_client(channel->other.kind) &&
+           certificate_has_ended(&channel->other, node->turn.unix_ms);
+}
+
 bool passport_may(const struct stream *stream, const struct message *request)
 {
     const struct channel *channel = stream->channel;

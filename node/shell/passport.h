@@ -49,6 +49,9 @@ bool passport_shows(const struct node *node, const struct stream *stream, const 
 /* Why the other end may not have this role, or a connection at all; NULL: it may. */
 const char *passport_flaw(const struct node *node, const struct stream *stream,
                           enum peer_role role);
+/* Whether its certificate has ended since it was shown. Not a node's: those of a cluster end
+ * together, and it would fall apart in that second. */
+bool passport_has_ended(const struct node *node, const struct stream *stream);
 /* Whether it may ask this at all: a token is good for one thing. */
 bool passport_may(const struct stream *stream, const struct message *request);
 /* The one user whom it speaks for; zero: for everybody. */

@@ -10,6 +10,7 @@
 
 #include <cmocka.h>
 
+#include "base/wall_clock.h"
 #include "node/shell/ring_join.h"
 #include "node/shell/tree.h"
 #include "proto/content.h"
@@ -668,6 +669,47 @@ static void an_expired_certificate_is_refused(void **state)
     }
 }
 
+static void client_enter(struct shell_client *client, const struct identity *identity)
+{
+    assert_true(connect_as(client, identity));
+    assert_int_equal(greet(client, ROLE_CLIENT, 0).type, MESSAGE_WELCOME);
+}
+
+static void client_is_sent_off(struct shell_client *client, enum columba_error error,
+                               const char *text)
+{
+    struct message answer;
+    assert_true(shell_client_receive(client, &answer, NULL));
+    answer_is(&answer, error, text);
+    assert_false(shell_client_receive(client, &answer, NULL));
+    shell_client_close(client);
+}
+
+static void client_is_served(struct shell_client *client)
+{
+    const struct message ping = {.type = MESSAGE_PING, .ping = {.token = 1}};
+    assert_int_equal(shell_client_ask(client, &ping).type, MESSAGE_PING);
+    shell_client_close(client);
+}
+
+/* Else a thief keeps a short one for as long as he keeps the connection. */
+static void a_connection_ends_with_its_certificate_or_its_issuers(void **state)
+{
+    (void)state;
+    struct shell_client clients[3];
+    const uint64_t soon_ms = wall_clock_ms() + 1500, late_ms = soon_ms + 600000;
+    const struct identity issuer = trust_somebody(&signer, CERTIFICATE_ISSUER, "app", soon_ms);
+    const struct identity users[] = {trust_somebody(&signer, CERTIFICATE_USER, "ada", soon_ms),
+                                     trust_somebody(&issuer, CERTIFICATE_USER, "bob", late_ms),
+                                     trust_somebody(&signer, CERTIFICATE_USER, "cid", late_ms)};
+    for (unsigned i = 0; i < 3; i++) {
+        client_enter(&clients[i], &users[i]);
+    }
+    client_is_sent_off(&clients[0], ERR_UNTRUSTED, "expired");
+    client_is_sent_off(&clients[1], ERR_UNTRUSTED, "expired");
+    client_is_served(&clients[2]);
+}
+
 static void another_cluster_is_not_understood(void **state)
 {
     (void)state;
@@ -782,6 +824,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(the_page_says_who_may_ask_what),
         cmocka_unit_test(a_node_has_to_show_its_own_certificate),
         cmocka_unit_test(an_expired_certificate_is_refused),
+        cmocka_unit_test(a_connection_ends_with_its_certificate_or_its_issuers),
         cmocka_unit_test(another_cluster_is_not_understood),
         cmocka_unit_test(what_is_altered_ends_the_connection),
         cmocka_unit_test(silence_behind_the_handshake_ends_in_time),
