@@ -1,5 +1,6 @@
 #include "trust/revoked.h"
 
+#include <sodium.h>
 #include <stdio.h>
 
 /* The next word, and what is behind it. */
@@ -26,6 +27,22 @@ static bool number_read(struct slice word, uint64_t *out_number)
     return word.size > 0;
 }
 
+/* TIME, or TIME:KEY. */
+static bool extent_read(struct slice word, struct revocation *out_row)
+{
+    const uint8_t *colon = memchr(word.data, ':', word.size);
+    size_t digits = colon == NULL ? word.size : (size_t)(colon - word.data);
+    size_t got = 0;
+    out_row->has_key = colon != NULL;
+    if (out_row->has_key &&
+        (sodium_hex2bin(out_row->key, sizeof out_row->key, (const char *)colon + 1,
+                        word.size - digits - 1, NULL, &got, NULL) != 0 ||
+         got != sizeof out_row->key)) {
+        return false;
+    }
+    return number_read(slice_of(word.data, digits), &out_row->before_ms);
+}
+
 /* A name may have spaces: the time is the last word. */
 static bool line_read(struct slice line, struct revocation *out_row)
 {
@@ -35,8 +52,10 @@ static bool line_read(struct slice line, struct revocation *out_row)
         end--;
     }
     out_row->kind = certificate_kind_find(kind);
+    /* Of an issuer's key, what it has signed does not tell. */
     if (out_row->kind == CERTIFICATE_NONE || end < 2 ||
-        !number_read(slice_of(line.data + end, line.size - end), &out_row->before_ms)) {
+        !extent_read(slice_of(line.data + end, line.size - end), out_row) ||
+        (out_row->kind == CERTIFICATE_ISSUER && out_row->has_key)) {
         return false;
     }
     out_row->subject = certificate_subject(out_row->kind, slice_of(line.data, end - 1));
@@ -87,12 +106,13 @@ enum columba_error revoked_parse(struct slice text, struct revoked *revoked, cha
     return COLUMBA_OK;
 }
 
-static bool has(const struct revoked *revoked, enum certificate_kind kind, const struct id *subject,
-                uint64_t issued_ms)
+static bool has(const struct revoked *revoked, const struct certificate *certificate)
 {
     for (uint32_t i = 0; i < revoked->count; i++) {
         const struct revocation *row = &revoked->rows[i];
-        if (row->kind == kind && issued_ms < row->before_ms && id_equal(&row->subject, subject)) {
+        if (row->kind == certificate->kind && certificate->issued_ms < row->before_ms &&
+            id_equal(&row->subject, &certificate->subject) &&
+            (!row->has_key || memcmp(row->key, certificate->key, sizeof row->key) == 0)) {
             return true;
         }
     }
@@ -101,7 +121,8 @@ static bool has(const struct revoked *revoked, enum certificate_kind kind, const
 
 bool revoked_includes(const struct revoked *revoked, const struct certificate *certificate)
 {
-    return has(revoked, certificate->kind, &certificate->subject, certificate->issued_ms) ||
-           (certificate->is_issued &&
-            has(revoked, CERTIFICATE_ISSUER, &certificate->issuer, certificate->issuer_issued_ms));
+    const struct certificate issuer = {.kind = CERTIFICATE_ISSUER,
+                                       .subject = certificate->issuer,
+                                       .issued_ms = certificate->issuer_issued_ms};
+    return has(revoked, certificate) || (certificate->is_issued && has(revoked, &issuer));
 }

@@ -1,10 +1,12 @@
 /*
  * Who was shut out: a list of certificates that count no more, a line each.
  *
- *     KIND NAME TIME     operator ops 1766455200000
+ *     KIND NAME TIME         operator ops 1766455200000
+ *     KIND NAME TIME:KEY     user ada 1766455200000:8f2c…
  *
  * All certificates of this kind and name from before the time (Unix, ms) are revoked, and what an
  * issuer has signed goes with the issuer's own. One that is made later for the same name is good.
+ * With a public key, in hexadecimal digits, it is only those for that key: one device's.
  */
 #ifndef COLUMBA_TRUST_REVOKED_H
 #define COLUMBA_TRUST_REVOKED_H
@@ -20,6 +22,8 @@ struct revocation {
     enum certificate_kind kind;
     struct id subject;
     uint64_t before_ms;
+    bool has_key;
+    uint8_t key[NOISE_KEY_BYTES];
 };
 
 struct revoked {

@@ -160,13 +160,19 @@ static enum tool_exit somebody_revoke(struct tool *tool, const struct keys *keys
                                       enum certificate_kind kind)
 {
     char path[PATH_MAX];
+    uint8_t key[NOISE_KEY_BYTES];
+    const bool has_key = keys->key != NULL;
+    if (has_key && !key_read(tool, kind, keys->key, key)) {
+        return TOOL_USAGE;
+    }
     if (!identity_file_path(tool, keys->directory, "cluster", "revoked", path)) {
         return TOOL_FAILED;
     }
     FILE *file = fopen(path, "a");
     bool is_written =
-        file != NULL && fprintf(file, "%s %s %llu\n", certificate_kind_name(kind),
-                                tool->arguments[2], (unsigned long long)wall_clock_ms()) > 0;
+        file != NULL && fprintf(file, "%s %s %llu%s%s\n", certificate_kind_name(kind),
+                                tool->arguments[2], (unsigned long long)wall_clock_ms(),
+                                has_key ? ":" : "", has_key ? keys->key : "") > 0;
     if (file == NULL || fclose(file) != 0 || !is_written) {
         tool_say(tool, "%s: %s", path, strerror(errno));
         return TOOL_FAILED;
@@ -242,7 +248,9 @@ enum tool_exit keys_run(struct tool *tool, int argc, const char **argv)
          "who certifies: an issuer, for users (DIR/cluster.key)", "FILE"},
         {"days", 0, POPT_ARG_STRING, &keys.days, 0, "how long it is valid (without end)", "N"},
         {"key", 0, POPT_ARG_STRING, &keys.key, 0,
-         "the public half of a key that stays on its device: columba enrol", "PUBLIC"},
+         "the public half of a key that stays on its device: columba enrol; revoke: only that "
+         "device",
+         "PUBLIC"},
         {"overlap", 0, POPT_ARG_STRING, &keys.overlap, 0,
          "rotate: how many days what the cluster's key before has signed still counts "
          "(" OVERLAP_DAYS "); 0: it was stolen",

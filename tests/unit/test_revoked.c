@@ -63,12 +63,37 @@ static void with_an_issuer_go_its_users(void **state)
     assert_false(is_revoked(&bob));
 }
 
+/* Anybody can have another's public key certified for himself, and then be revoked. */
+static void a_key_is_revoked_for_whom_the_line_names(void **state)
+{
+    (void)state;
+    char text[128], key[2 * NOISE_KEY_BYTES + 1];
+    struct identity phone = trust_keyed(&issuer, CERTIFICATE_USER, "ada", 0, 1);
+    struct identity laptop = trust_keyed(&issuer, CERTIFICATE_USER, "ada", 0, 2);
+    sodium_bin2hex(key, sizeof key, phone.pair.public, NOISE_KEY_BYTES);
+    snprintf(text, sizeof text, "user ada 2000:%s", key);
+    list_is(text);
+    assert_true(is_revoked(&phone));
+    assert_false(is_revoked(&laptop));
+    snprintf(text, sizeof text, "user eve 2000:%s", key);
+    list_is(text);
+    assert_false(is_revoked(&phone));
+}
+
 static void a_wrong_line_changes_nothing(void **state)
 {
     (void)state;
-    static const char *const wrong[] = {"ops",           "operator",        "operator ops",
-                                        "king ops 1000", "operator  1000",  "operator ops 10x",
-                                        "operator ops ", "operator ops -5", "operator 99999"};
+    static const char *const wrong[] = {"ops",
+                                        "operator",
+                                        "operator ops",
+                                        "king ops 1000",
+                                        "operator  1000",
+                                        "operator ops 10x",
+                                        "operator ops ",
+                                        "operator ops -5",
+                                        "operator 99999",
+                                        "operator ops 5:",
+                                        "operator ops 5:8f2c"};
     char problem[REVOKED_PROBLEM_BYTES];
     struct identity ops = trust_somebody(&cluster, CERTIFICATE_OPERATOR, "ops", 0);
     list_is("operator ops 2000");
@@ -105,6 +130,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(what_was_made_before_counts_no_more),
         cmocka_unit_test(with_an_issuer_go_its_users),
+        cmocka_unit_test(a_key_is_revoked_for_whom_the_line_names),
         cmocka_unit_test(a_wrong_line_changes_nothing),
         cmocka_unit_test(more_lines_than_there_may_be_are_refused),
     };

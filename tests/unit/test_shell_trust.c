@@ -720,6 +720,27 @@ static void another_cluster_is_not_understood(void **state)
     shell_client_close(&client);
 }
 
+static void one_device_is_revoked_and_the_users_others_stay(void **state)
+{
+    (void)state;
+    struct shell_client clients[2];
+    char path[] = "/tmp/columba-revoked-XXXXXX", text[160], key[2 * NOISE_KEY_BYTES + 1];
+    const struct identity phone = trust_keyed(&signer, CERTIFICATE_USER, "ada", 0, 1);
+    const struct identity laptop = trust_keyed(&signer, CERTIFICATE_USER, "ada", 0, 2);
+    close(mkstemp(path));
+    snprintf(text, sizeof text, "revoked: %s\nhandshake_timeout: 500ms\n", path);
+    shell_cluster_stop(&cluster);
+    shell_cluster_start(&cluster, 1, text);
+    client_enter(&clients[0], &phone);
+    client_enter(&clients[1], &laptop);
+    sodium_bin2hex(key, sizeof key, phone.pair.public, NOISE_KEY_BYTES);
+    snprintf(text, sizeof text, "user ada 1001:%s\n", key);
+    file_write(path, text);
+    client_is_sent_off(&clients[0], ERR_UNTRUSTED, "was revoked");
+    client_is_served(&clients[1]);
+    unlink(path);
+}
+
 static void what_is_altered_ends_the_connection(void **state)
 {
     (void)state;
@@ -836,6 +857,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(a_token_is_good_for_one_thing),
         cmocka_unit_test(who_did_what_is_written_down),
         cmocka_unit_test(who_is_revoked_goes_at_once),
+        cmocka_unit_test(one_device_is_revoked_and_the_users_others_stay),
         cmocka_unit_test(the_clusters_key_is_changed_while_nodes_run),
     };
     setenv("COLUMBA_TEST_SEALED", "1", 1);
