@@ -36,6 +36,15 @@
 #ifndef LANDLOCK_ACCESS_FS_REFER
 #define LANDLOCK_ACCESS_FS_REFER (1ULL << 13)
 #endif
+#ifndef LANDLOCK_ACCESS_FS_TRUNCATE
+#define LANDLOCK_ACCESS_FS_TRUNCATE (1ULL << 14)
+#endif
+#ifndef LANDLOCK_SCOPE_SIGNAL
+#define LANDLOCK_SCOPE_SIGNAL (1ULL << 1)
+#endif
+/* From these on a kernel can refuse them. */
+#define LANDLOCK_VERSION_TRUNCATE 3
+#define LANDLOCK_VERSION_SIGNAL 6
 /* Before it, a link from one folder to another was refused whatever the rules: no snapshots. */
 #define LANDLOCK_VERSION_MIN 2
 #define ALL_RIGHTS ((LANDLOCK_ACCESS_FS_REFER << 1) - 1)
@@ -81,7 +90,9 @@ static void folder_allow(int rules, const char *path, uint64_t rights)
     }
 }
 
-static void files_allow(int rules, const struct config *config, const char *config_path)
+/* `writes`: what the node may do with its own files. */
+static void files_allow(int rules, const struct config *config, const char *config_path,
+                        uint64_t writes)
 {
     char failed[PATH_MAX];
     for (size_t i = 0; i < sizeof system_folders / sizeof *system_folders; i++) {
@@ -95,18 +106,24 @@ static void files_allow(int rules, const struct config *config, const char *conf
                  READS | LANDLOCK_ACCESS_FS_WRITE_FILE | LANDLOCK_ACCESS_FS_MAKE_REG);
     /* Those that cannot be made are told of by whoever needs them. */
     if (path_make(config->data_directory, failed)) {
-        path_allow(rules, config->data_directory, WRITES);
+        path_allow(rules, config->data_directory, writes);
     }
     if (*config->backup_directory != '\0' && path_make(config->backup_directory, failed)) {
-        path_allow(rules, config->backup_directory, WRITES);
-        folder_allow(rules, config->backup_directory, WRITES); /* its disk may be mounted later */
+        path_allow(rules, config->backup_directory, writes);
+        folder_allow(rules, config->backup_directory, writes); /* its disk may be mounted later */
     }
 }
+
+/* As newer headers have it; an older kernel takes it where what it does not know is zero. */
+struct ruleset {
+    uint64_t files;
+    uint64_t network;
+    uint64_t scopes;
+};
 
 /* NULL, or why not. */
 static const char *files_close(const struct config *config, const char *config_path)
 {
-    const struct landlock_ruleset_attr handled = {.handled_access_fs = ALL_RIGHTS};
     long version = syscall(SYS_landlock_create_ruleset, NULL, 0, LANDLOCK_CREATE_RULESET_VERSION);
     if (version < 0) {
         return strerror(errno);
@@ -114,11 +131,15 @@ static const char *files_close(const struct config *config, const char *config_p
     if (version < LANDLOCK_VERSION_MIN) {
         return "the kernel's Landlock is too old (Linux 5.19 has what is needed)";
     }
+    const uint64_t cuts = version >= LANDLOCK_VERSION_TRUNCATE ? LANDLOCK_ACCESS_FS_TRUNCATE : 0;
+    const struct ruleset handled = {
+        .files = ALL_RIGHTS | cuts,
+        .scopes = version >= LANDLOCK_VERSION_SIGNAL ? LANDLOCK_SCOPE_SIGNAL : 0};
     int rules = (int)syscall(SYS_landlock_create_ruleset, &handled, sizeof handled, 0);
     if (rules < 0) {
         return strerror(errno);
     }
-    files_allow(rules, config, config_path);
+    files_allow(rules, config, config_path, WRITES | cuts);
     bool is_closed = syscall(SYS_landlock_restrict_self, rules, 0) == 0;
     int failed = errno;
     close(rules);

@@ -1,6 +1,7 @@
 /* The sandbox: what a node needs goes on, and what an attacker would want is refused. */
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/landlock.h>
 #include <pthread.h>
 #include <setjmp.h>
 #include <signal.h>
@@ -72,12 +73,21 @@ static bool can_write(const char *name)
     return file >= 0 && write(file, "x", 1) == 1 && close(file) == 0;
 }
 
+static long landlock_version(void)
+{
+    return syscall(SYS_landlock_create_ruleset, NULL, 0, LANDLOCK_CREATE_RULESET_VERSION);
+}
+
 /* What was said before the first that is not as it has to be. */
 static const char *problem_inside(void)
 {
-    char from[512], to[512], *const none[] = {NULL};
+    char from[512], to[512], others[512], *const none[] = {NULL};
     pthread_t thread;
     struct log log = {.level = LOG_DEBUG, .write = line_keep, .now_unix_ms = now};
+    snprintf(others, sizeof others, "%s/others", folder);
+    if (!can_write("others")) {
+        return "nothing can be written";
+    }
     sandbox_enter(&config, "columbad.yaml", &log);
     /* What a node does. */
     snprintf(from, sizeof from, "%s/data", folder);
@@ -92,6 +102,9 @@ static const char *problem_inside(void)
     if (link(from, to) != 0 || rename(to, from) != 0) {
         return "files cannot be linked from one of its folders to another";
     }
+    if (truncate(from, 0) != 0) {
+        return "its own files cannot be cut";
+    }
     if (pthread_create(&thread, NULL, nothing, NULL) != 0 || pthread_join(thread, NULL) != 0) {
         return "there are no threads";
     }
@@ -104,6 +117,12 @@ static const char *problem_inside(void)
     }
     if (has_files && (open(folder, O_RDONLY | O_DIRECTORY) >= 0 || errno != EACCES)) {
         return "folders of others can be read";
+    }
+    if (has_files && landlock_version() >= 3 && (truncate(others, 0) == 0 || errno != EACCES)) {
+        return "files of others can be emptied";
+    }
+    if (has_files && landlock_version() >= 6 && (kill(getppid(), 0) == 0 || errno != EPERM)) {
+        return "other processes can be ended";
     }
     if (has_calls && (execve("/bin/true", none, none) == 0 || errno != EPERM)) {
         return "a program was started";
