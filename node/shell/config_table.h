@@ -127,10 +127,12 @@
       "The same by HTTP: where the lines are POSTed to; a status of 2xx means that they were taken.") \
     X(NUMBER, connections_max, "limits.connections_max", "12000", 8, 1000000, "",                   \
       "Connections of clients; further ones are refused. Nodes and administrators have places of their own.") \
+    X(NUMBER, user_connections_max, "limits.user_connections", "256", 1, 1000000, "",               \
+      "Of them, those with one user's identities and tokens; for a further one the oldest ends.")   \
     X(NUMBER, connection_requests_max, "limits.connection_requests", "512", 1, 65536, "",           \
       "Requests of one client under way; more wait in its socket.")                                 \
     X(NUMBER, connection_requests_per_s, "limits.connection_requests_per_s", "0", 0, 1000000000, "", \
-      "Requests that one client may make in a second on average, ten seconds' worth at once; more are answered with RATE_LIMITED. 0: no limit.") \
+      "Requests that one client may make in a second on average, ten seconds' worth at once; more are answered with RATE_LIMITED. All connections with one user's identities count as one. 0: no limit.") \
     X(NUMBER, user_sends_per_s, "limits.user_sends_per_s", "0", 0, 1000000000, "",                  \
       "The same for messages and changes of one user, whoever sends them; each node counts for itself.") \
     X(BYTES, user_bytes_per_s, "limits.user_bytes_per_s", "0", 0, 1024 * CONFIG_GIB, "",            \

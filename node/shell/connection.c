@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/assert.h"
+#include "base/id_buckets.h"
 #include "node/shell/node.h"
 #include "proto/codec.h"
 #include "proto/keyspace.h"
@@ -474,9 +475,45 @@ static enum intake_side side_of(enum connection_state state)
     }
 }
 
+static bool is_of_user(const struct connection *connection, const struct id *user)
+{
+    return connection->stream.state != STREAM_CLOSED &&
+           id_equal(passport_holder(&connection->stream), user);
+}
+
+/* The oldest gives way: it may be one whose end was not noticed. It is told why, and closed if it
+ * is still there when the next one comes. */
+static void user_connection_add(struct connection *added, const struct id *user)
+{
+    struct node *node = added->node;
+    struct list *kin = id_bucket(node->connections.users, CONNECTION_USER_BUCKETS, user);
+    uint64_t count = 0;
+    list_append(kin, &added->kin);
+    list_for_each(at, kin)
+    {
+        count += is_of_user(container_of(at, struct connection, kin), user);
+    }
+    for (struct list *at = kin->next; count > node->config->user_connections_max; at = at->next) {
+        struct connection *oldest = container_of(at, struct connection, kin);
+        if (!is_of_user(oldest, user)) {
+            continue;
+        }
+        count--;
+        if (oldest->stream.state != STREAM_OPEN) {
+            stream_close(&oldest->stream);
+            continue;
+        }
+        node->counters.connections_refused++;
+        connection_refuse(oldest, 0, ERR_OVERLOADED,
+                          "this user has made more connections than one may have, and this was the "
+                          "oldest (limits.user_connections)");
+    }
+}
+
 bool connection_settle(struct connection *connection, enum connection_state state, uint16_t peer)
 {
     struct intake *intake = &connection->node->intake;
+    const struct id *user = passport_holder(&connection->stream);
     COLUMBA_ASSERT(connection->state == CONNECTION_HANDSHAKE && state != CONNECTION_HANDSHAKE);
     if (!intake_place_take(intake, side_of(state))) {
         return false;
@@ -486,6 +523,8 @@ bool connection_settle(struct connection *connection, enum connection_state stat
     connection->peer = peer;
     if (state == CONNECTION_NODE) {
         list_append(&connection->node->connections.nodes, &connection->kin);
+    } else if (user != NULL) {
+        user_connection_add(connection, user);
     }
     connection->asker.side = side_of(state);
     stream_side_set(&connection->stream, side_of(state));

@@ -37,7 +37,7 @@ struct connection {
     struct node *node;
     struct list link;      /* among the node's */
     struct list requests;  /* under way */
-    struct list kin;       /* among those that have not said who they are, or the nodes' */
+    struct list kin;       /* among those that have not said who they are, the nodes', or users' */
     struct list resumable; /* among those to be read from again when the turn ends */
     struct intake_asker asker;
     uint64_t name;      /* the core's name for it */
@@ -48,11 +48,14 @@ struct connection {
     bool is_welcomed; /* ahead of its HELLO */
 };
 
+#define CONNECTION_USER_BUCKETS 1024u
+
 /* All of a node's. */
 struct connections {
     struct list all;
     struct list greeting; /* that have not said who they are, the oldest first */
     struct list nodes;    /* the same */
+    struct list users[CONNECTION_USER_BUCKETS]; /* the same, by whose they are */
     struct list resumable;
     uint64_t names;
     /* HELLO has come: the owner settles who it is (connection_settle) or refuses. */

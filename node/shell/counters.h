@@ -6,7 +6,7 @@
 
 #define SHELL_COUNTERS(X)                                                                          \
     X(connections_accepted, "connections accepted")                                                \
-    X(connections_refused, "connections refused: connections_max was reached")                     \
+    X(connections_refused, "connections refused: connections_max or user_connections was reached") \
     X(channels_refused, "connections closed: not encrypted as this cluster's are, or altered")     \
     X(channels_by_known_keys, "connections that began with keys known before (IK, KK)")            \
     X(welcomes_early, "clients that were greeted back a round trip sooner for that")               \

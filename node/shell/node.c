@@ -5,6 +5,7 @@
 #include <sys/random.h>
 
 #include "base/assert.h"
+#include "base/id_buckets.h"
 #include "base/wall_clock.h"
 #include "node/shell/admin.h"
 #include "node/shell/handshake.h"
@@ -577,6 +578,7 @@ enum columba_error node_create(const struct node_options *options, struct node *
     list_init(&node->connections.all);
     list_init(&node->connections.greeting);
     list_init(&node->connections.nodes);
+    id_buckets_init(node->connections.users, CONNECTION_USER_BUCKETS);
     list_init(&node->connections.resumable);
     node->connections.greeted = handshake_hello;
     node->connections.foretold = handshake_foretold;

@@ -303,3 +303,11 @@ struct id passport_user(const struct stream *stream)
     bool is_user = channel != NULL && channel->other.kind == CERTIFICATE_USER;
     return is_user ? channel->other.subject : (struct id){{0}};
 }
+
+const struct id *passport_holder(const struct stream *stream)
+{
+    const struct channel *channel = stream->channel;
+    bool is_users = channel != NULL && (channel->other.kind == CERTIFICATE_USER ||
+                                        channel->other.kind == CERTIFICATE_TOKEN);
+    return is_users ? &channel->other.subject : NULL;
+}

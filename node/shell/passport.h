@@ -56,5 +56,7 @@ bool passport_has_ended(const struct node *node, const struct stream *stream);
 bool passport_may(const struct stream *stream, const struct message *request);
 /* The one user whom it speaks for; zero: for everybody. */
 struct id passport_user(const struct stream *stream);
+/* The user whose identity or token it has; NULL: it is none's. */
+const struct id *passport_holder(const struct stream *stream);
 
 #endif

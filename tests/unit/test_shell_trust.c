@@ -637,6 +637,8 @@ static void the_clusters_key_is_changed_while_nodes_run(void **state)
     struct identity old = trust_somebody(&signer, CERTIFICATE_SERVICE, "app", 0);
     struct identity next = trust_next(&signer, 0);
     struct identity node = trust_somebody(&next, CERTIFICATE_NODE, "node0", 0);
+    shell_cluster_stop(&cluster);
+    shell_cluster_start(&cluster, 1, "handshake_timeout: 500ms\n");
     assert_int_equal(ask_as(CERTIFICATE_SERVICE, "app", &ping, &client).type, MESSAGE_PING);
     snprintf(path, sizeof path, "%s/node0.identity", cluster.directory);
     identity_format(&node, "the next", text);
@@ -739,6 +741,51 @@ static void one_device_is_revoked_and_the_users_others_stay(void **state)
     client_is_sent_off(&clients[0], ERR_UNTRUSTED, "was revoked");
     client_is_served(&clients[1]);
     unlink(path);
+}
+
+static void one_user_does_not_take_all_places(void **state)
+{
+    (void)state;
+    struct shell_client eves[8], other;
+    const struct identity eve = trust_somebody(&signer, CERTIFICATE_USER, "eve", 0);
+    const struct identity ada = trust_somebody(&signer, CERTIFICATE_USER, "ada", 0);
+    const struct identity app = trust_somebody(&signer, CERTIFICATE_SERVICE, "eve", 0);
+    shell_cluster_stop(&cluster);
+    shell_cluster_start(&cluster, 1, "limits: {connections_max: 8, user_connections: 2}\n");
+    for (unsigned i = 0; i < 8; i++) { /* she closes none */
+        client_enter(&eves[i], &eve);
+    }
+    client_enter(&other, &ada);
+    client_is_served(&other);
+    client_is_sent_off(&eves[5], ERR_OVERLOADED, "limits.user_connections");
+    for (unsigned i = 0; i < 3; i++) {
+        shell_client_close(&eves[i]);
+        client_enter(&eves[i], &app); /* a service has as many as it likes */
+    }
+    for (unsigned i = 0; i < 3; i++) {
+        client_is_served(&eves[i]);
+    }
+    shell_client_close(&eves[3]);
+    shell_client_close(&eves[4]);
+    client_is_served(&eves[6]);
+    client_is_served(&eves[7]);
+}
+
+static void a_user_gets_no_more_requests_by_connecting_again(void **state)
+{
+    (void)state;
+    struct shell_client client;
+    const struct message ask = {.type = MESSAGE_PRESENCE_READ, .presence_read = {.user = {{1}}}};
+    unsigned answered = 0;
+    shell_cluster_stop(&cluster);
+    shell_cluster_start(&cluster, 1, "limits: {connection_requests_per_s: 1}\n");
+    for (unsigned i = 0; i < 30; i++) {
+        answered += ask_as(CERTIFICATE_USER, "eve", &ask, &client).type == MESSAGE_PRESENCE;
+        shell_client_close(&client);
+    }
+    assert_in_range(answered, 10, 25); /* ten seconds' worth, and what the test has taken */
+    assert_int_equal(ask_as(CERTIFICATE_USER, "ada", &ask, &client).type, MESSAGE_PRESENCE);
+    shell_client_close(&client);
 }
 
 static void what_is_altered_ends_the_connection(void **state)
@@ -858,6 +905,8 @@ int main(int argc, char **argv)
         cmocka_unit_test(who_did_what_is_written_down),
         cmocka_unit_test(who_is_revoked_goes_at_once),
         cmocka_unit_test(one_device_is_revoked_and_the_users_others_stay),
+        cmocka_unit_test(one_user_does_not_take_all_places),
+        cmocka_unit_test(a_user_gets_no_more_requests_by_connecting_again),
         cmocka_unit_test(the_clusters_key_is_changed_while_nodes_run),
     };
     setenv("COLUMBA_TEST_SEALED", "1", 1);

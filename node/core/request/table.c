@@ -1,5 +1,7 @@
 #include "node/core/request/table.h"
 
+#include <xxhash.h>
+
 #include "base/assert.h"
 #include "node/core/machine/answer.h"
 #include "node/core/state.h"
@@ -14,6 +16,15 @@ static request_handler *const handlers[REQUEST_NUMBERS] = {
     CLIENT_REQUESTS(X)
 #undef X
 };
+
+/* Connections have numbers that are never used again. Those of a user are one, or it would have a
+ * new share with each. */
+static uint64_t asker_of(const struct core *core, const struct event *event)
+{
+    const struct id *user = &event->request.user;
+    return id_is_zero(user) ? event->request.connection
+                            : XXH3_64bits_withSeed(user->bytes, ID_BYTES, core->config.seed);
+}
 
 void request_from_client(struct core *core, const struct event *event)
 {
@@ -31,11 +42,10 @@ void request_from_client(struct core *core, const struct event *event)
                     "else");
         return;
     }
-    /* Connections have numbers that are never used again. */
-    uint32_t wait_ms = !quota_has_limits(&core->quota)
-                           ? 0
-                           : quota_take(&core->quota, QUOTA_CONNECTION, event->request.connection,
-                                        0, core->now_ms);
+    uint32_t wait_ms =
+        !quota_has_limits(&core->quota)
+            ? 0
+            : quota_take(&core->quota, QUOTA_CONNECTION, asker_of(core, event), 0, core->now_ms);
     if (wait_ms > 0) {
         core_refuse_for(core, event->request.connection, event->request.request_id, wait_ms,
                         "this connection asks more than the node takes from one "
