@@ -111,6 +111,7 @@ struct core_config {
     bool is_rebuilding;
     bool is_unsettled;  /* core_settle is to come: others may work by an older topology yet */
     bool wakes_devices; /* there is a push service: EFFECT_PUSH is carried out */
+    bool notes_acts;    /* EFFECT_NOTE is */
     uint64_t seed;      /* for jitter */
 };
 

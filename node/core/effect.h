@@ -10,8 +10,8 @@
 #include "base/id.h"
 #include "base/slice.h"
 #include "node/store/scan.h"
-
-struct message;
+#include "proto/act.h"
+#include "proto/message.h"
 
 enum effect_type {
     EFFECT_REPLY = 1, /* answer a request, on its connection; dropped if that is gone */
@@ -22,6 +22,19 @@ enum effect_type {
     EFFECT_DROP,      /* into the open batch: a row of the rows space goes */
     EFFECT_READ,      /* scan; answered by EVENT_READ_DONE, in any order */
     EFFECT_PUSH,      /* wake a device; the last of a message is answered by EVENT_PUSHED */
+    EFFECT_NOTE,      /* a change of members, for the audit log: before it is sent to anybody */
+};
+
+/* An act that was allowed and changes something. If it fails it is noted again, with the error. */
+struct act_note {
+    uint64_t request_id; /* that asked for it; it may have been answered */
+    struct id conversation;
+    uint64_t version;
+    bool is_new; /* it makes the conversation */
+    struct act_record record;
+    struct id actor; /* zero: an administrator, or the node that hands a conversation on */
+    struct id owner; /* who becomes one by making it, or as an heir; zero: nobody */
+    struct message_status status;
 };
 
 /* A device that is to be woken, and for what. */
@@ -56,6 +69,7 @@ struct effect {
             struct read_query query; /* its slices: copy them if the read goes to another thread */
         } read;
         struct push_target push;
+        const struct act_note *note;
     };
 };
 

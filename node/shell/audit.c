@@ -2,12 +2,15 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <jansson.h>
+#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/assert.h"
 #include "base/utf8.h"
 #include "base/wall_clock.h"
 #include "node/shell/node.h"
@@ -82,24 +85,40 @@ static json_t *line_new(const struct node *node)
     return json_pack("{s:s, s:s}", "time", time, "node", node->config->node_name);
 }
 
+static json_t *id_json(const struct id *id)
+{
+    char text[ID_TEXT_BYTES];
+    id_to_text(id, text);
+    return json_string(text);
+}
+
+static void asker_add(json_t *line, enum certificate_kind kind, const struct id *id)
+{
+    bool is_known = kind != CERTIFICATE_NONE;
+    json_object_set_new(line, "who",
+                        is_known ? json_string(certificate_kind_name(kind)) : json_null());
+    if (is_known) {
+        json_object_set_new(line, "id", id_json(id));
+    }
+}
+
 static json_t *line_begin(const struct node *node, const struct stream *stream, const char *act)
 {
+    static const struct certificate none = {.kind = CERTIFICATE_NONE};
     const struct channel *channel = stream->channel;
-    bool is_known =
-        channel != NULL && channel->is_proven && channel->other.kind != CERTIFICATE_NONE;
-    char from[ADDRESS_TEXT_BYTES] = "?", id[ID_TEXT_BYTES];
+    const struct certificate *asker =
+        channel != NULL && channel->is_proven ? &channel->other : &none;
+    char from[ADDRESS_TEXT_BYTES] = "?", key[2 * sizeof asker->key + 1];
     struct address address;
     if (stream_address(stream, &address)) {
         address_format(&address, from);
     }
     json_t *line = line_new(node);
     json_object_set_new(line, "from", json_string(from));
-    json_object_set_new(line, "who",
-                        is_known ? json_string(certificate_kind_name(channel->other.kind))
-                                 : json_null());
-    if (is_known) {
-        id_to_text(&channel->other.subject, id);
-        json_object_set_new(line, "id", json_string(id));
+    asker_add(line, asker->kind, &asker->subject);
+    if (asker->kind == CERTIFICATE_USER) {
+        sodium_bin2hex(key, sizeof key, asker->key, sizeof asker->key);
+        json_object_set_new(line, "key", json_string(key));
     }
     json_object_set_new(line, "act", json_string(act));
     return line;
@@ -182,6 +201,66 @@ void audit_refusal(struct node *node, const struct stream *stream, const char *a
     json_object_set_new(line, "text", text_json(slice_of_text(text)));
     if (left_out > 0) {
         json_object_set_new(line, "left_out", json_integer((json_int_t)left_out));
+    }
+    line_end(node, line);
+}
+
+/* ---- changes of members ---- */
+
+/* As in certificates: in no keyspace. */
+static json_t *user_json(const uint8_t *bytes)
+{
+    struct id user;
+    memcpy(user.bytes, bytes, ID_BYTES);
+    id_keyspace_set(&user, 0);
+    return id_is_zero(&user) ? json_null() : id_json(&user);
+}
+
+/* To hang up before it is written hides the address only. */
+static json_t *act_line_begin(struct node *node, const struct act_note *note)
+{
+    static const char *const acts[] = {
+        [ACT_ADD] = "add", [ACT_REMOVE] = "remove", [ACT_ROLE] = "role"};
+    COLUMBA_ASSERT(note->record.kind >= ACT_ADD && note->record.kind <= ACT_ROLE);
+    const char *act = note->is_new ? "create" : acts[note->record.kind];
+    const struct request *request = requests_find(&node->requests, note->request_id);
+    if (request != NULL && request->connection != NULL) {
+        return line_begin(node, &request->connection->stream, act);
+    }
+    json_t *line = line_new(node);
+    if (request != NULL) {
+        asker_add(line, (enum certificate_kind)request->asker_kind, &request->asker);
+    }
+    json_object_set_new(line, "act", json_string(act));
+    return line;
+}
+
+void audit_act(struct node *node, const struct act_note *note)
+{
+    static const char *const roles[] = {
+        [MEMBER_PLAIN] = "member", [MEMBER_ADMIN] = "admin", [MEMBER_OWNER] = "owner"};
+    const struct act_record *record = &note->record;
+    if (node->audit.file < 0) {
+        return;
+    }
+    json_t *line = act_line_begin(node, note);
+    json_t *members = json_array();
+    for (uint32_t i = 0; i < record->user_count; i++) {
+        json_array_append_new(members, user_json(record->users + (size_t)i * ID_BYTES));
+    }
+    json_object_set_new(line, "conversation", id_json(&note->conversation));
+    json_object_set_new(line, "version", json_sprintf("%016" PRIx64, note->version));
+    json_object_set_new(line, "by", user_json(note->actor.bytes));
+    json_object_set_new(line, "members", members);
+    if (record->kind != ACT_REMOVE) {
+        json_object_set_new(line, "role", json_string(roles[record->role]));
+    }
+    if (!id_is_zero(&note->owner)) {
+        json_object_set_new(line, "owner", user_json(note->owner.bytes));
+    }
+    if (note->status.error != COLUMBA_OK) {
+        json_object_set_new(line, "error", json_string(error_name(note->status.error)));
+        json_object_set_new(line, "may_be_applied", json_boolean(note->status.outcome_unknown));
     }
     line_end(node, line);
 }

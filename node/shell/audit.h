@@ -5,8 +5,15 @@
  *   {"time": "2026-01-31T12:59:00.123Z", "node": "node1",
  *    "from": "192.0.2.7:50412", "who": "operator",    whose certificate it showed; null: none
  *    "id": "8-4-4-4-12 hex",                          and the name in it: `columbactl keys list`
+ *    "key": "64 hex",                                 of a user: which device's
  *    "act": "removenode", "arguments": ["node3"]}     an administrator's command, as it begins
  *   { …, "act": "SEND", "error": "FORBIDDEN", "text": "…"}   a refused request, command, connection
+ *   { …, "act": "create" | "add" | "remove" | "role",  with audit_members, as it is written:
+ *    "conversation": id, "version": "16 hex",
+ *    "by": id, "members": [id, …],                    by null: an administrator, or this node
+ *    "role": "member" | "admin" | "owner",            that they are given
+ *    "owner": id}                                     who is one now, as maker or heir
+ *   { …, "error": "TIMEOUT", "may_be_applied": true}  the same again, if it has failed
  *   { …, "left_out": 17}                              so many refused ones before it
  *   {"time": …, "node": …, "act": "rotated"}          the first line of a file that was begun anew
  *   { …, "previous": "64 hex"}                        in each: audit_chain.h
@@ -26,6 +33,7 @@
 #include "node/shell/log_limit.h"
 #include "node/shell/stream.h"
 
+struct act_note;
 struct node;
 
 struct audit {
@@ -45,6 +53,7 @@ void audit_look(struct node *node);
 
 void audit_command(struct node *node, const struct stream *stream,
                    const struct message_admin *command);
+void audit_act(struct node *node, const struct act_note *note);
 /* `act`: what was wanted. */
 void audit_refusal(struct node *node, const struct stream *stream, const char *act,
                    enum columba_error error, const char *text);

@@ -253,6 +253,15 @@ static enum columba_error listen_check(struct config_load *load)
         config->listen_address.host);
 }
 
+static enum columba_error audit_check(struct config_load *load)
+{
+    const struct config *config = load->config;
+    return !config->audit_members || *config->audit_log != '\0'
+               ? COLUMBA_OK
+               : config_fail(load, config->lines[CONFIG_audit_members],
+                             "audit_members: there is no audit_log to write them to");
+}
+
 static enum columba_error limits_check(struct config_load *load)
 {
     const struct config *config = load->config;
@@ -295,8 +304,8 @@ static enum columba_error data_key_check(struct config_load *load)
 static enum columba_error config_resolve(struct config_load *load)
 {
     static enum columba_error (*const steps[])(struct config_load *) = {
-        defaults_set, listen_parse, nodes_resolve, factors_resolve,
-        listen_check, limits_check, replace_check, data_key_check,
+        defaults_set, listen_parse,  nodes_resolve,  factors_resolve, listen_check,
+        limits_check, replace_check, data_key_check, audit_check,
     };
     for (size_t i = 0; i < sizeof steps / sizeof *steps; i++) {
         enum columba_error error = steps[i](load);

@@ -37,6 +37,8 @@
       "File of identities that count no more (`columbactl keys revoke` writes it). Read again when it changes; their connections end.") \
     X(TEXT, audit_log, "audit_log", "", 0, 1024, "",                                                \
       "File of who gave this node which command, and who was refused: a line of JSON each. Begun anew when it was renamed. Empty: none.") \
+    X(CHOICE, audit_members, "audit_members", "false", 0, 0, "false|true",                          \
+      "The audit log also has who made a conversation, and whom they added, removed or gave a role. That tells who talks with whom, in a plain file.") \
     X(TEXT, user, "user", "", 0, 256, "",                                                           \
       "Started by root, the node becomes this user before it opens keys or data. Empty: it stays who started it, and warns if that is root.") \
     X(CHOICE, sandbox, "sandbox", "on", 0, 0, "on|off",                                             \

@@ -201,7 +201,10 @@ static struct request *request_take(struct connection *connection, const struct 
     struct request *request = requests_take(&node->requests, connection, &connection->requests,
                                             frame->request_id, frame->type, node->turn.now_ns);
     COLUMBA_ASSERT(request != NULL); /* as many places as the intake lets in */
+    const struct channel *channel = connection->stream.channel;
     request->ticket = ticket;
+    request->asker_kind = channel == NULL ? CERTIFICATE_NONE : (uint8_t)channel->other.kind;
+    request->asker = channel == NULL ? (struct id){{0}} : channel->other.subject;
     return request;
 }
 

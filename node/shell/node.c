@@ -90,6 +90,7 @@ static const struct turn_table turn_table = {
     .reply = core_replied,
     .send = peer_send,
     .push = pusher_add,
+    .note = audit_act,
     .begun = clock_watch_turn,
     .before_end = gossiper_turn,
     .written = disk_written,
@@ -152,6 +153,7 @@ static struct core_config config_for_core(struct node *node)
     made.sessions_max = (uint32_t)config->sessions_max;
     made.compares_clocks = node->cluster.topology->node_count > 1;
     made.wakes_devices = *config->push_command != '\0' || *config->push_url != '\0';
+    made.notes_acts = config->audit_members != 0;
     made.seed = random_next(&node->random);
     return made;
 }

@@ -24,6 +24,9 @@ struct request {
     uint64_t asked_id;             /* the asker's number */
     uint64_t started_ns;
     const char *act; /* of ADMIN: the command's name; for the audit log */
+    /* Whose certificate the connection has, which may close meanwhile; for the same. */
+    struct id asker;
+    uint8_t asker_kind; /* enum certificate_kind */
     struct intake_ticket ticket;
     uint32_t generation;
     uint32_t next_free;

@@ -130,6 +130,9 @@ static void effect_run(struct node *node, const struct effect *effect)
     case EFFECT_READ:
         effect_read(node, effect->read.read_id, &effect->read.query);
         return;
+    case EFFECT_NOTE:
+        node->turn.table->note(node, effect->note);
+        return;
     case EFFECT_PUSH:
         node->turn.table->push(node, &effect->push);
         return;

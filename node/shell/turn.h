@@ -41,6 +41,7 @@ struct turn_table {
     enum columba_error (*send)(struct node *node, uint16_t index, uint64_t request_id,
                                const struct message *message);
     void (*push)(struct node *node, const struct push_target *target);
+    void (*note)(struct node *node, const struct act_note *note);
     /* Time has moved on. */
     void (*begun)(struct node *node);
     /* Does what is due, so that a busy loop cannot starve it. */

@@ -185,7 +185,8 @@ static void drain(struct rig *rig)
             table->batch_drop(rig->batch, effect.write.key);
             break;
         case EFFECT_PUSH:
-            break; /* no device is woken */
+        case EFFECT_NOTE:
+            break; /* no device is woken, and there is no audit log */
         case EFFECT_READ:
             carry_read(rig, &effect);
             break;

@@ -332,6 +332,8 @@ static void carry_out(struct host *host, const struct effect *effect)
     case EFFECT_READ:
         carry_read(host, effect);
         break;
+    case EFFECT_NOTE:
+        break; /* there is no audit log */
     case EFFECT_PUSH:
         carry_push(host, &effect->push);
         break;

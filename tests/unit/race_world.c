@@ -199,7 +199,8 @@ static void carry_out(struct race_world *world, uint16_t node, const struct effe
         table->batch_drop(player->batch, effect->write.key);
         break;
     case EFFECT_PUSH:
-        break; /* no device is woken */
+    case EFFECT_NOTE:
+        break; /* no device is woken, and there is no audit log */
     case EFFECT_READ:
         carry_read(world, node, effect);
         break;

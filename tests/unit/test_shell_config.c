@@ -177,6 +177,7 @@ static const struct mistake {
      "not a loopback"},
     {SMALLEST "identity: id\ninsecure_listen: true\n", "c.yaml:4: insecure_listen",
      "one of the two"},
+    {SMALLEST "audit_members: true\n", "c.yaml:3: audit_members", "no audit_log"},
     {SMALLEST "nodes: []\n", "c.yaml:3: nodes", "1 to 1024"},
     {SMALLEST "nodes: {}\n", "c.yaml:3: nodes", "must be a list of nodes, not a map"},
     {SMALLEST "nodes: [a]\n", "c.yaml:3: a node must be a map", "not a single value"},

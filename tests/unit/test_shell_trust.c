@@ -13,6 +13,7 @@
 #include "base/wall_clock.h"
 #include "node/shell/ring_join.h"
 #include "node/shell/tree.h"
+#include "proto/act.h"
 #include "proto/content.h"
 #include "proto/request.h"
 #include "proto/sharing.h"
@@ -625,6 +626,62 @@ static void who_did_what_is_written_down(void **state)
     assert_true(tree_remove(folder)); /* the node goes on without */
 }
 
+static void id_is_in(char *out_text, const char *before, enum id_kind kind, const char *name)
+{
+    const struct id id = id_of_name(kind, slice_of_text(name));
+    strcpy(out_text, before);
+    id_to_text(&id, out_text + strlen(before));
+}
+
+static void act_as(const char *by, enum act_kind kind, const char *whom, enum columba_error error)
+{
+    struct shell_client client;
+    const struct message_member member = {.name = slice_of_text(whom)};
+    const struct message act = {
+        .type = MESSAGE_MEMBERS_CHANGE,
+        .members_change = {.conversation = id_of_name(ID_CONVERSATION, slice_of_text("room")),
+                           .by = slice_of_text(by),
+                           .kind = kind,
+                           .role = kind == ACT_ROLE ? MEMBER_ADMIN : 0,
+                           .members = &member,
+                           .member_count = 1}};
+    assert_int_equal(ask_as(CERTIFICATE_USER, by, &act, &client).status.error, error);
+    shell_client_close(&client);
+}
+
+static void changes_of_members_are_written_down(void **state)
+{
+    (void)state;
+    struct shell_client client;
+    char path[] = "/tmp/columba-audit-XXXXXX", option[128];
+    char room[64], owner[64], by[64], bob[64], heir[64];
+    id_is_in(room, "\"conversation\":\"", ID_CONVERSATION, "room");
+    id_is_in(owner, "\"owner\":\"", ID_USER, "alice");
+    id_is_in(by, "\"by\":\"", ID_USER, "alice");
+    id_is_in(bob, "\"members\":[\"", ID_USER, "bob");
+    id_is_in(heir, "\"owner\":\"", ID_USER, "bob");
+    FILE *file = fdopen(mkstemp(path), "r");
+    snprintf(option, sizeof option, "audit_log: %s\naudit_members: true\n", path);
+    shell_cluster_stop(&cluster);
+    shell_cluster_start(&cluster, 1, option);
+    shell_client_connect(&client, cluster.nodes[0].port);
+    shell_conversation_create(&client, "room", "alice", "carol");
+    shell_client_close(&client);
+    line_has(file, (const char *const[]){"\"who\":\"operator\"", "\"act\":\"create\"", room, owner,
+                                         "\"by\":null", NULL});
+    act_as("alice", ACT_ADD, "carol", COLUMBA_OK); /* so it is already */
+    act_as("carol", ACT_REMOVE, "alice", ERR_NOT_ALLOWED);
+    act_as("alice", ACT_ADD, "bob", COLUMBA_OK);
+    line_has(file, (const char *const[]){"\"who\":\"user\"", "\"key\":\"", "\"act\":\"add\"", room,
+                                         by, bob, "\"role\":\"member\"", NULL});
+    act_as("alice", ACT_ROLE, "bob", COLUMBA_OK);
+    line_has(file, (const char *const[]){"\"act\":\"role\"", bob, "\"role\":\"admin\"", NULL});
+    act_as("alice", ACT_REMOVE, "alice", COLUMBA_OK);
+    line_has(file, (const char *const[]){"\"act\":\"remove\"", by, heir, NULL});
+    fclose(file);
+    unlink(path);
+}
+
 /* Nobody starts the node: who is in by the old key goes, and who has a certificate by the new one
  * comes. */
 static void the_clusters_key_is_changed_while_nodes_run(void **state)
@@ -903,6 +960,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(a_user_reads_only_where_it_is_a_member),
         cmocka_unit_test(a_token_is_good_for_one_thing),
         cmocka_unit_test(who_did_what_is_written_down),
+        cmocka_unit_test(changes_of_members_are_written_down),
         cmocka_unit_test(who_is_revoked_goes_at_once),
         cmocka_unit_test(one_device_is_revoked_and_the_users_others_stay),
         cmocka_unit_test(one_user_does_not_take_all_places),

@@ -108,7 +108,8 @@ static void keep_effects(void)
             keep_write(&effect);
             break;
         case EFFECT_PUSH:
-            break; /* no device is woken */
+        case EFFECT_NOTE:
+            break; /* no device is woken, and there is no audit log */
         case EFFECT_READ:
             keep_read(&effect);
             break;

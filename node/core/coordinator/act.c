@@ -138,12 +138,20 @@ static bool act_again(struct core *core, struct op *op)
     return true;
 }
 
+static void write_ended(struct core *core, struct op *op)
+{
+    members_cache_drop(&core->members, &op->act->conversation);
+    if (op->status.error != COLUMBA_OK) {
+        (void)act_note(core, op, op->status); /* else it stands there as one that was made */
+    }
+}
+
 /* False: it failed, and the operation is over, or it is made anew. */
 static bool act_answer(struct core *core, struct op *op)
 {
     enum columba_error error = op->status.error;
     COLUMBA_ASSERT(op->act->version != 0); /* act_write refuses it else */
-    members_cache_drop(&core->members, &op->act->conversation);
+    write_ended(core, op);
     if (error == ERR_STALE_MEMBERS && act_again(core, op)) {
         return false;
     }
@@ -193,7 +201,8 @@ static void act_write(struct core *core, struct op *op, const struct act_outcome
     COLUMBA_ASSERT(outcome->is_channel || !outcome->becomes_channel);
     /* Whoever takes it over reads its record. */
     COLUMBA_ASSERT((outbox_kind == HAPPENED_ACT) == act->is_told);
-    if (write.packed.size == 0) {
+    if (write.packed.size == 0 ||
+        !act_note(core, op, (struct message_status){.error = COLUMBA_OK})) {
         op_refuse(core, op, ERR_NO_MEMORY, NULL);
         return;
     }
@@ -244,7 +253,7 @@ static void owner_look(struct core *core, struct op *op);
 static void heir_written(struct core *core, struct op *op)
 {
     struct act *act = op->act;
-    members_cache_drop(&core->members, &act->conversation);
+    write_ended(core, op);
     if (op->status.error == ERR_STALE_MEMBERS && ++act->tries <= ACT_TRIES_MAX) {
         act->subject_count = 0;
         act->is_told = false; /* what a replica took of it is in its outbox */

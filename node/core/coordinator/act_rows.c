@@ -192,6 +192,27 @@ bool act_record_make(struct op *op, const struct act *act, struct act_record *ou
     return users != NULL;
 }
 
+bool act_note(struct core *core, struct op *op, struct message_status status)
+{
+    if (!core->config.notes_acts) {
+        return true;
+    }
+    const struct act *act = op->act;
+    struct act_note note = {.request_id = op->request_id,
+                            .conversation = act->conversation,
+                            .version = act->version,
+                            .is_new = !op->load->found,
+                            .owner = op->load->found ? act->heir.user : act->owner,
+                            .status = status};
+    if (act->by.size > 0) {
+        note.actor = act->actor;
+    }
+    if (!act_record_make(op, act, &note.record)) {
+        return false;
+    }
+    return (note.record.user_count == 0 && !note.is_new) || effects_note(&core->effects, &note);
+}
+
 /* For devices; an administrator of the cluster has no name. */
 static bool told_cell(struct op *op, const struct act_record *act, uint64_t version,
                       struct row_writer *row)

@@ -19,5 +19,8 @@ struct act_outcome {
 bool act_record_make(struct op *op, const struct act *act, struct act_record *out_record);
 /* All rows as one fragment, stamped with op->act's version. Empty: no memory. */
 struct slice act_pack(struct core *core, struct op *op, const struct act_outcome *outcome);
+/* For the audit log, where there is one and the act changes members: as it is written, or as it has
+ * failed by `status`. False: no memory. */
+bool act_note(struct core *core, struct op *op, struct message_status status);
 
 #endif

@@ -158,6 +158,17 @@ bool effects_push(struct effects *effects, const struct push_target *target)
     return effect != NULL;
 }
 
+bool effects_note(struct effects *effects, const struct act_note *note)
+{
+    struct act_note *kept = arena_allocate(&effects->arena, sizeof(*kept));
+    struct effect *effect = kept == NULL ? NULL : effect_append(effects, EFFECT_NOTE);
+    if (effect != NULL) {
+        *kept = *note;
+        effect->note = kept;
+    }
+    return effect != NULL;
+}
+
 bool effects_read_row(struct effects *effects, uint64_t read_id, const struct row_key *key)
 {
     struct key_bytes begin = row_key_encode(key);
