@@ -74,7 +74,7 @@ static void token_make(struct columba_future *future, const struct columba_token
                        const struct identity *issuer)
 {
     struct identity token, identity;
-    char text[ENROLMENT_TEXT_BYTES];
+    char text[ENROLMENT_TEXT_BYTES], key[COLUMBA_IDENTITY_PUBLIC_BYTES];
     uint64_t now_ms = library_wall_ms();
     uint64_t minutes = wish->minutes == 0 ? MINUTES_DEFAULT : wish->minutes;
     const struct certify_wish for_token = {.kind = CERTIFICATE_TOKEN,
@@ -94,7 +94,9 @@ static void token_make(struct columba_future *future, const struct columba_token
     }
     enrolment_format(&token, text);
     future->secret = call_copy(future, slice_of_text(text));
-    if (future->secret != NULL) {
+    sodium_bin2hex(key, sizeof(key), identity.pair.public, sizeof(identity.pair.public));
+    future->public_key = future->secret == NULL ? NULL : call_copy(future, slice_of_text(key));
+    if (future->public_key != NULL) {
         identity_lay(future, &token, &identity, wish->user);
     }
     sodium_memzero(text, sizeof(text));
@@ -192,4 +194,9 @@ const char *columba_future_identity(const struct columba_future *future)
     return future != NULL && future->is_done && future->result_kind == RESULT_IDENTITY
                ? future->secret
                : NULL;
+}
+
+const char *columba_future_public_key(const struct columba_future *future)
+{
+    return columba_future_identity(future) != NULL ? future->public_key : NULL;
 }

@@ -125,7 +125,8 @@ struct columba_future {
     struct columba_session *session;              /* that it is a page of, until it is done */
     void (*left)(struct columba_future *future);  /* hears that it is done, or destroyed before */
 
-    char *secret; /* in the arena, and wiped with the future */
+    char *secret;     /* in the arena, and wiped with the future */
+    char *public_key; /* in the arena */
     struct columba_id message;
     uint64_t stamp; /* of a row that is written */
     enum result_kind result_kind;

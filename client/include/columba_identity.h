@@ -48,9 +48,10 @@ COLUMBA_API enum columba_error_code columba_identity_certify(
  * identity, once and soon, whichever node is asked:
  *
  *     server   columba_token(client, &(struct columba_token_wish){.issuer = issuer,
- *                  .user = "ada"}, NULL)      a service's client; the token is the future's
- * identity … sends it to ada, or shows it as a QR code … device
- * columba_options_set_identity(options, token), and with a client made of these
+ *                  .user = "ada"}, NULL)
+ *              with a service's client; the token is the future's identity
+ *              … sends it to ada, or shows it as a QR code …
+ *     device   columba_options_set_identity(options, token), and with a client made of these
  *              columba_token_use(client, "ada", NULL)   the future's identity is to be kept */
 struct columba_token_wish {
     size_t size;        /* 0, or sizeof */
@@ -72,6 +73,9 @@ COLUMBA_API struct columba_future *columba_token_use(struct columba_client *clie
                                                      const struct columba_call *call);
 /* Of one of these two that is done; NULL otherwise. A secret: it is wiped with the future. */
 COLUMBA_API const char *columba_future_identity(const struct columba_future *future);
+/* Of a columba_token that is done; NULL otherwise: the public key of the identity that lies ready,
+ * which the future owns. Keep it: by it this one device can be revoked. */
+COLUMBA_API const char *columba_future_public_key(const struct columba_future *future);
 
 #ifdef __cplusplus
 }

@@ -22,6 +22,7 @@
 #include "client/tools/columbactl_rotate.h"
 #include "client/tools/identity_file.h"
 #include "trust/certify.h"
+#include "trust/revoked.h"
 
 #define DAYS_MAX 36500u
 #define DAY_MS (UINT64_C(24) * 60 * 60 * 1000)
@@ -155,6 +156,22 @@ static void stranger_warn(struct tool *tool, const struct keys *keys, enum certi
     }
 }
 
+/* Nodes take no list that is longer: those that run would keep the old one, and none would start.
+ */
+static bool list_is_full(const char *path)
+{
+    FILE *file = fopen(path, "r");
+    unsigned lines = 0;
+    if (file == NULL) {
+        return false;
+    }
+    for (int byte; (byte = getc(file)) != EOF;) {
+        lines += byte == '\n';
+    }
+    fclose(file);
+    return lines >= REVOKED_MAX;
+}
+
 /* A line more in the list that nodes are given (trust/revoked.h). */
 static enum tool_exit somebody_revoke(struct tool *tool, const struct keys *keys,
                                       enum certificate_kind kind)
@@ -166,6 +183,13 @@ static enum tool_exit somebody_revoke(struct tool *tool, const struct keys *keys
         return TOOL_USAGE;
     }
     if (!identity_file_path(tool, keys->directory, "cluster", "revoked", path)) {
+        return TOOL_FAILED;
+    }
+    if (list_is_full(path)) {
+        tool_say(tool,
+                 "%s has %u lines, and nodes take no more: delete those whose certificates have "
+                 "ended, or revoke an issuer in place of its users",
+                 path, REVOKED_MAX);
         return TOOL_FAILED;
     }
     FILE *file = fopen(path, "a");

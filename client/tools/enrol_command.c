@@ -2,7 +2,7 @@
  * enrol FILE: {"file", "public_key"}
  * enrol FILE CERTIFIED: {"file"}
  * enrol FILE --token TOKEN: {"file"}
- * token USER --issuer FILE: {"token", "user"}
+ * token USER --issuer FILE: {"token", "user", "public_key"}
  *
  * An identity whose key never leaves this device: FILE is begun with a key, and finished with what
  * somebody has certified for it, or replaced by a newer certificate. No node is asked. With a token
@@ -139,10 +139,10 @@ static bool identity_finish(struct tool *tool, const char *path, const char *cer
 
 /* ---- with a token ---- */
 
-static bool future_end(struct tool *tool, struct columba_future *future, const char *doing,
-                       char *out_text)
+static bool identity_take(struct tool *tool, const char *user, char *out_text)
 {
-    bool is_done = tool_wait(tool, future, "%s", doing);
+    struct columba_future *future = columba_token_use(tool->client, user, NULL);
+    bool is_done = tool_wait(tool, future, "using the token");
     if (is_done) {
         snprintf(out_text, COLUMBA_IDENTITY_TEXT_BYTES, "%s", columba_future_identity(future));
     }
@@ -191,9 +191,7 @@ static enum tool_exit token_use(struct tool *tool, const char *path, const char 
         return TOOL_FAILED;
     }
     unlink(path);
-    bool is_done =
-        future_end(tool, columba_token_use(tool->client, user, NULL), "using the token", text) &&
-        text_write(tool, path, text);
+    bool is_done = identity_take(tool, user, text) && text_write(tool, path, text);
     explicit_bzero(text, sizeof(text));
     if (is_done && tool->is_json) {
         tool_print_json(tool, json_pack("{s:s}", "file", path));
@@ -214,14 +212,17 @@ static enum tool_exit token_make(struct tool *tool, const char *issuer, uint64_t
     }
     const struct columba_token_wish wish = {
         .issuer = text, .user = user, .minutes = (uint32_t)minutes, .days = (uint32_t)days};
-    bool is_done =
-        future_end(tool, columba_token(tool->client, &wish, NULL), "making a token", text);
-    if (is_done && tool->is_json) {
-        tool_print_json(tool, json_pack("{s:s, s:s}", "token", text, "user", user));
-    } else if (is_done) {
-        printf("%s\n", text);
-    }
+    struct columba_future *made = columba_token(tool->client, &wish, NULL);
     explicit_bzero(text, sizeof(text));
+    bool is_done = tool_wait(tool, made, "making a token");
+    if (is_done && tool->is_json) {
+        tool_print_json(tool,
+                        json_pack("{s:s, s:s, s:s}", "token", columba_future_identity(made), "user",
+                                  user, "public_key", columba_future_public_key(made)));
+    } else if (is_done) {
+        printf("%s\n", columba_future_identity(made));
+    }
+    columba_future_destroy(made);
     return is_done ? TOOL_DONE : TOOL_FAILED;
 }
 
