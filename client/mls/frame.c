@@ -21,6 +21,13 @@ enum mls_error mls_read_message_head(struct reader *reader, enum mls_wire_format
     return MLS_OK;
 }
 
+enum mls_error mls_read_head_of(struct reader *reader, enum mls_wire_format expected)
+{
+    enum mls_wire_format format;
+    enum mls_error error = mls_read_message_head(reader, &format);
+    return error == MLS_OK && format != expected ? MLS_ERR_WIRE_FORMAT : error;
+}
+
 void mls_write_message_head(struct mls_buffer *buffer, enum mls_wire_format wire_format)
 {
     mls_write_u16(buffer, MLS_VERSION_10);

@@ -83,6 +83,8 @@ struct mls_sender_data {
 
 /* MLSMessage's version and wire format. VERSION, WIRE_FORMAT or MALFORMED. */
 enum mls_error mls_read_message_head(struct reader *reader, enum mls_wire_format *out);
+/* The same, where any other format is MLS_ERR_WIRE_FORMAT. */
+enum mls_error mls_read_head_of(struct reader *reader, enum mls_wire_format expected);
 void mls_write_message_head(struct mls_buffer *buffer, enum mls_wire_format wire_format);
 
 /* All of a FramedContent that stands before the content. */

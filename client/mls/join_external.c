@@ -13,15 +13,11 @@
 static enum mls_error read_info(struct slice message, struct mls_group_info *out,
                                 struct slice *out_external_pub)
 {
-    enum mls_wire_format format;
     struct slice data;
     struct reader reader = reader_of(message);
-    enum mls_error error = mls_read_message_head(&reader, &format);
+    enum mls_error error = mls_read_head_of(&reader, MLS_WIRE_GROUP_INFO);
     if (error != MLS_OK) {
         return error;
-    }
-    if (format != MLS_WIRE_GROUP_INFO) {
-        return MLS_ERR_WIRE_FORMAT;
     }
     mls_read_group_info(&reader, out);
     if (!reader_is_done(&reader)) {

@@ -39,14 +39,10 @@ void mls_key_package_destroy(struct mls_key_package *package)
 
 enum mls_error mls_key_package_read(struct slice message, struct mls_key_package_view *out)
 {
-    enum mls_wire_format format;
     struct reader reader = reader_of(message);
-    enum mls_error error = mls_read_message_head(&reader, &format);
+    enum mls_error error = mls_read_head_of(&reader, MLS_WIRE_KEY_PACKAGE);
     if (error != MLS_OK) {
         return error;
-    }
-    if (format != MLS_WIRE_KEY_PACKAGE) {
-        return MLS_ERR_WIRE_FORMAT;
     }
     mls_read_key_package(&reader, out);
     return reader_is_done(&reader) ? MLS_OK : MLS_ERR_MALFORMED;

@@ -64,14 +64,10 @@ void mls_read_welcome(struct reader *reader, struct mls_welcome *out)
 
 enum mls_error mls_read_welcome_message(struct slice message, struct mls_welcome *out)
 {
-    enum mls_wire_format format;
     struct reader reader = reader_of(message);
-    enum mls_error error = mls_read_message_head(&reader, &format);
+    enum mls_error error = mls_read_head_of(&reader, MLS_WIRE_WELCOME);
     if (error != MLS_OK) {
         return error;
-    }
-    if (format != MLS_WIRE_WELCOME) {
-        return MLS_ERR_WIRE_FORMAT;
     }
     mls_read_welcome(&reader, out);
     return reader_is_done(&reader) ? MLS_OK : MLS_ERR_MALFORMED;
