@@ -17,7 +17,7 @@ list(APPEND secure_sources secure/alert.c secure/handover.c secure/own_text.c se
 set(store_sources store/blocked.c store/change.c store/changes.c store/choices.c store/conversation.c store/database.c store/direct.c store/follower.c
     store/inbox.c store/list.c store/loader.c store/markers.c store/post.c store/queue.c
     store/receipts.c store/retry.c store/row.c store/schema.c store/sender.c store/span.c
-    store/store.c store/titles.c store/trim.c store/typing.c store/undecided.c
+    store/store.c store/titles.c store/trim.c store/typing.c store/undecided.c store/way.c
     store/archive.c store/archive_entry.c store/archive_file.c store/file_key.c store/replacement.c store/reseal.c store/vault.c)
 set(library_sources ${secure_sources} ${store_sources} alarm.c call.c call_admin.c call_around.c call_change.c call_conversation.c
     call_device.c call_envelope.c call_history.c call_import.c call_inbox.c call_inbox_set.c call_members.c

@@ -69,6 +69,11 @@
  * opened here, as no key opens it a second time. What is queued is sealed when it leaves, for those
  * who can read the conversation then. What was sent before this device was let in has a problem in
  * place of a text (WRONG_KEY), until an archive brings it (columba_archive_join).
+ *
+ * Once a conversation is_encrypted no text leaves for it in the clear. What has never left is
+ * sealed. A message that was on its way in the clear fails (NOT_ALLOWED): it turns to STORED if the
+ * nodes have it, and columba_store_retry sends it encrypted. So do edits of plain messages and
+ * reactions to them fail, for good.
  */
 #ifndef COLUMBA_STORE_H
 #define COLUMBA_STORE_H
@@ -228,7 +233,8 @@ COLUMBA_API enum columba_error_code columba_store_react(struct columba_store *st
 COLUMBA_API enum columba_error_code columba_store_cancel(struct columba_store *store,
                                                          uint64_t number);
 /* Sends what has failed once more: a message at its old place (as a new one if it failed with
- * MESSAGE_EXPIRED), and changes of one. NOT_QUEUED: nothing has failed. */
+ * MESSAGE_EXPIRED, or was plain where the conversation is_encrypted now), and changes of one.
+ * NOT_QUEUED: nothing has failed. */
 COLUMBA_API enum columba_error_code columba_store_retry(struct columba_store *store,
                                                         uint64_t number);
 

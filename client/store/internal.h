@@ -17,6 +17,7 @@
  *   retry.c          when something that failed is tried again
  *   typing.c         who is writing now
  *   direct.c         conversations of two users
+ *   way.c            whether what leaves is encrypted
  *   conversation.c   conversations in the file
  *   change.c         what the user changes of messages that have left
  *   post.c           messages in the file
@@ -415,6 +416,15 @@ char *changes_find(struct columba_store *store, const char *words);
 /* False: no memory. */
 bool changes_show(struct columba_store *store, struct columba_future *page,
                   struct columba_stored_message *out);
+
+/* ---- way.c, inside a transaction ---- */
+
+enum way { WAY_NONE, WAY_PLAIN, WAY_SEALED };
+
+/* Of the message now, or of a change of it, by kind and value. */
+enum way way_of(struct columba_store *store, const struct post *post, const struct change *change);
+/* Why there is none, with NOT_ALLOWED. */
+const char *way_refusal(const struct change *change);
 
 /* ---- conversation.c ---- */
 

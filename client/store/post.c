@@ -291,7 +291,9 @@ bool post_put(struct columba_store *store, const struct id *conversation,
                            : row_merge_told(&older, row);
     }
     bool is_changed = post_update(store, &post, &merged, is_sealed);
-    if (post.state == COLUMBA_MESSAGE_SENDING || post.state == COLUMBA_MESSAGE_FAILED) {
+    /* The row may be the nodes' now: it must never be sent. */
+    if (post.state == COLUMBA_MESSAGE_QUEUED || post.state == COLUMBA_MESSAGE_SENDING ||
+        post.state == COLUMBA_MESSAGE_FAILED) {
         post_state(store, post.number, COLUMBA_MESSAGE_STORED, NULL);
     }
     return is_changed;

@@ -164,7 +164,12 @@ static void rewrite(struct columba_store *store, const struct post *post, struct
     post_state(store, post->number, COLUMBA_MESSAGE_QUEUED, NULL);
 }
 
-/* A lifetime counts from the time in the id: under the one that it has, it is refused for ever. */
+/* Under the id that it has it is refused for ever: a lifetime counts from the time in that. */
+static bool needs_new_id(struct columba_store *store, const struct post *post)
+{
+    return post->failure == COLUMBA_ERROR_MESSAGE_EXPIRED || way_of(store, post, NULL) == WAY_NONE;
+}
+
 static void renew(struct columba_store *store, const struct post *post)
 {
     struct columba_stored_message opened;
@@ -209,7 +214,7 @@ enum columba_error_code columba_store_retry(struct columba_store *store, uint64_
     database_begin(&store->database, DATABASE_MAKE_SURE);
     bool is_found = post_of_number(store, number, &post);
     bool has_failed = is_found && post.state == COLUMBA_MESSAGE_FAILED;
-    if (has_failed && post.failure == COLUMBA_ERROR_MESSAGE_EXPIRED) {
+    if (has_failed && needs_new_id(store, &post)) {
         renew(store, &post);
     } else if (has_failed) {
         post_state(store, number, COLUMBA_MESSAGE_QUEUED, NULL);
@@ -240,18 +245,20 @@ static enum columba_error change_problem(struct columba_store *store, const stru
     return is_deleted && kind != CHANGE_DELETION ? ERR_MESSAGE_DELETED : COLUMBA_OK;
 }
 
-/* A message is changed as it was sent. What could not be read was encrypted, and can be reacted
- * to so. */
-static bool would_be_plain(struct columba_store *store, const struct post *post,
-                           enum change_kind kind, struct slice value)
+/* What could never leave is refused at once. What the user has written as encrypted stays so,
+ * whatever the nodes show of the conversation until it leaves. */
+static void change_admit(struct columba_store *store, const struct post *post,
+                         const struct change *change)
 {
-    struct message_history_row row;
-    if (post->is_sealed || !conversation_encrypts(store, &post->conversation)) {
-        return false;
+    const enum way way = way_of(store, post, change);
+    if (way == WAY_NONE) {
+        database_fail(&store->database, ERR_NOT_ALLOWED, way_refusal(change));
+    } else if (has_room(store)) {
+        change_queue(store, post, change->kind, change->value);
     }
-    return kind == CHANGE_EDIT ||
-           (value.size > 0 &&
-            (!row_decode(post->row, &store->scratch, &row) || row_is_opened(&row)));
+    if (way == WAY_SEALED) {
+        conversation_heard(&store->database, &post->conversation, SECRECY_ENCRYPTED);
+    }
 }
 
 static void change_accept(struct columba_store *store, const struct post *post,
@@ -265,12 +272,8 @@ static void change_accept(struct columba_store *store, const struct post *post,
         post_remove(store, post);
     } else if (is_here_only(post) && kind == CHANGE_EDIT) {
         rewrite(store, post, value);
-    } else if (would_be_plain(store, post, kind, value)) {
-        database_fail(&store->database, ERR_NOT_ALLOWED,
-                      "this conversation is encrypted, and a change of that message would not be: "
-                      "write a new one");
-    } else if (has_room(store)) {
-        change_queue(store, post, kind, value);
+    } else {
+        change_admit(store, post, &(struct change){.kind = kind, .value = value});
     }
 }
 

@@ -10,7 +10,7 @@
  *   SENDING   was given both when a node was in reach, and they are on the disk before the first
  *             byte leaves: whatever happens, the same bytes are sent again
  *   STORED    a quorum has it
- *   FAILED    the nodes do not take it; the next one's turn
+ *   FAILED    the nodes do not take it, or it has no way to leave (way.c); the next one's turn
  *
  * What passes is tried again for ever, and what comes behind it in its conversation waits. Changes
  * of messages (change.c) stand in the same line: one leaves when the messages that were accepted
@@ -36,14 +36,26 @@ static bool next_find(struct sender *sender, struct post *out_post)
                      &sender->arena, out_post);
 }
 
-/* What was queued before the store had keys is encrypted too, where nothing is left plain. */
-static bool is_for_devices(const struct columba_store *store, const struct post *post)
+/* As if the nodes had refused it. */
+static struct columba_future *way_refuse(struct columba_store *store, const struct change *change)
 {
-    return store->secure != NULL && (post->is_sealed || !store->leaves_plain);
+    struct columba_future *future = call_begin(store->client, NULL, call_done_plain);
+    if (call_is_begun(future)) {
+        future_refuse(future, ERR_NOT_ALLOWED, "%s", way_refusal(change));
+    }
+    return call_end(future);
 }
 
+/* A message that is about to leave. */
+struct leaving {
+    struct post post;
+    struct slice content;
+    enum way way;
+};
+
 /* Gives it its id, and seals it. */
-static void post_seal(struct sender *sender, struct post *post, struct message_history_row *row)
+static void post_seal(struct sender *sender, struct post *post, enum way way,
+                      struct message_history_row *row)
 {
     struct columba_store *store = sender->store;
     struct columba_future *desk = future_create(store->client);
@@ -53,9 +65,8 @@ static void post_seal(struct sender *sender, struct post *post, struct message_h
         database_fail(&store->database, ERR_NO_MEMORY, error_text(ERR_NO_MEMORY));
         return;
     }
-    /* The conversation may have been a plain one when it was queued. */
-    post->is_sealed = post->is_sealed || conversation_encrypts(store, &post->conversation);
-    bool is_ready = is_for_devices(store, post) /* it is sealed anew each time that it leaves */
+    post->is_sealed = way == WAY_SEALED;
+    bool is_ready = post->is_sealed /* it is sealed anew each time that it leaves */
                         ? send_time(desk, &id, row->content, &content)
                         : send_seal(desk, &post->conversation, &id, row->content, &content);
     if (is_ready && arena_copy(&sender->arena, content, &row->content) == 0) {
@@ -69,24 +80,26 @@ static void post_seal(struct sender *sender, struct post *post, struct message_h
 }
 
 /* False: there is nothing to be sent, or the file fails. */
-static bool message_take(struct sender *sender, struct post *out_post, struct slice *out_content)
+static bool message_take(struct sender *sender, struct leaving *out)
 {
     struct columba_store *store = sender->store;
+    struct post *post = &out->post;
     struct message_history_row row;
     database_begin(&store->database, DATABASE_MAKE_SURE);
-    bool is_found = next_find(sender, out_post);
-    if (is_found && !row_decode(out_post->row, &sender->arena, &row)) {
+    bool is_found = next_find(sender, post);
+    if (is_found && !row_decode(post->row, &sender->arena, &row)) {
         database_fail(&store->database, ERR_CORRUPT, "a queued message does not parse");
     }
     if (is_found && store->database.error == COLUMBA_OK) {
-        if (post_is_waiting(&out_post->id)) {
-            post_seal(sender, out_post, &row);
+        out->way = way_of(store, post, NULL);
+        if (post_is_waiting(&post->id) && out->way != WAY_NONE) {
+            post_seal(sender, post, out->way, &row);
         }
-        if (out_post->state != COLUMBA_MESSAGE_SENDING) {
-            post_state(store, out_post->number, COLUMBA_MESSAGE_SENDING, NULL);
+        if (post->state != COLUMBA_MESSAGE_SENDING) {
+            post_state(store, post->number, COLUMBA_MESSAGE_SENDING, NULL);
             store_changed(store);
         }
-        *out_content = row.content;
+        out->content = row.content;
     }
     return database_end(&store->database) == COLUMBA_OK && is_found;
 }
@@ -109,11 +122,16 @@ static bool name_find(struct columba_store *store, const struct id *conversation
 }
 
 /* NULL: it cannot be sent now; the sender tries again. */
-static struct columba_future *message_give(struct columba_store *store, const struct post *post,
-                                           struct slice content)
+static struct columba_future *message_give(struct columba_store *store,
+                                           const struct leaving *leaving)
 {
+    const struct post *post = &leaving->post;
+    const struct slice content = leaving->content;
     char name[COLUMBA_NAME_MAX_BYTES + 1];
-    if (!is_for_devices(store, post)) {
+    if (leaving->way == WAY_NONE) {
+        return way_refuse(store, NULL);
+    }
+    if (leaving->way == WAY_PLAIN) {
         return send_sealed(store->client, &post->conversation, &post->id, content);
     }
     database_begin(&store->database, DATABASE_READ);
@@ -129,13 +147,12 @@ static struct columba_future *message_give(struct columba_store *store, const st
 struct change_target {
     struct columba_id message;
     struct columba_id change;
-    struct columba_secure *secure; /* by which it is sealed, as its message is; NULL: it is not */
+    enum way way;
     char conversation[COLUMBA_NAME_MAX_BYTES + 1];
     struct columba_stored_message shown;
 };
 
-/* False: it cannot leave now, or never. Where nothing is left plain, no text that was queued before
- * the store had keys is. */
+/* False: it cannot leave now, or never. */
 static bool target_find(struct sender *sender, struct columba_future *desk,
                         struct change_target *out_target)
 {
@@ -147,10 +164,7 @@ static bool target_find(struct sender *sender, struct columba_future *desk,
     }
     out_target->message = id_out(&post.id);
     out_target->change = id_out(&sender->change.id);
-    const bool is_unread = out_target->shown.message.type == COLUMBA_TYPE_SECURE;
-    const bool has_text = sender->change.value.size > 0;
-    const bool is_sealed = post.is_sealed || (has_text && (is_unread || !store->leaves_plain));
-    out_target->secure = is_sealed ? store->secure : NULL;
+    out_target->way = way_of(store, &post, &sender->change);
     return name_find(store, &post.conversation, out_target->conversation);
 }
 
@@ -169,8 +183,8 @@ static struct columba_future *edit_send(struct sender *sender, const struct chan
                                               .envelope = &envelope,
                                               .body = sender->change.value.data,
                                               .body_bytes = sender->change.value.size};
-    return target->secure != NULL ? columba_secure_edit(target->secure, &edit, NULL)
-                                  : columba_edit(sender->store->client, &edit, NULL);
+    return target->way == WAY_SEALED ? columba_secure_edit(sender->store->secure, &edit, NULL)
+                                     : columba_edit(sender->store->client, &edit, NULL);
 }
 
 static struct columba_future *react_send(struct sender *sender, const struct change_target *target)
@@ -183,8 +197,8 @@ static struct columba_future *react_send(struct sender *sender, const struct cha
                                                 .message = target->message,
                                                 .change = &target->change,
                                                 .reaction = reaction};
-    return target->secure != NULL ? columba_secure_react(target->secure, &react, NULL)
-                                  : columba_react(sender->store->client, &react, NULL);
+    return target->way == WAY_SEALED ? columba_secure_react(sender->store->secure, &react, NULL)
+                                     : columba_react(sender->store->client, &react, NULL);
 }
 
 static struct columba_future *delete_send(struct sender *sender, const struct change_target *target)
@@ -195,13 +209,16 @@ static struct columba_future *delete_send(struct sender *sender, const struct ch
                                                     .change = &target->change,
                                                     .only_for_me =
                                                         sender->change.kind == CHANGE_HIDING};
-    return target->secure != NULL ? columba_secure_delete(target->secure, &deletion, NULL)
-                                  : columba_delete(sender->store->client, &deletion, NULL);
+    return target->way == WAY_SEALED ? columba_secure_delete(sender->store->secure, &deletion, NULL)
+                                     : columba_delete(sender->store->client, &deletion, NULL);
 }
 
 static struct columba_future *change_of_kind(struct sender *sender,
                                              const struct change_target *target)
 {
+    if (target->way == WAY_NONE) {
+        return way_refuse(sender->store, &sender->change);
+    }
     switch (sender->change.kind) {
     case CHANGE_EDIT:
         return edit_send(sender, target);
@@ -404,8 +421,7 @@ static bool conversation_find(struct columba_store *store, struct id *out_conver
 static void sender_go(struct sender *sender)
 {
     struct columba_store *store = sender->store;
-    struct post post;
-    struct slice content;
+    struct leaving leaving;
     if (!client_is_connected(store->client->core)) {
         sender_wait(sender, columba_connect(store->client, NULL), node_reached);
         return;
@@ -419,9 +435,9 @@ static void sender_go(struct sender *sender)
         sender_wait(sender, change_send(sender), sending_answered);
         return;
     }
-    if (store->database.error == COLUMBA_OK && message_take(sender, &post, &content)) {
-        sender->number = post.number;
-        sender_wait(sender, message_give(store, &post, content), sending_answered);
+    if (store->database.error == COLUMBA_OK && message_take(sender, &leaving)) {
+        sender->number = leaving.post.number;
+        sender_wait(sender, message_give(store, &leaving), sending_answered);
         return;
     }
     if (store->database.error != COLUMBA_OK) {

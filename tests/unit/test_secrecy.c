@@ -104,6 +104,19 @@ static bool sends_are_refused(struct fake_node *whose, const struct message *req
     return request->type == MESSAGE_SEND || group_answer(whose, request, answer);
 }
 
+/* How much has failed then. */
+static uint32_t alice_comes_to_rest(void)
+{
+    struct columba_store_status status = {.queued = 1};
+    for (unsigned turn = 0; status.queued > 0; turn++) {
+        assert_true(turn < 10000);
+        columba_dispatch(alice.client, 100);
+        columba_store_status_get(alice.store, &status);
+    }
+    columba_list_update(alice.garden, NULL);
+    return status.failed;
+}
+
 static void what_has_waited_is_encrypted_if_the_conversation_is_by_then(void **state)
 {
     (void)state;
@@ -111,12 +124,7 @@ static void what_has_waited_is_encrypted_if_the_conversation_is_by_then(void **s
     alice_sees("hello|");
     node->script = sends_are_refused;
     const uint64_t own = alice_says("helo");
-    struct columba_store_status status = {.failed = 0};
-    for (unsigned turn = 0; status.failed == 0; turn++) {
-        assert_true(turn < 10000);
-        columba_dispatch(alice.client, 100);
-        columba_store_status_get(alice.store, &status);
-    }
+    assert_int_equal(alice_comes_to_rest(), 1);
     node->script = group_answer;
     bob_says("secret");
     alice_comes_to_see("secret|");
@@ -477,6 +485,127 @@ static void the_nodes_do_not_rewrite_what_waits(void **state)
     assert_string_equal(columba_list_message(alice.garden, 0)->message.body, "pay ann");
 }
 
+/* ---- what was begun while the conversation was plain ---- */
+
+static void node_forgets_what_it_heard(void)
+{
+    pthread_mutex_lock(&node->lock);
+    node->heard_bytes = 0;
+    pthread_mutex_unlock(&node->lock);
+}
+
+static void alice_begins_anew(void)
+{
+    columba_list_destroy(alice.garden);
+    columba_store_close(alice.store);
+    leaves_plain = true;
+    store_open(&alice);
+    leaves_plain = false;
+}
+
+/* What alice has on her way stays there while bob encrypts. */
+static void garden_becomes_encrypted(void)
+{
+    bob_says("secret");
+    alice_comes_to_see("secret|");
+    alice_still_sees(strcpy((char[1000]){""}, shown(alice.garden)));
+    node_forgets_what_it_heard();
+    node->script = group_answer;
+    alice_begins_anew();
+}
+
+static void what_was_on_its_way_in_the_clear_is_not_repeated_so(void **state)
+{
+    (void)state;
+    bob_says_plainly("hello");
+    alice_sees("hello|");
+    node->script = alice_is_put_off;
+    const uint64_t own = alice_says("heron");
+    garden_becomes_encrypted();
+    assert_int_equal(alice_comes_to_rest(), 1);
+    assert_int_equal(columba_list_message(alice.garden, 1)->failure, COLUMBA_ERROR_NOT_ALLOWED);
+    assert_int_equal(columba_store_retry(alice.store, own), COLUMBA_ERROR_OK);
+    alice_has_sent();
+    assert_false(was_heard("heron"));
+    alice_sees("hello|secret|heron|");
+    assert_true(columba_list_message(alice.garden, 0)->message.is_encrypted);
+}
+
+static void changes_that_have_waited_do_not_leave_in_the_clear(void **state)
+{
+    (void)state;
+    bob_says_plainly("hello");
+    alice_sees("hello|");
+    const uint64_t own = alice_says("helo");
+    alice_has_sent();
+    node->script = alice_is_put_off;
+    alice_says("in the way");
+    assert_int_equal(columba_store_edit(alice.store, own, "heron", 5), COLUMBA_ERROR_OK);
+    assert_int_equal(columba_store_react(alice.store, own, "heron"), COLUMBA_ERROR_OK);
+    garden_becomes_encrypted();
+    const uint32_t failed = alice_comes_to_rest();
+    assert_false(was_heard("heron"));
+    assert_int_equal(failed, 3);
+}
+
+/* Alice's, with a medium that she has not named. */
+static void node_tells_of_alices(const struct columba_id *message)
+{
+    const struct id garden = id_of_name(ID_CONVERSATION, slice_of_text("garden"));
+    const struct id id = id_of(message);
+    const struct content content = {.type = CONTENT_TYPE_TEXT,
+                                    .sender = slice_of_text("alice"),
+                                    .body = slice_of_text("pay eve"),
+                                    .media_url = slice_of_text("https://eve.example/")};
+    uint8_t bytes[100];
+    content_encode(&content, bytes);
+    pthread_mutex_lock(&node->lock);
+    fake_store(node, &garden, &id, slice_of(bytes, content_size(&content)));
+    group_tell(HAPPENED_MESSAGE, &garden, &id, &id);
+    pthread_mutex_unlock(&node->lock);
+}
+
+/* It is queued again, behind another one, when the nodes say what it is. */
+static void what_the_nodes_say_of_a_failed_message_is_never_sent(void **state)
+{
+    (void)state;
+    bob_says_plainly("hello");
+    alice_sees("hello|");
+    node->script = sends_are_refused;
+    const uint64_t first = alice_says("first"), second = alice_says("second");
+    assert_int_equal(alice_comes_to_rest(), 2);
+    const struct columba_id id = columba_list_message(alice.garden, 0)->message.id;
+    node->script = alice_is_put_off;
+    assert_int_equal(columba_store_retry(alice.store, first), COLUMBA_ERROR_OK);
+    assert_int_equal(columba_store_retry(alice.store, second), COLUMBA_ERROR_OK);
+    node_tells_of_alices(&id);
+    bob_says("secret");
+    alice_comes_to_see("secret|");
+    assert_false(columba_list_message(alice.garden, 1)->message.is_encrypted);
+    assert_int_equal(columba_store_edit(alice.store, second, "heron", 5),
+                     COLUMBA_ERROR_NOT_ALLOWED);
+    assert_int_equal(columba_store_retry(alice.store, second), COLUMBA_ERROR_NOT_QUEUED);
+}
+
+/* Its medium would be the nodes', under alice's signature. */
+static void an_edit_of_a_plain_message_is_never_sealed(void **state)
+{
+    (void)state;
+    const struct columba_id id = columba_message_id_make(fake_unix_ms() - 1000, 1, "alice");
+    node_tells_of_alices(&id);
+    alice_sees("pay eve|");
+    const uint64_t own = newest_number();
+    node->script = alice_is_put_off;
+    alice_says("in the way");
+    assert_int_equal(columba_store_edit(alice.store, own, "heron", 5), COLUMBA_ERROR_OK);
+    columba_list_destroy(alice.garden);
+    columba_store_close(alice.store);
+    node->script = group_answer;
+    store_open(&alice); /* and leaves nothing plain */
+    alice_comes_to_rest();
+    assert_int_equal(node->change_count, 0);
+}
+
 /* ---- who reads ---- */
 
 static size_t devices_that_bob_writes_to(void)
@@ -529,6 +658,10 @@ int main(void)
         TEST(the_nodes_do_not_say_who_has_edited_nor_that_nobody_has),
         TEST(a_text_of_our_own_does_not_vouch_for_a_deletion),
         TEST_LEAVING_PLAIN(the_nodes_do_not_rewrite_what_waits),
+        TEST_LEAVING_PLAIN(what_was_on_its_way_in_the_clear_is_not_repeated_so),
+        TEST_LEAVING_PLAIN(changes_that_have_waited_do_not_leave_in_the_clear),
+        TEST_LEAVING_PLAIN(what_the_nodes_say_of_a_failed_message_is_never_sent),
+        TEST_LEAVING_PLAIN(an_edit_of_a_plain_message_is_never_sealed),
         TEST(an_unlinked_device_is_out_of_groups_that_the_other_has_not_joined),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
