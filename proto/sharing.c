@@ -7,6 +7,7 @@
 /* A register says by an id whose it is: its name may not be longer than the user's. */
 #define ROSTER "mls roster "
 #define WELCOMES "mls welcomes"
+#define HIDINGS "mls hidings"
 
 /* The first that the name begins with counts. */
 struct rule {
@@ -152,10 +153,30 @@ static bool is_named_truly(const struct sharing_place *place)
     return id_equal(&named, &place->id);
 }
 
+static bool is_of_table(const struct sharing_place *place, const char *table)
+{
+    struct slice rest = place->name;
+    return is_named_truly(place) && slice_equal(part_take(&rest), slice_of_text(table));
+}
+
+/* The partition's key begins with the user's name. */
+static bool is_of_user(const struct sharing_place *place, const struct id *user)
+{
+    struct slice rest = place->name;
+    part_take(&rest); /* the table's */
+    const struct id owner = id_of_name_beside(&place->id, ID_USER, part_take(&rest));
+    return id_equal(&owner, user);
+}
+
+bool sharing_is_private(const struct sharing_place *place, const struct id *user)
+{
+    return is_of_table(place, HIDINGS) && is_of_user(place, user);
+}
+
 enum sharing_writers sharing_writers_of(const struct sharing_place *place,
                                         struct id *out_conversation)
 {
-    if (!is_named_truly(place)) {
+    if (!is_named_truly(place) || is_of_table(place, HIDINGS)) {
         return WRITERS_NONE;
     }
     bool is_register = place->kind == ID_REGISTER;
@@ -173,10 +194,8 @@ enum sharing_writers sharing_writers_of(const struct sharing_place *place,
 enum sharing_readers sharing_readers_of(const struct sharing_place *place, const struct id *user,
                                         struct id *out_conversation)
 {
-    struct slice rest = place->name;
-    if (is_named_truly(place) && slice_equal(part_take(&rest), slice_of_text(WELCOMES))) {
-        const struct id owner = id_of_name_beside(&place->id, ID_USER, part_take(&rest));
-        return id_equal(&owner, user) ? READERS_THIS_USER : READERS_NOT_THIS_USER;
+    if (is_of_table(place, WELCOMES) || is_of_table(place, HIDINGS)) {
+        return is_of_user(place, user) ? READERS_THIS_USER : READERS_NOT_THIS_USER;
     }
     switch (sharing_writers_of(place, out_conversation)) {
     case WRITERS_MEMBERS:

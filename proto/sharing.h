@@ -38,6 +38,7 @@ bool sharing_may_write(const struct id *id, const struct id *user);
  *   register "mls claims …"                 all: each change claims a key package
  *   register "mls WORD CONVERSATION …"      the members of the conversation with this id
  *   table "mls welcomes"                    those of the one whose id the row's key begins with
+ *   table "mls hidings"                     none but its user: sharing_is_private
  *   any other table                         those of the one whose id the partition's key begins
  * with
  */
@@ -51,6 +52,8 @@ struct sharing_place {
 };
 
 bool sharing_needs_name(const struct id *id);
+/* Rows that this user alone writes and reads: the partition's key begins with the user's name. */
+bool sharing_is_private(const struct sharing_place *place, const struct id *user);
 /* NONE too, if the id is not the name's. The conversation, of MEMBERS, is in the id's keyspace. */
 enum sharing_writers sharing_writers_of(const struct sharing_place *place,
                                         struct id *out_conversation);

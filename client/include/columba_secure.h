@@ -99,6 +99,8 @@ COLUMBA_API void columba_secure_close(struct columba_secure *secure);
  *   EDITED     the new text, with edit_number
  *   REACTION   no text; in `reactions` that of `by`, or nothing if it was taken back
  *   DELETED    is_encrypted: a device of the sender's has signed that
+ *   HIDDEN     is_encrypted: a device that the user has now has signed that. Without, forget no
+ *              encrypted message
  *
  * The nodes cannot read who may change what, so this device judges: an edit or a deletion is the
  * message's sender's. What is not, or is none of whom the nodes name, has the problem WRONG_KEY,
@@ -124,7 +126,8 @@ COLUMBA_API struct columba_future *columba_secure_send(struct columba_secure *se
  * out. The nodes see who changes which message and when; of a reaction not even whether it was
  * taken back. A message has room for some hundred of these (TOO_LARGE). columba_future_change has
  * the change's id. Deletions by columba_delete are refused by the devices that have read the
- * message: these are signed. Edits and reactions are refused by them if the message is plain. */
+ * message, also those only_for_me: these are signed.
+ * Edits and reactions are refused by them if the message is plain. */
 COLUMBA_API struct columba_future *columba_secure_edit(struct columba_secure *secure,
                                                        const struct columba_message_edit *edit,
                                                        const struct columba_call *call);

@@ -1,25 +1,38 @@
 /*
- * Deletions of messages for everyone. The nodes keep nothing of what was deleted, so they would
- * have the last word on what devices forget: therefore the device that deletes signs it, in a row
- * beside the conversation, and the others look there.
+ * Deletions of messages, for everyone or for one user (hidings). The nodes keep nothing of what was
+ * deleted, so they would have the last word on what devices forget: therefore the device that
+ * deletes signs it, in a row beside the conversation, and the others look there.
  */
 #include <sodium.h>
 
 #include "client/library.h"
 #include "client/secure/device.h"
 
-#define CONTEXT "columba deletion 1"
-#define SIGNED_BYTES (sizeof(CONTEXT) - 1 + 2u * ID_BYTES)
+#define CONTEXT_BYTES 18u
+#define SIGNED_BYTES (CONTEXT_BYTES + 2u * ID_BYTES)
+
+static bool is_hiding(struct device *device)
+{
+    const task_step step = device_task(device)->begin;
+    return step == message_hide || step == hiding_read;
+}
+
+/* All users read the one table, and nobody else's partition of the other: proto/sharing.h. */
+static const char *table_of(struct device *device)
+{
+    return is_hiding(device) ? "mls hidings" : "mls deletions";
+}
 
 /* What is signed: this message of this conversation. */
 static void signed_make(struct device *device, uint8_t *out)
 {
-    memcpy(out, CONTEXT, sizeof(CONTEXT) - 1);
-    memcpy(out + sizeof(CONTEXT) - 1, device->conversation.bytes, ID_BYTES);
-    memcpy(out + sizeof(CONTEXT) - 1 + ID_BYTES, device_task(device)->message.bytes, ID_BYTES);
+    static const char contexts[2][CONTEXT_BYTES + 1] = {"columba deletion 1", "columba hiding 1"};
+    memcpy(out, contexts[is_hiding(device)], CONTEXT_BYTES);
+    memcpy(out + CONTEXT_BYTES, device->conversation.bytes, ID_BYTES);
+    memcpy(out + CONTEXT_BYTES + ID_BYTES, device_task(device)->message.bytes, ID_BYTES);
 }
 
-/* The row is the sender's alone to write: proto/sharing.h. */
+/* The row is its user's alone to write: proto/sharing.h. */
 static struct slice partition_make(struct device *device, const char *sender)
 {
     uint8_t *partition = task_allocate(device, strlen(sender) + 1 + ID_BYTES);
@@ -47,7 +60,7 @@ static void deletion_ask(struct device *device, const struct answer *answer)
                                              .conversation = task->conversation,
                                              .message = task->message,
                                              .change = &task->change,
-                                             .only_for_me = task->begin == message_hide}},
+                                             .only_for_me = is_hiding(device)}},
                deletion_done);
 }
 
@@ -72,7 +85,7 @@ static void deletion_sign(struct device *device)
         .name = "signature", .value = signature, .value_bytes = crypto_sign_BYTES};
     device_ask(device,
                &(struct ask){.type = ASK_PUT,
-                             .of.write = {.table = "mls deletions",
+                             .of.write = {.table = table_of(device),
                                           .partition = partition.data,
                                           .partition_bytes = partition.size,
                                           .row = device_task(device)->message.bytes,
@@ -89,7 +102,7 @@ void message_delete(struct device *device)
 
 void message_hide(struct device *device)
 {
-    deletion_ask(device, NULL);
+    people_admit(device, deletion_sign);
 }
 
 /* ---- what the nodes say was deleted ---- */
@@ -101,8 +114,10 @@ static void deletion_unproven(struct device *device)
     if (file_has_read(device, task)) {
         refusal_count_message(device, REFUSED_FORGERY);
         task->problem = ERR_WRONG_KEY;
-        task->problem_text = "the nodes say that it was deleted, and none of its sender's devices "
-                             "has signed that";
+        task->problem_text = is_hiding(device) ? "the nodes say that this user has deleted it, and "
+                                                 "none of the user's devices has signed that"
+                                               : "the nodes say that it was deleted, and none of "
+                                                 "its sender's devices has signed that";
     }
     task_finish(device);
 }
@@ -116,10 +131,27 @@ static bool is_by_sender(struct device *device)
            known_had(device, slice_of_text(task->from), device->sender);
 }
 
+/* Not one that was put out: its thief could empty the user's stores and archive. */
+static bool is_by_own_device(struct device *device)
+{
+    struct known own;
+    bool is_own = false;
+    if (known_read(device, slice_of_text(device->user), &own)) {
+        for (size_t i = 0; i < own.roster.device_count; i++) {
+            is_own = is_own || slice_equal(own.roster.devices[i].key, device->sender);
+        }
+    }
+    return is_own;
+}
+
 static void deletion_looked(struct device *device)
 {
-    device_task(device)->is_proven = is_by_sender(device);
-    if (device_task(device)->is_proven) {
+    const bool is_proven = is_hiding(device) ? is_by_own_device(device) : is_by_sender(device);
+    if (device->is_over) {
+        return;
+    }
+    if (is_proven) {
+        device_task(device)->is_proven = true;
         task_finish(device);
     } else {
         deletion_unproven(device);
@@ -141,10 +173,25 @@ static void deletion_told(struct device *device, const struct answer *answer)
     if (device->is_over) {
         return;
     }
-    if (is_by_sender(device)) {
+    if (!is_hiding(device) && is_by_sender(device)) {
         deletion_looked(device);
     } else {
         people_look(device, &device_task(device)->from, 1, deletion_looked);
+    }
+}
+
+static void signature_ask(struct device *device)
+{
+    struct slice partition = partition_make(device, device_task(device)->from);
+    if (partition.data != NULL) {
+        device_ask(device,
+                   &(struct ask){.type = ASK_GET,
+                                 .of.read = {.table = table_of(device),
+                                             .partition = partition.data,
+                                             .partition_bytes = partition.size,
+                                             .row = device_task(device)->message.bytes,
+                                             .row_bytes = ID_BYTES}},
+                   deletion_told);
     }
 }
 
@@ -155,17 +202,14 @@ void deletion_read(struct device *device)
     }
     if (device->group == NULL) { /* the conversation is a plain one, for this device */
         task_finish(device);
-        return;
+    } else {
+        signature_ask(device);
     }
-    struct slice partition = partition_make(device, device_task(device)->from);
-    if (partition.data != NULL) {
-        device_ask(device,
-                   &(struct ask){.type = ASK_GET,
-                                 .of.read = {.table = "mls deletions",
-                                             .partition = partition.data,
-                                             .partition_bytes = partition.size,
-                                             .row = device_task(device)->message.bytes,
-                                             .row_bytes = ID_BYTES}},
-                   deletion_told);
-    }
+}
+
+/* Also without a group: the message may have come from an archive. */
+void hiding_read(struct device *device)
+{
+    device_task(device)->from = device->user;
+    signature_ask(device);
 }

@@ -21,6 +21,7 @@
  *   table "mls packages", partition DEVICE   key packages, in batches
  *   table "mls files", partition USER, ID    a file that was sent, in chunks: attachment.h
  *   table "mls deletions", partition USER, CONVERSATION    what the user has deleted: deletion.c
+ *   table "mls hidings", the same partitions    … and has deleted for themselves
  *   a register "mls claims DEVICE"           its revision counts the packages that were claimed:
  *       whoever moves it from N to N + 1 has package N, and nobody else has
  *
@@ -55,7 +56,7 @@
  *   enter.c      founding one, and coming back into one
  *   members.c    who can read
  *   message.c    sending and reading
- *   deletion.c   messages that were deleted for everyone
+ *   deletion.c   messages that were deleted
  *   attachment.c files: what messages say of them, and their chunks
  *   endpoint.c   these at an HTTP server
  *   transfer.c   files on their way
@@ -199,7 +200,7 @@ struct task {
     enum columba_error problem;
     const char *problem_text;
     bool was_taken;   /* … the application has had it, and has confirmed that */
-    bool is_proven;   /* deletion_read: a device of the message's sender has signed it */
+    bool is_proven;   /* deletion_read, hiding_read: a device that may has signed it */
     bool must_commit; /* commit_make begins an epoch, also where nobody comes or goes */
     void (*done)(struct task *task, const struct columba_error_info *error);
 };
@@ -819,5 +820,7 @@ void message_delete(struct device *device);
 void message_hide(struct device *device);
 /* The nodes say that `from` has deleted it. A problem: they alone do, and it was read here. */
 void deletion_read(struct device *device);
+/* The same, where they say that our user has deleted it for themselves. */
+void hiding_read(struct device *device);
 
 #endif

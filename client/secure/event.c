@@ -104,6 +104,10 @@ bool event_sealed(struct columba_future *page, struct columba_session_event *eve
                   struct sealed *out_sealed)
 {
     struct message_history_row row;
+    if (event->type == COLUMBA_SESSION_HIDDEN) {
+        *out_sealed = (struct sealed){.read = hiding_read, .from = ""};
+        return true;
+    }
     if (!session_row(page, event, &row) || row.is_undecided) {
         return false;
     }
@@ -229,10 +233,31 @@ static void event_vouch(const struct device *device, struct columba_session_even
     event->message.is_encrypted = true;
 }
 
+/* Nothing but the id, though the nodes may tell it as a change, with a message of their own. */
+static bool hiding_open(struct columba_future *page, struct columba_session_event *event,
+                        const struct task *task)
+{
+    event->by = "";
+    event->is_own = event->is_own || task->is_proven;
+    event->message =
+        (struct columba_message){.id = task->message,
+                                 .from = "",
+                                 .body = "",
+                                 .media_url = "",
+                                 .is_encrypted = task->is_proven,
+                                 .problem = (enum columba_error_code)task->problem,
+                                 .problem_text = call_copy(page, slice_of_text(task->problem_text)),
+                                 .envelope = &call_no_envelope};
+    return event->message.problem_text != NULL;
+}
+
 bool event_open(const struct device *device, struct columba_future *page,
                 struct columba_session_event *event, const struct task *task)
 {
     struct message_history_row row;
+    if (event->type == COLUMBA_SESSION_HIDDEN) {
+        return hiding_open(page, event, task);
+    }
     if (task->problem != COLUMBA_OK) {
         return event_fail(page, event, task);
     }

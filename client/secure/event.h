@@ -9,7 +9,7 @@
 #include "client/secure/device.h"
 
 struct sealed {
-    task_step read;   /* message_read, deletion_read */
+    task_step read;   /* message_read, deletion_read, hiding_read */
     uint8_t kind;     /* TEXT_MESSAGE … */
     const char *from; /* as the nodes say */
     struct slice body;

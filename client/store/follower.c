@@ -136,6 +136,7 @@ static void event_keep(struct columba_store *store, const struct columba_future 
         break;
     }
     conversation_tell(database, &conversation, event->name);
+    const bool is_signed = store->secure != NULL && event->message.is_encrypted;
     switch (event->type) {
     case COLUMBA_SESSION_MARKER:
         conversation_mark(database, &conversation, &message);
@@ -145,7 +146,7 @@ static void event_keep(struct columba_store *store, const struct columba_future 
         inbox_read_one(store, event->name);
         break;
     case COLUMBA_SESSION_HIDDEN:
-        if (!post_hide(store, &conversation, &message)) {
+        if (!post_hide(store, &conversation, &message, is_signed)) {
             unread_doubt(store, event);
         }
         break;

@@ -384,8 +384,10 @@ void post_unsave(struct database *database, const struct id *conversation, const
 void post_forget(struct columba_store *store, uint64_t number);
 /* Nothing is left of it but who sent it. */
 void post_delete(struct columba_store *store, uint64_t number);
-/* The user has deleted it for themselves. False: it was not in the file. */
-bool post_hide(struct columba_store *store, const struct id *conversation, const struct id *id);
+/* The user has deleted it for themselves. Unless a device of the user's has signed that, what is
+ * encrypted stays, here and in the archive. False: it was not in the file. */
+bool post_hide(struct columba_store *store, const struct id *conversation, const struct id *id,
+               bool is_signed);
 /* `failure`: NULL, or why. What a quorum has stays so. */
 void post_state(struct columba_store *store, uint64_t number, enum columba_message_state state,
                 const struct columba_error_info *failure);

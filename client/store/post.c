@@ -352,21 +352,15 @@ void post_leave(struct columba_store *store, const struct post *post)
     post_remove(store, post);
 }
 
+/* A hiding comes back from the nodes: it keeps its turn. */
 void post_unsave(struct database *database, const struct id *conversation, const struct id *id,
                  bool is_hidden)
 {
     database_do(database,
-                "REPLACE INTO unsaved (conversation, id, is_hidden) SELECT ?1, ?2, ?3 FROM archive",
+                "REPLACE INTO unsaved (conversation, id, is_hidden) SELECT ?1, ?2, ?3 FROM archive"
+                " WHERE NOT (?3 AND EXISTS (SELECT 1 FROM unsaved"
+                " WHERE conversation = ?1 AND id = ?2 AND is_hidden))",
                 VALUES(of_id(conversation), of_id(id), of_number(is_hidden)));
-}
-
-void post_forget(struct columba_store *store, uint64_t number)
-{
-    struct post post;
-    if (post_of_number(store, number, &post)) {
-        post_leave(store, &post);
-        post_unsave(&store->database, &post.conversation, &post.id, true);
-    }
 }
 
 void post_delete(struct columba_store *store, uint64_t number)
@@ -381,15 +375,27 @@ void post_delete(struct columba_store *store, uint64_t number)
     }
 }
 
-bool post_hide(struct columba_store *store, const struct id *conversation, const struct id *id)
+bool post_hide(struct columba_store *store, const struct id *conversation, const struct id *id,
+               bool is_signed)
 {
     struct post post;
-    post_unsave(&store->database, conversation, id, true);
-    bool is_here = post_find(store, conversation, id, &post);
-    if (is_here) {
+    if (is_signed) {
+        post_unsave(&store->database, conversation, id, true);
+    }
+    /* No node has a message that waits. */
+    bool is_here = !post_is_waiting(id) && post_find(store, conversation, id, &post);
+    if (is_here && (is_signed || !post.is_sealed)) {
         post_leave(store, &post);
     }
     return is_here;
+}
+
+void post_forget(struct columba_store *store, uint64_t number)
+{
+    struct post post;
+    if (post_of_number(store, number, &post)) {
+        post_hide(store, &post.conversation, &post.id, post.is_sealed);
+    }
 }
 
 void post_state(struct columba_store *store, uint64_t number, enum columba_message_state state,

@@ -157,6 +157,9 @@ static void print_json(const struct columba_session_event *event, json_t *conver
     if (event->type == COLUMBA_SESSION_REACTION) {
         reaction_json(object, event);
     }
+    if (event->type == COLUMBA_SESSION_HIDDEN && event->message.problem != COLUMBA_ERROR_OK) {
+        json_object_set_new(object, "problem", json_string(event->message.problem_text));
+    }
     if (event->type == COLUMBA_SESSION_DEVICES) {
         devices_json(object, &event->message);
     }
@@ -294,7 +297,7 @@ static void print_text(const struct columba_session_event *event, bool has_keys)
         print_message(message, has_keys);
     } else if (event->type == COLUMBA_SESSION_MARKER || event->type == COLUMBA_SESSION_HIDDEN) {
         columba_id_to_text(&message->id, id);
-        printf("%s", id);
+        printf(message->problem != COLUMBA_ERROR_OK ? "%s: %s" : "%s", id, message->problem_text);
     }
     putchar('\n');
 }

@@ -2,6 +2,7 @@
  */
 #include "rows.h"
 
+#include "base/hlc.h"
 #include "proto/act.h"
 #include "proto/change.h"
 #include "proto/content.h"
@@ -266,6 +267,22 @@ static void the_welcomes_of_a_device_are_read_by_its_user(void **state)
     is_told("eve", read, "client: STATUS FORBIDDEN");
 }
 
+static void what_a_user_has_hidden_is_that_users_alone(void **state)
+{
+    (void)state;
+    uint8_t name[64], key[4 + ID_BYTES] = "ann";
+    memcpy(key + 4, club.bytes, ID_BYTES);
+    const struct message read = rows_read("mls hidings", slice_of(key, sizeof key), name);
+    const struct message clear = {.type = MESSAGE_WIDE_CLEAR,
+                                  .wide_clear = {.partition = read.wide_read.partition,
+                                                 .name = read.wide_read.name,
+                                                 .stamp = hlc_of_unix_ms(stage_unix_ms(stage))}};
+    is_told("ann", read, "client: WIDE_PAGE");
+    is_told("ann", clear, "client: WIDE_PAGE");
+    is_told("eve", read, "client: STATUS FORBIDDEN");
+    is_told("eve", clear, "client: STATUS FORBIDDEN");
+}
+
 /* Twice: the second time the node knows the members. */
 static void eve_finds_none(const char *name)
 {
@@ -337,6 +354,7 @@ int main(void)
         TEST(only_a_column_has_a_key),
         TEST(a_group_is_read_by_those_who_are_members_or_were),
         TEST(the_welcomes_of_a_device_are_read_by_its_user),
+        TEST(what_a_user_has_hidden_is_that_users_alone),
         TEST(to_others_a_direct_conversation_is_none),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -606,6 +606,91 @@ static void an_edit_of_a_plain_message_is_never_sealed(void **state)
     assert_int_equal(node->change_count, 0);
 }
 
+/* ---- what a store keeps ---- */
+
+static uint64_t forgeries_of(const struct person *person)
+{
+    struct columba_secure_refusals refused;
+    assert_int_equal(columba_secure_refused(person->secure, &refused), COLUMBA_ERROR_OK);
+    return refused.forgeries;
+}
+
+static void node_says_hidden(const struct columba_id *message)
+{
+    const struct id garden = id_of_name(ID_CONVERSATION, slice_of_text("garden"));
+    const struct id id = id_of(message);
+    pthread_mutex_lock(&node->lock);
+    group_tell(HAPPENED_HIDING, &garden, &id, &id);
+    pthread_mutex_unlock(&node->lock);
+}
+
+static void the_nodes_hide_no_encrypted_message(void **state)
+{
+    (void)state;
+    const struct columba_message_delete hiding = {.from = "alice",
+                                                  .conversation = "garden",
+                                                  .message = bob_says("pay ann"),
+                                                  .only_for_me = true};
+    alice_sees("pay ann|");
+    ENDS(columba_archive_create(alice.store, NULL), OK);
+    ENDS(columba_archive_sync(alice.store, NULL), OK);
+    node_says_hidden(&hiding.message);
+    ENDS(columba_delete(bob.client, &hiding, NULL), OK); /* told as a change */
+    struct columba_message_delete bobs = hiding;
+    bobs.from = "bob";
+    ENDS(columba_secure_delete(bob.secure, &bobs, NULL), OK);
+    bob_says("end");
+    alice_comes_to_see("end|");
+    assert_string_equal(shown(alice.garden), "pay ann|end|");
+    assert_int_equal(forgeries_of(&alice), 1);
+    ENDS(columba_secure_delete(alice.secure, &hiding, NULL), OK);
+    alice_sees("end|");
+}
+
+/* Her store is opened once with room for one message. */
+static void alice_has_no_room_for(const char *word)
+{
+    char path[96];
+    snprintf(path, sizeof(path), "%s/phone", folder);
+    const struct columba_store_new open = {.path = path,
+                                           .user = "alice",
+                                           .device = "phone",
+                                           .secure = alice.secure,
+                                           .store_key = key_one,
+                                           .keep_messages = 1};
+    columba_list_destroy(alice.garden);
+    columba_store_close(alice.store);
+    alice.store = columba_store_open(alice.client, &open, NULL);
+    for (size_t turn = 0, count = 1; count > 0; turn++) {
+        assert_true(turn < 10000);
+        columba_dispatch(alice.client, 100);
+        struct columba_list *found = columba_store_search(alice.store, word, NULL, 0);
+        count = columba_list_update(found, NULL);
+        columba_list_destroy(found);
+    }
+    columba_store_close(alice.store);
+    store_open(&alice);
+}
+
+static void the_nodes_hide_nothing_in_the_archive(void **state)
+{
+    (void)state;
+    char key[COLUMBA_RECOVERY_KEY_TEXT_BYTES];
+    const struct columba_id message = bob_says("pay ann");
+    bob_says("soon");
+    alice_sees("pay ann|soon|");
+    ENDS(columba_archive_create(alice.store, NULL), OK);
+    ENDS(columba_archive_sync(alice.store, NULL), OK);
+    assert_int_equal(columba_archive_key(alice.store, key), COLUMBA_ERROR_OK);
+    alice_has_no_room_for("pay");
+    node_says_hidden(&message);
+    bob_says("end");
+    alice_comes_to_see("end|");
+    ENDS(columba_archive_sync(alice.store, NULL), OK);
+    ENDS(columba_archive_join(alice.store, key, NULL), OK);
+    assert_string_equal(shown(alice.garden), "pay ann|soon|end|");
+}
+
 /* ---- who reads ---- */
 
 static size_t devices_that_bob_writes_to(void)
@@ -662,6 +747,8 @@ int main(void)
         TEST_LEAVING_PLAIN(changes_that_have_waited_do_not_leave_in_the_clear),
         TEST_LEAVING_PLAIN(what_the_nodes_say_of_a_failed_message_is_never_sent),
         TEST_LEAVING_PLAIN(an_edit_of_a_plain_message_is_never_sealed),
+        TEST(the_nodes_hide_no_encrypted_message),
+        TEST(the_nodes_hide_nothing_in_the_archive),
         TEST(an_unlinked_device_is_out_of_groups_that_the_other_has_not_joined),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

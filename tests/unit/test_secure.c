@@ -456,6 +456,45 @@ static void a_device_forgets_what_its_sender_has_deleted_and_nothing_else(void *
     assert_false(never_read->is_proven);
 }
 
+static void hide(struct device *device, size_t number)
+{
+    struct doing doing = {.task = {.message = sents[number].id, .change = next_id(device->user)}};
+    doing_begin(device, &doing, message_hide);
+    doing_end(device, &doing);
+    assert_string_equal(doing.said, "");
+}
+
+static bool takes_as_hidden(struct device *device, size_t number)
+{
+    struct doing doing = {.task = {.message = sents[number].id}};
+    doing_begin(device, &doing, hiding_read);
+    doing_end(device, &doing);
+    assert_string_equal(doing.said, "");
+    return doing.task.is_proven;
+}
+
+static void a_message_is_hidden_by_a_device_that_its_user_still_has(void **state)
+{
+    (void)state;
+    struct device *laptop = linked(ann, "laptop");
+    size_t one = say(ann, "one"), two = say(ann, "two");
+    hide(bob, one);
+    delete (ann, one);
+    for (size_t i = 0; i < entry_count; i++) { /* the nodes show it in the other table */
+        if (strncmp(entries[i].key, "mls deletions", 13) == 0) {
+            memcpy(entries[i].key, "mls hidings", 11);
+            memmove(entries[i].key + 11, entries[i].key + 13, strlen(entries[i].key + 13) + 1);
+        }
+    }
+    assert_false(takes_as_hidden(ann, one));
+    hide(laptop, one);
+    hide(laptop, two);
+    assert_true(takes_as_hidden(ann, one));
+    assert_string_equal(person_do(ann, people_unlink, "laptop", NULL).said, "");
+    assert_false(takes_as_hidden(ann, two));
+    device_close(laptop);
+}
+
 /* ---- nodes that lie, about groups and devices ---- */
 
 static struct entry *row_of(const char *table, const char *user, const char *name)
@@ -665,6 +704,7 @@ int main(void)
         TEST(nodes_pass_nothing_off_as_an_edit),
         TEST(a_text_that_is_kept_passes_for_nothing_else),
         TEST(a_device_forgets_what_its_sender_has_deleted_and_nothing_else),
+        TEST(a_message_is_hidden_by_a_device_that_its_user_still_has),
         TEST(who_may_claim_no_more_adds_by_the_last_resort),
         TEST(a_broken_package_keeps_nobody_out),
         TEST(a_device_without_any_good_package_keeps_no_other_out),

@@ -11,8 +11,8 @@ void shared_write_admit(struct core *core, struct op *op, const struct event *ev
     COLUMBA_ASSERT(place->kind == ID_REGISTER || place->kind == ID_WIDE);
     const struct id *user = &event->request.user;
     struct id conversation;
-    if (id_is_zero(user) || !sharing_needs_name(&place->id)) {
-        next(core, op); /* a service's; or request_may has judged it */
+    if (id_is_zero(user) || !sharing_needs_name(&place->id) || sharing_is_private(place, user)) {
+        next(core, op); /* a service's, or the user's own; or request_may has judged it */
         return;
     }
     switch (sharing_writers_of(place, &conversation)) {
