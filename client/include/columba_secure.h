@@ -95,7 +95,8 @@ COLUMBA_API void columba_secure_close(struct columba_secure *secure);
  * Events are those of columba_session.h, and each brings what is new and nothing else, as every
  * text can be opened once:
  *
- *   MESSAGE    the message as it was sent, also where it was edited since
+ *   MESSAGE    the message as it was sent, also where it was edited since. Of two with one id
+ *              keep the first, as a store does
  *   EDITED     the new text, with edit_number
  *   REACTION   no text; in `reactions` that of `by`, or nothing if it was taken back
  *   DELETED    is_encrypted: a device of the sender's has signed that
@@ -343,7 +344,7 @@ struct columba_secure_refusals {
     /* Messages that fit no change of the group that the nodes show this device: they have split the
      * group, or withhold a change, or have altered the message. No device can tell which. */
     uint64_t splits;
-    uint64_t forgeries;   /* messages, edits, reactions, deletions that are not their sender's */
+    uint64_t forgeries;   /* messages and changes that are not their sender's; second texts */
     uint64_t last_ms;     /* when the last of all these was met first; 0: never */
     uint64_t welcomes;    /* and group infos, the ways into a group: broken, or to another one */
     uint64_t reserved[7]; /* for later versions */

@@ -586,6 +586,8 @@ enum columba_error known_grow(struct device *device, struct slice user, const st
 /* It is not, and what was known holds: that is told once. */
 enum columba_error known_doubt(struct device *device, struct slice user, const char *problem);
 enum columba_error known_verify(struct device *device, struct slice user, bool is_verified);
+/* Inside a transaction. */
+void known_notice_add(struct device *device, struct slice user, const char *text, bool is_problem);
 /* What the application has to be told; it comes again until it was taken. False: no memory. */
 typedef bool (*notice_told)(void *context, struct slice user, struct slice text, bool is_problem);
 enum columba_error known_notices(struct device *device, notice_told told, void *context);
@@ -615,6 +617,9 @@ struct refusals {
 /* The same `what` of the same user, device or conversation counts once. Between transactions. What
  * cannot be written is not counted, and fails nothing: it is refused all the same. */
 void refusal_count(struct device *device, enum refusal kind, struct slice of, struct slice what);
+/* A message of this user's; the first time the application is told, too. Needs no task. */
+void refusal_tell(struct device *device, enum refusal kind, const struct id *conversation,
+                  const struct id *message, struct slice user, const char *text);
 /* The task's message. */
 void refusal_count_message(struct device *device, enum refusal kind);
 /* Or a group info, of the task's conversation. */

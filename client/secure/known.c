@@ -179,7 +179,7 @@ bool known_lacking(struct device *device, const struct names *users, struct name
 
 /* ---- writing ---- */
 
-static void notice_add(struct device *device, struct slice user, const char *text, bool is_problem)
+void known_notice_add(struct device *device, struct slice user, const char *text, bool is_problem)
 {
     database_do(&device->database,
                 "INSERT INTO notices (user, text, is_problem) VALUES (?1, ?2, ?3)",
@@ -217,7 +217,7 @@ static void acts_tell(struct device *device, struct slice user, struct slice act
         snprintf(text + size, sizeof(text) - (size_t)size, "%s",
                  was_verified && acts.size == 0 ? "; the digits that were compared hold no more"
                                                 : "");
-        notice_add(device, user, text, false);
+        known_notice_add(device, user, text, false);
     }
 }
 
@@ -273,7 +273,7 @@ enum columba_error known_doubt(struct device *device, struct slice user, const c
                 VALUES(of_bytes(user)));
     if (database_do(database, "UPDATE users SET problem = ?2 WHERE name = ?1 AND problem IS NOT ?2",
                     VALUES(of_bytes(user), of_text(problem))) > 0) {
-        notice_add(device, user, text, true);
+        known_notice_add(device, user, text, true);
     }
     database_do(database, "UPDATE users SET looked_s = ?2 WHERE name = ?1",
                 VALUES(of_bytes(user), of_number(device->environment.now_s(NULL))));

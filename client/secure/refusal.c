@@ -10,7 +10,9 @@
 #define MARKS_MAX 256u
 #define MARK_BYTES 16u
 
-void refusal_count(struct device *device, enum refusal kind, struct slice of, struct slice what)
+/* Inside a transaction. False: it was met before. */
+static bool refusal_add(struct device *device, enum refusal kind, struct slice of,
+                        struct slice what)
 {
     struct database *database = &device->database;
     uint8_t mark[MARK_BYTES];
@@ -19,17 +21,36 @@ void refusal_count(struct device *device, enum refusal kind, struct slice of, st
     crypto_generichash_update(&hash, of.data, of.size);
     crypto_generichash_update(&hash, what.data, what.size);
     crypto_generichash_final(&hash, mark, sizeof(mark));
-    database_begin(database, DATABASE_WRITE);
-    database_do(database,
-                "INSERT OR IGNORE INTO refusals (kind, number, mark, at_s)"
-                " SELECT ?1, ifnull(max(number), 0) + 1, ?2, ?3 FROM refusals WHERE kind = ?1",
-                VALUES(of_number(kind), of_bytes(slice_of(mark, sizeof(mark))),
-                       of_number(device->environment.now_s(NULL))));
+    const int added =
+        database_do(database,
+                    "INSERT OR IGNORE INTO refusals (kind, number, mark, at_s)"
+                    " SELECT ?1, ifnull(max(number), 0) + 1, ?2, ?3 FROM refusals WHERE kind = ?1",
+                    VALUES(of_number(kind), of_bytes(slice_of(mark, sizeof(mark))),
+                           of_number(device->environment.now_s(NULL))));
     database_do(database,
                 "DELETE FROM refusals WHERE kind = ?1 AND number <="
                 " (SELECT max(number) FROM refusals WHERE kind = ?1) - ?2",
                 VALUES(of_number(kind), of_number(MARKS_MAX)));
-    (void)database_end(database);
+    return added > 0;
+}
+
+void refusal_count(struct device *device, enum refusal kind, struct slice of, struct slice what)
+{
+    database_begin(&device->database, DATABASE_WRITE);
+    (void)refusal_add(device, kind, of, what);
+    (void)database_end(&device->database);
+}
+
+void refusal_tell(struct device *device, enum refusal kind, const struct id *conversation,
+                  const struct id *message, struct slice user, const char *text)
+{
+    /* Not the mark of refusal_count_message: a lesser lie about the message must not silence it. */
+    const struct id both[] = {*conversation, *message};
+    database_begin(&device->database, DATABASE_WRITE);
+    if (refusal_add(device, kind, slice_of(both, sizeof(both)), user)) {
+        known_notice_add(device, user, text, true);
+    }
+    (void)database_end(&device->database);
 }
 
 void refusal_count_message(struct device *device, enum refusal kind)

@@ -325,6 +325,18 @@ const struct columba_secure_notice *columba_secure_next_notice(struct columba_se
                : NULL;
 }
 
+void secure_note_second_text(struct columba_secure *secure, const struct id *conversation,
+                             const struct id *message, struct slice sender)
+{
+    char id[ID_TEXT_BYTES], text[200];
+    id_to_text(message, id);
+    snprintf(
+        text, sizeof(text),
+        "has put another text under message %s, which takes the nodes' help. The first one stays",
+        id);
+    refusal_tell(secure->device, REFUSED_FORGERY, conversation, message, sender, text);
+}
+
 bool secure_is_of(const struct columba_secure *secure, const struct columba_client *client,
                   const char *user, const char *device)
 {

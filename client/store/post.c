@@ -287,6 +287,10 @@ bool post_put(struct columba_store *store, const struct id *conversation,
         if (is_opened && !post.is_sealed) {
             older = row_distrust(&older, row, &store->scratch);
         }
+        if (is_opened && store->secure != NULL && row_contradicts(&older, row)) {
+            secure_note_second_text(store->secure, conversation, &row->message,
+                                    sender_of(row).bytes);
+        }
         merged = is_sealed ? row_merge_opened(&older, row, is_opened, &store->scratch)
                            : row_merge_told(&older, row);
     }

@@ -86,6 +86,12 @@ bool row_is_opened(const struct message_history_row *row)
     return row->is_deleted || is_open(row->content);
 }
 
+bool row_contradicts(const struct message_history_row *one, const struct message_history_row *other)
+{
+    return is_open(one->content) && is_open(other->content) &&
+           !slice_equal(one->content, other->content);
+}
+
 /* Of edits their own times decide: their numbers are the nodes' word. */
 static bool is_later_edit(const struct message_history_row *row,
                           const struct message_history_row *than)
@@ -153,7 +159,7 @@ struct message_history_row row_merge_opened(const struct message_history_row *ol
     if (newer->is_undecided) {
         return *older;
     }
-    if (!is_opened || !is_open(newer->content)) {
+    if (!is_opened || !is_open(newer->content) || is_open(older->content)) {
         merged.content = older->content;
     }
     if (!is_opened || !is_later_edit(newer, older)) {

@@ -22,8 +22,8 @@ struct message_history_row row_merge_told(const struct message_history_row *olde
                                           const struct message_history_row *newer);
 
 /* The same, of a message that is encrypted for devices: what this one has opened stays, whatever
- * the nodes show of it. `is_opened`: this device has opened what `newer` has, which is not all of
- * it. */
+ * the nodes show of it, or its sender seals under the same id. `is_opened`: this device has opened
+ * what `newer` has, which is not all of it. */
 struct message_history_row row_merge_opened(const struct message_history_row *older,
                                             const struct message_history_row *newer, bool is_opened,
                                             struct arena *arena);
@@ -36,5 +36,8 @@ struct message_history_row row_distrust(const struct message_history_row *told,
 
 /* Whether it has its text, or is deleted. */
 bool row_is_opened(const struct message_history_row *row);
+/* Both have a text as it was sent, and not the same. */
+bool row_contradicts(const struct message_history_row *one,
+                     const struct message_history_row *other);
 
 #endif

@@ -691,6 +691,29 @@ static void the_nodes_hide_nothing_in_the_archive(void **state)
     assert_string_equal(shown(alice.garden), "pay ann|soon|end|");
 }
 
+static void a_text_that_was_opened_stays_under_its_id(void **state)
+{
+    (void)state;
+    const struct columba_id message = bob_says("I owe you 100");
+    alice_sees("I owe you 100|");
+    pthread_mutex_lock(&node->lock);
+    free(node->rows[--node->row_count].content);
+    pthread_mutex_unlock(&node->lock);
+    columba_list_destroy(alice.garden);
+    columba_store_close(alice.store);
+    const struct columba_message_send other = {
+        .to = "garden", .body = "I owe you 1", .body_bytes = 11, .message = &message};
+    ENDS(columba_secure_send(bob.secure, &other, NULL), OK);
+    store_open(&alice);
+    assert_string_equal(first_message_shown()->body, "I owe you 100");
+    assert_int_equal(forgeries_of(&alice), 1);
+    const struct columba_secure_notice *notice = columba_secure_next_notice(alice.secure);
+    assert_non_null(notice);
+    assert_string_equal(notice->user, "bob");
+    assert_true(notice->is_problem);
+    assert_null(columba_secure_next_notice(alice.secure));
+}
+
 /* ---- who reads ---- */
 
 static size_t devices_that_bob_writes_to(void)
@@ -749,6 +772,7 @@ int main(void)
         TEST_LEAVING_PLAIN(an_edit_of_a_plain_message_is_never_sealed),
         TEST(the_nodes_hide_no_encrypted_message),
         TEST(the_nodes_hide_nothing_in_the_archive),
+        TEST(a_text_that_was_opened_stays_under_its_id),
         TEST(an_unlinked_device_is_out_of_groups_that_the_other_has_not_joined),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
