@@ -234,6 +234,8 @@ enum columba_error key_file_read(const char *path, uint8_t *out_key, char *out_t
 
 /* options.c: in locked memory; NULL: there is none, or no memory. */
 struct identity *identity_copy(const struct identity *identity);
+/* The cluster's first key, which names it for ever. Empty: connections are plain. */
+struct slice library_cluster_key(const struct columba_client *client);
 
 /* library.c */
 /* False: NULL, or this process is a child of the one that made it. */

@@ -192,6 +192,13 @@ struct identity *identity_copy(const struct identity *identity)
     return copy;
 }
 
+struct slice library_cluster_key(const struct columba_client *client)
+{
+    return client->identity == NULL
+               ? slice_of(NULL, 0)
+               : slice_of(client->identity->cluster.name, SIGNING_PUBLIC_BYTES);
+}
+
 static enum columba_error_code identity_set(struct columba_options *options,
                                             struct identity *identity)
 {

@@ -76,7 +76,8 @@ struct columba_secure_new {
 /* Makes the file where there is none. Others can let the device into conversations as soon as its
  * session has given a page. NULL on failure, with the reason in out_error (which may
  * be NULL): INVALID (a name), IO, DISK_FULL, IN_USE (another process has it open), WRONG_STORE
- * (another user's or device's file, or none of this kind), NEWER_FORMAT, OLDER_FORMAT (nothing
+ * (another user's or device's file, or none of this kind), WRONG_CLUSTER (it was used with
+ * the identity of another one), NEWER_FORMAT, OLDER_FORMAT (nothing
  * reads it any more), WRONG_KEY (not what it is sealed with), CORRUPT, NO_MEMORY. */
 COLUMBA_API struct columba_secure *columba_secure_open(struct columba_client *client,
                                                        const struct columba_secure_new *open,

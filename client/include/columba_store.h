@@ -134,7 +134,8 @@ struct columba_store_new {
 
 /* NULL on failure, with the reason in out_error (which may be NULL), and the file as it was:
  * INVALID (a name, a path); IO (no such folder, no right to it); DISK_FULL; IN_USE (another process
- * has it open); WRONG_STORE (another user's or device's, or no store of Columba); NEWER_FORMAT,
+ * has it open); WRONG_STORE (another user's or device's, or no store of Columba); WRONG_CLUSTER (it
+ * was used with the identity of another one, and can only be read: is_read_only); NEWER_FORMAT,
  * OLDER_FORMAT; WRONG_KEY (not what it is sealed with, or it is not sealed); CORRUPT (the text says
  * what to do); NO_MEMORY. */
 COLUMBA_API struct columba_store *columba_store_open(struct columba_client *client,

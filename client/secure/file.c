@@ -17,7 +17,7 @@
 #define SUITE MLS_SUITE_X25519_CHACHA20POLY1305_SHA256_ED25519
 /* "cmls" */
 #define APPLICATION_ID "1668115571"
-#define FORMAT 8
+#define FORMAT 9
 #define TEXT_OF(number) #number
 #define TEXT(number) TEXT_OF(number)
 /* 30 days, and some for clocks that are wrong. */
@@ -28,7 +28,7 @@
 static const char schema[] =
     "CREATE TABLE owner (only_one INTEGER PRIMARY KEY CHECK (only_one = 1), user TEXT NOT NULL,"
     " device TEXT NOT NULL, seed BLOB NOT NULL, batches INTEGER NOT NULL DEFAULT 0,"
-    " reads INTEGER NOT NULL DEFAULT 0," /* unused */
+    " cluster_key BLOB,"
     /* rollback.c */
     " uses INTEGER NOT NULL DEFAULT 0, was_restored INTEGER NOT NULL DEFAULT 0);"
     "CREATE TABLE renewed (conversation BLOB PRIMARY KEY) WITHOUT ROWID;"

@@ -425,6 +425,26 @@ static bool guard_encrypts(struct text_guard *guard, struct slice user,
            file_group_number(device, conversation) != 0;
 }
 
+/* NULL, and why. */
+static struct device *device_of_cluster(const struct columba_client *client,
+                                        const struct columba_secure_new *open,
+                                        struct columba_error_info *out_error)
+{
+    const struct file_secret secret = {open->store_key, open->passphrase};
+    struct device *device = device_open(open->path, open->user, open->device, &secret, out_error);
+    if (device == NULL) {
+        return NULL;
+    }
+    database_begin(&device->database, DATABASE_WRITE);
+    database_bind(&device->database, library_cluster_key(client));
+    if (database_end(&device->database) != COLUMBA_OK) {
+        error_fill(out_error, device->database.error, "%s", device->database.text);
+        device_close(device);
+        return NULL;
+    }
+    return device;
+}
+
 struct columba_secure *columba_secure_open(struct columba_client *client,
                                            const struct columba_secure_new *given,
                                            struct columba_error_info *out_error)
@@ -454,10 +474,7 @@ struct columba_secure *columba_secure_open(struct columba_client *client,
     /* It judges the names. */
     secure->session = columba_session_open(
         client, &(struct columba_session_new){.user = open.user, .device = open.device}, error);
-    const struct file_secret secret = {open.store_key, open.passphrase};
-    secure->device = secure->session == NULL
-                         ? NULL
-                         : device_open(open.path, open.user, open.device, &secret, error);
+    secure->device = secure->session == NULL ? NULL : device_of_cluster(client, &open, error);
     if (secure->device == NULL) {
         columba_session_destroy(secure->session);
         free(secure);

@@ -50,6 +50,9 @@ static const char *advice(const struct database *database, enum columba_error er
         return ": the file is damaged. `sqlite3 FILE .recover` saves what can be read; without the "
                "file, the messages come from the nodes again, but none that are encrypted for this "
                "device";
+    case ERR_WRONG_CLUSTER:
+        return ". Use an identity of its own cluster; or, if that is gone, move this device's "
+               "files (store and keys) away, and it begins anew";
     case ERR_WRONG_STORE:
         return ". It was left as it is";
     default:
@@ -283,6 +286,22 @@ void database_do_once(struct database *database, const char *sql)
 {
     if (database->error == COLUMBA_OK) {
         (void)is_well(database, sqlite3_exec(database->handle, sql, NULL, NULL, NULL));
+    }
+}
+
+void database_bind(struct database *database, struct slice cluster)
+{
+    if (cluster.size == 0) {
+        return;
+    }
+    database_do(database, "UPDATE owner SET cluster_key = ?1 WHERE cluster_key IS NULL",
+                VALUES(of_bytes(cluster)));
+    sqlite3_stmt *other = database_ask(database, "SELECT 1 FROM owner WHERE cluster_key != ?1",
+                                       VALUES(of_bytes(cluster)));
+    if (database_row(database, other)) {
+        database_enough(other);
+        database_fail(database, ERR_WRONG_CLUSTER,
+                      "it belongs to another cluster, or to one that was destroyed and made anew");
     }
 }
 

@@ -105,6 +105,10 @@ bool database_row(struct database *database, sqlite3_stmt *statement);
 /* Before its last row. */
 void database_enough(sqlite3_stmt *statement);
 
+/* A device's file is of the first cluster that it is used with, by the column `cluster_key` of its
+ * table `owner`; another one fails with WRONG_CLUSTER. Empty: it is not known which this is. */
+void database_bind(struct database *database, struct slice cluster);
+
 /* Columns of a row, until the next database_row. */
 static inline uint64_t column_number(sqlite3_stmt *statement, int column)
 {

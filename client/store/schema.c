@@ -5,7 +5,7 @@
 
 /* "Colu" */
 #define APPLICATION_ID 1131375733
-#define FORMAT 6
+#define FORMAT 7
 
 #define TEXT_OF(number) #number
 #define TEXT(number) TEXT_OF(number)
@@ -31,7 +31,7 @@ static const char *const tables[] = {
     "CREATE TABLE owner (only INTEGER PRIMARY KEY CHECK (only = 1), user TEXT NOT NULL,"
     " device TEXT NOT NULL, cluster TEXT NOT NULL DEFAULT '', cursor BLOB,"
     " is_searchable INTEGER NOT NULL, old_words INTEGER NOT NULL DEFAULT 0,"
-    " is_secure INTEGER NOT NULL DEFAULT 0)",
+    " is_secure INTEGER NOT NULL DEFAULT 0, cluster_key BLOB)",
     "CREATE TABLE conversation (number INTEGER PRIMARY KEY AUTOINCREMENT,"
     " id BLOB NOT NULL UNIQUE, name TEXT NOT NULL DEFAULT '',"
     " activity BLOB NOT NULL DEFAULT x'', last BLOB NOT NULL DEFAULT x'',"

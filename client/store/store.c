@@ -75,7 +75,9 @@ static bool database_ready(struct columba_store *store, const struct columba_sto
     const struct file_secret secret = {open->store_key, open->passphrase};
     if (database_open(&store->database, store->path, store->is_read_only, &secret)) {
         database_begin(&store->database, store->is_read_only ? DATABASE_READ : DATABASE_MAKE_SURE);
-        schema_open(&store->database, store->is_read_only, &owner);
+        if (schema_open(&store->database, store->is_read_only, &owner) && !store->is_read_only) {
+            database_bind(&store->database, library_cluster_key(store->client));
+        }
         database_end(&store->database);
     }
     store->is_searchable = owner.is_searchable;

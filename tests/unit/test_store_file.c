@@ -4,6 +4,8 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 
+#include "columba_secure.h"
+
 static void refused(const struct columba_store_new *open, enum columba_error_code code,
                     const char *text)
 {
@@ -44,6 +46,48 @@ static void a_file_is_for_one_process_and_one_device(void **state)
     refused(&open, COLUMBA_ERROR_NOT_FOUND, "/nowhere/at/all");
     store = opened(client);
     store_end();
+}
+
+/* Of a cluster whose key is one digit, again and again. It reaches no node. */
+static struct columba_client *client_of_cluster(char digit)
+{
+    char identity[80] = "cluster ";
+    memset(identity + strlen(identity), digit, 64);
+    struct columba_options *options = columba_options_create();
+    assert_int_equal(columba_options_set_contacts(options, "127.0.0.1:1"), COLUMBA_ERROR_OK);
+    assert_int_equal(columba_options_set_identity(options, identity), COLUMBA_ERROR_OK);
+    struct columba_client *made = columba_client_create(options, NULL);
+    columba_options_destroy(options);
+    assert_non_null(made);
+    return made;
+}
+
+static void a_file_is_for_one_cluster(void **state)
+{
+    (void)state;
+    struct columba_client *old = client_of_cluster('1'), *anew = client_of_cluster('2');
+    struct columba_error_info error;
+    file_begin();
+    struct columba_store_new open = alices();
+    columba_store_close(opened(old));
+    assert_null(columba_store_open(anew, &open, &error));
+    assert_int_equal(error.code, COLUMBA_ERROR_WRONG_CLUSTER);
+    assert_non_null(strstr(error.text, "another cluster"));
+    columba_store_close(opened(old));
+    open.is_read_only = true;
+    store = columba_store_open(anew, &open, &error);
+    assert_non_null(store);
+    columba_store_close(store);
+    file_end();
+
+    file_begin();
+    const struct columba_secure_new keys = {.path = path, .user = "alice", .device = "phone"};
+    columba_secure_close(columba_secure_open(old, &keys, NULL));
+    assert_null(columba_secure_open(anew, &keys, &error));
+    assert_int_equal(error.code, COLUMBA_ERROR_WRONG_CLUSTER);
+    file_end();
+    columba_client_destroy(old);
+    columba_client_destroy(anew);
 }
 
 static void after_a_fork_the_store_is_the_parents(void **state)
@@ -209,6 +253,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_file_is_for_one_process_and_one_device),
+        cmocka_unit_test(a_file_is_for_one_cluster),
         cmocka_unit_test(after_a_fork_the_store_is_the_parents),
         cmocka_unit_test(a_file_that_is_no_store_is_left_alone),
         cmocka_unit_test(a_damaged_file_says_so_and_is_not_written),
