@@ -345,10 +345,14 @@ struct columba_secure_refusals {
     /* Messages that fit no change of the group that the nodes show this device: they have split the
      * group, or withhold a change, or have altered the message. No device can tell which. */
     uint64_t splits;
-    uint64_t forgeries;   /* messages and changes that are not their sender's; second texts */
-    uint64_t last_ms;     /* when the last of all these was met first; 0: never */
-    uint64_t welcomes;    /* and group infos, the ways into a group: broken, or to another one */
-    uint64_t reserved[7]; /* for later versions */
+    uint64_t forgeries; /* messages and changes that are not their sender's; second texts */
+    uint64_t last_ms;   /* when the last of all these was met first; 0: never */
+    uint64_t welcomes;  /* and group infos, the ways into a group: broken, or to another one */
+    /* Messages that their sender's device says the nodes have taken, and that could not be read
+     * here five minutes after its next one. Several in a row count as one; docs/ENCRYPTION.md says
+     * which are not noticed. */
+    uint64_t withheld;
+    uint64_t reserved[6]; /* for later versions */
 };
 
 /* Asks no node. INVALID (NULL), IO, CORRUPT. */
@@ -368,7 +372,8 @@ COLUMBA_API struct columba_future *columba_secure_link(struct columba_secure *se
 COLUMBA_API struct columba_future *columba_secure_unlink(struct columba_secure *secure,
                                                          const char *device,
                                                          const struct columba_call *call);
-/* What has changed about the devices of people, or what the nodes tried to pass off as such, where
+/* What has changed about the devices of people, what the nodes tried to pass off as such, or
+ * that a message of the user's was withheld or had a second text (is_problem), where
  * the device's session is a columba_store's: else it comes with COLUMBA_SESSION_DEVICES. The oldest
  * that was not told yet; it lives until the next call, which takes it as told. NULL: nothing. */
 struct columba_secure_notice {

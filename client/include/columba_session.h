@@ -104,7 +104,8 @@ enum columba_session_event_type {
     COLUMBA_SESSION_READ = 16,
     /* Of columba_secure.h alone: the devices of `by` have changed, and `message.body` says how, in
      * words for people; or, with message.problem and problem_text, the nodes show devices that the
-     * user's own have not signed, and they are refused. No conversation. */
+     * user's own have not signed, and they are refused, or a message of `by` has not come. No
+     * conversation. */
     COLUMBA_SESSION_DEVICES = 25,
     /* Something that this version of the library does not know: read the conversation anew. */
     COLUMBA_SESSION_OTHER = 255,

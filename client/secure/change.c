@@ -138,11 +138,13 @@ static bool content_is_of(const struct task *task, struct slice bytes, struct sl
 bool message_fits(const struct task *task, const struct mls_event *event)
 {
     struct slice user = credential_user(event->credential.identity), data = event->data;
-    bool is_of_message =
-        event->type == MLS_EVENT_APPLICATION &&
-        slice_equal(event->authenticated_data, slice_of(task->message.bytes, ID_BYTES)) &&
-        slice_equal(user, slice_of_text(task->from)) && data.size >= TEXT_HEAD_BYTES &&
-        data.data[0] == TEXT_FORM && data.data[1] == task->kind;
+    const struct slice ids = event->authenticated_data;
+    bool is_of_message = event->type == MLS_EVENT_APPLICATION &&
+                         (ids.size == ID_BYTES || ids.size == 2 * ID_BYTES) &&
+                         memcmp(ids.data, task->message.bytes, ID_BYTES) == 0 &&
+                         slice_equal(user, slice_of_text(task->from)) &&
+                         data.size >= TEXT_HEAD_BYTES && data.data[0] == TEXT_FORM &&
+                         data.data[1] == task->kind;
     return is_of_message &&
            (task->kind == TEXT_REACTION ||
             content_is_of(task, slice_of(data.data + TEXT_HEAD_BYTES, data.size - TEXT_HEAD_BYTES),

@@ -151,6 +151,8 @@ static void deletion_looked(struct device *device)
         return;
     }
     if (is_proven) {
+        const struct id message = id_in(&device_task(device)->message);
+        (void)withheld_settle(device, &device->conversation, &message); /* else it is missed */
         device_task(device)->is_proven = true;
         task_finish(device);
     } else {

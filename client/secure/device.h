@@ -41,9 +41,10 @@
  *   task.c       tasks, questions and answers
  *   change.c     what commits, credentials and texts are known by
  *   trail.c      in the device's file: the last commits, and whom commits have removed
- *   file.c       the device's file: identity, groups, texts
  *   known.c      in the same file: what is known of users
  *   refusal.c    in the same file: how much was refused
+ *   withheld.c   in the same file: messages that were sent, and have not come
+ *   file.c       the device's file: identity, groups, texts
  *   device.c     open and close
  *   rollback.c   whether the file is an old copy
  *   people.c     users' rosters: looking at others', changing our user's
@@ -63,6 +64,7 @@
  *   event.c      a session's event: what is sealed in it, and the event opened
  *   question.c   questions as calls of a client
  *   secure.c     all of it on a client: columba_secure.h
+ *   notice.c     for a store: what its application has to be told
  *   own_text.c   for a store: what the device sent before there was one
  *   handover.c   a secret for another device of the user
  */
@@ -93,6 +95,10 @@
 /* Races for one epoch after another that a task loses before it gives up: fifty devices that commit
  * at once all come to their turn. */
 #define RACES_MAX 100u
+/* That a text was opened is known for so long: the nodes' 30 days, and some for wrong clocks. */
+#define TEXTS_KEPT_S (35u * 24u * 3600u)
+/* Honest nodes that fail deliver late, and out of order; not by this much. */
+#define WITHHELD_AFTER_S 300u
 /* The row of a commit: the epoch that it ends, highest byte first, and its hash. */
 #define CHANGE_KEY_BYTES (8u + 32u)
 
@@ -187,6 +193,9 @@ struct task {
     uint8_t kind;              /* of the text: TEXT_MESSAGE … */
     struct columba_id change;  /* the change's id, to send one */
     const char *from;          /* that the nodes say sent it, or changed the message */
+    /* Of a message that came, as the nodes say: its conversation's name, or NULL; 0: for ever. */
+    const char *told_name;
+    uint64_t lifetime_s;
     /* To send: a content (proto/content.h), or a reaction. To read: the sealed one, then the same,
      * until `done` returns. */
     struct slice body;
@@ -343,7 +352,8 @@ struct device {
     struct slice sealed;
     bool has_news; /* the group may have to change before a text is sealed */
 
-    uint64_t noticed; /* known.c: notices up to this number were given out; 0: none */
+    bool awaits_nothing; /* withheld.c: the file need not be asked */
+    uint64_t noticed;    /* known.c: notices up to this number were given out; 0: none */
 
     /* packages.c: */
     const char *const *owners; /* users whose devices are looked for */
@@ -606,6 +616,7 @@ enum refusal {
     REFUSED_SPLIT = 4,
     REFUSED_FORGERY = 5,
     REFUSED_WELCOME = 6,
+    REFUSED_WITHHELD = 7,
     REFUSAL_KINDS
 };
 
@@ -625,6 +636,21 @@ void refusal_count_message(struct device *device, enum refusal kind);
 /* Or a group info, of the task's conversation. */
 void refusal_count_welcome(struct device *device, struct slice bytes);
 enum columba_error refusals_read(struct device *device, struct refusals *out);
+
+/* ---- withheld.c ---- */
+
+/* The message that the task's text names, in device->group; zero: none. */
+struct id withheld_previous(struct device *device);
+/* The nodes have acknowledged the task's text. */
+void withheld_note_sent(struct device *device);
+/* A text that fits its task, inside the transaction that opens it. */
+void withheld_note_read(struct member_group *group, const struct task *task,
+                        const struct mls_event *event);
+/* The message need not come. */
+enum columba_error withheld_settle(struct device *device, const struct id *conversation,
+                                   const struct id *message);
+/* When the nodes say that all has come: counts and tells what is overdue. Needs no task. */
+void withheld_judge(struct device *device);
 
 /* ---- rollback.c ---- */
 
@@ -752,11 +778,12 @@ bool group_is_of(const struct mls_group *group, const struct id *conversation);
 /* A device, by its credential and its key. */
 bool group_has(const struct mls_group *group, struct slice credential, struct slice key);
 
-/* What an application's text is sealed in: [form u8 = 2][kind u8], and a message's content
+/* What an application's text is sealed in: [form u8 = 3][kind u8], and a message's content
  * (proto/content.h), with all that it says beside its text; or that of its edit; or a reaction,
  * which is empty where it is taken back. Its authenticated data is the message's id, so that it is
- * of this message and of no other; the id carries its time, and whose message it is. */
-#define TEXT_FORM 2u
+ * of this message and of no other; the id carries its time, and whose message it is. Behind that
+ * a message may have the id of the one that its device has sent before: withheld.c. */
+#define TEXT_FORM 3u
 #define TEXT_HEAD_BYTES 2u
 #define TEXT_MESSAGE 0u
 #define TEXT_EDIT ((uint8_t)CHANGE_EDIT)

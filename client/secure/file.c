@@ -17,11 +17,9 @@
 #define SUITE MLS_SUITE_X25519_CHACHA20POLY1305_SHA256_ED25519
 /* "cmls" */
 #define APPLICATION_ID "1668115571"
-#define FORMAT 9
+#define FORMAT 10
 #define TEXT_OF(number) #number
 #define TEXT(number) TEXT_OF(number)
-/* 30 days, and some for clocks that are wrong. */
-#define TEXTS_KEPT_S (35u * 24u * 3600u)
 /* Of a hash: by which a sealed text is known. */
 #define SEAL_BYTES 16u
 
@@ -41,6 +39,7 @@ static const char schema[] =
     " members_version INTEGER NOT NULL DEFAULT 0,"
     /* setback.c: we have told the others that its last commit is missing. */
     " is_missed INTEGER NOT NULL DEFAULT 0,"
+    " last_sent BLOB," /* withheld.c */
     /* Of our user's roster: how long it was when the group had its devices. */
     " roster_bytes INTEGER NOT NULL DEFAULT 0);"
     "CREATE TABLE records (owner INTEGER NOT NULL, key BLOB NOT NULL, value BLOB NOT NULL,"
@@ -68,6 +67,16 @@ static const char schema[] =
     /* Files that are not yet all where they are put to. */
     "CREATE TABLE uploads (id BLOB PRIMARY KEY, hash BLOB NOT NULL, place TEXT NOT NULL,"
     " key BLOB NOT NULL) WITHOUT ROWID;"
+    /* withheld.c: the first message that was opened of each device; what was named and has not
+     * come, without a user if it need not. */
+    "CREATE TABLE senders (owner INTEGER NOT NULL, key BLOB NOT NULL,"
+    " first BLOB NOT NULL, PRIMARY KEY (owner, key)) WITHOUT ROWID;"
+    "CREATE TABLE awaited (conversation BLOB NOT NULL, message BLOB NOT NULL, user BLOB,"
+    " name TEXT, since_s INTEGER, PRIMARY KEY (conversation, message)) WITHOUT ROWID;"
+    "CREATE INDEX awaited_open ON awaited (since_s) WHERE user NOTNULL;"
+    "CREATE TRIGGER group_gone AFTER DELETE ON groups BEGIN"
+    " DELETE FROM records WHERE owner = old.number; DELETE FROM commits WHERE owner = old.number;"
+    " DELETE FROM senders WHERE owner = old.number; END;"
     /* refusal.c */
     "CREATE TABLE refusals (kind INTEGER NOT NULL, number INTEGER NOT NULL, mark BLOB NOT NULL,"
     " at_s INTEGER NOT NULL, PRIMARY KEY (kind, number), UNIQUE (kind, mark)) WITHOUT ROWID;"
@@ -159,6 +168,8 @@ static void texts_begin(struct device *device)
     }
     texts_again(device);
     database_do(&device->database, "DELETE FROM texts WHERE message < ?1", VALUES(of_id(&oldest)));
+    database_do(&device->database, "DELETE FROM awaited WHERE message < ?1",
+                VALUES(of_id(&oldest)));
 }
 
 static bool is_of_this_format(struct database *database)
@@ -343,6 +354,7 @@ static bool records_attend(struct mls_storage *storage, const struct mls_outcome
         text_keep(device, task, task->body,
                   slice_of(data.data + TEXT_HEAD_BYTES, data.size - TEXT_HEAD_BYTES),
                   outcome->event->credential.signature_key);
+        withheld_note_read(group, task, outcome->event);
     }
     return device->database.error == COLUMBA_OK;
 }
@@ -376,14 +388,6 @@ static int64_t place_make(struct device *device)
 {
     struct database *database = &device->database;
     database_begin(database, DATABASE_WRITE);
-    database_do(database,
-                "DELETE FROM records WHERE owner IN"
-                " (SELECT number FROM groups WHERE conversation = ?1)",
-                VALUES(of_id(&device->conversation)));
-    database_do(database,
-                "DELETE FROM commits WHERE owner IN"
-                " (SELECT number FROM groups WHERE conversation = ?1)",
-                VALUES(of_id(&device->conversation)));
     database_do(database, "DELETE FROM groups WHERE conversation = ?1",
                 VALUES(of_id(&device->conversation)));
     database_do(database, "INSERT INTO groups (conversation) VALUES (?1)",

@@ -179,11 +179,14 @@ bool known_lacking(struct device *device, const struct names *users, struct name
 
 /* ---- writing ---- */
 
+/* A problem that is still to be told is not told twice. */
 void known_notice_add(struct device *device, struct slice user, const char *text, bool is_problem)
 {
-    database_do(&device->database,
-                "INSERT INTO notices (user, text, is_problem) VALUES (?1, ?2, ?3)",
-                VALUES(of_bytes(user), of_text(text), of_number(is_problem)));
+    database_do(
+        &device->database,
+        "INSERT INTO notices (user, text, is_problem) SELECT ?1, ?2, ?3 WHERE NOT (?3 AND EXISTS"
+        " (SELECT 1 FROM notices WHERE user = ?1 AND text = ?2 AND number > ?4))",
+        VALUES(of_bytes(user), of_text(text), of_number(is_problem), of_number(device->noticed)));
 }
 
 /* What a roster has more than before, or since the user has begun anew. */

@@ -1,12 +1,19 @@
+#include "client/library.h"
 #include "client/secure/device.h"
 #include "proto/content.h"
 
 /* ---- sending ---- */
 
+static void message_acknowledged(struct device *device)
+{
+    withheld_note_sent(device);
+    task_finish(device);
+}
+
 static void message_sent(struct device *device, const struct answer *answer)
 {
     (void)answer;
-    task_finish(device);
+    message_acknowledged(device);
 }
 
 /* What the nodes have to know of it: how long they keep it, and nothing else. */
@@ -94,11 +101,12 @@ static void message_seal(struct device *device)
     if (task->body.size > 0) {
         memcpy(text + TEXT_HEAD_BYTES, task->body.data, task->body.size);
     }
+    const struct id ids[2] = {id_in(&task->message), withheld_previous(device)};
     struct mls_buffer sealed;
     device->storing = task;
     enum mls_error error =
         mls_group_encrypt(device->group->mls, slice_of(text, TEXT_HEAD_BYTES + task->body.size),
-                          slice_of(task->message.bytes, ID_BYTES), &sealed);
+                          slice_of(ids, id_is_zero(&ids[1]) ? ID_BYTES : sizeof(ids)), &sealed);
     device->storing = NULL;
     if (!task_is_well(device, error, "sealing the message")) {
         return;
@@ -106,7 +114,7 @@ static void message_seal(struct device *device)
     device->sealed = task_copy(device, mls_buffer_done(&sealed));
     mls_buffer_clear(&sealed);
     if (device->sealed.data != NULL && is_covered) {
-        device_ask_each(device, 2, pair_ask, pair_told, task_finish);
+        device_ask_each(device, 2, pair_ask, pair_told, message_acknowledged);
     } else if (device->sealed.data != NULL) {
         rollback_count(device, sealed_send);
     }

@@ -122,6 +122,7 @@ enum columba_error_code columba_secure_refused(struct columba_secure *secure,
                                                      .splits = read.counts[REFUSED_SPLIT],
                                                      .forgeries = read.counts[REFUSED_FORGERY],
                                                      .welcomes = read.counts[REFUSED_WELCOME],
+                                                     .withheld = read.counts[REFUSED_WITHHELD],
                                                      .last_ms = read.last_s * 1000};
     return (enum columba_error_code)error;
 }

@@ -139,6 +139,11 @@ static void event_read(struct task *task, const struct columba_error_info *error
     job_free(job);
 }
 
+static uint64_t lifetime_of(const struct columba_id *message, uint64_t expires_at_ms)
+{
+    return expires_at_ms == 0 ? 0 : (expires_at_ms - columba_message_id_unix_ms(message)) / 1000;
+}
+
 static void event_begin(struct columba_secure *secure, const struct columba_session_event *event,
                         const struct sealed *sealed)
 {
@@ -148,6 +153,8 @@ static void event_begin(struct columba_secure *secure, const struct columba_sess
         job->task.kind = sealed->kind;
         job->task.message = event->message.id;
         job->task.conversation_id = id_in(&event->conversation);
+        job->task.told_name = job_copy(job, slice_of_text(event->name));
+        job->task.lifetime_s = lifetime_of(&event->message.id, event->message.expires_at_ms);
         job->task.from = job_copy(job, slice_of_text(sealed->from));
         job->task.body = slice_of(job_copy(job, sealed->body), sealed->body.size);
     }
@@ -204,6 +211,9 @@ static void event_next(struct columba_secure *secure)
         secure->has_read = true;
         event_begin(secure, &events[secure->event], &sealed);
         return;
+    }
+    if (page->result.session.is_complete) {
+        withheld_judge(secure->device);
     }
     enum columba_error error =
         secure->has_store ? COLUMBA_OK : known_notices(secure->device, notice_add, secure);
@@ -286,6 +296,7 @@ struct columba_future *secure_open_content(struct columba_secure *secure,
         job->opened = out_content;
         job->task.message = id_out(&row->message);
         job->task.conversation_id = *conversation;
+        job->task.lifetime_s = lifetime_of(&job->task.message, call_expiry(row));
         job->task.from = job_copy(job, content.sender);
         job->task.body = slice_of(job_copy(job, content.body), content.body.size);
     }
@@ -298,44 +309,7 @@ struct columba_future *secure_open_content(struct columba_secure *secure,
     return call_end(future);
 }
 
-/* ---- what a store's application has to be told ---- */
-
-static bool notice_keep(void *context, struct slice user, struct slice text, bool is_problem)
-{
-    struct columba_secure *secure = context;
-    snprintf(secure->notice_user, sizeof(secure->notice_user), "%.*s", (int)user.size,
-             (const char *)user.data);
-    snprintf(secure->notice_text, sizeof(secure->notice_text), "%.*s", (int)text.size,
-             (const char *)text.data);
-    secure->notice = (struct columba_secure_notice){
-        .user = secure->notice_user, .text = secure->notice_text, .is_problem = is_problem};
-    return true;
-}
-
-const struct columba_secure_notice *columba_secure_next_notice(struct columba_secure *secure)
-{
-    if (secure == NULL || !library_is_own(secure->client) || !secure->has_store) {
-        return NULL;
-    }
-    known_notices_taken(secure->device);
-    secure->notice.user = NULL;
-    return known_notice(secure->device, notice_keep, secure) == COLUMBA_OK &&
-                   secure->notice.user != NULL
-               ? &secure->notice
-               : NULL;
-}
-
-void secure_note_second_text(struct columba_secure *secure, const struct id *conversation,
-                             const struct id *message, struct slice sender)
-{
-    char id[ID_TEXT_BYTES], text[200];
-    id_to_text(message, id);
-    snprintf(
-        text, sizeof(text),
-        "has put another text under message %s, which takes the nodes' help. The first one stays",
-        id);
-    refusal_tell(secure->device, REFUSED_FORGERY, conversation, message, sender, text);
-}
+/* ---- for a store ---- */
 
 bool secure_is_of(const struct columba_secure *secure, const struct columba_client *client,
                   const char *user, const char *device)

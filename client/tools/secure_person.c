@@ -4,7 +4,7 @@
  * secure verify USER OTHER [DIGITS …]: the same
  * secure compare USER CONVERSATION: {"conversation", "epoch", "devices", "digits"}
  * secure refused USER: {"rosters", "packages", "commits", "replays", "splits", "forgeries",
- *     "welcomes", "last_ms": null if there was none}
+ *     "welcomes", "withheld", "last_ms": null if there was none}
  * secure link USER DEVICE DIGITS …, secure unlink USER DEVICE, secure reset USER: as devices USER
  */
 #include <inttypes.h>
@@ -253,6 +253,7 @@ static void refusals_print(struct tool *tool, const struct columba_secure_refusa
         {"splits", refused->splits, "messages of another view of their group, or altered ones"},
         {"forgeries", refused->forgeries, "messages and changes that are not their sender's"},
         {"welcomes", refused->welcomes, "ways into a group that are broken, or lead to another"},
+        {"withheld", refused->withheld, "messages that have not come, though later ones have"},
     };
     const size_t count = sizeof(kinds) / sizeof(kinds[0]);
     if (tool->is_json) {

@@ -245,6 +245,34 @@ static bool text_audit(const struct circle_device *device, const struct shown *s
            amiss(device, reports, "has twice", number);
 }
 
+/* Ann's devices are told no lies, and none of their files is put back: what one of them awaits and
+ * would report as withheld is a text that it lacks. */
+static bool awaited_audit(const struct circle_device *device, bool reports)
+{
+    const struct circle *circle = device->circle;
+    struct database *database = &device->member.secure->device->database;
+    bool is_well = true;
+    database_begin(database, DATABASE_READ);
+    sqlite3_stmt *row =
+        database_ask(database,
+                     "SELECT message FROM awaited WHERE user NOTNULL AND message NOT IN"
+                     " (SELECT message FROM texts)",
+                     NO_VALUES);
+    while (database_row(database, row)) {
+        const struct id message = column_id(row, 0);
+        const struct columba_id id = id_out(&message);
+        const uint32_t sent = sent_find(circle, &id);
+        is_well = is_well && sent < circle->sent_count &&
+                  (circle->sents[sent].is_late[circle_place_of(device)] || circle->has_withheld);
+    }
+    database_end(database);
+    if (!is_well && reports) {
+        findings_add(&circle->world->findings, "%s's %s would say that a message is withheld",
+                     device->member.user, device->member.name);
+    }
+    return is_well;
+}
+
 bool circle_audit(struct circle *circle, bool reports)
 {
     struct shown shown[CIRCLE_DEVICES];
@@ -260,6 +288,9 @@ bool circle_audit(struct circle *circle, bool reports)
                          shown[i].forged);
         }
         is_well = is_well && shown[i].forged == 0;
+        if (i <= ANNS_LAPTOP && device->member.secure != NULL) {
+            is_well = awaited_audit(device, reports) && is_well;
+        }
         for (uint32_t number = 0; number < circle->text_count; number++) {
             is_well = text_audit(device, &shown[i], number, reports) && is_well;
         }

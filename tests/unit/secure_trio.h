@@ -35,5 +35,6 @@ static inline int end(void **state)
 
 /* The other files of the program: each runs its tests, and says how many have failed. */
 int test_secure_rosters(void);
+int test_secure_withheld(void);
 
 #endif

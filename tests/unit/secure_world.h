@@ -580,7 +580,7 @@ static inline struct device *linked(struct device *by, const char *name)
 static inline struct columba_id next_id(const char *user)
 {
     ids++;
-    return columba_message_id_make(1800000000000ull + ids, ids, user);
+    return columba_message_id_make((uint64_t)time(NULL) * 1000 + ids, ids, user);
 }
 
 /* What a message says; until the test ends. */
@@ -628,7 +628,7 @@ static inline size_t amend(struct device *device, uint8_t kind, size_t number, c
     return sent_count - 1;
 }
 
-/* The counts in the order of enum refusal, a digit each: "0100000". */
+/* The counts in the order of enum refusal, a digit each: "01000000". */
 static inline const char *refusals_of(struct device *device)
 {
     static char digits[REFUSAL_KINDS + 1];

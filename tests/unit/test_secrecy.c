@@ -4,6 +4,8 @@
  */
 #include "store_secure_world.h"
 
+#include <sys/syscall.h>
+
 #include "proto/content.h"
 
 static uint64_t newest_number(void)
@@ -714,6 +716,48 @@ static void a_text_that_was_opened_stays_under_its_id(void **state)
     assert_null(columba_secure_next_notice(alice.secure));
 }
 
+static _Atomic time_t seconds_ahead;
+
+/* In the place of the system's, for the library and the node alike. */
+__attribute__((visibility("default"))) int clock_gettime(clockid_t clock, struct timespec *out)
+{
+    int result = (int)syscall(SYS_clock_gettime, clock, out);
+    out->tv_sec += clock == CLOCK_REALTIME ? seconds_ahead : 0;
+    return result;
+}
+
+static void a_message_that_is_withheld_is_told_of(void **state)
+{
+    (void)state;
+    const struct columba_secure_notice *notice = NULL;
+    struct columba_secure_refusals refused;
+    bob_says("one");
+    alice_sees("one|");
+    alice_still_sees("one|"); /* she has read the history too */
+    columba_list_destroy(alice.garden);
+    columba_store_close(alice.store);
+    bob_says("two");
+    pthread_mutex_lock(&node->lock);
+    group_event_count--;
+    free(node->rows[--node->row_count].content);
+    pthread_mutex_unlock(&node->lock);
+    bob_says("three");
+    store_open(&alice);
+    alice_sees("one|three|");
+    assert_null(columba_secure_next_notice(alice.secure));
+    seconds_ahead = 301;
+    for (unsigned turn = 0; notice == NULL; turn++) {
+        assert_true(turn < 10000);
+        columba_dispatch(alice.client, 100);
+        notice = columba_secure_next_notice(alice.secure);
+    }
+    seconds_ahead = 0;
+    assert_string_equal(notice->user, "bob");
+    assert_non_null(strstr(notice->text, "in garden that has not reached"));
+    assert_int_equal(columba_secure_refused(alice.secure, &refused), COLUMBA_ERROR_OK);
+    assert_int_equal(refused.withheld, 1);
+}
+
 /* ---- who reads ---- */
 
 static size_t devices_that_bob_writes_to(void)
@@ -773,6 +817,7 @@ int main(void)
         TEST(the_nodes_hide_no_encrypted_message),
         TEST(the_nodes_hide_nothing_in_the_archive),
         TEST(a_text_that_was_opened_stays_under_its_id),
+        TEST(a_message_that_is_withheld_is_told_of),
         TEST(an_unlinked_device_is_out_of_groups_that_the_other_has_not_joined),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -525,7 +525,7 @@ static void a_broken_package_keeps_nobody_out(void **state)
     size_t message = say(ann, "for both");
     assert_string_equal(hear(bob, message), "for both");
     assert_string_equal(hear(carl, message), "for both");
-    assert_string_equal(refusals_of(ann), "0200000");
+    assert_string_equal(refusals_of(ann), "02000000");
 }
 
 static void a_device_without_any_good_package_keeps_no_other_out(void **state)
@@ -562,7 +562,7 @@ static void a_message_is_taken_once_and_as_it_was_sent(void **state)
     sents[fourth].body[sents[fourth].size - 1] ^= 1;
     assert_int_equal(hear(bob, fourth)[0], '[');
     assert_string_equal(hear(bob, say(ann, "fifth")), "fifth");
-    assert_string_equal(refusals_of(bob), "0001110");
+    assert_string_equal(refusals_of(bob), "00011100");
 }
 
 static struct entry *epoch_of(uint64_t epoch, bool is_made)
@@ -590,7 +590,7 @@ static void rubbish_in_place_of_a_commit_stops_nobody(void **state)
         assert_string_equal(hear(bob, say(ann, "goes on")), "goes on");
         assert_string_equal(hear(ann, say(bob, "and on")), "and on");
     }
-    assert_string_equal(refusals_of(ann), "0020000"); /* where she changed the group */
+    assert_string_equal(refusals_of(ann), "00200000"); /* where she changed the group */
 }
 
 /* A bit of the first or the last byte, in the row of the garden's only commit. */
@@ -612,20 +612,20 @@ static void bad_welcomes_and_group_infos_are_counted(void **state)
     struct doing doing = say_begin(carl, "me too"); /* whose key is not in the group: no lie */
     doing_begin(carl, &doing, message_send);
     doing_end(carl, &doing);
-    assert_string_equal(refusals_of(carl), "0000000");
+    assert_string_equal(refusals_of(carl), "00000000");
     column_flip("welcome", true);
     assert_int_equal(hear(bob, message)[0], '[');
     assert_int_equal(hear(bob, message)[0], '[');
-    assert_string_equal(refusals_of(bob), "0000001");
+    assert_string_equal(refusals_of(bob), "00000010");
     column_flip("info", true);
     doing = say_begin(bob, "let me in");
     doing_begin(bob, &doing, message_send);
     doing_end(bob, &doing);
-    assert_string_equal(refusals_of(bob), "0000002");
+    assert_string_equal(refusals_of(bob), "00000020");
     column_flip("welcome", true);
     column_flip("welcome", false); /* it does not even say whom it is for */
     assert_int_equal(hear(bob, message)[0], '[');
-    assert_string_equal(refusals_of(bob), "0000003");
+    assert_string_equal(refusals_of(bob), "00000030");
     column_flip("welcome", false);
     assert_string_equal(hear(bob, message), "come in");
 }
@@ -659,7 +659,7 @@ static void a_group_that_is_split_is_told_on_both_sides(void **state)
     free(entry->value);
     *entry = anns;
     assert_non_null(strstr(hear(ann, of_bob), "another change of the group"));
-    assert_string_equal(refusals_of(ann), "0000100");
+    assert_string_equal(refusals_of(ann), "00001000");
 }
 
 static void a_withheld_commit_is_told_and_taken_later(void **state)
@@ -676,7 +676,7 @@ static void a_withheld_commit_is_told_and_taken_later(void **state)
     *entry = kept;
     assert_true(digits_are_alike(ann, bob));
     assert_string_equal(hear(bob, behind), "behind it");
-    assert_string_equal(refusals_of(bob), "0000100");
+    assert_string_equal(refusals_of(bob), "00001000");
 }
 
 int main(void)
@@ -715,5 +715,5 @@ int main(void)
         TEST(a_withheld_commit_is_told_and_taken_later),
     };
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
-    return failed + test_secure_rosters();
+    return failed + test_secure_rosters() + test_secure_withheld();
 }

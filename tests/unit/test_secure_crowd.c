@@ -130,7 +130,7 @@ static void a_part_that_is_altered_or_cut_is_not_taken(void **state)
     assert_int_equal(hear(bob, many)[0], '[');
     part->columns[0].size++;
     assert_string_equal(hear(bob, many), "many");
-    assert_string_equal(refusals_of(bob), "0010100");
+    assert_string_equal(refusals_of(bob), "00101000");
 }
 
 static void without_its_welcome_a_device_takes_its_place_in_a_large_group(void **state)
@@ -301,7 +301,7 @@ static void of_fifty_commits_at_one_epoch_one_wins_and_all_come_true(void **stat
         assert_int_equal(racers[i].doing.code, i == 0 ? COLUMBA_ERROR_TIMEOUT : COLUMBA_ERROR_OK);
         assert_string_equal(hear(racers[i].device, before), "before");
         assert_string_equal(hear(racers[i].device, after), "after");
-        assert_string_equal(refusals_of(racers[i].device), "0000000");
+        assert_string_equal(refusals_of(racers[i].device), "00000000");
         device_close(racers[i].device);
     }
     size_t commits = 0;

@@ -133,7 +133,7 @@ static void a_device_that_the_nodes_invent_is_refused_and_told(void **state)
                                          "refused: a device that is not the user's"));
     minutes_pass(ann);
     say(ann, "still not");
-    assert_string_equal(refusals_of(ann), "1000000");
+    assert_string_equal(refusals_of(ann), "10000000");
     assert_string_equal(notices(ann), "");
     publish(bob); /* gives the nodes the true one again */
     minutes_pass(ann);
@@ -200,7 +200,7 @@ static void nobody_writes_as_another_users_device(void **state)
     size_t lie = say(ghost, "I am ann");
     register_set(roster, kept, size);
     assert_non_null(strstr(hear(bob, lie), "none of its sender's"));
-    assert_string_equal(refusals_of(bob), "0000010");
+    assert_string_equal(refusals_of(bob), "00000100");
     minutes_pass(bob);
     assert_int_equal(hear(ghost, say(bob, "who was that?"))[0], '[');
     free(kept);

@@ -1,0 +1,170 @@
+/*
+ * Messages that the nodes have acknowledged to their sender, and keep from this device.
+ *
+ * A gap between a sender's keys proves nothing: attempts that failed, edits and reactions use them
+ * too. So each message names the last one of its device that the nodes have acknowledged, and a
+ * reader that has not opened that one awaits it. Among honest nodes it comes soon, unless
+ *
+ *   it was not for this device    so it is awaited only behind one that was opened: of the same
+ *                                 sender's device, since this one last came into the group
+ *   it was deleted or hidden      which is signed: deletion.c
+ *   its time was over             one with a lifetime is never named. A retention is the nodes'
+ *                                 word: it counts as far as they put it on the message that names
+ *   it has come long ago          what is older than the file's memory of texts is not awaited
+ */
+#include <stdio.h>
+
+#include "client/library.h"
+#include "client/secure/device.h"
+#include "proto/content.h"
+
+/* Of one look; the others come with the next. */
+#define OVERDUE_MAX 64u
+
+/* ---- the sender ---- */
+
+struct id withheld_previous(struct device *device)
+{
+    struct database *database = &device->database;
+    struct id previous = {{0}};
+    if (device_task(device)->kind != TEXT_MESSAGE) {
+        return previous;
+    }
+    database_begin(database, DATABASE_READ);
+    sqlite3_stmt *row = database_ask(database, "SELECT last_sent FROM groups WHERE number = ?1",
+                                     VALUES(of_number((uint64_t)device->group->number)));
+    previous = database_row(database, row) ? column_id(row, 0) : previous;
+    database_enough(row);
+    (void)database_end(database);
+    return previous;
+}
+
+/* Where this is lost the next message names an earlier one, which is as true. */
+void withheld_note_sent(struct device *device)
+{
+    const struct task *task = device_task(device);
+    if (task->kind != TEXT_MESSAGE || content_lifetime(task->body) != 0) {
+        return;
+    }
+    database_begin(&device->database, DATABASE_WRITE);
+    database_do(
+        &device->database, "UPDATE groups SET last_sent = ?2 WHERE conversation = ?1",
+        VALUES(of_id(&device->conversation), of_bytes(slice_of(task->message.bytes, ID_BYTES))));
+    (void)database_end(&device->database);
+}
+
+/* ---- the reader ---- */
+
+static bool may_be_gone(const struct task *task, const struct id *previous, uint64_t now_s)
+{
+    const uint64_t sent_s = message_id_unix_ms(previous) / 1000;
+    const uint64_t kept_s =
+        task->lifetime_s > 0 && task->lifetime_s < TEXTS_KEPT_S ? task->lifetime_s : TEXTS_KEPT_S;
+    return sent_s + kept_s <= now_s + WITHHELD_AFTER_S;
+}
+
+void withheld_note_read(struct member_group *group, const struct task *task,
+                        const struct mls_event *event)
+{
+    struct device *device = group->device;
+    const struct value owner = of_number((uint64_t)group->number);
+    const struct value key = of_bytes(event->credential.signature_key);
+    const struct slice named = event->authenticated_data;
+    struct id previous;
+    if (task->kind != TEXT_MESSAGE) {
+        return;
+    }
+    database_do(&device->database,
+                "INSERT OR IGNORE INTO senders (owner, key, first) VALUES (?1, ?2, ?3)",
+                VALUES(owner, key, of_bytes(slice_of(task->message.bytes, ID_BYTES))));
+    if (!id_from_slice(slice_of(named.data + ID_BYTES, named.size - ID_BYTES), &previous)) {
+        return;
+    }
+    const uint64_t now_s = device->environment.now_s(NULL);
+    if (!may_be_gone(task, &previous, now_s) &&
+        database_do(&device->database,
+                    "INSERT OR IGNORE INTO awaited (conversation, message, user, name, since_s)"
+                    " SELECT ?3, ?4, ?5, ?6, ?7 FROM senders WHERE owner = ?1 AND key = ?2"
+                    " AND first < ?4 AND NOT EXISTS (SELECT 1 FROM texts"
+                    " WHERE conversation = ?3 AND message = ?4 AND kind = 0)",
+                    VALUES(owner, key, of_id(&device->conversation), of_id(&previous),
+                           of_bytes(slice_of_text(task->from)),
+                           of_text(task->told_name != NULL ? task->told_name : ""),
+                           of_number(now_s))) > 0) {
+        device->awaits_nothing = false;
+    }
+}
+
+/* The row stays, without a user: the message may be named later, or again. */
+enum columba_error withheld_settle(struct device *device, const struct id *conversation,
+                                   const struct id *message)
+{
+    database_begin(&device->database, DATABASE_WRITE);
+    database_do(&device->database, "REPLACE INTO awaited (conversation, message) VALUES (?1, ?2)",
+                VALUES(of_id(conversation), of_id(message)));
+    return database_end(&device->database);
+}
+
+/* ---- what has not come ---- */
+
+struct overdue {
+    struct id conversation;
+    struct id message;
+    char user[NAME_MAX_BYTES + 1];
+    char name[NAME_MAX_BYTES + 1];
+};
+
+static void column_copy(sqlite3_stmt *row, int column, char *out_name)
+{
+    const struct slice name = column_bytes(row, column);
+    snprintf(out_name, NAME_MAX_BYTES + 1, "%.*s", (int)name.size,
+             name.size > 0 ? (const char *)name.data : "");
+}
+
+/* False: there is none. */
+static bool overdue_find(struct device *device, uint64_t now_s, struct overdue *out)
+{
+    struct database *database = &device->database;
+    database_begin(database, DATABASE_WRITE);
+    database_do(database,
+                "DELETE FROM awaited WHERE user NOTNULL AND EXISTS (SELECT 1 FROM texts AS t WHERE"
+                " t.conversation = awaited.conversation AND t.message = awaited.message"
+                " AND t.kind = 0)",
+                NO_VALUES);
+    sqlite3_stmt *row =
+        database_ask(database,
+                     "SELECT conversation, message, user, name, since_s FROM awaited"
+                     " WHERE user NOTNULL ORDER BY since_s LIMIT 1",
+                     NO_VALUES);
+    const bool is_there = database_row(database, row);
+    const bool is_due = is_there && column_number(row, 4) + WITHHELD_AFTER_S <= now_s;
+    if (is_due) {
+        out->conversation = column_id(row, 0);
+        out->message = column_id(row, 1);
+        column_copy(row, 2, out->user);
+        column_copy(row, 3, out->name);
+    }
+    database_enough(row);
+    const bool is_well = database_end(database) == COLUMBA_OK;
+    device->awaits_nothing = is_well && !is_there;
+    return is_well && is_due;
+}
+
+void withheld_judge(struct device *device)
+{
+    char text[NAME_MAX_BYTES + 200];
+    struct overdue it;
+    for (unsigned i = 0; i < OVERDUE_MAX && !device->awaits_nothing; i++) {
+        if (!overdue_find(device, device->environment.now_s(NULL), &it)) {
+            return;
+        }
+        snprintf(text, sizeof(text),
+                 "has written something in %s that has not reached this device, though what "
+                 "followed has: the nodes have lost it, or withhold it. Ask for it again",
+                 it.name[0] != '\0' ? it.name : "a conversation");
+        refusal_tell(device, REFUSED_WITHHELD, &it.conversation, &it.message,
+                     slice_of_text(it.user), text);
+        (void)withheld_settle(device, &it.conversation,
+                              &it.message); /* met again, it counts once */
+    }
+}
