@@ -77,14 +77,14 @@ static struct row_key key_of(const struct id *conversation, enum table table, co
     return key;
 }
 
-/* The message or the change that it tells of: whoever reads that at a quorum finds it. */
+/* The message, the change or the act that it tells of: whoever reads that at a quorum finds it. */
 static bool is_on_a_quorum(const struct world *world, const struct message_sync_event *event)
 {
     enum happening_about about = happening_about(event->kind);
     if (world->rings != NULL) {
         return true; /* of which replicas, each host knows for itself */
     }
-    if (about != ABOUT_MESSAGE && about != ABOUT_CHANGE) {
+    if (about == ABOUT_NOTHING) {
         return false;
     }
     struct row_key key =
