@@ -156,7 +156,8 @@ static enum columba_error backup_work(struct job *job)
     if (error == COLUMBA_OK && result.has_gap) {
         log_warning(node->log, "backup_gap",
                     "no moment between the backup %s and the one before can be restored: not all "
-                    "commits were kept. Make backups more often, or raise backup_journal",
+                    "commits were kept, or some have rotted. Make backups more often, or raise "
+                    "backup_journal",
                     copying->name);
     }
     job_say(job, *said != '\0' ? said : error_text(error));

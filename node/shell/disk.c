@@ -40,12 +40,26 @@ static void room_look(struct node *node)
     gossiper_status_set(node);
 }
 
+static void kept_logs_look(struct node *node, uint64_t lost)
+{
+    if (lost > node->disk.kept_logs_lost) {
+        log_error(
+            node->log, "damaged_journal",
+            "a log that was kept for backups in %s has rotted. It was removed, and all before "
+            "it (%llu files): no rows are lost, but the next backup may have no journal. Look "
+            "at the disk",
+            node->directory.store_path, (unsigned long long)(lost - node->disk.kept_logs_lost));
+        node->disk.kept_logs_lost = lost;
+    }
+}
+
 static void damage_look(struct node *node)
 {
     struct engine_damage damage;
     struct disk *disk = &node->disk;
     node->engine->table->damage(node->engine, &damage);
     node->counters.damage = damage.count;
+    kept_logs_look(node, damage.kept_logs_lost);
     if (damage.count == disk->damage_told || node_now_ms(node) < disk->damage_due_ms) {
         return;
     }

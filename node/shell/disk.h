@@ -27,9 +27,10 @@ struct disk {
     uv_timer_t timer;
     bool is_open;
     bool is_full;
-    uint64_t taken_bytes;   /* for the store, since the last look */
-    uint64_t damage_told;   /* how often there was damage, when it was told last … */
-    uint64_t damage_due_ms; /* … and when it may be told again */
+    uint64_t taken_bytes;    /* for the store, since the last look */
+    uint64_t damage_told;    /* how often there was damage, when it was told last … */
+    uint64_t damage_due_ms;  /* … and when it may be told again */
+    uint64_t kept_logs_lost; /* as it was told */
 };
 
 /* Looks once, then again and again. */

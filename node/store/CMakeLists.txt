@@ -43,6 +43,7 @@ if(COLUMBA_ROCKSDB)
     columba_unit_test(engine_log LIBS columba_store_rocksdb)
     columba_unit_test(engine_damage LIBS columba_store_rocksdb)
     columba_unit_test(engine_grown LIBS columba_store_rocksdb)
+    columba_unit_test(engine_kept LIBS columba_store_rocksdb)
 endif()
 
 columba_fuzz_target(chunk LIBS columba_store)

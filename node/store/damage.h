@@ -15,6 +15,7 @@
 struct engine_damage {
     uint64_t count;
     char text[DAMAGE_TEXT_MAX_BYTES]; /* of the newest; "" if there was none */
+    uint64_t kept_logs_lost; /* removed for rot, which the store did not need (log_kept_s) */
 };
 
 /* "`said` (keys 01ab… to 01cd…)". Keys have the ids of users and conversations in them, and the

@@ -51,6 +51,7 @@ struct rocksdb_engine {
     atomic_uint_fast64_t commits;
     atomic_uint_fast64_t rows_written;
     atomic_uint_fast64_t rows_flattened;
+    atomic_uint_fast64_t kept_logs_lost;
     atomic_bool is_failed;
     char failure[ENGINE_TEXT_MAX_BYTES]; /* written before is_failed is set, never again */
 };
@@ -224,7 +225,9 @@ static enum columba_error rocksdb_scan(struct engine *engine, const struct engin
 
 static void rocksdb_damage(struct engine *engine, struct engine_damage *out_damage)
 {
-    rocksdb_reader_damage(&rocksdb_engine_of(engine)->reader, out_damage);
+    struct rocksdb_engine *rocksdb = rocksdb_engine_of(engine);
+    rocksdb_reader_damage(&rocksdb->reader, out_damage);
+    out_damage->kept_logs_lost = atomic_load(&rocksdb->kept_logs_lost);
 }
 
 /* ---- upkeep ---- */
@@ -305,7 +308,15 @@ static void rocksdb_stats(struct engine *engine, struct engine_stats *out_stats)
 static enum columba_error rocksdb_snapshot(struct engine *engine, const char *directory,
                                            char *out_text)
 {
-    return rocksdb_snapshot_make(rocksdb_engine_of(engine)->database, directory, out_text);
+    struct rocksdb_engine *rocksdb = rocksdb_engine_of(engine);
+    enum columba_error error = rocksdb_snapshot_make(rocksdb->database, directory, out_text);
+    if (error != ERR_CORRUPT) {
+        return error;
+    }
+    /* Also where none is kept: the log that was written to has gone with the first attempt. */
+    atomic_fetch_add(&rocksdb->kept_logs_lost,
+                     rocksdb_snapshot_unblock(rocksdb->database, rocksdb->directory));
+    return rocksdb_snapshot_make(rocksdb->database, directory, out_text);
 }
 
 static enum columba_error files_check(struct engine *engine, const struct engine_files_watch *watch)

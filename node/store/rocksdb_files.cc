@@ -427,6 +427,12 @@ void rocksdb_files_sum_tables(rocksdb_options_t *options)
     options->rep.file_checksum_gen_factory = std::make_shared<Sums>();
 }
 
+bool rocksdb_files_have_rotten_log(rocksdb_t *database)
+{
+    VectorLogPtr logs;
+    return database->rep->GetSortedWalFiles(logs).IsCorruption();
+}
+
 void rocksdb_files_each_sum(rocksdb_t *database,
                             bool (*visit)(void *context, const table_sum *table), void *context)
 {

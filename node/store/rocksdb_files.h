@@ -22,6 +22,9 @@ rocksdb_env_t *rocksdb_files_env_create(const struct data_keys *keys);
 /* Of the tables that a database with these options writes. */
 void rocksdb_files_sum_tables(rocksdb_options_t *options);
 
+/* One, kept ones included, whose first record fails its check. */
+bool rocksdb_files_have_rotten_log(rocksdb_t *database);
+
 struct table_sum {
     const char *name;
     uint64_t sum;       /* XXH3-64 */

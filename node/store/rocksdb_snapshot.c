@@ -1,21 +1,21 @@
 #include "node/store/rocksdb_snapshot.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "node/store/data_format.h"
 #include "node/store/durable_mark.h"
+#include "node/store/rocksdb_files.h"
 #include "node/store/rocksdb_status.h"
+#include "node/store/store_files.h"
 
 /* All of it in tables: a snapshot has no log that goes on in the store it was taken of. */
 #define FLUSH_ALWAYS 0u
-
-/* RocksDB reads the beginning of each, though a snapshot needs none, and does not name the file. */
-#define KEPT_LOG_ADVICE                                                                            \
-    ". If the node tells of no other damage, it is in a log that is kept for backups: delete the " \
-    "files in store/archive. The next backup then has no journal"
 
 static enum columba_error checkpoint_make(rocksdb_t *database, const char *directory,
                                           char *out_text)
@@ -29,10 +29,35 @@ static enum columba_error checkpoint_make(rocksdb_t *database, const char *direc
     rocksdb_checkpoint_object_destroy(checkpoint);
     enum columba_error error = rocksdb_status_take(errptr, said);
     if (error != COLUMBA_OK) {
-        snprintf(out_text, ENGINE_TEXT_MAX_BYTES, "cannot make the snapshot %.160s: %.160s%s",
-                 directory, said, error == ERR_CORRUPT ? KEPT_LOG_ADVICE : "");
+        snprintf(out_text, ENGINE_TEXT_MAX_BYTES, "cannot make the snapshot %.200s: %.250s",
+                 directory, said);
     }
     return error;
+}
+
+static int is_log(const struct dirent *entry)
+{
+    return store_file_holds_rows(entry->d_name);
+}
+
+/* RocksDB does not say which one it is. But a journal has no holes: what is older than a rotten
+ * log is of no use either. */
+uint64_t rocksdb_snapshot_unblock(rocksdb_t *database, const char *store)
+{
+    char path[PATH_MAX];
+    struct dirent **logs = NULL;
+    uint64_t removed = 0;
+    snprintf(path, sizeof path, "%s/archive", store);
+    const int count = scandir(path, &logs, is_log, versionsort);
+    bool is_blocked = true;
+    for (int i = 0; i < count; i++) {
+        is_blocked = is_blocked && rocksdb_files_have_rotten_log(database);
+        snprintf(path, sizeof path, "%s/archive/%s", store, logs[i]->d_name);
+        removed += is_blocked && unlink(path) == 0;
+        free(logs[i]);
+    }
+    free(logs);
+    return removed;
 }
 
 static enum columba_error marks_write(const char *directory, char *out_text)

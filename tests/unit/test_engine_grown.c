@@ -119,22 +119,6 @@ static void a_check_keeps_few_tables_open(void **state)
     engine->table->close(engine);
 }
 
-static void a_rotten_log_that_is_only_kept_is_told_with_what_helps(void **state)
-{
-    (void)state;
-    char snapshot[4096];
-    snprintf(snapshot, sizeof snapshot, "%s/snapshot", directory);
-    engine_log_kept_s = 3600;
-    struct engine *engine = level_make(1);
-    const char *log = path_at("archive/*.log", 0);
-    bits_flip(log, 0, 1);
-    assert_int_equal(engine->table->snapshot(engine, snapshot, text), ERR_CORRUPT);
-    assert_non_null(strstr(text, "store/archive"));
-    assert_int_equal(unlink(log), 0);
-    assert_int_equal(engine->table->snapshot(engine, snapshot, text), COLUMBA_OK);
-    engine->table->close(engine);
-}
-
 /* ---- against the engine in memory ---- */
 
 #define PARTITIONS 48u
@@ -229,7 +213,6 @@ int main(void)
         TEST(a_scan_that_leaves_memory_between_two_tables_says_so),
         TEST(damage_at_the_beginning_of_a_table_is_told_and_hides_no_other),
         TEST(a_check_keeps_few_tables_open),
-        TEST(a_rotten_log_that_is_only_kept_is_told_with_what_helps),
         TEST(every_scan_yields_what_the_engine_in_memory_does),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
