@@ -46,7 +46,7 @@ pkg_check_modules(NCURSES REQUIRED IMPORTED_TARGET ncursesw)
 find_library(UNISTRING_LIBRARY unistring REQUIRED)
 if(COLUMBA_ROCKSDB)
     find_library(ROCKSDB_LIBRARY rocksdb REQUIRED)
-    # One file is C++ (node/store/rocksdb_files.cc). Its compiler goes with that of C, for they share
+    # The glue to RocksDB is C++ (node/store/*.cc). Its compiler goes with that of C, for they share
     # the sanitizers, and programs are linked as C all the same.
     if(CMAKE_C_COMPILER_ID MATCHES Clang)
         string(REGEX REPLACE "clang([^/]*)$" "clang++\\1" clangxx ${CMAKE_C_COMPILER})

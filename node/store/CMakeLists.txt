@@ -14,11 +14,11 @@ columba_library(columba_store_files
 if(COLUMBA_ROCKSDB)
     columba_library(columba_store_rocksdb
         SOURCES engine_rocksdb.c rocksdb_options.c rocksdb_gap.c rocksdb_log.c rocksdb_merge.c rocksdb_reader.c rocksdb_snapshot.c rocksdb_status.c rocksdb_waits.c data_format.c
-                deep_rows.c durable_mark.c rocksdb_files.cc rocksdb_replay.c rocksdb_sums.c
+                deep_rows.c durable_mark.c rocksdb_files.cc rocksdb_replay.c rocksdb_sums.c rocksdb_upkeep.cc write_rate.c
         LIBS columba_store_files ${ROCKSDB_LIBRARY})
     # These checks need a library which clang does not give to programs that are linked as C.
     if(CMAKE_CXX_COMPILER_ID MATCHES Clang)
-        set_property(SOURCE rocksdb_files.cc PROPERTY COMPILE_OPTIONS -fno-sanitize=vptr,function)
+        set_property(SOURCE rocksdb_files.cc rocksdb_upkeep.cc PROPERTY COMPILE_OPTIONS -fno-sanitize=vptr,function)
     endif()
     target_compile_definitions(columba_store_rocksdb INTERFACE COLUMBA_HAS_ROCKSDB)
     set(engine_libs columba_store_locked columba_store_rocksdb)
@@ -38,6 +38,7 @@ columba_unit_test(engine LIBS ${engine_libs} LABELS threads)
 if(COLUMBA_ROCKSDB)
     columba_unit_test(engine_rocksdb LIBS columba_store_rocksdb)
     columba_unit_test(rocksdb_waits LIBS columba_store_rocksdb)
+    columba_unit_test(write_rate LIBS columba_store_rocksdb)
     columba_unit_test(durable_mark LIBS columba_store_rocksdb)
     columba_unit_test(engine_encrypted LIBS columba_store_rocksdb)
     columba_unit_test(engine_log LIBS columba_store_rocksdb)

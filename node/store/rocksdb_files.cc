@@ -1,6 +1,3 @@
-#include <rocksdb/c.h>
-#include <rocksdb/db.h>
-#include <rocksdb/env.h>
 #include <rocksdb/file_checksum.h>
 #include <rocksdb/file_system.h>
 #include <xxhash.h>
@@ -9,6 +6,8 @@
 #include <memory>
 #include <string>
 
+#include "node/store/rocksdb_handles.h"
+
 extern "C" {
 #include "base/bytes.h"
 #include "node/store/file_cipher.h"
@@ -16,20 +15,6 @@ extern "C" {
 #include "node/store/rocksdb_files.h"
 #include "node/store/store_files.h"
 }
-
-/* As RocksDB's C interface has them (db/c.cc), which has no calls for what is done here. */
-struct rocksdb_env_t {
-    rocksdb::Env *rep;
-    bool is_default;
-};
-
-struct rocksdb_t {
-    rocksdb::DB *rep;
-};
-
-struct rocksdb_options_t {
-    rocksdb::Options rep;
-};
 
 namespace
 {

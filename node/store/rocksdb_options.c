@@ -9,6 +9,7 @@
 
 #include "base/limits.h"
 #include "node/store/rocksdb_files.h"
+#include "node/store/rocksdb_upkeep.h"
 #include "node/store/rocksdb_waits.h"
 
 /* A page of 50 small rows lies in two or three blocks; larger blocks read more than is asked. */
@@ -20,10 +21,6 @@
 #define TABLE_FILE_MAX_BYTES (64u * MIB)
 /* Tables are written out in steps, so that the last sync of a flush does not hold up the log's. */
 #define BYTES_PER_SYNC (1u * MIB)
-/* Short steps: what one step allows is written at once, and must not be a burst itself. */
-#define LIMITER_REFILL_US 4000
-/* Compaction gets its turn before flush once in so many (RocksDB's default). */
-#define LIMITER_FAIRNESS 10
 /*
  * What users wait for goes first. Not at the lowest priority: a thread that holds one of RocksDB's
  * locks and is not scheduled holds up the commit.
@@ -151,17 +148,6 @@ static void database_set(rocksdb_options_t *database, const struct engine_rocksd
     rocksdb_options_set_keep_log_file_num(database, INFO_LOG_FILES);
 }
 
-/*
- * Without it a flush takes a whole CPU for as long as it lasts, and the three nodes of a cluster
- * on one machine (or three engines on one disk) starve what users wait for.
- */
-static rocksdb_ratelimiter_t *limiter_create(uint64_t bytes_per_s)
-{
-    return bytes_per_s == 0 ? NULL
-                            : rocksdb_ratelimiter_create((int64_t)bytes_per_s, LIMITER_REFILL_US,
-                                                         LIMITER_FAIRNESS);
-}
-
 /* BottommostLevelCompaction::kForceOptimized: no table stays, or is only moved. */
 #define EVERY_TABLE_ANEW 3
 
@@ -228,9 +214,10 @@ void rocksdb_setup_init(struct rocksdb_setup *setup, const struct engine_rocksdb
     setup->filter = rocksdb_filter_create(&setup->forget_ms);
     rocksdb_options_set_compaction_filter(setup->rows, setup->filter);
     database_set(setup->rows, options, setup->env);
-    setup->limiter = limiter_create(options->background_bytes_per_s);
-    if (setup->limiter != NULL) {
-        rocksdb_options_set_ratelimiter(setup->rows, setup->limiter);
+    /* Without it a flush takes a whole CPU for as long as it lasts, and the three nodes of a
+     * cluster on one machine (or three engines on one disk) starve what users wait for. */
+    if (options->background_bytes_per_s > 0) {
+        rocksdb_upkeep_limit(setup->rows, options->background_bytes_per_s);
     }
     setup->rows = named_option_add(setup->rows, LOGS_KNOWN_OPTION);
     setup->rows = named_option_add(setup->rows, INSERT_HINT_OPTION);
@@ -276,7 +263,4 @@ void rocksdb_setup_clear(struct rocksdb_setup *setup)
     rocksdb_compactoptions_destroy(setup->compaction);
     rocksdb_cache_destroy(setup->cache);
     rocksdb_env_destroy(setup->env);
-    if (setup->limiter != NULL) {
-        rocksdb_ratelimiter_destroy(setup->limiter);
-    }
 }

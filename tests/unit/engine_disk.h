@@ -17,6 +17,7 @@
 static char *directory;
 static const struct data_keys *engine_keys; /* that it is opened with */
 static uint64_t engine_log_kept_s;
+static uint64_t engine_bytes_per_s;
 static char text[ENGINE_TEXT_MAX_BYTES];
 
 static inline int make_directory(void **state)
@@ -25,6 +26,7 @@ static inline int make_directory(void **state)
     directory = directory_create();
     text[0] = '\0';
     engine_log_kept_s = 0;
+    engine_bytes_per_s = 0;
     return 0;
 }
 
@@ -42,6 +44,7 @@ static inline enum columba_error open_engine(struct engine **out_engine)
                                                    .memtable_bytes = 1 * MIB,
                                                    .block_cache_bytes = 1 * MIB,
                                                    .log_kept_s = engine_log_kept_s,
+                                                   .background_bytes_per_s = engine_bytes_per_s,
                                                    .background_threads = 1,
                                                    .open_files_max = 100};
     return engine_rocksdb_open(&options, out_engine, text);

@@ -1,0 +1,23 @@
+/* For C++: the handles of RocksDB's C interface as it has them (db/c.cc), where it has no call for
+ * what is to be done. */
+#ifndef COLUMBA_NODE_STORE_ROCKSDB_HANDLES_H
+#define COLUMBA_NODE_STORE_ROCKSDB_HANDLES_H
+
+#include <rocksdb/c.h>
+#include <rocksdb/db.h>
+#include <rocksdb/env.h>
+
+struct rocksdb_env_t {
+    rocksdb::Env *rep;
+    bool is_default;
+};
+
+struct rocksdb_t {
+    rocksdb::DB *rep;
+};
+
+struct rocksdb_options_t {
+    rocksdb::Options rep;
+};
+
+#endif

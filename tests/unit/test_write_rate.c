@@ -1,0 +1,97 @@
+/* Flushes and compactions keep to their rate, and none of them is left waiting. */
+#include <time.h>
+#include <unistd.h>
+
+#include "engine_disk.h"
+#include "node/store/write_rate.h"
+
+#define NS_PER_MS UINT64_C(1000000)
+#define BEGIN_NS (1000 * NS_PER_MS)
+#define PIECE_BYTES 1000u /* a millisecond */
+
+static void a_pause_is_not_made_up_for_by_a_burst(void **state)
+{
+    (void)state;
+    struct write_rate rate;
+    unsigned at_once = 0;
+    write_rate_init(&rate, 1000 * PIECE_BYTES);
+    while (write_rate_due_ns(&rate, BEGIN_NS, PIECE_BYTES, false) <= BEGIN_NS) {
+        at_once += PIECE_BYTES;
+    }
+    assert_int_equal(at_once, write_rate_piece_bytes(&rate));
+    write_rate_clear(&rate);
+}
+
+static void a_flush_has_the_whole_rate_and_a_compaction_makes_up_for_it(void **state)
+{
+    (void)state;
+    struct write_rate rate;
+    uint64_t due_ns[2] = {BEGIN_NS, BEGIN_NS};
+    unsigned pieces[2] = {0};
+    write_rate_init(&rate, 1000 * PIECE_BYTES);
+    while (due_ns[0] < BEGIN_NS + 2000 * NS_PER_MS) {
+        const bool is_flush = pieces[1] < 1000 && due_ns[1] <= due_ns[0];
+        const uint64_t now_ns = due_ns[is_flush];
+        const uint64_t next_ns = write_rate_due_ns(&rate, now_ns, PIECE_BYTES, is_flush);
+        due_ns[is_flush] = next_ns > now_ns ? next_ns : now_ns;
+        pieces[is_flush]++;
+    }
+    assert_in_range(due_ns[1] - BEGIN_NS, 990 * NS_PER_MS, 1000 * NS_PER_MS);
+    assert_in_range(pieces[0] + pieces[1], 2000, 2010);
+    write_rate_clear(&rate);
+}
+
+static uint64_t now_ms(void)
+{
+    struct timespec now;
+    clock_gettime(CLOCK_MONOTONIC, &now);
+    return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / NS_PER_MS;
+}
+
+static void table_write(struct engine *engine, size_t bytes)
+{
+    static const uint8_t value[256 * KIB];
+    struct engine_batch *batch = engine->table->batch_create(engine);
+    engine->table->batch_put(batch, slice_of_text("key"), slice_of(value, bytes));
+    assert_int_equal(engine->table->commit(engine, batch, false), COLUMBA_OK);
+    assert_int_equal(engine->table->flush(engine), COLUMBA_OK);
+    engine->table->batch_destroy(batch);
+}
+
+static void a_store_writes_its_tables_at_that_rate(void **state)
+{
+    (void)state;
+    engine_bytes_per_s = 1 * MIB;
+    struct engine *engine = opened();
+    const uint64_t began_ms = now_ms();
+    table_write(engine, 256 * KIB);
+    assert_in_range(now_ms() - began_ms, 240, UINT32_MAX);
+    engine->table->close(engine);
+}
+
+/* Every fourth flush begins a compaction, which ends at about the time at which the next does. */
+static void flushes_and_compactions_that_wait_side_by_side_all_end(void **state)
+{
+    (void)state;
+    engine_bytes_per_s = 1 * MIB;
+    alarm(60);
+    struct engine *engine = opened();
+    for (unsigned i = 0; i < 200; i++) {
+        table_write(engine, (4 + i % 7) * KIB);
+    }
+    engine->table->close(engine);
+    alarm(0);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, make_directory, remove_directory)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_pause_is_not_made_up_for_by_a_burst),
+        cmocka_unit_test(a_flush_has_the_whole_rate_and_a_compaction_makes_up_for_it),
+        TEST(a_store_writes_its_tables_at_that_rate),
+        TEST(flushes_and_compactions_that_wait_side_by_side_all_end),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
