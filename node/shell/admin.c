@@ -286,7 +286,9 @@ static void tasks_run(const struct call *call)
 static void job_answer(struct job *job)
 {
     if (job->error != COLUMBA_OK) {
-        request_refuse(job->node, job->request, job->error, "the storage engine could not do it");
+        request_refuse(job->node, job->request, job->error,
+                       job->error == ERR_DISK_FULL ? "the disk has no room to write the tables anew"
+                                                   : "the storage engine could not do it");
         return;
     }
     answer_json(job->node, job->request,

@@ -7,11 +7,13 @@ static void change_tell(struct node *node)
     if (node->disk.is_full) {
         struct engine_stats stats = {0};
         node->engine->table->stats(node->engine, &stats);
-        log_error(node->log, "disk_full",
-                  "the disk of %s has %llu MiB left, which is the reserve (disk_reserve) and what "
-                  "is in memory yet: the node takes no more writes, and goes on reading, until "
-                  "there is room",
-                  node->directory.path, (unsigned long long)(stats.disk_free_bytes / MIB));
+        log_error(
+            node->log, "disk_full",
+            "the disk of %s has %llu MiB left, and needs more for the reserve (disk_reserve), what "
+            "is in memory yet, and compaction: the node takes no more writes, and goes on reading, "
+            "until "
+            "there is room",
+            node->directory.path, (unsigned long long)(stats.disk_free_bytes / MIB));
     } else {
         log_info(node->log, "disk_has_room", "the disk of %s has room again: writes are taken",
                  node->directory.path);

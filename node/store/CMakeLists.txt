@@ -14,7 +14,7 @@ columba_library(columba_store_files
 if(COLUMBA_ROCKSDB)
     columba_library(columba_store_rocksdb
         SOURCES engine_rocksdb.c rocksdb_options.c rocksdb_gap.c rocksdb_log.c rocksdb_merge.c rocksdb_reader.c rocksdb_snapshot.c rocksdb_status.c rocksdb_waits.c data_format.c
-                deep_rows.c durable_mark.c rocksdb_files.cc rocksdb_replay.c rocksdb_sums.c rocksdb_upkeep.cc write_rate.c
+                deep_rows.c durable_mark.c rocksdb_files.cc rocksdb_replay.c rocksdb_room.c rocksdb_sums.c rocksdb_upkeep.cc write_rate.c
         LIBS columba_store_files ${ROCKSDB_LIBRARY})
     # These checks need a library which clang does not give to programs that are linked as C.
     if(CMAKE_CXX_COMPILER_ID MATCHES Clang)
@@ -45,6 +45,7 @@ if(COLUMBA_ROCKSDB)
     columba_unit_test(engine_damage LIBS columba_store_rocksdb)
     columba_unit_test(engine_grown LIBS columba_store_rocksdb)
     columba_unit_test(engine_kept LIBS columba_store_rocksdb)
+    columba_unit_test(engine_room LIBS columba_store_rocksdb)
 endif()
 
 columba_fuzz_target(chunk LIBS columba_store)

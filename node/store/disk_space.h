@@ -1,7 +1,7 @@
 /*
  * The room on the disk of a directory, against a reserve. What is under way when the reserve is
- * reached still has to find room: what a compaction writes before it deletes, and the files that an
- * opening store makes before it lets go of others. So there is a least reserve, whatever was asked
+ * reached still has to find room, and so do the files that an opening store makes before it lets go
+ * of others. So there is a least reserve, whatever was asked
  * for.
  *
  * Failure: a file system that does not tell its free space is never short of it.

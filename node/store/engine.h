@@ -131,6 +131,7 @@ struct engine_table {
     enum columba_error (*scan)(struct engine *engine, const struct engine_scan *scan);
 
     enum columba_error (*flush)(struct engine *engine);
+    /* ERR_DISK_FULL: there is no room to write its tables anew. */
     enum columba_error (*compact)(struct engine *engine);
     /* From now on a compaction leaves little of messages that were over by then: message_left
      * (node/store/message_end.h). */
@@ -138,7 +139,7 @@ struct engine_table {
     void (*stats)(struct engine *engine, struct engine_stats *out_stats);
     /* The disk's free space is below the reserve, or will be with `coming_bytes` more: no more
      * should be written than what is under way and what the engine itself has to do. False again
-     * only with a quarter of it to spare. */
+     * only with a quarter of it to spare. What compactions need counts, too (rocksdb_room.h). */
     bool (*is_full)(struct engine *engine, uint64_t coming_bytes);
     /* What the first commit or sync that failed said (ENGINE_TEXT_MAX_BYTES); "" if none has. */
     void (*failure)(struct engine *engine, char *out_text);
@@ -167,7 +168,7 @@ struct engine_rocksdb_options {
     const struct data_keys *keys;
     uint64_t memtable_bytes;
     uint64_t block_cache_bytes;
-    /* Of flush and compaction together; 0: no limit, and as much CPU as they can get. */
+    /* Of flush and compaction together; 0: no limit, and as much CPU and room as they can get. */
     uint64_t background_bytes_per_s;
     /* 0: a twentieth of the disk, at most 1 GiB. Four memtables at least. */
     uint64_t disk_reserve_bytes;

@@ -18,16 +18,17 @@
 
 #include "base/limits.h"
 #include "node/store/data_format.h"
-#include "node/store/disk_space.h"
 #include "node/store/durable_mark.h"
 #include "node/store/engine.h"
 #include "node/store/rocksdb_log.h"
 #include "node/store/rocksdb_options.h"
 #include "node/store/rocksdb_reader.h"
 #include "node/store/rocksdb_replay.h"
+#include "node/store/rocksdb_room.h"
 #include "node/store/rocksdb_snapshot.h"
 #include "node/store/rocksdb_status.h"
 #include "node/store/rocksdb_sums.h"
+#include "node/store/rocksdb_upkeep.h"
 #include "node/store/store_files.h"
 
 struct engine_batch {
@@ -43,8 +44,7 @@ struct rocksdb_engine {
     struct rocksdb_reader reader;
     rocksdb_writeoptions_t *write_options[2]; /* by sync */
     char directory[PATH_MAX];
-    struct disk_space disk;
-    uint64_t unflushed_max_bytes;
+    struct rocksdb_room room;
     bool dates_commits;
     atomic_bool is_full;
     struct durable_mark mark; /* the committing thread's */
@@ -249,11 +249,14 @@ static enum columba_error rocksdb_engine_flush(struct engine *engine)
 static enum columba_error rocksdb_engine_compact(struct engine *engine)
 {
     struct rocksdb_engine *rocksdb = rocksdb_engine_of(engine);
-    for (unsigned i = 0; i < SPACES; i++) {
-        rocksdb_compact_range_cf_opt(rocksdb->database, rocksdb->families[i],
-                                     rocksdb->setup.compaction, NULL, 0, NULL, 0);
+    enum columba_error error = COLUMBA_OK;
+    for (unsigned i = 0; i < SPACES && error == COLUMBA_OK; i++) {
+        char *errptr = NULL;
+        rocksdb_upkeep_compact(rocksdb->database, rocksdb->families[i], rocksdb->setup.compaction,
+                               &errptr);
+        error = rocksdb_status_take(errptr, NULL);
     }
-    return COLUMBA_OK;
+    return error;
 }
 
 static void rocksdb_engine_forget(struct engine *engine, uint64_t unix_ms)
@@ -261,8 +264,9 @@ static void rocksdb_engine_forget(struct engine *engine, uint64_t unix_ms)
     atomic_store(&rocksdb_engine_of(engine)->setup.forget_ms, unix_ms);
 }
 
-static uint64_t property(struct rocksdb_engine *rocksdb, const char *name)
+static uint64_t property(void *context, const char *name)
 {
+    const struct rocksdb_engine *rocksdb = context;
     uint64_t sum = 0;
     for (unsigned i = 0; i < SPACES; i++) {
         uint64_t value = 0;
@@ -273,18 +277,11 @@ static uint64_t property(struct rocksdb_engine *rocksdb, const char *name)
     return sum;
 }
 
-/*
- * What lies in memtables is on the disk once, in the log, and is written to tables before the log
- * goes: soon, or by a store that opens after a crash, and could not without the room for it.
- * RocksDB takes a lock to say how much that is, so it is asked only where the most would not fit.
- */
 static bool rocksdb_is_full(struct engine *engine, uint64_t coming_bytes)
 {
     struct rocksdb_engine *rocksdb = rocksdb_engine_of(engine);
-    int64_t room = disk_space_room(&rocksdb->disk, atomic_load(&rocksdb->is_full));
-    int64_t coming = (int64_t)coming_bytes;
-    bool is_full = room < coming + (int64_t)rocksdb->unflushed_max_bytes &&
-                   room < coming + (int64_t)property(rocksdb, "rocksdb.cur-size-all-mem-tables");
+    bool is_full =
+        rocksdb_room_is_short(&rocksdb->room, coming_bytes, atomic_load(&rocksdb->is_full));
     atomic_store(&rocksdb->is_full, is_full);
     return is_full;
 }
@@ -301,7 +298,7 @@ static void rocksdb_stats(struct engine *engine, struct engine_stats *out_stats)
         .rows_flattened = atomic_load(&rocksdb->rows_flattened),
         .compaction_pending_bytes = property(rocksdb, "rocksdb.estimate-pending-compaction-bytes"),
         .block_cache_bytes = rocksdb_cache_get_usage(rocksdb->setup.cache),
-        .disk_free_bytes = disk_space_free(&rocksdb->disk),
+        .disk_free_bytes = disk_space_free(&rocksdb->room.disk),
     };
 }
 
@@ -408,10 +405,10 @@ static struct rocksdb_engine *rocksdb_engine_create(const struct engine_rocksdb_
     rocksdb->mark.fd = -1;
     rocksdb->dates_commits = options->log_kept_s > 0;
     snprintf(rocksdb->directory, sizeof(rocksdb->directory), "%s", options->directory);
-    rocksdb->disk =
-        disk_space_of(rocksdb->directory, options->disk_reserve_bytes, options->memtable_bytes);
-    rocksdb->unflushed_max_bytes = UNFLUSHED_MEMTABLES_MAX * options->memtable_bytes;
     rocksdb_setup_init(&rocksdb->setup, options);
+    rocksdb_room_init(&rocksdb->room, &rocksdb->setup, rocksdb->directory, options);
+    rocksdb->room.property = property;
+    rocksdb->room.context = rocksdb;
     for (unsigned i = 0; i < 2; i++) {
         rocksdb->write_options[i] = rocksdb_writeoptions_create();
         rocksdb_writeoptions_set_sync(rocksdb->write_options[i], (unsigned char)i);

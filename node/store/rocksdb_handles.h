@@ -20,4 +20,13 @@ struct rocksdb_options_t {
     rocksdb::Options rep;
 };
 
+struct rocksdb_column_family_handle_t {
+    rocksdb::ColumnFamilyHandle *rep;
+};
+
+struct rocksdb_compactoptions_t {
+    rocksdb::CompactRangeOptions rep;
+    rocksdb::Slice full_history_ts_low;
+};
+
 #endif

@@ -218,6 +218,7 @@ void rocksdb_setup_init(struct rocksdb_setup *setup, const struct engine_rocksdb
      * cluster on one machine (or three engines on one disk) starve what users wait for. */
     if (options->background_bytes_per_s > 0) {
         rocksdb_upkeep_limit(setup->rows, options->background_bytes_per_s);
+        rocksdb_upkeep_watch(setup->rows);
     }
     setup->rows = named_option_add(setup->rows, LOGS_KNOWN_OPTION);
     setup->rows = named_option_add(setup->rows, INSERT_HINT_OPTION);

@@ -13,6 +13,7 @@ struct status_row {
 static const struct status_row status_rows[] = {
     {"Corruption", ERR_CORRUPT},
     {"Result incomplete", ERR_OVERLOADED},
+    {"Compaction too large", ERR_DISK_FULL},
     {"IO error: lock ", ERR_IN_USE},
     {"IO error: While lock file", ERR_IN_USE},
 };

@@ -10,4 +10,21 @@
 /* A database with these options writes its tables at that rate (write_rate.h). */
 void rocksdb_upkeep_limit(rocksdb_options_t *options, uint64_t bytes_per_s);
 
+/* It knows what its tables take, and begins only compactions that are allowed (rocksdb_room.h). */
+void rocksdb_upkeep_watch(rocksdb_options_t *options);
+/* Those whose tables have so many bytes at most, together. Not watched: all. */
+void rocksdb_upkeep_allow(const rocksdb_options_t *options, int64_t bytes);
+
+struct upkeep_use {
+    uint64_t table_bytes;
+    uint64_t claimed_bytes; /* what compactions under way have yet to write, at most */
+};
+
+/* Not watched: zeros. */
+struct upkeep_use rocksdb_upkeep_use(const rocksdb_options_t *options);
+
+/* As rocksdb_compact_range_cf_opt of all keys, but it tells what went wrong. */
+void rocksdb_upkeep_compact(rocksdb_t *database, rocksdb_column_family_handle_t *family,
+                            const rocksdb_compactoptions_t *options, char **errptr);
+
 #endif
