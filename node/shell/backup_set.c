@@ -7,9 +7,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "node/shell/cluster.h"
 #include "node/shell/journal.h"
 #include "node/shell/manifest.h"
 #include "node/shell/path.h"
+#include "node/shell/ring_record.h"
+#include "ring/document.h"
 
 static const json_t *record_of(const json_t *member)
 {
@@ -87,18 +90,35 @@ static json_t *members_of(const char *root, struct said *said)
 
 /* ---- one label ---- */
 
-/* So many nodes may be missing: a quorum of any replicas is without them. */
-static size_t lacks_max(const json_t *record)
+/* A quorum of so many replicas is without the nodes that are missing. */
+static bool factor_bears(const struct backup_set *set, json_int_t factor)
 {
-    const char *datacenter;
-    json_t *factor;
-    json_int_t least = INT_MAX;
-    json_object_foreach(json_object_get(record, "replication"), datacenter, factor)
-    {
-        json_int_t value = json_integer_value(factor);
-        least = value > 0 && value < least ? value : least;
+    return factor <= 0 || json_array_size(set->lacks) <= (size_t)(factor - 1) / 2;
+}
+
+/* The name of one whose own replicas do not bear it; NULL: there is none. */
+static json_t *short_keyspace_find(const struct backup_set *set, const json_t *record)
+{
+    struct ring_record ring;
+    struct topology_spec spec;
+    struct arena arena;
+    json_t *name = NULL;
+    if (json_array_size(set->lacks) == 0 || !ring_record_take(record, &ring)) {
+        return NULL;
     }
-    return least == INT_MAX ? 0 : (size_t)(least - 1) / 2;
+    arena_init(&arena, memory_system(), CLUSTER_DOCUMENT_ARENA_BYTES);
+    const bool is_read = document_decode(ring.document, &arena, &spec) == COLUMBA_OK;
+    for (uint32_t i = 0; is_read && i < spec.other_count; i++) {
+        const struct topology_keyspace *keyspace = &spec.others[i];
+        for (uint32_t j = 0; name == NULL && j < keyspace->factor_count; j++) {
+            if (!factor_bears(set, keyspace->factors[j].factor)) {
+                name = json_stringn_nocheck((const char *)keyspace->name.data, keyspace->name.size);
+            }
+        }
+    }
+    arena_clear(&arena);
+    ring_record_clear(&ring);
+    return name;
 }
 
 static bool has_node(const json_t *members, const json_t *name)
@@ -149,13 +169,22 @@ static struct backup_set set_of(const json_t *members, const char *label)
         }
     }
     lacks_add(&set, json_array_get(set.members, 0));
+    set.short_keyspace = short_keyspace_find(&set, record_of(json_array_get(set.members, 0)));
     return set;
 }
 
 static bool set_is_enough(const struct backup_set *set)
 {
-    return json_array_size(set->members) > 0 &&
-           json_array_size(set->lacks) <= lacks_max(record_of(json_array_get(set->members, 0)));
+    json_t *factors = json_object_get(record_of(json_array_get(set->members, 0)), "replication");
+    const char *datacenter;
+    json_t *factor;
+    bool is_enough = json_array_size(set->members) > 0 &&
+                     (json_object_size(factors) > 0 || json_array_size(set->lacks) == 0);
+    json_object_foreach(factors, datacenter, factor)
+    {
+        is_enough = is_enough && factor_bears(set, json_integer_value(factor));
+    }
+    return is_enough;
 }
 
 void backup_set_clear(struct backup_set *set)
@@ -163,10 +192,11 @@ void backup_set_clear(struct backup_set *set)
     json_decref(set->members);
     json_decref(set->lacks);
     json_decref(set->newer);
+    json_decref(set->short_keyspace);
     *set = (struct backup_set){0};
 }
 
-/* The newest of which enough nodes have one. */
+/* The newest of which enough nodes have one, for every keyspace. */
 static struct backup_set newest_set(const json_t *members)
 {
     struct backup_set best = {0};
@@ -180,7 +210,7 @@ static struct backup_set newest_set(const json_t *members)
             continue;
         }
         struct backup_set set = set_of(members, label_of(member));
-        if (set_is_enough(&set)) {
+        if (set_is_enough(&set) && set.short_keyspace == NULL) {
             backup_set_clear(&best);
             best = set;
         } else {
@@ -279,6 +309,7 @@ static struct backup_set moment_set(const json_t *members, uint64_t until_ms)
     }
     lacks_add(&set, json_array_get(set.members, 0));
     lacks_add(&set, behind);
+    set.short_keyspace = short_keyspace_find(&set, record_of(behind));
     return set;
 }
 

@@ -15,6 +15,9 @@ struct backup_set {
     json_t *members; /* [{"folder": path, "manifest": manifest}, …] */
     json_t *lacks;   /* names of nodes without this backup */
     json_t *newer;   /* label of a newer one that lacks too many of them; NULL: there is none */
+    /* A keyspace with fewer replicas, for which it does lack too many; NULL: none. Only of one that
+     * was asked for by its label or time. */
+    json_t *short_keyspace;
 };
 
 /* `label` NULL: the newest that can be restored. ERR_NOT_FOUND, ERR_CORRUPT, ERR_IO: out_text

@@ -691,11 +691,18 @@ static void choice_tell(const struct restore *restore)
                     "there is a newer one, %s, that lacks too many nodes",
                     json_string_value(restore->set.newer));
     }
+    const char *keyspace = json_string_value(restore->set.short_keyspace);
     json_array_foreach(restore->set.lacks, i, name)
     {
-        log_warning(restore->options->log, "restoring",
-                    "this backup lacks %s; the others have what a quorum had acknowledged",
-                    json_string_value(name));
+        log_warning(restore->options->log, "restoring", "this backup lacks %s%s",
+                    json_string_value(name),
+                    keyspace == NULL ? "; the others have what a quorum had acknowledged" : "");
+    }
+    if (keyspace != NULL) {
+        log_warning(
+            restore->options->log, "restoring",
+            "the keyspace %s has too few replicas for that: some of its rows may be missing",
+            keyspace);
     }
 }
 
