@@ -352,6 +352,7 @@ struct backup_options {
     char *to;
     char *label;
     char *keep;
+    char *snapshot;
 };
 
 static bool nodes_backup(struct tool *tool, const void *context, const json_t *nodes,
@@ -364,6 +365,17 @@ static bool nodes_backup(struct tool *tool, const void *context, const json_t *n
                                      options->label ? options->label : now,
                                      options->keep ? options->keep : "0"};
     return tasks_run(tool, nodes, "backup", arguments, 4, results);
+}
+
+/* In a folder of its own, where no --keep removes it. */
+static bool nodes_snapshot_backup(struct tool *tool, const void *context, const json_t *nodes,
+                                  json_t *results)
+{
+    const struct backup_options *options = context;
+    char folder[128];
+    snprintf(folder, sizeof folder, "snapshot-%s", options->snapshot);
+    const char *const arguments[] = {"snapshot", folder, options->snapshot};
+    return tasks_run(tool, nodes, "backup", arguments, 3, results);
 }
 
 /* Whole: every node of the ring has it, and no file of it is damaged. */
@@ -439,6 +451,8 @@ enum tool_exit each_backup(struct tool *tool, int argc, const char **argv)
         {"label", 'l', POPT_ARG_STRING, &given.label, 0, "its name (default: the time)", "LABEL"},
         {"keep", 'k', POPT_ARG_STRING, &given.keep, 0,
          "delete older backups, so that N stay (default: all)", "N"},
+        {"snapshot", '\0', POPT_ARG_STRING, &given.snapshot, 0,
+         "of that snapshot, to snapshot-NAME in backup_directory", "NAME"},
         POPT_TABLEEND,
     };
     if (tool_parse(tool, argc, argv, options, 0, 2, &result)) {
@@ -447,6 +461,10 @@ enum tool_exit each_backup(struct tool *tool, int argc, const char **argv)
             result = tool_wrong(tool, "backup --to DIR, or backup verify DIR?");
         } else if (verifies) {
             result = backups_verify(tool, given.node);
+        } else if (given.snapshot) {
+            result = given.to || given.label || given.keep
+                         ? tool_wrong(tool, "--snapshot goes without --to, --label and --keep")
+                         : each_run(tool, given.node, nodes_snapshot_backup, &given);
         } else if (given.keep && !tool_number(tool, "--keep", given.keep, 1, 1000000, &keep)) {
             result = TOOL_USAGE;
         } else {
@@ -457,5 +475,6 @@ enum tool_exit each_backup(struct tool *tool, int argc, const char **argv)
     free(given.to);
     free(given.label);
     free(given.keep);
+    free(given.snapshot);
     return result;
 }

@@ -15,7 +15,8 @@
       "read everything that the nodes hold, compare checksums, and name what is damaged")          \
     X(snapshot, "create [NAME] | snapshot list | snapshot delete NAME ",                           \
       "keep what the nodes hold now, on their own disks")                                          \
-    X(backup, "[--to DIR] [--label LABEL] [--keep N] | backup verify [DIR] ",                      \
+    X(backup,                                                                                      \
+      "[--to DIR] [--label LABEL] [--keep N] | backup --snapshot NAME | backup verify [DIR] ",     \
       "have the nodes copy what they hold to DIR, as they see it; or check all backups there")
 
 /* A command of columbactl's table, asked of every node that is up, one after the other. */

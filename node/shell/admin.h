@@ -143,6 +143,8 @@
  * backup make DIR LABEL KEEP   {"task": "12.1"}
  *   The node's data go to a folder of its own in DIR, which is backup_directory or below it; KEEP
  *   backups stay there, 0: all (backup.h).
+ * backup snapshot DIR NAME     {"task": "12.1"}
+ *   The same of the node's snapshot NAME, with that label.
  * backup verify DIR            {"task": "12.1"}
  *   All files of all nodes' backups in DIR are read, and their hashes compared.
  * backup result                of the newest such check
@@ -220,7 +222,7 @@ struct request;
     X(verify, "verify [result]", "result")                                                         \
     X(datakeys, "datakeys", "*")                                                                   \
     X(snapshot, "snapshot list | snapshot create|delete NAME", "list")                             \
-    X(backup, "backup make DIR LABEL KEEP | backup verify DIR | backup result", "result")          \
+    X(backup, "backup make DIR LABEL KEEP | snapshot DIR NAME | verify DIR | result", "result")    \
     X(topology, "topology show | topology agreed | topology history | topology abort",             \
       "- show agreed history")                                                                     \
     X(decommission, "decommission [--dry-run]", "--dry-run")                                       \

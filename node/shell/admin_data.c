@@ -130,6 +130,11 @@ void backup_run(const struct call *call)
         if (root_take(call, &copying) && name_take(call, 2, &copying)) {
             answer_task(call, copying_backup(call->node, &copying));
         }
+    } else if (call->argument_count == 3 && call_says(call, 0, "snapshot")) {
+        copying.is_of_snapshot = true;
+        if (name_take(call, 2, &copying) && root_take(call, &copying)) {
+            answer_task(call, copying_backup(call->node, &copying));
+        }
     } else if (call->argument_count != 2 || !call_says(call, 0, "verify")) {
         answer_usage(call);
     } else if (root_take(call, &copying)) {

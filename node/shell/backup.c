@@ -20,6 +20,7 @@
 #include "node/shell/manifest.h"
 #include "node/shell/node_file.h"
 #include "node/shell/path.h"
+#include "node/shell/snapshots.h"
 #include "node/shell/tree.h"
 #include "node/store/data_format.h"
 #include "node/store/store_files.h"
@@ -72,7 +73,6 @@ static enum columba_error folders_make(struct backup *backup)
     const struct backup_order *order = backup->order;
     path_print(backup->folder, "%s/%s", order->root, order->node);
     path_print(backup->files, "%s/%s/files", order->root, order->node);
-    path_print(backup->store, "%s/" SNAPSHOT, order->directory);
     enum columba_error error = folder_make(backup, order->root);
     error = error == COLUMBA_OK ? folder_make(backup, backup->folder) : error;
     return error == COLUMBA_OK ? folder_make(backup, backup->files) : error;
@@ -423,25 +423,38 @@ static void old_remove(const struct backup *backup)
 
 /* ---- making one ---- */
 
-static json_t *manifest_begin(const struct backup *backup)
+static json_t *manifest_begin(const struct backup *backup, uint64_t taken_ms, uint64_t log_end)
 {
-    struct engine *engine = backup->order->engine;
-    uint64_t taken_ms = wall_clock_ms();
-    uint64_t log_end = engine->table->log == NULL ? 0 : engine->table->log->end(engine);
     return json_pack("{s:i, s:s, s:I, s:s, s:i, s:s, s:I, s:i, s:O, s:[]}", "format",
                      (int)MANIFEST_FORMAT, "label", backup->order->label, "taken_ms",
                      (json_int_t)taken_ms, "software", "columba " COLUMBA_VERSION, "data_format",
                      (int)DATA_FORMAT, "store", backup->identity, "log_end", (json_int_t)log_end,
-                     "closed_ms", 0, "record", backup->record, "files");
+                     "closed_ms", (json_int_t)taken_ms, "record", backup->record, "files");
 }
 
-static enum columba_error snapshot_copy(struct backup *backup)
+static enum columba_error store_keep(struct backup *backup, json_t *manifest)
+{
+    enum columba_error error = store_copy(backup, json_object_get(manifest, "files"));
+    /* The journal is under the newest key, as is the snapshot's copy of RocksDB's manifest. */
+    if (error == COLUMBA_OK &&
+        json_object_set_new(manifest, "keys", key_use_of_store(backup->store)) != 0) {
+        error = io_fail(backup, "read", backup->store);
+    }
+    return error == COLUMBA_OK ? manifest_write(backup->folder, manifest, backup->text) : error;
+}
+
+static enum columba_error present_copy(struct backup *backup)
 {
     struct engine *engine = backup->order->engine;
+    identity_read(backup);
+    tables_remember(backup);
+    path_print(backup->store, "%s/" SNAPSHOT, backup->order->directory);
     if (!tree_remove(backup->store)) {
         return io_fail(backup, "remove", backup->store);
     }
-    json_t *manifest = manifest_begin(backup);
+    const uint64_t taken_ms = wall_clock_ms();
+    json_t *manifest = manifest_begin(
+        backup, taken_ms, engine->table->log == NULL ? 0 : engine->table->log->end(engine));
     if (manifest == NULL) {
         return backup_fail(backup, ERR_NO_MEMORY, "out of memory");
     }
@@ -451,25 +464,30 @@ static enum columba_error snapshot_copy(struct backup *backup)
         error = journal_add(backup, manifest);
     }
     if (error == COLUMBA_OK) {
-        error = store_copy(backup, json_object_get(manifest, "files"));
-    }
-    /* The journal is under the newest key, as is the snapshot's copy of RocksDB's manifest. */
-    if (error == COLUMBA_OK &&
-        json_object_set_new(manifest, "keys", key_use_of_store(backup->store)) != 0) {
-        error = io_fail(backup, "read", backup->store);
-    }
-    if (error == COLUMBA_OK) {
-        error = manifest_write(backup->folder, manifest, backup->text);
+        error = store_keep(backup, manifest);
     }
     json_decref(manifest);
     (void)tree_remove(backup->store);
     return error;
 }
 
-static enum columba_error record_read(struct backup *backup)
+/* Whose tables it has is not known: the store may have been written anew since. */
+static enum columba_error snapshot_copy(struct backup *backup, const char *snapshot)
+{
+    path_print(backup->store, "%s/store", snapshot);
+    json_t *manifest = manifest_begin(backup, snapshot_made_ms(snapshot), 0);
+    if (manifest == NULL) {
+        return backup_fail(backup, ERR_NO_MEMORY, "out of memory");
+    }
+    enum columba_error error = store_keep(backup, manifest);
+    json_decref(manifest);
+    return error;
+}
+
+static enum columba_error record_read(struct backup *backup, const char *directory)
 {
     char why[NODE_FILE_TEXT_BYTES] = "there is no node.json";
-    enum columba_error error = node_file_read(backup->order->directory, &backup->record, why);
+    enum columba_error error = node_file_read(directory, &backup->record, why);
     if (error == COLUMBA_OK && backup->record == NULL) {
         error = ERR_IO;
     }
@@ -490,18 +508,22 @@ enum columba_error backup_make(const struct backup_order *order, const struct ba
                                struct backup_result *out_result, char *out_text)
 {
     struct backup backup = {.order = order, .watch = watch, .text = out_text};
+    char snapshot[PATH_MAX];
+    path_print(snapshot, "%s/" SNAPSHOTS_FOLDER "/%s", order->directory, order->label);
+    if (order->is_of_snapshot && snapshot_made_ms(snapshot) == 0) {
+        *out_result = backup.result;
+        return backup_fail(&backup, ERR_NOT_FOUND, "there is no snapshot %s", order->label);
+    }
     enum columba_error error = folders_make(&backup);
     int lock = error == COLUMBA_OK ? folder_lock(&backup, &error) : -1;
     if (error == COLUMBA_OK) {
         error = label_check(&backup);
     }
     if (error == COLUMBA_OK) {
-        error = record_read(&backup);
+        error = record_read(&backup, order->is_of_snapshot ? snapshot : order->directory);
     }
     if (error == COLUMBA_OK) {
-        identity_read(&backup);
-        tables_remember(&backup);
-        error = snapshot_copy(&backup);
+        error = order->is_of_snapshot ? snapshot_copy(&backup, snapshot) : present_copy(&backup);
     }
     if (error == COLUMBA_OK) {
         old_remove(&backup);

@@ -26,6 +26,9 @@ struct backup_order {
     const char *label; /* as a snapshot's name */
     uint32_t keep;     /* so many backups of the node stay, two at least; 0: all */
     bool has_journal;  /* the engine keeps its log (journal.h) */
+    /* Of the snapshot with the label's name (snapshots.h), not of the store as it is now. Its root
+     * is best its own: among later backups it would come between a journal and what it leads to. */
+    bool is_of_snapshot;
 };
 
 struct backup_watch {

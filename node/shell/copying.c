@@ -141,6 +141,7 @@ static enum columba_error backup_work(struct job *job)
         .root = copying->root,
         .label = copying->name,
         .keep = copying->keep,
+        .is_of_snapshot = copying->is_of_snapshot,
         .has_journal = node->config->backup_journal_ms > 0};
     enum columba_error error = backup_make(&order, &watch, &result, said);
     if (error == COLUMBA_OK) {

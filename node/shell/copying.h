@@ -19,6 +19,7 @@ struct copying {
     char root[PATH_MAX];                     /* of backups */
     char name[SNAPSHOT_NAME_MAX_BYTES + 1u]; /* a snapshot's, or a backup's label */
     uint32_t keep;
+    bool is_of_snapshot; /* a backup: as backup_order */
 };
 
 /* Where backups may lie: the configured folder, or one below it (`asked`: absolute, or from there).

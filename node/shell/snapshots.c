@@ -101,17 +101,22 @@ enum columba_error snapshot_delete(const char *directory, const char *name)
     return tree_remove(path) ? COLUMBA_OK : ERR_IO;
 }
 
-static json_t *snapshot_report(const char *folder, const char *name)
+uint64_t snapshot_made_ms(const char *snapshot)
 {
     char path[PATH_MAX];
     struct stat status;
-    path_print(path, "%s/%s/node.json", folder, name);
-    uint64_t made_ms = stat(path, &status) != 0 ? 0
-                                                : (uint64_t)status.st_mtim.tv_sec * 1000 +
-                                                      (uint64_t)status.st_mtim.tv_nsec / 1000000;
+    path_print(path, "%s/node.json", snapshot);
+    return stat(path, &status) != 0 ? 0
+                                    : (uint64_t)status.st_mtim.tv_sec * 1000 +
+                                          (uint64_t)status.st_mtim.tv_nsec / 1000000;
+}
+
+static json_t *snapshot_report(const char *folder, const char *name)
+{
+    char path[PATH_MAX];
     path_print(path, "%s/%s", folder, name);
-    return json_pack("{s:s, s:I, s:I}", "name", name, "made_ms", (json_int_t)made_ms, "bytes",
-                     (json_int_t)tree_bytes(path));
+    return json_pack("{s:s, s:I, s:I}", "name", name, "made_ms", (json_int_t)snapshot_made_ms(path),
+                     "bytes", (json_int_t)tree_bytes(path));
 }
 
 static int is_snapshot(const struct dirent *entry)

@@ -5,7 +5,7 @@
  *
  * A snapshot is links to tables that never change: it is made in a moment, and takes room only as
  * the store goes on. It lies on the same disk, so it helps against mistakes and not against the
- * loss of the disk (backup.h does). `columbad --restore` takes it, `--check-data` reads it.
+ * loss of the disk (backup.h does). `--check-data` reads it, and a backup can be made of it.
  */
 #ifndef COLUMBA_NODE_SHELL_SNAPSHOTS_H
 #define COLUMBA_NODE_SHELL_SNAPSHOTS_H
@@ -29,6 +29,8 @@ enum columba_error snapshot_make(struct engine *engine, const char *directory, c
                                  char *out_text);
 /* ERR_NOT_FOUND, ERR_IO. */
 enum columba_error snapshot_delete(const char *directory, const char *name);
+/* Unix time, of the one in that folder; 0: there is none. */
+uint64_t snapshot_made_ms(const char *snapshot);
 /* [{"name", "made_ms", "bytes"}], by name; bytes: what its files hold, shared with the store or
  * not. */
 json_t *snapshots_report(const char *directory);
