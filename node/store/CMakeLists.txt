@@ -46,6 +46,7 @@ if(COLUMBA_ROCKSDB)
     columba_unit_test(engine_grown LIBS columba_store_rocksdb)
     columba_unit_test(engine_kept LIBS columba_store_rocksdb)
     columba_unit_test(engine_room LIBS columba_store_rocksdb)
+    columba_unit_test(engine_unreadable LIBS columba_store_rocksdb)
 endif()
 
 columba_fuzz_target(chunk LIBS columba_store)

@@ -65,8 +65,9 @@ enum columba_error file_cipher_open(struct file_cipher *cipher, const struct dat
 {
     *cipher = (struct file_cipher){.unused_from = UINT64_MAX};
     if (!file_header_read(path, &cipher->header)) {
-        snprintf(out_text, FILE_CIPHER_TEXT_BYTES, "cannot read %.300s: %s", path, strerror(errno));
-        return ERR_IO;
+        const int cause = errno;
+        snprintf(out_text, FILE_CIPHER_TEXT_BYTES, "cannot read %.300s: %s", path, strerror(cause));
+        return cause == EIO ? ERR_CORRUPT : ERR_IO;
     }
     switch (cipher->header.kind) {
     case FILE_DAMAGED:

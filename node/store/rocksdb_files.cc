@@ -314,7 +314,8 @@ class Files : public FileSystemWrapper
             return status;
         }
         if (!file_header_read(path.c_str(), &header)) {
-            return IOStatus::IOError(path, strerror(errno));
+            /* Damage is told to who opens it. */
+            return errno == EIO ? status : IOStatus::IOError(path, strerror(errno));
         }
         *size = file_content_bytes(&header, *size);
         return status;

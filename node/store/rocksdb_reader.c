@@ -152,15 +152,14 @@ static bool nothing_visit(void *context, struct slice key, struct slice value)
     return false;
 }
 
-static rocksdb_readoptions_t *scan_options_create(const struct rocksdb_reader *reader,
-                                                  const struct engine_scan *scan)
+static rocksdb_readoptions_t *scan_options_create(const struct engine_scan *scan,
+                                                  size_t readahead_bytes)
 {
     rocksdb_readoptions_t *options = read_options_create(scan->tier);
     /* Seeking backwards starts at the end of the range, which has another prefix. */
     bool by_prefix = !scan->backwards && scan_is_of_one_prefix(scan);
     rocksdb_readoptions_set_total_order_seek(options, !by_prefix);
-    rocksdb_readoptions_set_readahead_size(
-        options, scan->visit == nothing_visit ? 0 : reader->readahead_bytes);
+    rocksdb_readoptions_set_readahead_size(options, readahead_bytes);
     rocksdb_readoptions_set_iterate_upper_bound(options, (const char *)scan->end.data,
                                                 scan->end.size);
     if (scan->backwards) {
@@ -232,9 +231,9 @@ static enum columba_error key_scan(struct rocksdb_reader *reader, const struct e
 
 /* What RocksDB said; NULL: nothing was wrong. */
 static char *range_scan(struct rocksdb_reader *reader, const struct engine_scan *scan,
-                        struct key_bytes *visited)
+                        size_t readahead_bytes, struct key_bytes *visited)
 {
-    rocksdb_readoptions_t *options = scan_options_create(reader, scan);
+    rocksdb_readoptions_t *options = scan_options_create(scan, readahead_bytes);
     rocksdb_iterator_t *iterator =
         rocksdb_create_iterator_cf(reader->database, options, reader->families[scan->space]);
     scan_walk(iterator, scan, visited);
@@ -259,7 +258,7 @@ static enum gap_probe gap_probe(void *context, struct slice key)
                                      .begin = key,
                                      .end = gap->end,
                                      .visit = nothing_visit};
-    char *said = range_scan(gap->reader, &scan, NULL);
+    char *said = range_scan(gap->reader, &scan, 0, NULL);
     return rocksdb_status_take(said, NULL) == COLUMBA_OK ? PROBE_READABLE : PROBE_DAMAGED;
 }
 
@@ -284,11 +283,13 @@ static enum columba_error passing_scan(struct rocksdb_reader *reader,
     struct engine_scan rest = *scan;
     struct gap gap = {.reader = reader, .space = scan->space, .end = scan->end};
     struct key_bytes at = {0};
-    for (;;) {
+    /* A place that the disk cannot read fails whatever reads ahead into it, again and again. */
+    for (size_t readahead_bytes = reader->readahead_bytes;; readahead_bytes = 0) {
         struct key_bytes visited = {0};
         char said[ENGINE_TEXT_MAX_BYTES];
         char text[DAMAGE_TEXT_MAX_BYTES];
-        enum columba_error error = rocksdb_status_take(range_scan(reader, &rest, &visited), said);
+        enum columba_error error =
+            rocksdb_status_take(range_scan(reader, &rest, readahead_bytes, &visited), said);
         if (error != ERR_CORRUPT) {
             return error;
         }
@@ -321,7 +322,7 @@ static enum columba_error any_scan(struct rocksdb_reader *reader, const struct e
     if ((scan->space == SPACE_LOCAL || scan->damaged != NULL) && !scan->backwards) {
         return passing_scan(reader, scan);
     }
-    char *said = range_scan(reader, scan, NULL);
+    char *said = range_scan(reader, scan, reader->readahead_bytes, NULL);
     return read_done(reader, said, scan->begin, scan->end);
 }
 

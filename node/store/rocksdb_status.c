@@ -1,5 +1,6 @@
 #include "node/store/rocksdb_status.h"
 
+#include <errno.h>
 #include <rocksdb/c.h>
 #include <stdio.h>
 
@@ -8,21 +9,27 @@
 struct status_row {
     const char *begin; /* RocksDB's Status::ToString begins with its code */
     enum columba_error error;
+    int cause; /* the errno that it must name; 0: any, or none */
 };
 
 static const struct status_row status_rows[] = {
-    {"Corruption", ERR_CORRUPT},
-    {"Result incomplete", ERR_OVERLOADED},
-    {"Compaction too large", ERR_DISK_FULL},
-    {"IO error: lock ", ERR_IN_USE},
-    {"IO error: While lock file", ERR_IN_USE},
+    {"Corruption", ERR_CORRUPT, 0},
+    /* A bad sector; and all rot, where the file system has sums of its own. */
+    {"IO error: While pread", ERR_CORRUPT, EIO},
+    {"IO error: While reading", ERR_CORRUPT, EIO},
+    {"Result incomplete", ERR_OVERLOADED, 0},
+    {"Compaction too large", ERR_DISK_FULL, 0},
+    {"IO error: lock ", ERR_IN_USE, 0},
+    {"IO error: While lock file", ERR_IN_USE, 0},
 };
 
 static enum columba_error status_error(const char *text)
 {
     for (size_t i = 0; i < sizeof(status_rows) / sizeof(status_rows[0]); i++) {
         if (strncmp(text, status_rows[i].begin, strlen(status_rows[i].begin)) == 0) {
-            return status_rows[i].error;
+            const int cause = status_rows[i].cause;
+            return cause == 0 || strstr(text, strerror(cause)) != NULL ? status_rows[i].error
+                                                                       : ERR_IO;
         }
     }
     return ERR_IO;

@@ -48,7 +48,7 @@ static enum columba_error content_sum(struct summing *summing, int fd,
         ssize_t size =
             pread(fd, summing->piece, PIECE_BYTES, (off_t)(file_cipher_offset(cipher) + at));
         if (size < 0) {
-            return ERR_IO;
+            return errno == EIO ? ERR_CORRUPT : ERR_IO;
         }
         file_cipher_decrypt(cipher, at, slice_of(summing->piece, (size_t)size), summing->piece);
         XXH3_64bits_update(summing->sum, summing->piece, (size_t)size);
