@@ -390,17 +390,6 @@ static enum columba_error change_judge(const struct change *change, bool is_dele
     return is_deleted && change->kind != CHANGE_DELETION ? ERR_MESSAGE_DELETED : COLUMBA_OK;
 }
 
-/* Of a message that is over nothing is left that could be deleted, and its sender's name is gone:
- * its id tells whether it may have been the actor's. No more rests on it than the answer. */
-static enum columba_error left_judge(const struct change *change)
-{
-    if (change->kind != CHANGE_DELETION) {
-        return ERR_MESSAGE_EXPIRED;
-    }
-    return message_id_is_of_sender(&change->message, &change->actor) ? COLUMBA_OK
-                                                                     : ERR_NOT_THE_SENDER;
-}
-
 static bool cell_find(struct slice row, uint8_t column, struct slice key, struct cell *out_cell)
 {
     struct row_reader reader;
@@ -442,30 +431,28 @@ static enum columba_error row_take(struct op *op, struct slice row, bool *out_is
     return kept ? COLUMBA_OK : ERR_NO_MEMORY;
 }
 
+/* What is left of a message has no sender's name: its id tells whether it was the actor's. It is
+ * deleted all the same, for a replica may have the text yet, and a clock that is behind show it. */
+static void left_take(struct change *change)
+{
+    if (message_id_is_of_sender(&change->message, &change->actor)) {
+        change->sender = change->actor_name;
+    }
+}
+
 static void message_judge(struct core *core, struct op *op, struct slice row)
 {
     struct change *change = op->request;
     bool is_deleted = false;
-    if (message_is_left(row)) {
-        enum columba_error refusal = left_judge(change);
-        /* It may be over by this clock alone, and others would go on showing it. */
-        if (refusal == COLUMBA_OK && core->clock_is_unconfirmed) {
-            op_refuse(core, op, ERR_CLOCK_WRONG,
-                      "no other node confirms this node's clock, by which the message has expired; "
-                      "ask another node");
-        } else if (refusal == COLUMBA_OK && clock_is_alone(core)) {
-            /* Its clock may be set back, and the message would be there again. */
-            op_refuse(core, op, ERR_MESSAGE_EXPIRED, NULL);
-        } else if (refusal == COLUMBA_OK) {
-            op_finish(core, op);
-        } else {
-            op_refuse(core, op, refusal, NULL);
-        }
-        return;
+    const bool is_left = message_is_left(row);
+    bool is_over = is_left || message_is_over(&change->message, message_lifetime_of(row),
+                                              clock_message_ms(core));
+    enum columba_error error = COLUMBA_OK;
+    if (is_left) {
+        left_take(change);
+    } else {
+        error = row_take(op, row, &is_deleted);
     }
-    bool is_over =
-        message_is_over(&change->message, message_lifetime_of(row), clock_message_ms(core));
-    enum columba_error error = row_take(op, row, &is_deleted);
     if (error == COLUMBA_OK) {
         error = change_judge(change, is_deleted, is_over);
     }
