@@ -193,6 +193,7 @@ static void time_run(struct core *core)
     outbox_tick(core);
     takeover_tick(core);
     log_recover(core);
+    log_recovered_fold(core);
     dead_runs_tick(core);
     sync_tick(core);
     trim_tick(core);
@@ -305,6 +306,7 @@ uint64_t core_next_deadline_ms(const struct core *core)
     uint64_t due_ms = earlier(core->now_ms + IDLE_TICK_MS, takeover_next_due_ms(core));
     due_ms = earlier(due_ms, op_table_next_due_ms(&core->ops));
     due_ms = earlier(due_ms, sync_next_due_ms(core));
+    due_ms = earlier(due_ms, log_recovered_due_ms(core));
     due_ms = earlier(due_ms, trim_next_due_ms(core));
     due_ms = earlier(due_ms, hint_replay_next_due_ms(core));
     due_ms = core->logs_take.is_begun ? earlier(due_ms, logs_take_next_due_ms(core)) : due_ms;

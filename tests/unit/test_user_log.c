@@ -440,6 +440,37 @@ static void a_start_finds_what_was_not_folded(void **state)
     assert_non_null(write_of_type(EFFECT_REMOVE));
 }
 
+static void tick(void)
+{
+    node.now_ms += 100;
+    core_now(node.core, node.now_ms, TEST_UNIX_MS);
+    step(&(struct event){.type = EVENT_TICK});
+}
+
+/* Else the row would stay for 0xa1, and 0xb2's log get its events again at every start. */
+static void what_a_start_found_is_folded_without_a_reader(void **state)
+{
+    (void)state;
+    uint8_t buffer[512];
+    node_restart();
+    log_answer(node.log_read, COLUMBA_OK,
+               packed_row(buffer, sizeof buffer, arrival_value, sizeof arrival_value));
+    step(&(struct event){.type = EVENT_DISK, .disk = {.is_full = true}});
+    tick();
+    assert_null(write_of_type(EFFECT_MERGE));
+    step(&(struct event){.type = EVENT_DISK, .disk = {.is_full = false}});
+    tick();
+    const struct write *remove = write_of_type(EFFECT_REMOVE);
+    assert_non_null(remove);
+    assert_bytes(remove->key, remove->key_size, arrival_key, sizeof arrival_key);
+    commit();
+    /* What comes from now on waits for a reader, as ever. */
+    fan_out(0x73, (const struct id[]){id_of(0xa1)}, 1);
+    commit();
+    tick();
+    assert_null(write_of_type(EFFECT_MERGE));
+}
+
 /* 0xa1 sent it: who mentions everybody does not mention himself. */
 static void whom_a_message_mentions_and_how_long_it_lives_is_kept(void **state)
 {
@@ -634,6 +665,7 @@ int main(void)
         TEST(a_row_has_no_time_from_before_what_is_stored),
         TEST(a_read_waits_for_the_fold_of_another),
         TEST(a_start_finds_what_was_not_folded),
+        TEST(what_a_start_found_is_folded_without_a_reader),
         TEST(whom_a_message_mentions_and_how_long_it_lives_is_kept),
         TEST(a_message_that_came_with_two_lifetimes_is_folded_into_a_valid_row),
         TEST(events_may_come_before_all_is_read_back),

@@ -6,6 +6,10 @@
 #include "node/core/replica/fold.h"
 #include "node/core/state.h"
 
+/* A full tail of users with one event each is folded in twenty seconds, beside the node's work. */
+#define RECOVERED_USERS 128u
+#define RECOVERED_PAUSE_MS 5u
+
 static void messages_recover(struct core *core, struct reader *reader)
 {
     while (reader_left(reader) > 0) {
@@ -40,6 +44,8 @@ static bool row_recover(struct core *core, uint64_t sequence, struct slice value
     log_tail_row_open(&core->user_log.tail, sequence);
     messages_recover(core, &reader);
     log_tail_row_close(&core->user_log.tail);
+    core->user_log.has_recovered = true;
+    core->user_log.recovered_end = core->user_log.tail.events_end;
     return true;
 }
 
@@ -72,4 +78,25 @@ void log_recover(struct core *core)
     core->user_log.recovery.from = UINT64_MAX;
 #endif
     recovery_try(core, &core->user_log.recovery, &kind);
+}
+
+uint64_t log_recovered_due_ms(const struct core *core)
+{
+    const struct user_log *log = &core->user_log;
+    bool may_fold = user_log_is_whole(log) && core->mode == NODE_SERVING && !core->disk_is_full;
+    return log->has_recovered && may_fold ? log->recovered_due_ms : UINT64_MAX;
+}
+
+void log_recovered_fold(struct core *core)
+{
+    struct user_log *log = &core->user_log;
+    bool is_all;
+    if (core->now_ms < log_recovered_due_ms(core)) {
+        return;
+    }
+    log->recovered_due_ms = core->now_ms + RECOVERED_PAUSE_MS;
+    if (batch_has_room(&core->batch) &&
+        fold_before(core, log->recovered_end, RECOVERED_USERS, &is_all)) {
+        log->has_recovered = !is_all;
+    }
 }

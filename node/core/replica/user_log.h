@@ -55,7 +55,10 @@ struct user_log {
     uint32_t row_events_max;
     uint8_t *row_bytes; /* for the row that the closing of a batch ends: it must not fail */
     struct recovery recovery;
-    struct list waiting; /* operations that fold when all rows are read back (log_recovery.h) */
+    struct list waiting;    /* operations that fold when all rows are read back (log_recovery.h) */
+    bool has_recovered;     /* events that were read back and may not be folded yet … */
+    uint32_t recovered_end; /* … before this position of the tail */
+    uint64_t recovered_due_ms;
 };
 
 /* Are all rows that earlier starts left in memory? Else nobody knows what a user's log holds. */
