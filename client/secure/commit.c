@@ -7,6 +7,10 @@
  * is advice and no lock: it is no commit, so who has waited long enough replaces it like none.
  */
 #include "client/secure/device.h"
+#include "client/secure/file.h"
+#include "client/secure/known.h"
+#include "client/secure/refusal.h"
+#include "client/secure/trail.h"
 
 /* From so many devices on a commit that loses has cost more than an announcement does. */
 #define LARGE_DEVICES 64u

@@ -7,6 +7,10 @@
 
 #include "client/library.h"
 #include "client/secure/device.h"
+#include "client/secure/file.h"
+#include "client/secure/known.h"
+#include "client/secure/refusal.h"
+#include "client/secure/withheld.h"
 
 #define CONTEXT_BYTES 18u
 #define SIGNED_BYTES (CONTEXT_BYTES + 2u * ID_BYTES)

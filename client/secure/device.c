@@ -1,4 +1,5 @@
 #include "client/secure/device.h"
+#include "client/secure/file.h"
 
 #include <stdio.h>
 #include <stdlib.h>

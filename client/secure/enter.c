@@ -1,6 +1,8 @@
 #include <sodium.h>
 
 #include "client/secure/device.h"
+#include "client/secure/file.h"
+#include "client/secure/refusal.h"
 
 /* Changes that are looked at, newest first, to find the one that counts: of those that lost their
  * epoch there may be some. */

@@ -1,4 +1,5 @@
 #include "client/secure/event.h"
+#include "client/secure/refusal.h"
 
 #include "proto/content.h"
 

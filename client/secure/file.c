@@ -13,6 +13,9 @@
 #include "client/library.h"
 #include "client/secure/attachment.h"
 #include "client/secure/device.h"
+#include "client/secure/file.h"
+#include "client/secure/trail.h"
+#include "client/secure/withheld.h"
 
 #define SUITE MLS_SUITE_X25519_CHACHA20POLY1305_SHA256_ED25519
 /* "cmls" */

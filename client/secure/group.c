@@ -4,6 +4,9 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "client/secure/device.h"
+#include "client/secure/file.h"
+#include "client/secure/refusal.h"
+#include "client/secure/trail.h"
 
 /* Welcomes to one conversation that are looked through at once: of commits that lost their epoch
  * there may be some. */

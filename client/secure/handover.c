@@ -8,6 +8,7 @@
 #include <sodium.h>
 
 #include "client/secure/job.h"
+#include "client/secure/known.h"
 
 #define TABLE "mls history keys"
 #define COLUMN "box"

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "client/secure/device.h"
+#include "client/secure/known.h"
 
 /* The row is open until known_close. */
 static bool known_open(struct device *device, struct slice user, struct known *out,

@@ -1,6 +1,9 @@
 #include <sodium.h>
 
 #include "client/secure/device.h"
+#include "client/secure/file.h"
+#include "client/secure/known.h"
+#include "client/secure/trail.h"
 
 /* The nodes take one change of members at a time, and send away what has waited or lost too often.
  * That comes again at a random moment within a time that fifty changes fit into. */

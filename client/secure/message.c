@@ -1,5 +1,9 @@
 #include "client/library.h"
 #include "client/secure/device.h"
+#include "client/secure/file.h"
+#include "client/secure/known.h"
+#include "client/secure/refusal.h"
+#include "client/secure/withheld.h"
 #include "proto/content.h"
 
 /* ---- sending ---- */

@@ -5,6 +5,8 @@
 #include <stdio.h>
 
 #include "client/secure/job.h"
+#include "client/secure/known.h"
+#include "client/secure/refusal.h"
 
 static bool notice_keep(void *context, struct slice user, struct slice text, bool is_problem)
 {

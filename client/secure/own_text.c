@@ -2,6 +2,7 @@
  * What a device has sent and no session has brought back to it: the nodes tell a device what comes
  * from its first session on, and it may have sent before. Its file still has these texts.
  */
+#include "client/secure/file.h"
 #include "client/secure/job.h"
 #include "proto/content.h"
 

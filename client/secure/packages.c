@@ -3,6 +3,10 @@
 
 #include "base/bytes.h"
 #include "client/secure/device.h"
+#include "client/secure/file.h"
+#include "client/secure/known.h"
+#include "client/secure/refusal.h"
+#include "client/secure/trail.h"
 
 /* Packages of one row. One takes some 300 bytes. */
 #define BATCH 32u

@@ -2,6 +2,8 @@
 #include <stdio.h>
 
 #include "client/secure/device.h"
+#include "client/secure/known.h"
+#include "client/secure/refusal.h"
 
 /* A register of the user's own: proto/sharing.h. Its name has the user's id, as names of users may
  * be as long as those of registers. */

@@ -1,5 +1,6 @@
 /* Whose device is whose: the calls of columba_secure.h about users. */
 #include "client/secure/job.h"
+#include "client/secure/refusal.h"
 
 /* A name, of a user or a device, and digits, if there are any. NULL: the future is refused. */
 static struct job *person_job(struct columba_secure *secure, struct columba_future *future,

@@ -4,6 +4,8 @@
 #include <sodium.h>
 
 #include "client/secure/device.h"
+#include "client/secure/known.h"
+#include "client/secure/refusal.h"
 
 /* A device meets the same lie whenever it looks. So many of each kind are known again by a hash;
  * the newest has the count as its number. */

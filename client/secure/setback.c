@@ -12,6 +12,7 @@
 #include <sodium.h>
 
 #include "client/secure/device.h"
+#include "client/secure/trail.h"
 
 #define TABLE "mls setbacks"
 #define MARK "mark"

@@ -6,6 +6,7 @@
 
 #include "client/mls/codec.h"
 #include "client/secure/device.h"
+#include "client/secure/trail.h"
 
 /* Of each group. Where more were lost, or a longer one, devices rejoin. */
 #define COMMITS_MAX 32u

@@ -20,6 +20,7 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "client/secure/endpoint.h"
+#include "client/secure/file.h"
 #include "client/secure/job.h"
 
 /* Read in one turn. */

@@ -16,6 +16,8 @@
 
 #include "client/library.h"
 #include "client/secure/device.h"
+#include "client/secure/refusal.h"
+#include "client/secure/withheld.h"
 #include "proto/content.h"
 
 /* Of one look; the others come with the next. */

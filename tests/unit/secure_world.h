@@ -21,6 +21,11 @@
 
 #include "client/library.h"
 #include "client/secure/device.h"
+#include "client/secure/file.h"
+#include "client/secure/known.h"
+#include "client/secure/refusal.h"
+#include "client/secure/trail.h"
+#include "client/secure/withheld.h"
 #include "proto/content.h"
 
 #define ENTRIES_MAX 8192u

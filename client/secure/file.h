@@ -1,0 +1,65 @@
+/* The device's file: its identity, its groups, its key packages and its texts. */
+#ifndef COLUMBA_CLIENT_SECURE_FILE_H
+#define COLUMBA_CLIENT_SECURE_FILE_H
+
+#include "client/secure/device.h"
+
+bool file_open(struct device *device, const struct file_secret *secret,
+               struct columba_error_info *out_error);
+/* device->group is the conversation's as it was left; NULL: there is none. False: it cannot be
+ * read, and the task has failed. */
+bool file_group(struct device *device);
+/* Of the conversation's group in the file; 0: it has none. Needs no task. */
+int64_t file_group_number(struct device *device, const struct id *conversation);
+/* Puts a group that has no storage yet into the file, in place of what the conversation had there;
+ * it becomes device->group, and *mls NULL. False: the task has failed; *mls is NULL or the
+ * caller's. */
+bool file_group_adopt(struct device *device, struct mls_group **mls);
+/* `number` 0: it is not in the file. NULL: the task has failed. */
+struct member_group *member_group_new(struct device *device, int64_t number);
+/* The epoch that device->group was in when all that had come was read last. */
+uint64_t file_read_epoch(struct device *device);
+/* device->conversation is one whose group, as far as is known, has not the devices yet that our
+ * user's roster has at this length; the next one after device->updated. False: there is none. */
+bool file_group_behind(struct device *device, size_t roster_bytes);
+enum columba_error file_group_updated(struct device *device, size_t roster_bytes);
+/* All that had come for the device is read. */
+enum columba_error file_all_read(struct device *device);
+/* The conversation's membership_version when device->group was brought up to its members; 0: it has
+ * never been. */
+uint64_t file_members_version(struct device *device);
+enum columba_error file_members_version_set(struct device *device, uint64_t version);
+/* With device->sender, empty where it is ours. False: it was never opened here. */
+bool file_text(struct device *device, struct task *task);
+/* What we have sealed ourselves, in the arena; it stays in the file. Empty: it is not there. Needs
+ * no task. */
+struct slice file_own_text(struct device *device, const struct id *conversation,
+                           const struct id *message, uint8_t kind, struct slice sealed,
+                           struct arena *arena);
+/* Whether the task's message was read here. */
+bool file_has_read(struct device *device, const struct task *task);
+/* Texts that were given out are the application's now. */
+enum columba_error file_texts_given(struct device *device);
+/* … are not, and come again. */
+enum columba_error file_texts_again(struct device *device);
+/* What was read is on the disk. */
+enum columba_error file_make_sure(struct device *device);
+/* Of our key packages the one that a welcome is for; NULL: for none. The caller's. */
+struct mls_key_package *file_package(struct device *device, struct slice welcome);
+/* NULL: there is none yet. The caller's. */
+struct mls_key_package *file_last_resort(struct device *device);
+enum columba_error file_packages_keep(struct device *device,
+                                      struct mls_key_package *const *packages, size_t count);
+/* Batches of packages that were published. */
+uint64_t file_batches(struct device *device);
+enum columba_error file_batches_set(struct device *device, uint64_t batches);
+
+struct attachment;
+/* The id and the key of a file that is being put to this place (NULL: the nodes), by its hash:
+ * those of an attempt that was broken off, or new ones. */
+enum columba_error file_upload(struct device *device, struct attachment *attachment,
+                               const char *place, bool *out_is_new);
+/* It is all there: sent again it is another one. */
+enum columba_error file_upload_done(struct device *device, const struct id *id);
+
+#endif

@@ -1,0 +1,37 @@
+/* In the device's file: what is known of users, and what the application has to be told. */
+#ifndef COLUMBA_CLIENT_SECURE_KNOWN_H
+#define COLUMBA_CLIENT_SECURE_KNOWN_H
+
+#include "client/secure/device.h"
+
+/* So long a roster is taken for what the nodes would show now. */
+#define KNOWN_FRESH_S 60u
+
+/* In the task's memory; a user who is not known has an empty roster. False: the task has failed. */
+bool known_read(struct device *device, struct slice user, struct known *out);
+/* Whether a member of a group is one of its user's devices, by name and key. */
+bool known_has(struct device *device, const struct mls_credential_view *member);
+/* … or was once. */
+bool known_had(struct device *device, struct slice user, struct slice key);
+bool known_is_fresh(struct device *device, struct slice user);
+/* Those of the users of whom a device is missing in device->group, or none is known. False: the
+ * task has failed. */
+bool known_lacking(struct device *device, const struct names *users, struct names *out);
+/* Users in whose name device->group has a device that is not known as theirs. The same. */
+bool known_doubtful(struct device *device, struct names *out);
+/* What the nodes show is good; what it has more than before is told, unless this device did it. */
+enum columba_error known_grow(struct device *device, struct slice user, const struct known *before,
+                              struct slice roster, bool is_own_act);
+/* It is not, and what was known holds: that is told once. */
+enum columba_error known_doubt(struct device *device, struct slice user, const char *problem);
+enum columba_error known_verify(struct device *device, struct slice user, bool is_verified);
+/* Inside a transaction. */
+void known_notice_add(struct device *device, struct slice user, const char *text, bool is_problem);
+/* What the application has to be told; it comes again until it was taken. False: no memory. */
+typedef bool (*notice_told)(void *context, struct slice user, struct slice text, bool is_problem);
+enum columba_error known_notices(struct device *device, notice_told told, void *context);
+/* The first of them alone. */
+enum columba_error known_notice(struct device *device, notice_told told, void *context);
+void known_notices_taken(struct device *device);
+
+#endif
