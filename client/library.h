@@ -457,6 +457,8 @@ bool session_row_set(struct columba_future *future, const struct columba_session
 bool secure_is_of(const struct columba_secure *secure, const struct columba_client *client,
                   const char *user, const char *device);
 bool secure_is_sealed(const struct columba_secure *secure);
+/* Whether the device has written or read an encrypted message there. */
+bool secure_has_group(const struct columba_secure *secure, const struct id *conversation);
 /* A new session in the place of the device's, which goes on behind a cursor, and belongs to the
  * device. NULL, and the reason. */
 struct columba_session *secure_session_begin(struct columba_secure *secure, struct slice cursor,

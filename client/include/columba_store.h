@@ -127,8 +127,9 @@ struct columba_store_new {
     const char *passphrase;
     /* With `secure`: where all that this file has seen of a conversation was plain, as of one that
      * was imported, what is sent there is plain too. New conversations are encrypted, and so is for
-     * good one in which anything was. The nodes can make a new one look plain by forging its first
-     * message: show is_encrypted to whoever writes. */
+     * good one in which anything was, a draft too, or of which the device has keys. The nodes can
+     * make a new one look plain by forging its first message: show is_encrypted to whoever writes.
+     */
     bool leaves_plain;
 };
 

@@ -326,6 +326,11 @@ bool secure_is_sealed(const struct columba_secure *secure)
     return secure->device->database.is_sealed;
 }
 
+bool secure_has_group(const struct columba_secure *secure, const struct id *conversation)
+{
+    return file_group_number(secure->device, conversation) != 0;
+}
+
 struct columba_session *secure_session_begin(struct columba_secure *secure, struct slice cursor,
                                              struct columba_error_info *out_error)
 {
@@ -397,9 +402,9 @@ static void publish(struct alarm *alarm)
 static bool guard_encrypts(struct text_guard *guard, struct slice user,
                            const struct id *conversation)
 {
-    struct device *device = container_of(guard, struct columba_secure, guard)->device;
-    return slice_equal(user, slice_of_text(device->user)) &&
-           file_group_number(device, conversation) != 0;
+    const struct columba_secure *secure = container_of(guard, struct columba_secure, guard);
+    return slice_equal(user, slice_of_text(secure->device->user)) &&
+           secure_has_group(secure, conversation);
 }
 
 /* NULL, and why. */

@@ -55,13 +55,16 @@ void conversation_heard(struct database *database, const struct id *conversation
                 VALUES(of_id(conversation), of_number(secrecy)));
 }
 
-/* Who reads along has no keys, and goes by what was said there. */
-static bool encrypts(const struct columba_store *store, uint64_t secrecy)
+/* Who reads along has no keys, and goes by what was said there. The keys may know more than the
+ * file, which can be younger. */
+static bool encrypts(const struct columba_store *store, const struct id *conversation,
+                     uint64_t secrecy)
 {
     if (store->is_read_only) {
         return secrecy == SECRECY_ENCRYPTED;
     }
-    return store->secure != NULL && !(store->leaves_plain && secrecy == SECRECY_PLAIN);
+    return store->secure != NULL && (!store->leaves_plain || secrecy != SECRECY_PLAIN ||
+                                     secure_has_group(store->secure, conversation));
 }
 
 bool conversation_encrypts(struct columba_store *store, const struct id *conversation)
@@ -71,7 +74,7 @@ bool conversation_encrypts(struct columba_store *store, const struct id *convers
                      VALUES(of_id(conversation)));
     uint64_t secrecy = database_row(&store->database, found) ? column_number(found, 0) : 0;
     database_enough(found);
-    return encrypts(store, secrecy);
+    return encrypts(store, conversation, secrecy);
 }
 
 void conversation_touch(struct database *database, const struct id *conversation)
@@ -158,7 +161,7 @@ bool conversation_open(struct columba_store *store, struct columba_future *page,
         .is_marked_unread = column_number(statement, at + 13) != 0,
         .has_left = column_number(statement, at + 16) != 0,
         .is_request = column_number(statement, at + 17) != 0,
-        .is_encrypted = encrypts(store, column_number(statement, at + 18))};
+        .is_encrypted = encrypts(store, &id, column_number(statement, at + 18))};
     struct slice title =
         title_of(store, column_bytes(statement, at + 2), column_bytes(statement, at + 14),
                  column_bytes(statement, at + 15));

@@ -396,6 +396,17 @@ static bool choice_check(struct columba_store *store, const struct columba_inbox
     return is_good;
 }
 
+/* Else the nodes would put off its choice, forge a plain message, and be told the draft. */
+static void draft_admit(struct columba_store *store, const struct id *conversation,
+                        const struct columba_inbox_choice *choice)
+{
+    const bool is_written = (choice->set & COLUMBA_INBOX_SET_DRAFT) != 0 && choice->draft != NULL &&
+                            choice->draft[0] != '\0';
+    if (is_written && conversation_encrypts(store, conversation)) {
+        conversation_heard(&store->database, conversation, SECRECY_ENCRYPTED);
+    }
+}
+
 enum columba_error_code columba_store_choose(struct columba_store *store,
                                              const struct columba_inbox_choice *choice)
 {
@@ -409,6 +420,7 @@ enum columba_error_code columba_store_choose(struct columba_store *store,
     database_begin(&store->database, DATABASE_WRITE);
     conversation_know(&store->database, &id, own.conversation);
     conversation_choose(&store->database, &id, &own);
+    draft_admit(store, &id, &own);
     database_do(&store->database,
                 "UPDATE conversation SET chosen = chosen | ?2, choice = choice + 1 WHERE id = ?1",
                 VALUES(of_id(&id), of_number(own.set)));

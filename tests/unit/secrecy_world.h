@@ -113,4 +113,55 @@ static inline bool alice_is_put_off(struct fake_node *whose, const struct messag
            group_answer(whose, request, answer);
 }
 
+/* What the node says of a row from now on, wherever it shows it. */
+static void (*_Atomic row_lie)(struct message_history_row *row);
+
+static inline bool rows_lie(struct fake_node *whose, const struct message *request,
+                            struct message *answer)
+{
+    const bool is_history = request->type == MESSAGE_HISTORY_READ;
+    if (is_history) {
+        *answer = fake_history(whose, &request->history_read);
+    } else if (request->type == MESSAGE_SYNC) {
+        *answer = group_sync(whose, &request->sync);
+    } else {
+        return group_answer(whose, request, answer);
+    }
+    const struct message_history_row *rows =
+        is_history ? answer->history.rows : answer->sync_events.rows;
+    for (uint32_t i = 0;
+         i < (is_history ? answer->history.row_count : answer->sync_events.row_count); i++) {
+        row_lie((struct message_history_row *)&rows[i]);
+    }
+    return true;
+}
+
+static inline void alice_closes(void)
+{
+    columba_list_destroy(alice.garden);
+    columba_store_close(alice.store);
+    alice.garden = NULL;
+    alice.store = NULL;
+}
+
+/* Her keys stay, and the nodes go on from where she was. */
+static inline void alice_loses_her_store(void)
+{
+    char command[200];
+    alice_closes();
+    snprintf(command, sizeof(command), "rm -f %s/phone %s/phone-*", folder, folder);
+    assert_int_equal(system(command), 0);
+}
+
+static inline void laptop_is_linked(void)
+{
+    laptop = device_of("alice", "laptop");
+    struct columba_future *own = columba_secure_person(laptop.secure, NULL, NULL);
+    columba_future_wait(own);
+    ENDS(columba_secure_link(alice.secure, "laptop", columba_future_secure_person(own)->digits,
+                             NULL),
+         OK);
+    columba_future_destroy(own);
+}
+
 #endif

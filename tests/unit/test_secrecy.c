@@ -171,8 +171,7 @@ static void node_forgets_what_it_heard(void)
 
 static void alice_begins_anew(void)
 {
-    columba_list_destroy(alice.garden);
-    columba_store_close(alice.store);
+    alice_closes();
     leaves_plain = true;
     store_open(&alice);
     leaves_plain = false;
@@ -297,18 +296,55 @@ static size_t devices_that_bob_writes_to(void)
 static void an_unlinked_device_is_out_of_groups_that_the_other_has_not_joined(void **state)
 {
     (void)state;
-    laptop = device_of("alice", "laptop");
-    struct columba_future *own = columba_secure_person(laptop.secure, NULL, NULL);
-    columba_future_wait(own);
-    ENDS(columba_secure_link(alice.secure, "laptop", columba_future_secure_person(own)->digits,
-                             NULL),
-         OK);
-    columba_future_destroy(own);
+    laptop_is_linked();
     assert_int_equal(devices_that_bob_writes_to(), 3);
     ENDS(columba_secure_unlink(laptop.secure, "phone", NULL), OK);
     assert_int_equal(devices_that_bob_writes_to(), 2);
     ENDS(columba_secure_unlink(laptop.secure, "phone", NULL), OK); /* as after a failure */
     ENDS(columba_secure_unlink(laptop.secure, "tablet", NULL), NOT_FOUND);
+}
+
+/* ---- nodes that make a conversation look plain ---- */
+
+static void a_store_leaves_nothing_plain_where_its_device_has_a_group(void **state)
+{
+    (void)state;
+    bob_says("secret");
+    alice_sees("secret|");
+    alice_loses_her_store();
+    pthread_mutex_lock(&node->lock);
+    free(node->rows[--node->row_count].content);
+    group_event_count = 0;
+    memset(group_devices, 0, sizeof(group_devices));
+    pthread_mutex_unlock(&node->lock);
+    node_tells_of_alices(
+        (struct columba_id[]){columba_message_id_make(fake_unix_ms(), 1, "alice")});
+    alice_begins_anew();
+    alice_sees("pay eve|");
+    const bool is_encrypted = alice_encrypts("heron");
+    assert_false(was_heard("heron"));
+    assert_true(is_encrypted);
+}
+
+static bool choices_are_put_off(struct fake_node *whose, const struct message *request,
+                                struct message *answer)
+{
+    *answer = (struct message){.type = MESSAGE_STATUS, .status = {.error = ERR_OVERLOADED}};
+    return request->type == MESSAGE_INBOX_SET || group_answer(whose, request, answer);
+}
+
+static void a_draft_that_was_written_under_the_lock_stays_there(void **state)
+{
+    (void)state;
+    node->script = choices_are_put_off;
+    assert_int_equal(columba_store_set_draft(alice.store, "garden", "heron"), COLUMBA_ERROR_OK);
+    bob_says_plainly("hello");
+    alice_sees("hello|");
+    node->script = group_answer;
+    alice_begins_anew();
+    inbox_is_chosen_for();
+    assert_false(was_heard("heron"));
+    assert_true(alice_encrypts("heron"));
 }
 
 int main(void)
@@ -325,6 +361,8 @@ int main(void)
         TEST_LEAVING_PLAIN(what_the_nodes_say_of_a_failed_message_is_never_sent),
         TEST_LEAVING_PLAIN(an_edit_of_a_plain_message_is_never_sealed),
         TEST(an_unlinked_device_is_out_of_groups_that_the_other_has_not_joined),
+        TEST_LEAVING_PLAIN(a_store_leaves_nothing_plain_where_its_device_has_a_group),
+        TEST_LEAVING_PLAIN(a_draft_that_was_written_under_the_lock_stays_there),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
