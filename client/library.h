@@ -473,7 +473,8 @@ struct columba_future *secure_open_content(struct columba_secure *secure,
                                            const struct id *conversation,
                                            const struct message_history_row *row,
                                            struct slice *out_content);
-/* A second text was opened under a message's id, and refused: counts that, and tells the user. */
+/* A second text, or somebody else's change, was opened under a message's id, and refused: counts
+ * that, and tells the user. */
 void secure_note_second_text(struct columba_secure *secure, const struct id *conversation,
                              const struct id *message, struct slice sender);
 /* secure/own_text.c: a row of the history with its text and its edit opened, in the arena. False:

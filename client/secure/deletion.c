@@ -201,19 +201,12 @@ static void signature_ask(struct device *device)
     }
 }
 
+/* Also without a group, like a hiding: the message may have come from an archive. */
 void deletion_read(struct device *device)
 {
-    if (!file_group(device)) {
-        return;
-    }
-    if (device->group == NULL) { /* the conversation is a plain one, for this device */
-        task_finish(device);
-    } else {
-        signature_ask(device);
-    }
+    signature_ask(device);
 }
 
-/* Also without a group: the message may have come from an archive. */
 void hiding_read(struct device *device)
 {
     device_task(device)->from = device->user;

@@ -252,6 +252,18 @@ static bool hiding_open(struct columba_future *page, struct columba_session_even
     return event->message.problem_text != NULL;
 }
 
+/* The signature is for who has deleted which message, and for nothing else in the nodes' row. */
+static bool deletion_open(const struct device *device, struct columba_future *page,
+                          struct columba_session_event *event)
+{
+    const struct message_history_row signed_for = {.message = id_in(&event->message.id),
+                                                   .is_deleted = true,
+                                                   .deleted_sender =
+                                                       slice_of_text(event->message.from)};
+    event_vouch(device, event);
+    return session_row_set(page, event, ROW_OPENED, &signed_for);
+}
+
 bool event_open(const struct device *device, struct columba_future *page,
                 struct columba_session_event *event, const struct task *task)
 {
@@ -263,10 +275,7 @@ bool event_open(const struct device *device, struct columba_future *page,
         return event_fail(page, event, task);
     }
     if (event->type == COLUMBA_SESSION_DELETED) {
-        if (task->is_proven) {
-            event_vouch(device, event);
-        }
-        return session_row_set(page, event, task->is_proven ? ROW_OPENED : ROW_OF_NODES, NULL);
+        return !task->is_proven || deletion_open(device, page, event);
     }
     const struct slice text = slice_of(call_copy(page, task->body), task->body.size);
     if (text.data == NULL || !session_row(page, event, &row) ||

@@ -102,8 +102,13 @@ void archive_file_load(struct columba_store *store, const struct archive_entry *
     if (post_is_waiting(&merged.message) || is_hidden(database, entry)) {
         return;
     }
-    if (post_find(store, &entry->conversation, &merged.message, &post) && post.is_sealed &&
-        row_decode(post.row, arena, &here)) {
+    const bool is_here = post_find(store, &entry->conversation, &merged.message, &post) &&
+                         row_decode(post.row, arena, &here);
+    if (is_here && !post.is_sealed && here.is_deleted && !merged.is_deleted) {
+        return; /* signed, for all that a new device knows; and the nodes could withhold the entry
+                 */
+    }
+    if (is_here && post.is_sealed) {
         merged = row_merge_opened(&entry->row, &here, true, arena);
     }
     conversation_tell(database, &entry->conversation, entry->name);

@@ -265,6 +265,33 @@ bool post_find(struct columba_store *store, const struct id *conversation, const
                      &store->scratch, out_post);
 }
 
+/* A deletion that nobody has signed gives way to the text, and to nothing else that is opened. */
+static bool deletion_stands(const struct post *post, const struct message_history_row *row,
+                            bool is_opened)
+{
+    return !row->is_deleted && (post->is_sealed || !is_opened || !row_is_opened(row));
+}
+
+/* An id has only 32 bits of its sender: whoever chooses their name finds one that it fits too. */
+static bool is_anothers(const struct message_history_row *opened,
+                        const struct message_history_row *row)
+{
+    return row_is_opened(opened) && !slice_equal(sender_of(opened).bytes, sender_of(row).bytes);
+}
+
+/* What this device has opened, against what it had opened before. False: nothing of it counts. */
+static bool opened_fits(struct columba_store *store, const struct post *post,
+                        const struct message_history_row *older,
+                        const struct message_history_row *row)
+{
+    const struct slice sender = sender_of(row).bytes;
+    const bool is_foreign = sender.size > 0 && is_anothers(older, row);
+    if (store->secure != NULL && (is_foreign || row_contradicts(older, row))) {
+        secure_note_second_text(store->secure, &post->conversation, &row->message, sender);
+    }
+    return !is_foreign;
+}
+
 bool post_put(struct columba_store *store, const struct id *conversation,
               const struct message_history_row *row, enum row_origin origin)
 {
@@ -281,15 +308,13 @@ bool post_put(struct columba_store *store, const struct id *conversation,
     bool is_sealed = post.is_sealed || is_opened;
     struct message_history_row older, merged = *row;
     if (row_decode(post.row, &store->scratch, &older)) {
-        if (older.is_deleted && !row->is_deleted) {
-            return false; /* if nobody has signed that, no text that is opened vouches for it */
+        if (older.is_deleted && deletion_stands(&post, row, is_opened)) {
+            return false;
         }
         if (is_opened && !post.is_sealed) {
             older = row_distrust(&older, row, &store->scratch);
-        }
-        if (is_opened && store->secure != NULL && row_contradicts(&older, row)) {
-            secure_note_second_text(store->secure, conversation, &row->message,
-                                    sender_of(row).bytes);
+        } else if (is_opened && !opened_fits(store, &post, &older, row)) {
+            return false;
         }
         merged = is_sealed ? row_merge_opened(&older, row, is_opened, &store->scratch)
                            : row_merge_told(&older, row);

@@ -154,6 +154,114 @@ static void a_message_that_is_withheld_is_told_of(void **state)
     assert_int_equal(refused.withheld, 1);
 }
 
+/* ---- deletions ---- */
+
+static void a_deletion_that_nobody_has_signed_keeps_no_text_out(void **state)
+{
+    (void)state;
+    const struct columba_id message = bob_says("pay ann");
+    node_says_deleted(&message, "bob");
+    pthread_mutex_lock(&node->lock);
+    group_events[0].kind = HAPPENED_DELETION;
+    pthread_mutex_unlock(&node->lock);
+    alice_sees("(gone)|");
+    node_says_deleted(&message, "");
+    const struct id id = id_of(&message);
+    pthread_mutex_lock(&node->lock);
+    group_tell(HAPPENED_MESSAGE, &group_events[0].conversation, &id, &id);
+    pthread_mutex_unlock(&node->lock);
+    assert_string_equal(first_message_shown()->body, "pay ann");
+}
+
+static void a_device_without_a_group_heeds_a_deletion(void **state)
+{
+    (void)state;
+    char key[COLUMBA_RECOVERY_KEY_TEXT_BYTES];
+    const struct columba_message_delete deletion = {.conversation = "garden",
+                                                    .message = bob_says("pay ann")};
+    alice_sees("pay ann|");
+    ENDS(columba_archive_create(alice.store, NULL), OK);
+    ENDS(columba_archive_sync(alice.store, NULL), OK);
+    assert_int_equal(columba_archive_key(alice.store, key), COLUMBA_ERROR_OK);
+    person_close(&alice);
+    pthread_mutex_lock(&node->lock);
+    group_event_count = 0;
+    memset(group_devices, 0, sizeof(group_devices));
+    pthread_mutex_unlock(&node->lock);
+    alice = device_of("alice", "laptop");
+    store_open(&alice);
+    ENDS(columba_archive_join(alice.store, key, NULL), OK);
+    alice_sees("pay ann|");
+    ENDS(columba_secure_delete(bob.secure, &deletion, NULL), OK);
+    alice_sees("(gone)|");
+}
+
+static struct bytes beside_deletion;
+
+static void deletion_has_a_text(struct message_history_row *row)
+{
+    if (row->is_deleted) {
+        row->content = slice_of(beside_deletion.data, beside_deletion.size);
+    }
+}
+
+static void who_deletes_is_not_accused_of_a_second_text(void **state)
+{
+    (void)state;
+    const struct columba_message_delete deletion = {.conversation = "garden",
+                                                    .message = bob_says("pay ann")};
+    alice_sees("pay ann|");
+    beside_deletion = forged(CONTENT_TYPE_TEXT, "pay eve");
+    row_lie = deletion_has_a_text;
+    node->script = rows_lie;
+    ENDS(columba_secure_delete(bob.secure, &deletion, NULL), OK);
+    alice_sees("(gone)|");
+    pthread_mutex_lock(&node->lock);
+    node->script = group_answer;
+    free(beside_deletion.data);
+    pthread_mutex_unlock(&node->lock);
+    assert_null(columba_secure_next_notice(alice.secure));
+}
+
+/* An id has 32 bits of its sender, and this one is both bob's and his namesake's. */
+#define NAMESAKE "eve924"
+#define NAMESAKE_MS UINT64_C(1700004530333)
+
+static bool conversations_keep_all(struct fake_node *whose, const struct message *request,
+                                   struct message *answer)
+{
+    *answer =
+        (struct message){.type = MESSAGE_CONVERSATION,
+                         .conversation = {.conversation = request->conversation_get.conversation,
+                                          .name = slice_of_text("garden"),
+                                          .kind = 2,
+                                          .membership_version = 9}};
+    return request->type == MESSAGE_CONVERSATION_GET || group_answer(whose, request, answer);
+}
+
+static void nobody_deletes_a_text_whose_id_fits_them_too(void **state)
+{
+    (void)state;
+    const struct columba_id id = columba_message_id_make(NAMESAKE_MS, 0, "bob");
+    const struct columba_id twin = columba_message_id_make(NAMESAKE_MS, 0, NAMESAKE);
+    const struct columba_message_send send = {
+        .to = "garden", .body = "pay ann", .body_bytes = 7, .message = &id};
+    const struct columba_message_delete deletion = {.conversation = "garden", .message = id};
+    assert_memory_equal(&id, &twin, sizeof(id));
+    node->script = conversations_keep_all;
+    ENDS(columba_secure_send(bob.secure, &send, NULL), OK);
+    alice_sees("pay ann|");
+    laptop = person_of(NAMESAKE);
+    node_says_deleted(&id, NAMESAKE);
+    ENDS(columba_secure_delete(laptop.secure, &deletion, NULL), OK);
+    pthread_mutex_lock(&node->lock);
+    group_tell(HAPPENED_DELETION, &group_events[0].conversation, &group_events[0].message,
+               &group_events[0].message);
+    pthread_mutex_unlock(&node->lock);
+    assert_string_equal(first_message_shown()->body, "pay ann");
+    assert_int_equal(forgeries_of(&alice), 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -161,6 +269,10 @@ int main(void)
         TEST(the_nodes_hide_nothing_in_the_archive),
         TEST(a_text_that_was_opened_stays_under_its_id),
         TEST(a_message_that_is_withheld_is_told_of),
+        TEST(a_deletion_that_nobody_has_signed_keeps_no_text_out),
+        TEST(a_device_without_a_group_heeds_a_deletion),
+        TEST(who_deletes_is_not_accused_of_a_second_text),
+        TEST(nobody_deletes_a_text_whose_id_fits_them_too),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
