@@ -128,7 +128,8 @@ struct columba_future {
     char *secret;     /* in the arena, and wiped with the future */
     char *public_key; /* in the arena */
     struct columba_id message;
-    uint64_t stamp; /* of a row that is written */
+    uint64_t stamp;       /* of a row that is written */
+    uint32_t retention_s; /* of an encrypted message that is sent or opened: as it was sealed */
     enum result_kind result_kind;
     union {
         struct columba_conversation conversation;

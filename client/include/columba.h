@@ -621,7 +621,7 @@ struct columba_conversation {
     enum columba_history_from history;
     enum columba_who may_send;
     enum columba_who may_add;
-    uint32_t retention_s; /* 0: messages stay */
+    uint32_t retention_s; /* its own or, if shorter, the keyspace's; 0: messages stay */
     uint64_t reserved[2]; /* for later versions */
 };
 

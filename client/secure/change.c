@@ -126,6 +126,33 @@ bool group_has(const struct mls_group *group, struct slice credential, struct sl
     return false;
 }
 
+size_t label_write(const struct label *label, uint8_t *out)
+{
+    memcpy(out, label->message.bytes, ID_BYTES);
+    bytes_put_u32_be(out + ID_BYTES, label->retention_s);
+    memcpy(out + LABEL_MAX_BYTES / 2, label->previous.bytes, ID_BYTES);
+    bytes_put_u32_be(out + LABEL_MAX_BYTES / 2 + ID_BYTES, label->previous_retention_s);
+    if (!id_is_zero(&label->previous)) {
+        return LABEL_MAX_BYTES;
+    }
+    return label->retention_s > 0 ? LABEL_MAX_BYTES / 2 : ID_BYTES;
+}
+
+bool label_read(struct slice bytes, struct label *out)
+{
+    uint8_t whole[LABEL_MAX_BYTES] = {0};
+    if (bytes.size != ID_BYTES && bytes.size != LABEL_MAX_BYTES / 2 &&
+        bytes.size != LABEL_MAX_BYTES) {
+        return false;
+    }
+    memcpy(whole, bytes.data, bytes.size);
+    memcpy(out->message.bytes, whole, ID_BYTES);
+    out->retention_s = bytes_get_u32_be(whole + ID_BYTES);
+    memcpy(out->previous.bytes, whole + LABEL_MAX_BYTES / 2, ID_BYTES);
+    out->previous_retention_s = bytes_get_u32_be(whole + LABEL_MAX_BYTES / 2 + ID_BYTES);
+    return true;
+}
+
 /* Its content says who wrote it, and so does its id. */
 static bool content_is_of(const struct task *task, struct slice bytes, struct slice user)
 {
@@ -138,13 +165,12 @@ static bool content_is_of(const struct task *task, struct slice bytes, struct sl
 bool message_fits(const struct task *task, const struct mls_event *event)
 {
     struct slice user = credential_user(event->credential.identity), data = event->data;
-    const struct slice ids = event->authenticated_data;
-    bool is_of_message = event->type == MLS_EVENT_APPLICATION &&
-                         (ids.size == ID_BYTES || ids.size == 2 * ID_BYTES) &&
-                         memcmp(ids.data, task->message.bytes, ID_BYTES) == 0 &&
-                         slice_equal(user, slice_of_text(task->from)) &&
-                         data.size >= TEXT_HEAD_BYTES && data.data[0] == TEXT_FORM &&
-                         data.data[1] == task->kind;
+    struct label label;
+    bool is_of_message =
+        event->type == MLS_EVENT_APPLICATION && label_read(event->authenticated_data, &label) &&
+        memcmp(label.message.bytes, task->message.bytes, ID_BYTES) == 0 &&
+        slice_equal(user, slice_of_text(task->from)) && data.size >= TEXT_HEAD_BYTES &&
+        data.data[0] == TEXT_FORM && data.data[1] == task->kind;
     return is_of_message &&
            (task->kind == TEXT_REACTION ||
             content_is_of(task, slice_of(data.data + TEXT_HEAD_BYTES, data.size - TEXT_HEAD_BYTES),

@@ -137,9 +137,8 @@ struct task {
     uint8_t kind;              /* of the text: TEXT_MESSAGE … */
     struct columba_id change;  /* the change's id, to send one */
     const char *from;          /* that the nodes say sent it, or changed the message */
-    /* Of a message that came, as the nodes say: its conversation's name, or NULL; 0: for ever. */
-    const char *told_name;
-    uint64_t lifetime_s;
+    const char *told_name;     /* of the conversation of a message that came, or NULL */
+    uint32_t retention_s; /* that a message was sealed with, once it is sent or read; 0: none */
     /* To send: a content (proto/content.h), or a reaction. To read: the sealed one, then the same,
      * until `done` returns. */
     struct slice body;
@@ -294,7 +293,8 @@ struct device {
 
     /* message.c: */
     struct slice sealed;
-    bool has_news; /* the group may have to change before a text is sealed */
+    uint32_t retention_s; /* of the conversation, which is asked for before each text */
+    bool has_news;        /* the group may have to change before a text is sealed */
 
     bool awaits_nothing; /* withheld.c: the file need not be asked */
     uint64_t noticed;    /* known.c: notices up to this number were given out; 0: none */
@@ -555,16 +555,26 @@ bool group_is_of(const struct mls_group *group, const struct id *conversation);
 /* A device, by its credential and its key. */
 bool group_has(const struct mls_group *group, struct slice credential, struct slice key);
 
-/* What an application's text is sealed in: [form u8 = 3][kind u8], and a message's content
+/* What an application's text is sealed in: [form u8 = 4][kind u8], and a message's content
  * (proto/content.h), with all that it says beside its text; or that of its edit; or a reaction,
- * which is empty where it is taken back. Its authenticated data is the message's id, so that it is
- * of this message and of no other; the id carries its time, and whose message it is. Behind that
- * a message may have the id of the one that its device has sent before: withheld.c. */
-#define TEXT_FORM 3u
+ * which is empty where it is taken back. Its authenticated data is a label. */
+#define TEXT_FORM 4u
 #define TEXT_HEAD_BYTES 2u
 #define TEXT_MESSAGE 0u
 #define TEXT_EDIT ((uint8_t)CHANGE_EDIT)
 #define TEXT_REACTION ((uint8_t)CHANGE_REACTION)
+/* [message 16] ([retention u32] ([previous 16][its retention u32])). By the id a text is of this
+ * message and of no other; that carries its time, and whose message it is. */
+struct label {
+    struct id message;
+    uint32_t retention_s; /* of the conversation, as the nodes told the sender; 0: none */
+    struct id previous;   /* that the same device has sent before: withheld.c; zero: none */
+    uint32_t previous_retention_s;
+};
+#define LABEL_MAX_BYTES (2u * (ID_BYTES + 4u))
+/* Returns the bytes. */
+size_t label_write(const struct label *label, uint8_t *out);
+bool label_read(struct slice bytes, struct label *out);
 /* Whether an event's text is what the task reads: of this message, and by whom the nodes say.
  * Nobody but its sender edits a message. */
 bool message_fits(const struct task *task, const struct mls_event *event);

@@ -162,15 +162,17 @@ static bool row_strip(struct columba_future *page, struct message_history_row *r
 
 /* The event as if nodes had the text in the clear, and the row as it is to be kept. */
 static bool text_open(struct columba_future *page, struct columba_session_event *event,
-                      const struct message_history_row *row, struct slice content, uint8_t kind)
+                      const struct message_history_row *row, struct slice content,
+                      const struct task *task)
 {
     struct message_history_row kept = as_sent(row), shown = kept;
     shown.content = content;
-    if (kind == TEXT_EDIT) {
+    if (task->kind == TEXT_EDIT) {
         shown.edited = kept.edited = content;
         shown.edit_number = kept.edit_number = row->edit_number;
     } else {
         kept.content = content;
+        shown.lifetime_s = kept.lifetime_s = task->retention_s;
     }
     if (!event_fill(page, event, &shown)) {
         return false;
@@ -283,7 +285,7 @@ bool event_open(const struct device *device, struct columba_future *page,
         return false;
     }
     bool is_open = task->kind == TEXT_REACTION ? reaction_open(page, event, &row, text)
-                                               : text_open(page, event, &row, text, task->kind);
+                                               : text_open(page, event, &row, text, task);
     if (is_open) {
         event_vouch(device, event);
     }

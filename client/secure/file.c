@@ -20,7 +20,7 @@
 #define SUITE MLS_SUITE_X25519_CHACHA20POLY1305_SHA256_ED25519
 /* "cmls" */
 #define APPLICATION_ID "1668115571"
-#define FORMAT 10
+#define FORMAT 11
 #define TEXT_OF(number) #number
 #define TEXT(number) TEXT_OF(number)
 /* Of a hash: by which a sealed text is known. */
@@ -42,7 +42,7 @@ static const char schema[] =
     " members_version INTEGER NOT NULL DEFAULT 0,"
     /* setback.c: we have told the others that its last commit is missing. */
     " is_missed INTEGER NOT NULL DEFAULT 0,"
-    " last_sent BLOB," /* withheld.c */
+    " last_sent BLOB, last_retention_s INTEGER," /* withheld.c */
     /* Of our user's roster: how long it was when the group had its devices. */
     " roster_bytes INTEGER NOT NULL DEFAULT 0);"
     "CREATE TABLE records (owner INTEGER NOT NULL, key BLOB NOT NULL, value BLOB NOT NULL,"
@@ -60,7 +60,8 @@ static const char schema[] =
      * application, 2 confirmed by it: then the body is gone. `kind`: TEXT_MESSAGE … */
     "CREATE TABLE texts (conversation BLOB NOT NULL, message BLOB NOT NULL, seal BLOB NOT NULL,"
     " body BLOB NOT NULL, sender BLOB, state INTEGER NOT NULL DEFAULT 0,"
-    " kind INTEGER NOT NULL, PRIMARY KEY (conversation, message, seal)) WITHOUT ROWID;"
+    " kind INTEGER NOT NULL, retention_s INTEGER NOT NULL,"
+    " PRIMARY KEY (conversation, message, seal)) WITHOUT ROWID;"
     "CREATE INDEX texts_given ON texts (state) WHERE state = 1;"
     /* roster: as it was seen last; problem: with what the nodes showed since, NULL: none. */
     "CREATE TABLE users (name BLOB PRIMARY KEY, roster BLOB NOT NULL, looked_s INTEGER NOT NULL,"
@@ -302,15 +303,17 @@ static struct value seal_of(struct slice sealed, uint8_t *out)
 
 /* Another's is given to the application at once. */
 static void text_keep(struct device *device, const struct task *task, struct slice sealed,
-                      struct slice body, struct slice sender)
+                      struct slice body, struct slice sender, uint32_t retention_s)
 {
     uint8_t seal[SEAL_BYTES];
     database_do(&device->database,
-                "INSERT INTO texts (conversation, message, seal, body, sender, state, kind)"
-                " VALUES (?1, ?2, ?3, ?4, ?5, length(?5) > 0, ?6) ON CONFLICT DO NOTHING",
+                "INSERT INTO texts (conversation, message, seal, body, sender, state, kind,"
+                " retention_s) VALUES (?1, ?2, ?3, ?4, ?5, length(?5) > 0, ?6, ?7)"
+                " ON CONFLICT DO NOTHING",
                 VALUES(of_id(&device->conversation),
                        of_bytes(slice_of(task->message.bytes, ID_BYTES)), seal_of(sealed, seal),
-                       of_bytes(body), of_bytes(sender), of_number(task->kind)));
+                       of_bytes(body), of_bytes(sender), of_number(task->kind),
+                       of_number(retention_s)));
 }
 
 /* A last resort stays. */
@@ -350,14 +353,16 @@ static bool records_attend(struct mls_storage *storage, const struct mls_outcome
     }
     if (outcome->call == MLS_CALL_ENCRYPT && task != NULL) {
         database_do(&device->database, "UPDATE owner SET uses = uses + 1", NO_VALUES);
-        text_keep(device, task, outcome->message, task->body, slice_of(NULL, 0));
+        text_keep(device, task, outcome->message, task->body, slice_of(NULL, 0), task->retention_s);
     }
-    if (outcome->call == MLS_CALL_PROCESS && task != NULL && message_fits(task, outcome->event)) {
+    struct label label;
+    if (outcome->call == MLS_CALL_PROCESS && task != NULL && message_fits(task, outcome->event) &&
+        label_read(outcome->event->authenticated_data, &label)) {
         struct slice data = outcome->event->data;
         text_keep(device, task, task->body,
                   slice_of(data.data + TEXT_HEAD_BYTES, data.size - TEXT_HEAD_BYTES),
-                  outcome->event->credential.signature_key);
-        withheld_note_read(group, task, outcome->event);
+                  outcome->event->credential.signature_key, label.retention_s);
+        withheld_note_read(group, task, outcome->event->credential.signature_key, &label);
     }
     return device->database.error == COLUMBA_OK;
 }
@@ -608,7 +613,7 @@ bool file_text(struct device *device, struct task *task)
     database_begin(database, DATABASE_WRITE);
     sqlite3_stmt *statement =
         database_ask(database,
-                     "SELECT body, sender, state FROM texts WHERE"
+                     "SELECT body, sender, state, retention_s FROM texts WHERE"
                      " conversation = ?1 AND message = ?2 AND seal = ?3"
                      " AND kind = ?4",
                      VALUES(conversation, message, sealed, of_number(task->kind)));
@@ -617,6 +622,7 @@ bool file_text(struct device *device, struct task *task)
                    arena_copy(&device->arena, column_bytes(statement, 1), &device->sender) == 0;
         task->was_taken = column_number(statement, 2) == 2;
         is_kept = column_number(statement, 2) == 0;
+        task->retention_s = (uint32_t)column_number(statement, 3);
         database_enough(statement);
     }
     if (is_kept) {
@@ -630,7 +636,7 @@ bool file_text(struct device *device, struct task *task)
 
 struct slice file_own_text(struct device *device, const struct id *conversation,
                            const struct id *message, uint8_t kind, struct slice sealed,
-                           struct arena *arena)
+                           struct arena *arena, uint32_t *out_retention_s)
 {
     struct database *database = &device->database;
     struct slice text = slice_of(NULL, 0);
@@ -638,11 +644,14 @@ struct slice file_own_text(struct device *device, const struct id *conversation,
     database_begin(database, DATABASE_READ);
     sqlite3_stmt *statement = database_ask(
         database,
-        "SELECT body FROM texts WHERE conversation = ?1 AND message = ?2 AND seal = ?3"
-        " AND length(sender) = 0 AND kind = ?4",
+        "SELECT body, retention_s FROM texts WHERE conversation = ?1 AND message = ?2"
+        " AND seal = ?3 AND length(sender) = 0 AND kind = ?4",
         VALUES(of_id(conversation), of_id(message), seal_of(sealed, seal), of_number(kind)));
     bool is_there = database_row(database, statement) &&
                     arena_copy(arena, column_bytes(statement, 0), &text) == 0;
+    if (is_there && out_retention_s != NULL) {
+        *out_retention_s = (uint32_t)column_number(statement, 1);
+    }
     database_enough(statement);
     return database_end(database) == COLUMBA_OK && is_there ? text : slice_of(NULL, 0);
 }

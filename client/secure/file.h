@@ -32,10 +32,10 @@ enum columba_error file_members_version_set(struct device *device, uint64_t vers
 /* With device->sender, empty where it is ours. False: it was never opened here. */
 bool file_text(struct device *device, struct task *task);
 /* What we have sealed ourselves, in the arena; it stays in the file. Empty: it is not there. Needs
- * no task. */
+ * no task. `out_retention_s` may be NULL. */
 struct slice file_own_text(struct device *device, const struct id *conversation,
                            const struct id *message, uint8_t kind, struct slice sealed,
-                           struct arena *arena);
+                           struct arena *arena, uint32_t *out_retention_s);
 /* Whether the task's message was read here. */
 bool file_has_read(struct device *device, const struct task *task);
 /* Texts that were given out are the application's now. */

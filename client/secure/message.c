@@ -88,6 +88,18 @@ static void outsider_refuse(struct device *device)
     task_fail(device, ERR_NOT_ALLOWED, "%s", device->is_listed ? NOT_IN_TEXT : NOT_LISTED_TEXT);
 }
 
+/* A change lives as long as its message, and names none. */
+static size_t label_make(struct device *device, uint8_t *out)
+{
+    struct task *task = device_task(device);
+    struct label label = {.message = id_in(&task->message)};
+    if (task->kind == TEXT_MESSAGE) {
+        label.retention_s = task->retention_s = device->retention_s;
+        withheld_name_previous(device, &label);
+    }
+    return label_write(&label, out);
+}
+
 static void message_seal(struct device *device)
 {
     struct task *task = device_task(device);
@@ -105,12 +117,13 @@ static void message_seal(struct device *device)
     if (task->body.size > 0) {
         memcpy(text + TEXT_HEAD_BYTES, task->body.data, task->body.size);
     }
-    const struct id ids[2] = {id_in(&task->message), withheld_previous(device)};
+    uint8_t label[LABEL_MAX_BYTES];
+    const size_t label_bytes = label_make(device, label);
     struct mls_buffer sealed;
     device->storing = task;
     enum mls_error error =
         mls_group_encrypt(device->group->mls, slice_of(text, TEXT_HEAD_BYTES + task->body.size),
-                          slice_of(ids, id_is_zero(&ids[1]) ? ID_BYTES : sizeof(ids)), &sealed);
+                          slice_of(label, label_bytes), &sealed);
     device->storing = NULL;
     if (!task_is_well(device, error, "sealing the message")) {
         return;
@@ -177,9 +190,12 @@ static struct ask news_ask(struct device *device, size_t index)
 
 static void news_told(struct device *device, size_t index, const struct answer *answer)
 {
-    device->has_news |=
-        index == 0 ? answer->value->value != NULL
-                   : !members_are_settled(device, answer->conversation->membership_version);
+    if (index == 0) {
+        device->has_news |= answer->value->value != NULL;
+    } else {
+        device->has_news |= !members_are_settled(device, answer->conversation->membership_version);
+        device->retention_s = answer->conversation->retention_s;
+    }
 }
 
 static void news_known(struct device *device)

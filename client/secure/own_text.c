@@ -9,13 +9,14 @@
 /* The content that was sealed as `sealed`, in the arena. Empty: the file has none. */
 static struct slice text_find(struct device *device, const struct id *conversation,
                               const struct id *message, uint8_t kind, struct slice sealed,
-                              struct arena *arena)
+                              struct arena *arena, uint32_t *out_retention_s)
 {
     struct content content;
     struct slice text = slice_of(NULL, 0);
     if (content_decode(sealed, &content) == COLUMBA_OK && content.type == COLUMBA_TYPE_SECURE &&
         slice_equal(content.sender, slice_of_text(device->user))) {
-        text = file_own_text(device, conversation, message, kind, content.body, arena);
+        text = file_own_text(device, conversation, message, kind, content.body, arena,
+                             out_retention_s);
     }
     /* The nodes may show one of our reactions in its place. */
     return content_decode(text, &content) == COLUMBA_OK ? text : slice_of(NULL, 0);
@@ -30,9 +31,9 @@ bool secure_own_row(struct columba_secure *secure, const struct id *conversation
     }
     *out_row = *row;
     out_row->marks = slice_of(NULL, 0);
-    out_row->content =
-        text_find(secure->device, conversation, &row->message, TEXT_MESSAGE, row->content, arena);
+    out_row->content = text_find(secure->device, conversation, &row->message, TEXT_MESSAGE,
+                                 row->content, arena, &out_row->lifetime_s);
     out_row->edited =
-        text_find(secure->device, conversation, &row->message, TEXT_EDIT, row->edited, arena);
+        text_find(secure->device, conversation, &row->message, TEXT_EDIT, row->edited, arena, NULL);
     return out_row->content.size > 0 && (row->edited.size == 0 || out_row->edited.size > 0);
 }

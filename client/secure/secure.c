@@ -80,10 +80,12 @@ void job_wait(struct columba_future *future, struct job *job)
 void job_end(struct job *job, const struct columba_error_info *error)
 {
     struct columba_future *future = job->future;
+    const uint32_t retention_s = job->task.retention_s;
     job_free(job);
     if (future != NULL) {
         future->left = NULL;
         future->error = *error;
+        future->retention_s = retention_s;
         future_done(future);
     }
 }
@@ -142,11 +144,6 @@ static void event_read(struct task *task, const struct columba_error_info *error
     job_free(job);
 }
 
-static uint64_t lifetime_of(const struct columba_id *message, uint64_t expires_at_ms)
-{
-    return expires_at_ms == 0 ? 0 : (expires_at_ms - columba_message_id_unix_ms(message)) / 1000;
-}
-
 static void event_begin(struct columba_secure *secure, const struct columba_session_event *event,
                         const struct sealed *sealed)
 {
@@ -157,7 +154,6 @@ static void event_begin(struct columba_secure *secure, const struct columba_sess
         job->task.message = event->message.id;
         job->task.conversation_id = id_in(&event->conversation);
         job->task.told_name = job_copy(job, slice_of_text(event->name));
-        job->task.lifetime_s = lifetime_of(&event->message.id, event->message.expires_at_ms);
         job->task.from = job_copy(job, slice_of_text(sealed->from));
         job->task.body = slice_of(job_copy(job, sealed->body), sealed->body.size);
     }
@@ -299,7 +295,6 @@ struct columba_future *secure_open_content(struct columba_secure *secure,
         job->opened = out_content;
         job->task.message = id_out(&row->message);
         job->task.conversation_id = *conversation;
-        job->task.lifetime_s = lifetime_of(&job->task.message, call_expiry(row));
         job->task.from = job_copy(job, content.sender);
         job->task.body = slice_of(job_copy(job, content.body), content.body.size);
     }

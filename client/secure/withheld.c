@@ -8,8 +8,8 @@
  *   it was not for this device    so it is awaited only behind one that was opened: of the same
  *                                 sender's device, since this one last came into the group
  *   it was deleted or hidden      which is signed: deletion.c
- *   its time was over             one with a lifetime is never named. A retention is the nodes'
- *                                 word: it counts as far as they put it on the message that names
+ *   its time was over             one with a lifetime is never named, others with the retention
+ *                                 that they were sealed with
  *   it has come long ago          what is older than the file's memory of texts is not awaited
  */
 #include <stdio.h>
@@ -25,20 +25,19 @@
 
 /* ---- the sender ---- */
 
-struct id withheld_previous(struct device *device)
+void withheld_name_previous(struct device *device, struct label *label)
 {
     struct database *database = &device->database;
-    struct id previous = {{0}};
-    if (device_task(device)->kind != TEXT_MESSAGE) {
-        return previous;
-    }
     database_begin(database, DATABASE_READ);
-    sqlite3_stmt *row = database_ask(database, "SELECT last_sent FROM groups WHERE number = ?1",
-                                     VALUES(of_number((uint64_t)device->group->number)));
-    previous = database_row(database, row) ? column_id(row, 0) : previous;
+    sqlite3_stmt *row =
+        database_ask(database, "SELECT last_sent, last_retention_s FROM groups WHERE number = ?1",
+                     VALUES(of_number((uint64_t)device->group->number)));
+    if (database_row(database, row)) {
+        label->previous = column_id(row, 0);
+        label->previous_retention_s = (uint32_t)column_number(row, 1);
+    }
     database_enough(row);
     (void)database_end(database);
-    return previous;
 }
 
 /* Where this is lost the next message names an earlier one, which is as true. */
@@ -49,47 +48,48 @@ void withheld_note_sent(struct device *device)
         return;
     }
     database_begin(&device->database, DATABASE_WRITE);
-    database_do(
-        &device->database, "UPDATE groups SET last_sent = ?2 WHERE conversation = ?1",
-        VALUES(of_id(&device->conversation), of_bytes(slice_of(task->message.bytes, ID_BYTES))));
+    database_do(&device->database,
+                "UPDATE groups SET last_sent = ?2, last_retention_s = ?3 WHERE conversation = ?1",
+                VALUES(of_id(&device->conversation),
+                       of_bytes(slice_of(task->message.bytes, ID_BYTES)),
+                       of_number(task->retention_s)));
     (void)database_end(&device->database);
 }
 
 /* ---- the reader ---- */
 
-static bool may_be_gone(const struct task *task, const struct id *previous, uint64_t now_s)
+static bool may_be_gone(const struct label *label, uint64_t now_s)
 {
-    const uint64_t sent_s = message_id_unix_ms(previous) / 1000;
+    const uint64_t sent_s = message_id_unix_ms(&label->previous) / 1000;
+    const uint64_t retention_s = label->previous_retention_s;
     const uint64_t kept_s =
-        task->lifetime_s > 0 && task->lifetime_s < TEXTS_KEPT_S ? task->lifetime_s : TEXTS_KEPT_S;
+        retention_s > 0 && retention_s < TEXTS_KEPT_S ? retention_s : TEXTS_KEPT_S;
     return sent_s + kept_s <= now_s + WITHHELD_AFTER_S;
 }
 
-void withheld_note_read(struct member_group *group, const struct task *task,
-                        const struct mls_event *event)
+void withheld_note_read(struct member_group *group, const struct task *task, struct slice sender,
+                        const struct label *label)
 {
     struct device *device = group->device;
     const struct value owner = of_number((uint64_t)group->number);
-    const struct value key = of_bytes(event->credential.signature_key);
-    const struct slice named = event->authenticated_data;
-    struct id previous;
+    const struct value key = of_bytes(sender);
     if (task->kind != TEXT_MESSAGE) {
         return;
     }
     database_do(&device->database,
                 "INSERT OR IGNORE INTO senders (owner, key, first) VALUES (?1, ?2, ?3)",
                 VALUES(owner, key, of_bytes(slice_of(task->message.bytes, ID_BYTES))));
-    if (!id_from_slice(slice_of(named.data + ID_BYTES, named.size - ID_BYTES), &previous)) {
+    if (id_is_zero(&label->previous)) {
         return;
     }
     const uint64_t now_s = device->environment.now_s(NULL);
-    if (!may_be_gone(task, &previous, now_s) &&
+    if (!may_be_gone(label, now_s) &&
         database_do(&device->database,
                     "INSERT OR IGNORE INTO awaited (conversation, message, user, name, since_s)"
                     " SELECT ?3, ?4, ?5, ?6, ?7 FROM senders WHERE owner = ?1 AND key = ?2"
                     " AND first < ?4 AND NOT EXISTS (SELECT 1 FROM texts"
                     " WHERE conversation = ?3 AND message = ?4 AND kind = 0)",
-                    VALUES(owner, key, of_id(&device->conversation), of_id(&previous),
+                    VALUES(owner, key, of_id(&device->conversation), of_id(&label->previous),
                            of_bytes(slice_of_text(task->from)),
                            of_text(task->told_name != NULL ? task->told_name : ""),
                            of_number(now_s))) > 0) {

@@ -4,13 +4,13 @@
 
 #include "client/secure/device.h"
 
-/* The message that the task's text names, in device->group; zero: none. */
-struct id withheld_previous(struct device *device);
+/* Fills in the message that the task's text names, in device->group. */
+void withheld_name_previous(struct device *device, struct label *label);
 /* The nodes have acknowledged the task's text. */
 void withheld_note_sent(struct device *device);
-/* A text that fits its task, inside the transaction that opens it. */
-void withheld_note_read(struct member_group *group, const struct task *task,
-                        const struct mls_event *event);
+/* A text that fits its task, by its device's key, inside the transaction that opens it. */
+void withheld_note_read(struct member_group *group, const struct task *task, struct slice sender,
+                        const struct label *label);
 /* The message need not come. */
 enum columba_error withheld_settle(struct device *device, const struct id *conversation,
                                    const struct id *message);

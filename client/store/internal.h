@@ -382,6 +382,8 @@ void post_unsave(struct database *database, const struct id *conversation, const
                  bool is_hidden);
 /* As post_hide, by number. */
 void post_forget(struct columba_store *store, uint64_t number);
+/* It has left sealed with this retention; 0: with none. */
+void post_retain(struct columba_store *store, uint64_t number, uint32_t retention_s);
 /* Nothing is left of it but who sent it. */
 void post_delete(struct columba_store *store, uint64_t number);
 /* The user has deleted it for themselves. Unless a device of the user's has signed that, what is

@@ -265,6 +265,15 @@ bool post_find(struct columba_store *store, const struct id *conversation, const
                      &store->scratch, out_post);
 }
 
+/* A text that is written here gets its retention when it leaves, with each attempt. */
+static void retention_take(struct message_history_row *row, uint32_t retention_s)
+{
+    if (!row->is_deleted && retention_s > 0 &&
+        (row->lifetime_s == 0 || retention_s < row->lifetime_s)) {
+        row->lifetime_s = retention_s;
+    }
+}
+
 /* A deletion that nobody has signed gives way to the text, and to nothing else that is opened. */
 static bool deletion_stands(const struct post *post, const struct message_history_row *row,
                             bool is_opened)
@@ -319,6 +328,9 @@ bool post_put(struct columba_store *store, const struct id *conversation,
         merged = is_sealed ? row_merge_opened(&older, row, is_opened, &store->scratch)
                            : row_merge_told(&older, row);
     }
+    if (is_opened && row_is_opened(row) && is_own(store, row)) {
+        retention_take(&merged, row->lifetime_s);
+    }
     bool is_changed = post_update(store, &post, &merged, is_sealed);
     /* The row may be the nodes' now: it must never be sent. */
     if (post.state == COLUMBA_MESSAGE_QUEUED || post.state == COLUMBA_MESSAGE_SENDING ||
@@ -371,6 +383,17 @@ bool post_of_number(struct columba_store *store, uint64_t number, struct post *o
                                   "SELECT" POST_COLUMNS "FROM message WHERE number = ?1",
                                   VALUES(of_number(number))),
                      &store->scratch, out_post);
+}
+
+void post_retain(struct columba_store *store, uint64_t number, uint32_t retention_s)
+{
+    struct message_history_row row;
+    struct post post;
+    if (retention_s > 0 && post_of_number(store, number, &post) &&
+        row_decode(post.row, &store->scratch, &row)) {
+        retention_take(&row, retention_s);
+        post_update(store, &post, &row, post.is_sealed);
+    }
 }
 
 void post_leave(struct columba_store *store, const struct post *post)

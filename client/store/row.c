@@ -1,6 +1,5 @@
 #include "client/store/row.h"
 
-#include "proto/change.h"
 #include "client/include/columba.h"
 #include "proto/change.h"
 #include "proto/codec.h"
@@ -155,12 +154,15 @@ struct message_history_row row_merge_opened(const struct message_history_row *ol
     if (newer->is_deleted || older->is_deleted) {
         return newer->is_deleted && is_opened ? *newer : *older;
     }
-    struct message_history_row merged = *newer; /* who has pinned it, and how long it is kept */
+    struct message_history_row merged = *newer; /* who has pinned it */
     if (newer->is_undecided) {
         return *older;
     }
     if (!is_opened || !is_open(newer->content) || is_open(older->content)) {
         merged.content = older->content;
+    }
+    if (is_open(older->content)) {
+        merged.lifetime_s = older->lifetime_s; /* as it was sealed with that text */
     }
     if (!is_opened || !is_later_edit(newer, older)) {
         bool is_edited = is_open(older->edited);
@@ -178,5 +180,6 @@ struct message_history_row row_distrust(const struct message_history_row *told,
     return (struct message_history_row){
         .message = told->message,
         .content = opened->content,
+        .lifetime_s = opened->lifetime_s,
         .marks = marks_merge(slice_of(NULL, 0), told->marks, false, arena)};
 }

@@ -280,6 +280,7 @@ static void sending_answered(struct columba_future *future, void *user)
     struct sender *sender = user;
     struct columba_store *store = sender->store;
     struct columba_error_info error = future->error;
+    const uint32_t retention_s = error.code == COLUMBA_ERROR_OK ? future->retention_s : 0;
     bool is_gone = future->client == NULL;
     sender->sending = NULL;
     columba_future_destroy(future);
@@ -293,6 +294,7 @@ static void sending_answered(struct columba_future *future, void *user)
         change_answered(store, &sender->change, state, &error);
     } else {
         post_state(store, sender->number, state, error.code != COLUMBA_ERROR_OK ? &error : NULL);
+        post_retain(store, sender->number, retention_s);
     }
     conversation_touch(&store->database, &sender->conversation);
     bool is_kept = database_end(&store->database) == COLUMBA_OK;

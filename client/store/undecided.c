@@ -48,7 +48,10 @@ static void text_opened(struct columba_future *future, void *user)
         return;
     }
     bool is_opened = future->error.code == COLUMBA_ERROR_OK && undecided->text.size > 0;
-    row->content = is_opened ? undecided->text : row->content;
+    if (is_opened) {
+        row->content = undecided->text;
+        row->lifetime_s = future->retention_s;
+    }
     ask_end(undecided, future->error.code == COLUMBA_ERROR_OK &&
                            row_keep(undecided, row, is_opened ? ROW_OPENED : ROW_OF_NODES));
 }

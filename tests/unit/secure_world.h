@@ -65,6 +65,7 @@ static size_t sent_count;
 static char members[MEMBERS_MAX][32];
 static size_t member_count;
 static uint64_t members_version;
+static uint32_t retention_s;
 static bool has_more_members; /* or so the nodes say */
 static uint64_t clock_looks;  /* world_now_s */
 static char folder[64];
@@ -78,6 +79,7 @@ static inline void world_begin(void)
     member_count = 0;
     has_more_members = false;
     clock_looks = 0;
+    retention_s = 0;
     entry_count = 0;
     sent_count = 0;
 }
@@ -340,7 +342,8 @@ static inline void rows_clear(const struct columba_row_range *range)
 
 static inline struct told world_carry_out(const struct ask *ask)
 {
-    struct told told = {.conversation = {.membership_version = members_version}};
+    struct told told = {
+        .conversation = {.membership_version = members_version, .retention_s = retention_s}};
     answer_page = (struct columba_row_page){.rows = answer_rows};
     switch (ask->type) {
     case ASK_NOTHING:

@@ -154,6 +154,74 @@ static void a_message_that_is_withheld_is_told_of(void **state)
     assert_int_equal(refused.withheld, 1);
 }
 
+/* ---- lifetimes ---- */
+
+/* Of the node's conversations. */
+#define RETENTION_S 86400
+
+static void row_lives_a_second(struct message_history_row *row)
+{
+    row->lifetime_s = 1;
+}
+
+static bool alice_finds_after(time_t seconds, const char *word)
+{
+    person_close(&alice);
+    seconds_ahead = seconds;
+    alice = person_of("alice");
+    store_open(&alice);
+    for (unsigned turn = 0; turn < 5; turn++) {
+        columba_dispatch(alice.client, 10); /* what is over goes at once */
+    }
+    struct columba_list *found = columba_store_search(alice.store, word, NULL, 0);
+    columba_list_update(found, NULL);
+    const bool is_found = columba_list_count(found) > 0;
+    columba_list_destroy(found);
+    seconds_ahead = 0;
+    return is_found;
+}
+
+static void the_nodes_shorten_the_life_of_no_text(void **state)
+{
+    (void)state;
+    const struct columba_id before = bob_says("heron");
+    alice_sees("heron|");
+    row_lie = row_lives_a_second;
+    node->script = rows_lie;
+    bob_reacts(&before);
+    bob_says("stork");
+    alice_says("crane");
+    alice_has_sent();
+    bob_says("end");
+    alice_comes_to_see("end|");
+    assert_true(alice_finds_after(5, "heron"));
+    assert_true(alice_finds_after(5, "stork"));
+    assert_true(alice_finds_after(5, "crane"));
+    const struct columba_message *heard = &bobs_next_event()->message;
+    assert_int_equal(heard->expires_at_ms, heard->created_at_ms + RETENTION_S * 1000);
+}
+
+static bool syncs_are_refused(struct fake_node *whose, const struct message *request,
+                              struct message *answer)
+{
+    *answer = (struct message){.type = MESSAGE_STATUS, .status = {.error = ERR_NOT_ALLOWED}};
+    return request->type == MESSAGE_SYNC || group_answer(whose, request, answer);
+}
+
+/* The node puts none on its rows; and of her own message alice has only the acknowledgement. */
+static void texts_go_by_the_retention_that_their_senders_knew(void **state)
+{
+    (void)state;
+    bob_says("heron");
+    alice_sees("heron|");
+    node->script = syncs_are_refused;
+    alice_says("crane");
+    alice_has_sent();
+    assert_true(alice_finds_after(RETENTION_S - 300, "crane"));
+    assert_false(alice_finds_after(RETENTION_S + 1, "heron"));
+    assert_false(alice_finds_after(RETENTION_S + 1, "crane"));
+}
+
 /* ---- deletions ---- */
 
 static void a_deletion_that_nobody_has_signed_keeps_no_text_out(void **state)
@@ -269,6 +337,8 @@ int main(void)
         TEST(the_nodes_hide_nothing_in_the_archive),
         TEST(a_text_that_was_opened_stays_under_its_id),
         TEST(a_message_that_is_withheld_is_told_of),
+        TEST(the_nodes_shorten_the_life_of_no_text),
+        TEST(texts_go_by_the_retention_that_their_senders_knew),
         TEST(a_deletion_that_nobody_has_signed_keeps_no_text_out),
         TEST(a_device_without_a_group_heeds_a_deletion),
         TEST(who_deletes_is_not_accused_of_a_second_text),

@@ -122,18 +122,6 @@ static void what_was_sent_while_a_device_was_out_is_not_missed(void **state)
     assert_int_equal(missed_later(carl), 0);
 }
 
-/* As the nodes show it under a retention. */
-static void bob_hears_for(size_t number, uint64_t lifetime_s)
-{
-    struct doing doing = {.task = {.message = sents[number].id,
-                                   .from = "ann",
-                                   .lifetime_s = lifetime_s,
-                                   .body = slice_of(sents[number].body, sents[number].size)}};
-    doing_begin(bob, &doing, message_read);
-    doing_end(bob, &doing);
-    assert_int_equal(doing.task.problem, COLUMBA_OK);
-}
-
 static void what_has_had_its_time_is_not_missed(void **state)
 {
     (void)state;
@@ -149,12 +137,15 @@ static void what_has_had_its_time_is_not_missed(void **state)
     bob_reads("two");
     assert_int_equal(missed_later(bob), 0);
 
+    retention_s = 3000;
     const size_t old = say(ann, "an hour old");
+    retention_s = 0;
     clock_looks = columba_message_id_unix_ms(&sents[old].id) / 1000 + 3600 - (uint64_t)time(NULL);
-    bob_hears_for(say(ann, "three"), 3000);
+    bob_reads("three");
     assert_int_equal(missed_later(bob), 0);
     say(ann, "withheld");
-    bob_hears_for(say(ann, "four"), 86400);
+    retention_s = 1;
+    bob_reads("four");
     assert_int_equal(missed_later(bob), 1);
 }
 

@@ -25,17 +25,18 @@ static void conversation_reply(struct core *core, struct op *op)
     COLUMBA_ASSERT(load != NULL);
     struct message *message = effects_message(&core->effects, MESSAGE_CONVERSATION);
     if (message != NULL) {
-        message->conversation = (struct message_conversation){.conversation = load->conversation,
-                                                              .name = load->name,
-                                                              .kind = load->kind,
-                                                              .created_at_ms = load->created_at_ms,
-                                                              .membership_version = load->version,
-                                                              .is_channel = load->is_channel,
-                                                              .title = load->title,
-                                                              .history = load->history,
-                                                              .may_send = load->may_send,
-                                                              .may_add = load->may_add,
-                                                              .retention_s = load->retention_s};
+        message->conversation =
+            (struct message_conversation){.conversation = load->conversation,
+                                          .name = load->name,
+                                          .kind = load->kind,
+                                          .created_at_ms = load->created_at_ms,
+                                          .membership_version = load->version,
+                                          .is_channel = load->is_channel,
+                                          .title = load->title,
+                                          .history = load->history,
+                                          .may_send = load->may_send,
+                                          .may_add = load->may_add,
+                                          .retention_s = members_retention(core, load)};
     }
     op_reply(core, op, message);
     op_end(core, op);
