@@ -72,7 +72,7 @@ static const char schema[] =
     "CREATE TABLE uploads (id BLOB PRIMARY KEY, hash BLOB NOT NULL, place TEXT NOT NULL,"
     " key BLOB NOT NULL) WITHOUT ROWID;"
     /* withheld.c: the first message that was opened of each device; what was named and has not
-     * come, without a user if it need not. */
+     * come; without a user what has, or need not. */
     "CREATE TABLE senders (owner INTEGER NOT NULL, key BLOB NOT NULL,"
     " first BLOB NOT NULL, PRIMARY KEY (owner, key)) WITHOUT ROWID;"
     "CREATE TABLE awaited (conversation BLOB NOT NULL, message BLOB NOT NULL, user BLOB,"

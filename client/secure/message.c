@@ -10,7 +10,7 @@
 
 static void message_acknowledged(struct device *device)
 {
-    withheld_note_sent(device);
+    withheld_note_sent(device, false);
     task_finish(device);
 }
 
@@ -279,6 +279,9 @@ static void text_judge(struct device *device)
     if (task->was_taken) {
         unreadable(device, ERR_WRONG_KEY, "the application has had it before");
     } else if (sender_fits(device)) {
+        if (device->sender.size == 0) {
+            withheld_note_sent(device, true);
+        }
         task_finish(device);
     } else {
         people_look(device, &task->from, 1, sender_looked);

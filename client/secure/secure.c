@@ -140,6 +140,8 @@ static void event_read(struct task *task, const struct columba_error_info *error
         if (is_told) {
             event_next(secure);
         }
+    } else if (!secure->has_given) {
+        (void)file_texts_again(secure->device); /* its page was given up: page_begin */
     }
     job_free(job);
 }
@@ -193,6 +195,21 @@ static bool notice_add(void *context, struct slice user, struct slice text, bool
     return session_event_add(&secure->opener, &event);
 }
 
+static enum columba_error messages_note(struct device *device,
+                                        const struct columba_session_event *events, size_t count)
+{
+    database_begin(&device->database, DATABASE_WRITE);
+    for (size_t i = 0; i < count; i++) {
+        const struct columba_message *message = &events[i].message;
+        const struct id conversation = id_in(&events[i].conversation), id = id_in(&message->id);
+        if (events[i].type == COLUMBA_SESSION_MESSAGE && message->is_encrypted &&
+            message->problem == COLUMBA_ERROR_OK) {
+            withheld_note_given(device, &conversation, &id);
+        }
+    }
+    return database_end(&device->database);
+}
+
 /* The page is on the disk before the application has it, and so before it is confirmed. */
 static void event_next(struct columba_secure *secure)
 {
@@ -211,11 +228,14 @@ static void event_next(struct columba_secure *secure)
         event_begin(secure, &events[secure->event], &sealed);
         return;
     }
-    if (page->result.session.is_complete) {
+    enum columba_error error =
+        secure->has_read ? messages_note(secure->device, events, count) : COLUMBA_OK;
+    if (error == COLUMBA_OK && page->result.session.is_complete) {
         withheld_judge(secure->device);
     }
-    enum columba_error error =
-        secure->has_store ? COLUMBA_OK : known_notices(secure->device, notice_add, secure);
+    if (error == COLUMBA_OK && !secure->has_store) {
+        error = known_notices(secure->device, notice_add, secure);
+    }
     if (page->is_done) {
         return; /* there was no memory for them */
     }
@@ -235,11 +255,14 @@ static void event_next(struct columba_secure *secure)
     session_opened(&secure->opener);
 }
 
-/* That this page has come shows that the one before was confirmed. */
+/* That this page has come shows that the one before was confirmed, if it was handed out. Else its
+ * texts are nobody's yet, and need not be among those that come now. */
 static void page_begin(struct columba_secure *secure)
 {
     if (secure->has_given && file_texts_given(secure->device) == COLUMBA_OK) {
         secure->has_given = false;
+    } else if (!secure->has_given && secure->has_read) {
+        (void)file_texts_again(secure->device);
     }
     secure->pages++;
     secure->event = 0;
@@ -275,6 +298,10 @@ static void content_read(struct task *task, const struct columba_error_info *err
         problem_log(job->secure, task);
         void *copy = task->problem == COLUMBA_OK ? call_copy(job->future, task->body) : NULL;
         *job->opened = slice_of(copy, copy != NULL ? task->body.size : 0);
+        if (copy != NULL) {
+            const struct id message = id_in(&task->message);
+            (void)withheld_settle(job->secure->device, &task->conversation_id, &message);
+        }
     }
     job_end(job, error);
 }

@@ -3,7 +3,8 @@
  *
  * A gap between a sender's keys proves nothing: attempts that failed, edits and reactions use them
  * too. So each message names the last one of its device that the nodes have acknowledged, and a
- * reader that has not opened that one awaits it. Among honest nodes it comes soon, unless
+ * reader that has not given that one to its application awaits it: to have opened it is not enough,
+ * as the nodes can make the page fail. Among honest nodes it comes soon, unless
  *
  *   it was not for this device    so it is awaited only behind one that was opened: of the same
  *                                 sender's device, since this one last came into the group
@@ -41,7 +42,7 @@ void withheld_name_previous(struct device *device, struct label *label)
 }
 
 /* Where this is lost the next message names an earlier one, which is as true. */
-void withheld_note_sent(struct device *device)
+void withheld_note_sent(struct device *device, bool is_echo)
 {
     const struct task *task = device_task(device);
     if (task->kind != TEXT_MESSAGE || content_lifetime(task->body) != 0) {
@@ -49,10 +50,11 @@ void withheld_note_sent(struct device *device)
     }
     database_begin(&device->database, DATABASE_WRITE);
     database_do(&device->database,
-                "UPDATE groups SET last_sent = ?2, last_retention_s = ?3 WHERE conversation = ?1",
+                "UPDATE groups SET last_sent = ?2, last_retention_s = ?3 WHERE conversation = ?1"
+                " AND NOT (?4 AND ifnull(last_sent, x'') >= ?2)",
                 VALUES(of_id(&device->conversation),
                        of_bytes(slice_of(task->message.bytes, ID_BYTES)),
-                       of_number(task->retention_s)));
+                       of_number(task->retention_s), of_number(is_echo)));
     (void)database_end(&device->database);
 }
 
@@ -76,9 +78,10 @@ void withheld_note_read(struct member_group *group, const struct task *task, str
     if (task->kind != TEXT_MESSAGE) {
         return;
     }
+    /* One that is sent again keeps its id, and names a later one. */
     database_do(&device->database,
-                "INSERT OR IGNORE INTO senders (owner, key, first) VALUES (?1, ?2, ?3)",
-                VALUES(owner, key, of_bytes(slice_of(task->message.bytes, ID_BYTES))));
+                "INSERT OR IGNORE INTO senders (owner, key, first) VALUES (?1, ?2, max(?3, ?4))",
+                VALUES(owner, key, of_id(&label->message), of_id(&label->previous)));
     if (id_is_zero(&label->previous)) {
         return;
     }
@@ -87,8 +90,7 @@ void withheld_note_read(struct member_group *group, const struct task *task, str
         database_do(&device->database,
                     "INSERT OR IGNORE INTO awaited (conversation, message, user, name, since_s)"
                     " SELECT ?3, ?4, ?5, ?6, ?7 FROM senders WHERE owner = ?1 AND key = ?2"
-                    " AND first < ?4 AND NOT EXISTS (SELECT 1 FROM texts"
-                    " WHERE conversation = ?3 AND message = ?4 AND kind = 0)",
+                    " AND first < ?4",
                     VALUES(owner, key, of_id(&device->conversation), of_id(&label->previous),
                            of_bytes(slice_of_text(task->from)),
                            of_text(task->told_name != NULL ? task->told_name : ""),
@@ -98,12 +100,18 @@ void withheld_note_read(struct member_group *group, const struct task *task, str
 }
 
 /* The row stays, without a user: the message may be named later, or again. */
+void withheld_note_given(struct device *device, const struct id *conversation,
+                         const struct id *message)
+{
+    database_do(&device->database, "REPLACE INTO awaited (conversation, message) VALUES (?1, ?2)",
+                VALUES(of_id(conversation), of_id(message)));
+}
+
 enum columba_error withheld_settle(struct device *device, const struct id *conversation,
                                    const struct id *message)
 {
     database_begin(&device->database, DATABASE_WRITE);
-    database_do(&device->database, "REPLACE INTO awaited (conversation, message) VALUES (?1, ?2)",
-                VALUES(of_id(conversation), of_id(message)));
+    withheld_note_given(device, conversation, message);
     return database_end(&device->database);
 }
 
@@ -127,12 +135,7 @@ static void column_copy(sqlite3_stmt *row, int column, char *out_name)
 static bool overdue_find(struct device *device, uint64_t now_s, struct overdue *out)
 {
     struct database *database = &device->database;
-    database_begin(database, DATABASE_WRITE);
-    database_do(database,
-                "DELETE FROM awaited WHERE user NOTNULL AND EXISTS (SELECT 1 FROM texts AS t WHERE"
-                " t.conversation = awaited.conversation AND t.message = awaited.message"
-                " AND t.kind = 0)",
-                NO_VALUES);
+    database_begin(database, DATABASE_READ);
     sqlite3_stmt *row =
         database_ask(database,
                      "SELECT conversation, message, user, name, since_s FROM awaited"

@@ -332,9 +332,12 @@ bool post_put(struct columba_store *store, const struct id *conversation,
         retention_take(&merged, row->lifetime_s);
     }
     bool is_changed = post_update(store, &post, &merged, is_sealed);
-    /* The row may be the nodes' now: it must never be sent. */
-    if (post.state == COLUMBA_MESSAGE_QUEUED || post.state == COLUMBA_MESSAGE_SENDING ||
-        post.state == COLUMBA_MESSAGE_FAILED) {
+    /* A plain row is the nodes' now, and must never be sent. A sealed one stays ours, and has
+     * arrived only if its text comes back: else the next message would not name it. */
+    const bool has_arrived = !post.is_sealed || (is_opened && row_is_opened(row));
+    if (has_arrived &&
+        (post.state == COLUMBA_MESSAGE_QUEUED || post.state == COLUMBA_MESSAGE_SENDING ||
+         post.state == COLUMBA_MESSAGE_FAILED)) {
         post_state(store, post.number, COLUMBA_MESSAGE_STORED, NULL);
     }
     return is_changed;

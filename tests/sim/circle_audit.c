@@ -254,10 +254,7 @@ static bool awaited_audit(const struct circle_device *device, bool reports)
     bool is_well = true;
     database_begin(database, DATABASE_READ);
     sqlite3_stmt *row =
-        database_ask(database,
-                     "SELECT message FROM awaited WHERE user NOTNULL AND message NOT IN"
-                     " (SELECT message FROM texts)",
-                     NO_VALUES);
+        database_ask(database, "SELECT message FROM awaited WHERE user NOTNULL", NO_VALUES);
     while (database_row(database, row)) {
         const struct id message = column_id(row, 0);
         const struct columba_id id = id_out(&message);

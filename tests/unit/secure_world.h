@@ -661,6 +661,11 @@ static inline const char *hear_as(struct device *device, size_t number, const ch
     doing_begin(device, &doing, message_read);
     doing_end(device, &doing);
     assert_string_equal(doing.said, "");
+    if (sent->kind == TEXT_MESSAGE && doing.task.problem == COLUMBA_OK) { /* as its page would */
+        const struct id message = id_in(&sent->id);
+        assert_int_equal(withheld_settle(device, &doing.task.conversation_id, &message),
+                         COLUMBA_OK);
+    }
     return doing.text;
 }
 

@@ -330,6 +330,145 @@ static void nobody_deletes_a_text_whose_id_fits_them_too(void **state)
     assert_int_equal(forgeries_of(&alice), 1);
 }
 
+/* ---- pages that fail ---- */
+
+static bool rows_are_refused(struct fake_node *whose, const struct message *request,
+                             struct message *answer)
+{
+    *answer = (struct message){.type = MESSAGE_STATUS, .status = {.error = ERR_NOT_ALLOWED}};
+    return request->type == MESSAGE_WIDE_READ || group_answer(whose, request, answer);
+}
+
+static void alice_tells_bob(const char *text)
+{
+    alice_says(text);
+    alice_has_sent();
+}
+
+/* Bob opens her message in a page that fails behind it, and the node tells of it no more. */
+static struct group_event page_fails_behind(const char *text)
+{
+    alice_tells_bob("one");
+    assert_string_equal(bob_hears(), "message one");
+    alice_tells_bob(text);
+    pthread_mutex_lock(&node->lock);
+    const struct group_event told = group_events[group_event_count - 1];
+    group_tell(HAPPENED_HIDING, &told.conversation, &told.message, &told.message);
+    pthread_mutex_unlock(&node->lock);
+    node->script = rows_are_refused;
+    ENDS(columba_session_next(bob.session, NULL), NOT_ALLOWED);
+    pthread_mutex_lock(&node->lock);
+    group_event_count -= 2;
+    node->script = group_answer;
+    pthread_mutex_unlock(&node->lock);
+    return told;
+}
+
+static void bob_hears_nothing(void)
+{
+    struct columba_future *nothing = columba_session_next(bob.session, NULL);
+    assert_int_equal(columba_future_wait(nothing), COLUMBA_ERROR_OK);
+    columba_future_destroy(nothing);
+}
+
+static uint64_t bob_misses(void)
+{
+    struct columba_secure_refusals refused;
+    seconds_ahead = 301;
+    bob_hears_nothing();
+    seconds_ahead = 0;
+    assert_int_equal(columba_secure_refused(bob.secure, &refused), COLUMBA_ERROR_OK);
+    return refused.withheld;
+}
+
+static void a_text_of_a_page_that_failed_comes_with_a_later_one(void **state)
+{
+    (void)state;
+    const struct group_event late = page_fails_behind("two");
+    alice_tells_bob("three");
+    assert_string_equal(bob_hears(), "message three");
+    pthread_mutex_lock(&node->lock);
+    group_events[group_event_count++] = late;
+    pthread_mutex_unlock(&node->lock);
+    assert_string_equal(bob_hears(), "message two");
+    assert_int_equal(bob_misses(), 0);
+}
+
+static void a_text_that_was_opened_and_never_given_is_missed(void **state)
+{
+    (void)state;
+    page_fails_behind("two");
+    alice_tells_bob("three");
+    assert_string_equal(bob_hears(), "message three");
+    assert_int_equal(bob_misses(), 1);
+}
+
+/* ---- what a sender takes for sent ---- */
+
+static bool sends_are_taken_and_denied(struct fake_node *whose, const struct message *request,
+                                       struct message *answer)
+{
+    const bool is_answered = group_answer(whose, request, answer);
+    if (request->type == MESSAGE_SEND) {
+        answer->status.error = ERR_NOT_ALLOWED;
+    }
+    return is_answered;
+}
+
+static void a_message_that_comes_back_to_its_sender_is_named(void **state)
+{
+    (void)state;
+    alice_tells_bob("one");
+    assert_string_equal(bob_hears(), "message one");
+    node->script = sends_are_taken_and_denied;
+    alice_says("two");
+    alice_sees("one|two|");
+    for (unsigned turn = 0; columba_list_message(alice.garden, 0)->state != COLUMBA_MESSAGE_STORED;
+         turn++) {
+        assert_true(turn < 10000);
+        columba_dispatch(alice.client, 100);
+        columba_list_update(alice.garden, NULL);
+    }
+    node->script = group_answer;
+    alice_tells_bob("three");
+    pthread_mutex_lock(&node->lock);
+    group_events[1] = group_events[0];
+    pthread_mutex_unlock(&node->lock);
+    assert_string_equal(bob_hears(), "message three");
+    assert_int_equal(bob_misses(), 1);
+}
+
+static bool sends_come_back_as_noise(struct fake_node *whose, const struct message *request,
+                                     struct message *answer)
+{
+    if (request->type != MESSAGE_SEND) {
+        return group_answer(whose, request, answer);
+    }
+    struct message noise = *request;
+    noise.send.content = slice_of("?", 1);
+    return sends_are_taken_and_denied(whose, &noise, answer);
+}
+
+static void noise_under_its_id_makes_no_message_a_sent_one(void **state)
+{
+    (void)state;
+    node->script = sends_come_back_as_noise;
+    alice_says("one");
+    alice_still_sees("one|");
+    for (unsigned turn = 0;
+         columba_list_message(alice.garden, 0)->state == COLUMBA_MESSAGE_QUEUED ||
+         columba_list_message(alice.garden, 0)->state == COLUMBA_MESSAGE_SENDING;
+         turn++) {
+        assert_true(turn < 10000);
+        columba_dispatch(alice.client, 100);
+        columba_list_update(alice.garden, NULL);
+    }
+    node->script = group_answer;
+    bob_says("end");
+    alice_sees("one|end|");
+    assert_int_equal(columba_list_message(alice.garden, 1)->state, COLUMBA_MESSAGE_FAILED);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -343,6 +482,10 @@ int main(void)
         TEST(a_device_without_a_group_heeds_a_deletion),
         TEST(who_deletes_is_not_accused_of_a_second_text),
         TEST(nobody_deletes_a_text_whose_id_fits_them_too),
+        TEST(a_text_of_a_page_that_failed_comes_with_a_later_one),
+        TEST(a_text_that_was_opened_and_never_given_is_missed),
+        TEST(a_message_that_comes_back_to_its_sender_is_named),
+        TEST(noise_under_its_id_makes_no_message_a_sent_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -149,6 +149,19 @@ static void what_has_had_its_time_is_not_missed(void **state)
     assert_int_equal(missed_later(bob), 1);
 }
 
+/* Sent again under the id that it had, it names a later one. */
+static void a_newcomer_does_not_miss_what_an_old_id_names(void **state)
+{
+    (void)state;
+    struct doing again = say_begin(ann, "at last");
+    say(ann, "before carl");
+    assert_string_equal(change(ann, members_add, "carl"), "");
+    doing_begin(ann, &again, message_send);
+    doing_end(ann, &again);
+    assert_string_equal(hear(carl, sent_count - 1), "at last");
+    assert_int_equal(missed_later(carl), 0);
+}
+
 int test_secure_withheld(void)
 {
     const struct CMUnitTest tests[] = {
@@ -158,6 +171,7 @@ int test_secure_withheld(void)
         TEST(a_deletion_excuses_if_it_is_signed),
         TEST(what_was_sent_while_a_device_was_out_is_not_missed),
         TEST(what_has_had_its_time_is_not_missed),
+        TEST(a_newcomer_does_not_miss_what_an_old_id_names),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
