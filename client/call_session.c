@@ -484,8 +484,13 @@ static void page_answered(struct part *part, const struct message *answer)
 
 static void last_answered(struct part *part, const struct message *answer)
 {
+    const struct session_page *page = part->future->state;
+    struct session_opener *opener = page->session->opener;
     (void)answer;
     if (call_part_ok(part)) {
+        if (opener != NULL) {
+            opener->closed(opener);
+        }
         future_done(part->future);
     }
 }

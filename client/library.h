@@ -426,6 +426,8 @@ struct session_opener {
     void (*open)(struct session_opener *opener);
     /* The application has what was handed out. */
     void (*taken)(struct session_opener *opener);
+    /* The nodes know that, and no page follows. */
+    void (*closed)(struct session_opener *opener);
     struct columba_future *page; /* NULL: none, or nobody waits for it any more */
 };
 void session_open_by(struct columba_session *session, struct session_opener *opener);

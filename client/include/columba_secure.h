@@ -28,11 +28,11 @@
  * goes on for as long as each answer comes within the client's.
  *
  * A text is opened once, and kept here until the session's page was confirmed (by asking for the
- * next one): store what you show, for columba_history has the ciphertext only, or have
- * columba_store.h do so.
- * Ratchet step and text are one transaction of the file, so whenever the program ends, no key is
- * used twice and no text is lost. Messages that somebody sent in the clear come as in any session,
- * with is_encrypted false: the nodes may have written them.
+ * next one, or by columba_session_close): store what you show, for columba_history has the
+ * ciphertext only, or have columba_store.h do so. Ratchet step and text are one transaction of the
+ * file, so whenever the program ends, no key is used twice and no text is lost. Messages that
+ * somebody sent in the clear come as in any session, with is_encrypted false: the nodes may have
+ * written them.
  *
  * Only the calls of this header encrypt. While the keys are open, columba_send, _edit, _react and a
  * draft of columba_inbox_set are refused on their client (NOT_ALLOWED) for their user, wherever the

@@ -51,6 +51,7 @@ static struct slice partition_make(struct device *device, const char *sender)
 static void deletion_done(struct device *device, const struct answer *answer)
 {
     (void)answer;
+    (void)file_texts_forget(device, device_task(device)); /* else they go with their age */
     task_finish(device);
 }
 

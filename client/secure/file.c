@@ -20,7 +20,7 @@
 #define SUITE MLS_SUITE_X25519_CHACHA20POLY1305_SHA256_ED25519
 /* "cmls" */
 #define APPLICATION_ID "1668115571"
-#define FORMAT 11
+#define FORMAT 12
 #define TEXT_OF(number) #number
 #define TEXT(number) TEXT_OF(number)
 /* Of a hash: by which a sealed text is known. */
@@ -57,10 +57,11 @@ static const char schema[] =
     "CREATE TABLE welcomed (epoch BLOB PRIMARY KEY) WITHOUT ROWID;"
     /* Of a message there are several: what was sent, edits, reactions. `seal` says which; `sender`
      * is the key of the device that wrote it, NULL: this one. `state`: 0 kept, 1 given to the
-     * application, 2 confirmed by it: then the body is gone. `kind`: TEXT_MESSAGE … */
+     * application, 2 confirmed by it: then the body is gone. `kind`: TEXT_MESSAGE …
+     * `over_s`: when its time is over; 0: never. */
     "CREATE TABLE texts (conversation BLOB NOT NULL, message BLOB NOT NULL, seal BLOB NOT NULL,"
     " body BLOB NOT NULL, sender BLOB, state INTEGER NOT NULL DEFAULT 0,"
-    " kind INTEGER NOT NULL, retention_s INTEGER NOT NULL,"
+    " kind INTEGER NOT NULL, retention_s INTEGER NOT NULL, over_s INTEGER NOT NULL,"
     " PRIMARY KEY (conversation, message, seal)) WITHOUT ROWID;"
     "CREATE INDEX texts_given ON texts (state) WHERE state = 1;"
     /* roster: as it was seen last; problem: with what the nodes showed since, NULL: none. */
@@ -172,6 +173,12 @@ static void texts_begin(struct device *device)
     }
     texts_again(device);
     database_do(&device->database, "DELETE FROM texts WHERE message < ?1", VALUES(of_id(&oldest)));
+    database_do(
+        &device->database,
+        "UPDATE texts SET state = 2, body = x'' WHERE state != 2"
+        " AND EXISTS (SELECT 1 FROM texts AS sent WHERE sent.conversation = texts.conversation"
+        " AND sent.message = texts.message AND sent.over_s BETWEEN 1 AND ?1 - 1)",
+        VALUES(of_number(device->environment.now_s(NULL))));
     database_do(&device->database, "DELETE FROM awaited WHERE message < ?1",
                 VALUES(of_id(&oldest)));
 }
@@ -305,15 +312,18 @@ static struct value seal_of(struct slice sealed, uint8_t *out)
 static void text_keep(struct device *device, const struct task *task, struct slice sealed,
                       struct slice body, struct slice sender, uint32_t retention_s)
 {
+    const struct message_history_row row = {
+        .message = id_in(&task->message), .content = body, .lifetime_s = retention_s};
     uint8_t seal[SEAL_BYTES];
     database_do(&device->database,
                 "INSERT INTO texts (conversation, message, seal, body, sender, state, kind,"
-                " retention_s) VALUES (?1, ?2, ?3, ?4, ?5, length(?5) > 0, ?6, ?7)"
+                " retention_s, over_s) VALUES (?1, ?2, ?3, ?4, ?5, length(?5) > 0, ?6, ?7, ?8)"
                 " ON CONFLICT DO NOTHING",
                 VALUES(of_id(&device->conversation),
                        of_bytes(slice_of(task->message.bytes, ID_BYTES)), seal_of(sealed, seal),
                        of_bytes(body), of_bytes(sender), of_number(task->kind),
-                       of_number(retention_s)));
+                       of_number(retention_s),
+                       of_number(task->kind == TEXT_MESSAGE ? call_expiry(&row) / 1000 : 0)));
 }
 
 /* A last resort stays. */
@@ -675,6 +685,16 @@ enum columba_error file_texts_given(struct device *device)
     database_begin(&device->database, DATABASE_WRITE);
     database_do(&device->database, "UPDATE texts SET state = 2, body = x'' WHERE state = 1",
                 NO_VALUES);
+    return database_end(&device->database);
+}
+
+enum columba_error file_texts_forget(struct device *device, const struct task *task)
+{
+    database_begin(&device->database, DATABASE_WRITE);
+    database_do(
+        &device->database,
+        "UPDATE texts SET state = 2, body = x'' WHERE conversation = ?1 AND message = ?2",
+        VALUES(of_id(&device->conversation), of_bytes(slice_of(task->message.bytes, ID_BYTES))));
     return database_end(&device->database);
 }
 

@@ -42,6 +42,8 @@ bool file_has_read(struct device *device, const struct task *task);
 enum columba_error file_texts_given(struct device *device);
 /* … are not, and come again. */
 enum columba_error file_texts_again(struct device *device);
+/* Those of the task's message are nobody's any more. */
+enum columba_error file_texts_forget(struct device *device, const struct task *task);
 /* What was read is on the disk. */
 enum columba_error file_make_sure(struct device *device);
 /* Of our key packages the one that a welcome is for; NULL: for none. The caller's. */

@@ -255,13 +255,21 @@ static void event_next(struct columba_secure *secure)
     session_opened(&secure->opener);
 }
 
+/* What was handed out will not come again. */
+static void page_confirmed(struct session_opener *opener)
+{
+    struct columba_secure *secure = container_of(opener, struct columba_secure, opener);
+    if (secure->has_given && file_texts_given(secure->device) == COLUMBA_OK) {
+        secure->has_given = secure->has_read = false;
+    }
+}
+
 /* That this page has come shows that the one before was confirmed, if it was handed out. Else its
  * texts are nobody's yet, and need not be among those that come now. */
 static void page_begin(struct columba_secure *secure)
 {
-    if (secure->has_given && file_texts_given(secure->device) == COLUMBA_OK) {
-        secure->has_given = false;
-    } else if (!secure->has_given && secure->has_read) {
+    page_confirmed(&secure->opener);
+    if (!secure->has_given && secure->has_read) {
         (void)file_texts_again(secure->device);
     }
     secure->pages++;
@@ -284,7 +292,9 @@ static void page_open(struct session_opener *opener)
 static void page_taken(struct session_opener *opener)
 {
     struct columba_secure *secure = container_of(opener, struct columba_secure, opener);
-    if (!secure->has_store) {
+    if (secure->has_store) {
+        page_confirmed(opener); /* by its file, which has the texts and the cursor */
+    } else {
         known_notices_taken(secure->device);
     }
 }
@@ -487,6 +497,7 @@ struct columba_secure *columba_secure_open(struct columba_client *client,
     device_speak_as(secure->device, client->identity);
     secure->opener.open = page_open;
     secure->opener.taken = page_taken;
+    secure->opener.closed = page_confirmed;
     session_open_by(secure->session, &secure->opener);
     secure->guard.encrypts = guard_encrypts;
     list_init(&secure->guard.link);

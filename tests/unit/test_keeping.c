@@ -469,6 +469,54 @@ static void noise_under_its_id_makes_no_message_a_sent_one(void **state)
     assert_int_equal(columba_list_message(alice.garden, 1)->state, COLUMBA_MESSAGE_FAILED);
 }
 
+/* ---- texts beside the keys ---- */
+
+static bool only_news_are_told(struct fake_node *whose, const struct message *request,
+                               struct message *answer)
+{
+    const bool is_answered = group_answer(whose, request, answer);
+    if (request->type == MESSAGE_SYNC && !request->sync.is_last &&
+        answer->sync_events.event_count == 0) {
+        *answer = (struct message){.type = MESSAGE_STATUS, .status = {.error = ERR_NOT_ALLOWED}};
+    }
+    return is_answered;
+}
+
+/* As a thief of her keys would, with the nodes' help. */
+static const char *text_from_the_keys(void)
+{
+    alice_loses_her_store();
+    person_close(&alice);
+    pthread_mutex_lock(&node->lock);
+    memset(group_devices, 0, sizeof(group_devices));
+    node->script = group_answer;
+    pthread_mutex_unlock(&node->lock);
+    alice = person_of("alice");
+    store_open(&alice);
+    return first_message_shown()->body;
+}
+
+static void a_text_leaves_the_keys_when_it_is_in_the_store(void **state)
+{
+    (void)state;
+    bob_says("heron");
+    node->script = only_news_are_told;
+    alice_sees("heron|");
+    assert_string_equal(text_from_the_keys(), "");
+}
+
+static void a_text_leaves_the_keys_when_a_session_is_closed(void **state)
+{
+    (void)state;
+    alice_loses_her_store();
+    person_close(&alice);
+    alice = person_of("alice");
+    bob_says("heron");
+    ENDS(columba_session_next(columba_secure_session(alice.secure), NULL), OK);
+    ENDS(columba_session_close(columba_secure_session(alice.secure), NULL), OK);
+    assert_string_equal(text_from_the_keys(), "");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -486,6 +534,8 @@ int main(void)
         TEST(a_text_that_was_opened_and_never_given_is_missed),
         TEST(a_message_that_comes_back_to_its_sender_is_named),
         TEST(noise_under_its_id_makes_no_message_a_sent_one),
+        TEST(a_text_leaves_the_keys_when_it_is_in_the_store),
+        TEST(a_text_leaves_the_keys_when_a_session_is_closed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

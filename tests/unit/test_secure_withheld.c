@@ -162,6 +162,34 @@ static void a_newcomer_does_not_miss_what_an_old_id_names(void **state)
     assert_int_equal(missed_later(carl), 0);
 }
 
+static bool has_own_text(struct device *device, size_t number)
+{
+    const struct id garden = id_of_name(ID_CONVERSATION, slice_of_text("garden"));
+    const struct id id = id_in(&sents[number].id);
+    return file_own_text(device, &garden, &id, sents[number].kind,
+                         slice_of(sents[number].body, sents[number].size), &device->arena, NULL)
+               .size > 0;
+}
+
+static void what_is_deleted_or_over_leaves_the_senders_file(void **state)
+{
+    (void)state;
+    const size_t kept = say(ann, "kept"), deleted = say(ann, "deleted");
+    deed(ann, message_delete, deleted);
+    assert_false(has_own_text(ann, deleted));
+    struct doing brief = say_begin(ann, "brief");
+    brief.task.message = columba_message_id_make((uint64_t)time(NULL) * 1000 - 5000, 1, "ann");
+    retention_s = 1;
+    doing_begin(ann, &brief, message_send);
+    doing_end(ann, &brief);
+    const size_t edit = amend(ann, TEXT_EDIT, sent_count - 1, "briefer");
+    device_close(ann);
+    ann = device_of("ann", "phone");
+    assert_false(has_own_text(ann, edit - 1));
+    assert_false(has_own_text(ann, edit));
+    assert_true(has_own_text(ann, kept));
+}
+
 int test_secure_withheld(void)
 {
     const struct CMUnitTest tests[] = {
@@ -172,6 +200,7 @@ int test_secure_withheld(void)
         TEST(what_was_sent_while_a_device_was_out_is_not_missed),
         TEST(what_has_had_its_time_is_not_missed),
         TEST(a_newcomer_does_not_miss_what_an_old_id_names),
+        TEST(what_is_deleted_or_over_leaves_the_senders_file),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
