@@ -270,6 +270,15 @@ bool call_message_fill(struct columba_future *future, const struct id *conversat
            edit_fill(future, conversation, row, &content, out);
 }
 
+void call_message_vouch(struct columba_message *message, bool is_signed)
+{
+    message->is_encrypted = is_signed;
+    for (size_t i = 0; i < message->reaction_count; i++) {
+        ((struct columba_reaction *)message->reactions)[i].is_encrypted =
+            is_signed; /* marks_fill */
+    }
+}
+
 bool call_history_fill(struct columba_future *future, const struct message_history_read *read,
                        const struct message_history *answer, struct columba_history_page *out_page)
 {

@@ -406,6 +406,9 @@ bool call_message_fill(struct columba_future *future, const struct id *conversat
 
 /* When the message's time is over, in Unix ms; 0: never. */
 uint64_t call_expiry(const struct message_history_row *row);
+/* Of a filled message and its reactions, where there are a device's keys: is_encrypted says that a
+ * device has signed, which the application's key does not show. */
+void call_message_vouch(struct columba_message *message, bool is_signed);
 
 /* An answer as callers see it. False: no memory; the future has failed. */
 bool call_history_fill(struct columba_future *future, const struct message_history_read *read,

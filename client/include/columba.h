@@ -744,7 +744,8 @@ struct columba_message {
     uint64_t epoch;
     uint8_t type;
     /* It was stored sealed. With a key set, false means that whoever runs the nodes could read it
-     * and could have written it. */
+     * and could have written it. In a device's session and store (columba_secure.h) it is false
+     * also for what has only the application's key. */
     bool is_encrypted;
     /* OK; WRONG_KEY: sealed, and no key is set, or with another key, or it was altered
      * (problem_text says which): body is empty then. MALFORMED: a stored message that does not

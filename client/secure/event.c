@@ -105,6 +105,7 @@ bool event_sealed(struct columba_future *page, struct columba_session_event *eve
                   struct sealed *out_sealed)
 {
     struct message_history_row row;
+    call_message_vouch(&event->message, false);
     if (event->type == COLUMBA_SESSION_HIDDEN) {
         *out_sealed = (struct sealed){.read = hiding_read, .from = ""};
         return true;

@@ -169,6 +169,7 @@ struct columba_store {
     struct database database;
     int lock;
     bool is_read_only;
+    bool is_secure; /* the file is of a device with keys, also where it is only read */
     bool is_searchable;
     bool leaves_plain;
     char *path;

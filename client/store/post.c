@@ -77,7 +77,8 @@ static struct id id_to_open(const struct columba_store *store, const struct post
 }
 
 /* What is encrypted for devices has a text if this one has read it. */
-static void sealed_show(const struct post *post, struct columba_message *message)
+static void sealed_show(const struct columba_store *store, const struct post *post,
+                        struct columba_message *message)
 {
     if (message->type == COLUMBA_TYPE_SECURE && message->problem == COLUMBA_ERROR_OK) {
         message->body = "";
@@ -85,11 +86,8 @@ static void sealed_show(const struct post *post, struct columba_message *message
         message->problem = COLUMBA_ERROR_WRONG_KEY;
         message->problem_text =
             "encrypted: it is older than this device's store, or this device has no key for it";
-    } else if (post->is_sealed) {
-        message->is_encrypted = true;
-        for (size_t i = 0; i < message->reaction_count; i++) {
-            ((struct columba_reaction *)message->reactions)[i].is_encrypted = true; /* ours */
-        }
+    } else if (store->is_secure) {
+        call_message_vouch(message, post->is_sealed);
     }
 }
 
@@ -108,7 +106,7 @@ bool post_open(struct columba_store *store, struct columba_future *page, const s
         !call_message_fill(page, &post->conversation, &row, &out->message)) {
         return false;
     }
-    sealed_show(post, &out->message);
+    sealed_show(store, post, &out->message);
     if (post_is_waiting(&post->id)) {
         out->message.id = (struct columba_id){{0}};
     }

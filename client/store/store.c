@@ -78,6 +78,7 @@ static bool database_ready(struct columba_store *store, const struct columba_sto
         if (schema_open(&store->database, store->is_read_only, &owner) && !store->is_read_only) {
             database_bind(&store->database, library_cluster_key(store->client));
         }
+        store->is_secure = owner.is_secure;
         database_end(&store->database);
     }
     store->is_searchable = owner.is_searchable;

@@ -221,6 +221,31 @@ static void the_nodes_do_not_rewrite_what_waits(void **state)
     assert_string_equal(columba_list_message(alice.garden, 0)->message.body, "pay ann");
 }
 
+static int begin_with_key(void **state)
+{
+    application_key = key_one;
+    const int result = begin_both(state);
+    application_key = NULL;
+    return result;
+}
+
+/* Whoever has that key writes under any name. */
+static void the_applications_key_does_not_pass_for_a_devices(void **state)
+{
+    (void)state;
+    struct columba_client *eve = patient_client(key_one);
+    const struct columba_message_send send = {
+        .from = "bob", .to = "garden", .body = "pay eve", .body_bytes = 7};
+    ENDS(columba_send(eve, &send, NULL), OK);
+    columba_client_destroy(eve);
+    const struct columba_message *stored = first_message_shown(),
+                                 *heard = &bobs_next_event()->message;
+    assert_string_equal(stored->body, "pay eve");
+    assert_string_equal(heard->body, "pay eve");
+    assert_false(stored->is_encrypted);
+    assert_false(heard->is_encrypted);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -234,6 +259,8 @@ int main(void)
         TEST(the_nodes_do_not_say_who_has_edited_nor_that_nobody_has),
         TEST(a_text_of_our_own_does_not_vouch_for_a_deletion),
         TEST_LEAVING_PLAIN(the_nodes_do_not_rewrite_what_waits),
+        cmocka_unit_test_setup_teardown(the_applications_key_does_not_pass_for_a_devices,
+                                        begin_with_key, end_both),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
