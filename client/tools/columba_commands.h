@@ -47,7 +47,8 @@
       "FILE,\n"                                                                                        \
       "which listen --secure prints; save: the file of a message, by its URL there; edit, "            \
       "react,\n"                                                                                       \
-      "delete: as the commands of these names; talk: send the lines of standard input, and "           \
+      "delete [--for-me]: as the commands of these names; talk: send the lines of standard "           \
+      "input, and "                                                                                    \
       "print\n"                                                                                        \
       "what comes; add, remove: who can read. devices: those of USER, or OTHER, as they have\n"        \
       "signed; verify: the digits that USER and OTHER compare, or (with DIGITS) that they are "        \
@@ -62,8 +63,9 @@
       "put TEXT in the place of a message's text, which USER sent; prints the change's id.\n"          \
       "--change repeats an edit whose outcome is not known")                                           \
     X("delete", delete_command,                                                                        \
-      "--from USER --to CONVERSATION --message ID [--for-me] [--change ID]",                           \
-      "delete a message for everyone, for good; with --for-me for USER alone")                         \
+      "--from USER --to CONVERSATION --message ID [--for-me] [--unsigned] [--change ID]",              \
+      "delete a message for everyone, for good; with --for-me for USER alone. An encrypted one\n"      \
+      "leaves devices by secure delete only, and is refused here without --unsigned")                  \
     X("react", react_command, "--from USER --to CONVERSATION --message ID [--change ID] REACTION",     \
       "react to a message, in the place of an earlier reaction; an empty REACTION takes it\n"          \
       "back")                                                                                          \

@@ -2,7 +2,8 @@
  * edit --from USER --to CONVERSATION --message ID [--change ID] TEXT:
  * {"change", "conversation", "from", "message"}
  *
- * delete --from USER --to CONVERSATION --message ID [--change ID] [--for-me]: the same
+ * delete --from USER --to CONVERSATION --message ID [--change ID] [--for-me] [--unsigned]: the
+ *     same
  * pin --from USER --to CONVERSATION --message ID [--change ID] [--remove]: the same
  * column set|remove --from USER --to CONVERSATION --message ID [--change ID] NAME [VALUE]: the same
  * react --from USER --to CONVERSATION --message ID [--change ID] REACTION: the same
@@ -21,6 +22,7 @@ struct edit_options {
     struct columba_id message_id;
     struct columba_id change_id;
     int for_me;
+    int is_unsigned;
     int remove;
 };
 
@@ -130,6 +132,26 @@ static struct columba_future *ask_react(struct tool *tool, const struct edit_opt
     return columba_react(tool->client, &react, NULL);
 }
 
+/* Where the nodes do not say, the deletion will tell why. */
+static bool is_for_devices(struct tool *tool, const struct edit_options *options)
+{
+    const struct columba_history_read read = {.conversation = options->to,
+                                              .reader = options->from,
+                                              .around = &options->message_id,
+                                              .limit = 2};
+    struct columba_future *future = columba_history(tool->client, &read, NULL);
+    columba_future_wait(future);
+    const struct columba_history_page *page = columba_future_history(future);
+    bool is = false;
+    for (size_t i = 0; page != NULL && i < page->count; i++) {
+        const struct columba_message *message = &page->messages[i];
+        is = is || (message->type == COLUMBA_TYPE_SECURE &&
+                    memcmp(&message->id, &options->message_id, sizeof(message->id)) == 0);
+    }
+    columba_future_destroy(future);
+    return is;
+}
+
 static enum tool_exit change(struct tool *tool, struct edit_options *options, ask_change *ask)
 {
     enum tool_exit result;
@@ -143,6 +165,15 @@ static enum tool_exit change(struct tool *tool, struct edit_options *options, as
     }
     if (!tool_connect(tool, &result)) {
         return result;
+    }
+    /* Before it is done: the nodes tell of a deletion once, so signing it later reaches nobody. */
+    if (ask == ask_delete && !options->is_unsigned && is_for_devices(tool, options)) {
+        tool_say(tool,
+                 "the message is encrypted, and devices keep it unless one signs its deletion: "
+                 "columba secure delete USER CONVERSATION ID%s does. "
+                 "With --unsigned only the nodes delete it, and devices count that as a forgery",
+                 options->for_me ? " --for-me" : "");
+        return TOOL_FAILED;
     }
     return change_end(tool, options,
                       ask(tool, options, options->change ? &options->change_id : NULL));
@@ -162,14 +193,23 @@ static const char *column_problem(const struct tool *tool)
     return "what is to be done: set, or remove?";
 }
 
-/* The option that only this change has. */
-static struct poptOption option_of(ask_change *ask, struct edit_options *options)
+/* The options that only this change has. */
+static struct poptOption option_of(ask_change *ask, struct edit_options *options, unsigned number)
 {
+    if (ask == ask_delete && number == 1) {
+        return (struct poptOption){"unsigned",
+                                   0,
+                                   POPT_ARG_NONE,
+                                   &options->is_unsigned,
+                                   0,
+                                   "also an encrypted message, which devices keep",
+                                   NULL};
+    }
     if (ask == ask_delete) {
         return (struct poptOption){"for-me",         0,   POPT_ARG_NONE, &options->for_me, 0,
                                    "for USER alone", NULL};
     }
-    if (ask == ask_pin) {
+    if (ask == ask_pin && number == 0) {
         return (struct poptOption){"remove",       0,   POPT_ARG_NONE, &options->remove, 0,
                                    "take it down", NULL};
     }
@@ -186,7 +226,8 @@ static enum tool_exit parse_and_change(struct tool *tool, int argc, const char *
         {"to", 0, POPT_ARG_STRING, &options.to, 0, "the conversation", "CONVERSATION"},
         {"message", 0, POPT_ARG_STRING, &options.message, 0, "the message", "ID"},
         {"change", 0, POPT_ARG_STRING, &options.change, 0, "the id of an earlier attempt", "ID"},
-        option_of(ask, &options),
+        option_of(ask, &options, 0),
+        option_of(ask, &options, 1),
         POPT_TABLEEND,
     };
     enum tool_exit result;

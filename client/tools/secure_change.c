@@ -1,6 +1,7 @@
 /*
  * secure edit USER CONVERSATION ID TEXT: {"change", "conversation", "from", "message"}
- * secure react USER CONVERSATION ID REACTION, secure delete USER CONVERSATION ID: the same
+ * secure react USER CONVERSATION ID REACTION: the same
+ * secure delete USER CONVERSATION ID [--for-me]: the same
  */
 #include <stdio.h>
 #include <string.h>
@@ -47,9 +48,10 @@ bool secure_react_run(struct tool *tool, struct columba_secure *secure)
            change_end(tool, columba_secure_react(secure, &react, NULL));
 }
 
-bool secure_delete_run(struct tool *tool, struct columba_secure *secure)
+bool secure_delete_run(struct tool *tool, struct columba_secure *secure, bool only_for_me)
 {
-    struct columba_message_delete deletion = {.conversation = tool->arguments[2]};
+    struct columba_message_delete deletion = {.conversation = tool->arguments[2],
+                                              .only_for_me = only_for_me};
     return message_given(tool, &deletion.message) &&
            change_end(tool, columba_secure_delete(secure, &deletion, NULL));
 }

@@ -122,6 +122,7 @@ struct secure_options {
     char *reply_to;
     char *attach;
     char *type;
+    int for_me;
     struct file_place place;
     struct columba_envelope envelope; /* of what is sent */
 };
@@ -187,6 +188,12 @@ static bool save_run(struct tool *tool, struct columba_secure *secure,
     return secure_save(tool, secure, &options->place);
 }
 
+static bool delete_run(struct tool *tool, struct columba_secure *secure,
+                       const struct secure_options *options)
+{
+    return secure_delete_run(tool, secure, options->for_me != 0);
+}
+
 static bool members_run(struct tool *tool, struct columba_secure *secure)
 {
     bool is_removal = strcmp(tool->arguments[0], "remove") == 0;
@@ -221,7 +228,7 @@ static const struct action {
     {"save", 3, 4, NULL, save_run},
     {"edit", 5, 5, secure_edit_run, NULL},
     {"react", 5, 5, secure_react_run, NULL},
-    {"delete", 4, 4, secure_delete_run, NULL},
+    {"delete", 4, 4, NULL, delete_run},
     {"talk", 3, 3, talk_run, NULL},
     {"add", 4, SIZE_MAX, members_run, NULL},
     {"remove", 4, SIZE_MAX, members_run, NULL},
@@ -257,6 +264,9 @@ static enum tool_exit action_run(struct tool *tool, struct secure_options *optio
     if ((options->reply_to || options->attach) && action->run_so != send_run) {
         return tool_wrong(tool, "--reply-to and --attach go with send");
     }
+    if (options->for_me && action->run_so != delete_run) {
+        return tool_wrong(tool, "--for-me goes with delete");
+    }
     if (options->reply_to &&
         !command_message_id(tool, "--reply-to", options->reply_to, &options->envelope.reply_to)) {
         return TOOL_USAGE;
@@ -291,6 +301,8 @@ enum tool_exit secure_command(struct tool *tool, int argc, const char **argv)
         {"attach", 0, POPT_ARG_STRING, &options.attach, 0, "of send: a file that goes with it",
          "FILE"},
         {"type", 0, POPT_ARG_STRING, &options.type, 0, "the file's: image/jpeg", "TYPE"},
+        {"for-me", 0, POPT_ARG_NONE, &options.for_me, 0, "of delete: on the devices of USER alone",
+         NULL},
         {"directory", 0, POPT_ARG_STRING, &options.place.directory, 0,
          "where encrypted files are, if not on the nodes", "DIRECTORY"},
         STORE_KEY_OPTION(tool),
