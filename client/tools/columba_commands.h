@@ -47,9 +47,8 @@
       "FILE,\n"                                                                                        \
       "which listen --secure prints; save: the file of a message, by its URL there; edit, "            \
       "react,\n"                                                                                       \
-      "delete [--for-me]: as the commands of these names; talk: send the lines of standard "           \
-      "input, and "                                                                                    \
-      "print\n"                                                                                        \
+      "delete [--for-me]: as the commands of these names; talk: send the lines of standard\n"          \
+      "input, and print "                                                                              \
       "what comes; add, remove: who can read. devices: those of USER, or OTHER, as they have\n"        \
       "signed; verify: the digits that USER and OTHER compare, or (with DIGITS) that they are "        \
       "the\n"                                                                                          \
