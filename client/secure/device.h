@@ -45,6 +45,7 @@
  *   refusal.c    in the same file: how much was refused
  *   withheld.c   in the same file: messages that were sent, and have not come
  *   file.c       the device's file: identity, groups, texts
+ *   upload.c     in the same file: files on their way
  *   device.c     open and close
  *   rollback.c   whether the file is an old copy
  *   people.c     users' rosters: looking at others', changing our user's
@@ -64,6 +65,7 @@
  *   event.c      a session's event: what is sealed in it, and the event opened
  *   question.c   questions as calls of a client
  *   secure.c     all of it on a client: columba_secure.h
+ *   store_session.c   for a store: the session that it reads
  *   notice.c     for a store: what its application has to be told
  *   own_text.c   for a store: what the device sent before there was one
  *   handover.c   a secret for another device of the user

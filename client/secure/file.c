@@ -11,7 +11,6 @@
 #include <unistd.h>
 
 #include "client/library.h"
-#include "client/secure/attachment.h"
 #include "client/secure/device.h"
 #include "client/secure/file.h"
 #include "client/secure/trail.h"
@@ -708,43 +707,6 @@ enum columba_error file_texts_again(struct device *device)
 enum columba_error file_make_sure(struct device *device)
 {
     return database_make_sure(&device->database);
-}
-
-/* ---- files ---- */
-
-enum columba_error file_upload(struct device *device, struct attachment *attachment,
-                               const char *place, bool *out_is_new)
-{
-    struct database *database = &device->database;
-    const struct value hash =
-        of_bytes(slice_of(attachment->about.hash, sizeof(attachment->about.hash)));
-    const struct value where = of_text(place == NULL ? "" : place);
-    const struct slice key = slice_of(attachment->key, sizeof(attachment->key));
-    database_begin(database, DATABASE_MAKE_SURE);
-    sqlite3_stmt *statement =
-        database_ask(database, "SELECT id, key FROM uploads WHERE hash = ?1 AND place = ?2",
-                     VALUES(hash, where));
-    *out_is_new = !database_row(database, statement) || column_bytes(statement, 1).size != key.size;
-    if (*out_is_new) {
-        randombytes_buf(attachment->id.bytes, ID_BYTES);
-        randombytes_buf(attachment->key, key.size);
-    } else {
-        attachment->id = column_id(statement, 0);
-        memcpy(attachment->key, column_bytes(statement, 1).data, key.size);
-    }
-    database_enough(statement);
-    if (*out_is_new) {
-        database_do(database, "INSERT INTO uploads (id, hash, place, key) VALUES (?1, ?2, ?3, ?4)",
-                    VALUES(of_id(&attachment->id), hash, where, of_bytes(key)));
-    }
-    return database_end(database);
-}
-
-enum columba_error file_upload_done(struct device *device, const struct id *id)
-{
-    database_begin(&device->database, DATABASE_WRITE);
-    database_do(&device->database, "DELETE FROM uploads WHERE id = ?1", VALUES(of_id(id)));
-    return database_end(&device->database);
 }
 
 /* ---- key packages ---- */

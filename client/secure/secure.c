@@ -344,48 +344,6 @@ struct columba_future *secure_open_content(struct columba_secure *secure,
     return call_end(future);
 }
 
-/* ---- for a store ---- */
-
-bool secure_is_of(const struct columba_secure *secure, const struct columba_client *client,
-                  const char *user, const char *device)
-{
-    return secure->client == client && user != NULL && device != NULL &&
-           strcmp(secure->device->user, user) == 0 && strcmp(secure->device->name, device) == 0;
-}
-
-bool secure_is_sealed(const struct columba_secure *secure)
-{
-    return secure->device->database.is_sealed;
-}
-
-bool secure_has_group(const struct columba_secure *secure, const struct id *conversation)
-{
-    return file_group_number(secure->device, conversation) != 0;
-}
-
-struct columba_session *secure_session_begin(struct columba_secure *secure, struct slice cursor,
-                                             struct columba_error_info *out_error)
-{
-    const struct columba_session_new open = {.user = secure->device->user,
-                                             .device = secure->device->name,
-                                             .cursor = cursor.data,
-                                             .cursor_bytes = cursor.size};
-    struct columba_session *session = columba_session_open(secure->client, &open, out_error);
-    if (session != NULL && file_texts_again(secure->device) != COLUMBA_OK) {
-        error_fill(out_error, secure->device->database.error, "%s", secure->device->database.text);
-        columba_session_destroy(session);
-        session = NULL;
-    }
-    if (session != NULL) {
-        columba_session_destroy(secure->session);
-        secure->session = session;
-        secure->has_given = false;
-        secure->has_store = true;
-        session_open_by(session, &secure->opener);
-    }
-    return session;
-}
-
 struct columba_session *columba_secure_session(struct columba_secure *secure)
 {
     return secure == NULL ? NULL : secure->session;
@@ -436,7 +394,7 @@ static bool guard_encrypts(struct text_guard *guard, struct slice user,
 {
     const struct columba_secure *secure = container_of(guard, struct columba_secure, guard);
     return slice_equal(user, slice_of_text(secure->device->user)) &&
-           secure_has_group(secure, conversation);
+           file_group_number(secure->device, conversation) != 0;
 }
 
 /* NULL, and why. */
