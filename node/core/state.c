@@ -19,6 +19,7 @@ static bool core_parts_init(struct core *core, const struct topology *topology)
     sessions_init(&core->sessions, config->sessions_max);
     int failed = 0;
     failed |= cluster_view_init(&core->cluster, memory, topology, config->handles, config->self);
+    core->cluster.has_let_go = !config->is_unsettled;
     failed |= interest_init(&core->interest, memory, core->cluster.peer_count, FOLLOW_READ_MS);
     failed |= op_table_init(&core->ops, memory, config);
     failed |= recent_init(&core->recent, memory, config->recent_messages, config->seed,

@@ -417,6 +417,7 @@ static void player_start(struct race_world *world, uint16_t node)
     config.start_count = ++player->life;
     config.log_incarnation = 1000u + node;
     config.seed = node;
+    config.is_unsettled = world->topology->is_moving;
     config.is_rebuilding = world->options.are_rebuilding[node];
     config.repair_bytes_per_s = world->options.compares_nothing ? 0 : config.repair_bytes_per_s;
     config.fanout_members_max = world->options.fanout_members_max;

@@ -128,7 +128,7 @@ static void club_make(struct race_world *world)
     race_settle(world);
 }
 
-static void message_send(struct race_world *world, uint16_t node)
+static void message_ask(struct race_world *world, uint16_t node)
 {
     uint8_t buffer[128];
     const struct id sender = id_of_name(ID_USER, slice_of_text("u0"));
@@ -143,6 +143,11 @@ static void message_send(struct race_world *world, uint16_t node)
                  .message = message_id_make(race_unix_ms(world), 1, &sender),
                  .content = slice_of(buffer, content_size(&content))}};
     race_ask(world, node, 2, &message);
+}
+
+static void message_send(struct race_world *world, uint16_t node)
+{
+    message_ask(world, node);
     race_settle(world);
 }
 
@@ -239,11 +244,10 @@ static bool row_visit(void *context, struct slice key, struct slice value)
     return true;
 }
 
-static uint32_t rows_between(struct race_world *world, enum engine_space space, struct slice begin,
-                             struct slice end)
+static uint32_t rows_of(struct engine *engine, enum engine_space space, struct slice begin,
+                        struct slice end)
 {
     uint32_t count = 0;
-    struct engine *engine = race_engine(world, LEAVER);
     const struct engine_scan scan = {.space = space,
                                      .tier = TIER_ALL,
                                      .begin = begin,
@@ -252,6 +256,58 @@ static uint32_t rows_between(struct race_world *world, enum engine_space space, 
                                      .context = &count};
     assert_int_equal(engine->table->scan(engine, &scan), COLUMBA_OK);
     return count;
+}
+
+static uint32_t rows_between(struct race_world *world, enum engine_space space, struct slice begin,
+                             struct slice end)
+{
+    return rows_of(race_engine(world, LEAVER), space, begin, end);
+}
+
+static void seconds_pass(struct race_world *world, unsigned seconds)
+{
+    for (unsigned passed = 0; passed < 4 * seconds; passed++) {
+        race_wait(world, 250);
+        race_settle(world);
+    }
+}
+
+/* The others cannot be reached for longer than the clearing waits for its outbox. */
+static void what_is_told_after_the_clearing_brings_no_row_back(void **state)
+{
+    (void)state;
+    struct arena arena;
+    struct core_counters counters;
+    arena_init(&arena, memory_system(), 1u << 20);
+    const struct id garden = id_of_name(ID_CONVERSATION, slice_of_text("garden"));
+    const uint64_t token = token_of_partition(PARTITION_CONVERSATION, &garden);
+    const struct key_bytes begin = tokens_begin_key(token), end = tokens_end_key(token);
+    struct race_world *world = world_make();
+    struct topology *after = ring_thinned(&arena);
+    const uint16_t *nodes = placement_replicas(after, token)->node;
+    const uint16_t former = nodes[2];
+    club_make(world);
+    message_ask(world, former);
+    for (uint16_t node = 0; node < RACE_NODES; node++) {
+        while (!race_commit(world, node)) {
+            race_deliver(world, 0);
+        }
+    }
+    race_ring_set(world, after);
+    race_gossip(world, former, nodes[0], false);
+    core_settle(race_core(world, former));
+    seconds_pass(world, 32);
+    assert_true(core_has_settled(race_core(world, former)));
+    race_counters(world, former, &counters);
+    assert_true(counters.outbox_entries > 0);
+    race_gossip(world, former, nodes[0], true);
+    seconds_pass(world, 130);
+    race_counters(world, former, &counters);
+    assert_int_equal(counters.outbox_entries, 0);
+    assert_int_equal(
+        rows_of(race_engine(world, former), SPACE_ROWS, key_slice(&begin), key_slice(&end)), 0);
+    race_world_destroy(world);
+    arena_clear(&arena);
 }
 
 static void settle(struct race_world *world)
@@ -327,6 +383,7 @@ int main(void)
         cmocka_unit_test(what_only_a_leaver_had_does_not_hold_it_up),
         cmocka_unit_test(who_leaves_gives_others_what_they_missed),
         cmocka_unit_test(what_only_a_former_replica_took_is_told_before_it_goes),
+        cmocka_unit_test(what_is_told_after_the_clearing_brings_no_row_back),
         cmocka_unit_test(no_row_comes_after_the_clearing),
         cmocka_unit_test(hints_for_who_has_left_go),
     };

@@ -48,6 +48,9 @@ struct cluster {
     uint16_t peer_count;             /* greater than every handle */
     uint16_t self;                   /* handle */
     uint32_t peers_with_done;
+    /* What it held until this version is being removed, or is gone (task/clean.h): it has nothing
+     * to do with those ranges any more, or a read's repair would bring rows back. */
+    bool has_let_go;
 };
 
 /* The topology must outlive it. `handles`: by position in the topology, each once and below

@@ -48,6 +48,9 @@ bool partition_is_here(const struct cluster *cluster, const struct partition *pa
 int partition_former_position(const struct cluster *cluster, const struct partition *partition)
 {
     const struct replica_set *replicas = partition->replicas;
+    if (cluster->has_let_go) {
+        return -1;
+    }
     for (unsigned i = replicas->count; i < replicas->count + replicas->former; i++) {
         if (cluster->handles[replicas->node[i]] == cluster->self) {
             return (int)i;

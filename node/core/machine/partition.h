@@ -44,7 +44,8 @@ static inline uint16_t partition_node(const struct cluster *cluster,
 int partition_position(const struct cluster *cluster, const struct partition *partition,
                        uint16_t node);
 bool partition_is_here(const struct cluster *cluster, const struct partition *partition);
-/* Where this node stands behind the replicas, because it was one until now; -1: it does not. */
+/* Where this node stands behind the replicas, because it was one until now; -1: it does not, or
+ * has let go of what it had. */
 int partition_former_position(const struct cluster *cluster, const struct partition *partition);
 /* It is a replica, or was until now: whoever does not know yet that it moved is answered. Not who
  * asks under a newer `version`, by which it comes back or its keyspace is made: what it brought

@@ -226,10 +226,11 @@ void clean_tick(struct core *core)
 {
     struct clean *clean = &core->clean;
     const struct cluster *cluster = &core->cluster;
-    if (waits_for_outbox(core)) {
+    if (!clean->is_begun || waits_for_outbox(core)) {
         return;
     }
-    while (clean->is_begun && !clean->is_done && !clean->is_running) {
+    core->cluster.has_let_go = true;
+    while (!clean->is_done && !clean->is_running) {
         const struct ring_range range = placement_range_at(cluster->topology, clean->token);
         bool is_at_rows = clean->are_folded && !is_at_hints(core);
         if (is_at_rows && placement_is_used(cluster->topology, clean->token) &&
