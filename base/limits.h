@@ -45,6 +45,9 @@
 #define PAGE_MAX_BYTES (768u * KIB)
 /* A register's value: as much as a message. */
 #define REGISTER_VALUE_MAX_BYTES BODY_MAX_BYTES
+/* That of the nodes' own register, which says who is in the ring: as many nodes as there may be,
+ * with 32 tokens each. A frame holds it as hex digits, or beside a list of the same nodes. */
+#define DOCUMENT_MAX_BYTES (384u * KIB)
 /*
  * Wide rows, an application's own: key, a column's name, an element of a set, a value (as much as a
  * message). A key is compared, sorted and kept in memory as a whole: a longer one is hashed by who
@@ -153,6 +156,10 @@ _Static_assert(FANOUT_MEMBERS_DEFAULT * 36u <= ROW_GROWTH_MAX_BYTES,
 _Static_assert((3u * UNREAD_IDS_MAX + MENTION_IDS_MAX) * 16u + DRAFT_MARK_MAX_BYTES + 1u * KIB <=
                    INBOX_ROW_MAX_BYTES,
                "three full sets of ids, mentions and a draft fit an inbox row");
+_Static_assert(DOCUMENT_MAX_BYTES + 4u * KIB <= INBOX_ROW_MAX_BYTES,
+               "a page has room for one row of that size beyond its limit");
+_Static_assert(5u * DOCUMENT_MAX_BYTES / 2u <= FRAME_PAYLOAD_MAX_BYTES,
+               "the ring fits a frame twice");
 _Static_assert(INBOX_ROW_MAX_BYTES <= ROW_MAX_BYTES, "ROW_MAX_BYTES is of any row");
 _Static_assert(ROW_MAX_BYTES + 4u * KIB <= PAGE_MAX_BYTES, "any one row fits a page");
 _Static_assert(5u * WIDE_ROW_MAX_BYTES + 1u * KIB <= ROW_MAX_BYTES,

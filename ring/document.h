@@ -29,8 +29,6 @@
             'r', 'i', 'n', 'g', 0, 0, ' ', 'd', 'o', 'c', 'u', 'm', 'e', 'n', 't', 0               \
         }                                                                                          \
     }
-/* What fits a register. */
-#define DOCUMENT_MAX_BYTES REGISTER_VALUE_MAX_BYTES
 
 /* False: it does not fit the writer. */
 bool document_encode(const struct topology_spec *spec, struct writer *writer);

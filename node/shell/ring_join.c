@@ -12,7 +12,6 @@
 
 #include "node/shell/cluster.h"
 #include "proto/codec.h"
-#include "ring/document.h"
 #include "trust/channel.h"
 
 /* For one answer: a change of the ring takes two commits on a quorum. */
@@ -236,23 +235,19 @@ static enum columba_error greet(struct talk *talk)
 
 static enum columba_error document_take(struct talk *talk, struct ring_record *out_record)
 {
-    uint8_t document[DOCUMENT_MAX_BYTES];
-    size_t size = 0;
     const struct slice text = talk->answer.admin_reply.json;
     json_t *json = talk->answer.type != MESSAGE_ADMIN_REPLY
                        ? NULL
                        : json_loadb((const char *)text.data, text.size, 0, NULL);
     const char *hex = json_string_value(json_object_get(json, "document"));
-    bool is_read = hex != NULL && sodium_hex2bin(document, sizeof document, hex, strlen(hex), NULL,
-                                                 &size, NULL) == 0;
+    bool is_read = ring_record_of_text(hex, out_record);
     uint64_t version = (uint64_t)json_integer_value(json_object_get(json, "version"));
     json_decref(json);
-    if (!is_read || size == 0) {
+    if (!is_read) {
         return fail(talk, ERR_BAD_ANSWER, "it does not say what the ring is");
     }
-    enum columba_error error = ring_record_make(slice_of(document, size), out_record);
     out_record->refuses = version; /* nobody has asked this node anything before */
-    return error;
+    return COLUMBA_OK;
 }
 
 /* What would move, as a sentence in talk->text. */

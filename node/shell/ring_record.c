@@ -50,17 +50,26 @@ json_t *ring_record_tell(uint64_t version, struct slice document)
                      document_text(document));
 }
 
+bool ring_record_of_text(const char *hex, struct ring_record *out_record)
+{
+    const size_t digits = hex == NULL ? 0 : strlen(hex);
+    uint8_t *bytes = digits == 0 || digits > 2 * DOCUMENT_MAX_BYTES ? NULL : malloc(digits / 2 + 1);
+    size_t size;
+    if (bytes == NULL || sodium_hex2bin(bytes, digits / 2, hex, digits, NULL, &size, NULL) != 0) {
+        free(bytes);
+        return false;
+    }
+    *out_record = (struct ring_record){.document = slice_of(bytes, size)};
+    return true;
+}
+
 bool ring_record_take(const json_t *file, struct ring_record *out_record)
 {
-    uint8_t bytes[DOCUMENT_MAX_BYTES];
-    size_t size;
     const json_t *ring = json_object_get(file, "ring");
     const char *text = json_string_value(json_object_get(ring, "document"));
     json_int_t refuses = json_integer_value(json_object_get(ring, "refuses"));
     json_int_t settled = json_integer_value(json_object_get(ring, "settled"));
-    if (text == NULL || refuses < 0 || settled < 0 ||
-        sodium_hex2bin(bytes, sizeof bytes, text, strlen(text), NULL, &size, NULL) != 0 ||
-        size == 0 || ring_record_make(slice_of(bytes, size), out_record) != COLUMBA_OK) {
+    if (refuses < 0 || settled < 0 || !ring_record_of_text(text, out_record)) {
         return false;
     }
     out_record->refuses = (uint64_t)refuses;

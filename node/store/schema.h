@@ -46,8 +46,8 @@
 /* An act: who did it, and the ids of whom it concerns. */
 #define ACT_MAX_BYTES (NAME_MAX_BYTES + 16u * WRITE_MAX_ROWS + 16u)
 
-/* A register's value, and the newest changes by their ids. */
-#define REGISTER_STATE_MAX_BYTES (REGISTER_VALUE_MAX_BYTES + 2u * KIB)
+/* The largest value of a register, and the newest changes by their ids. */
+#define REGISTER_STATE_MAX_BYTES (DOCUMENT_MAX_BYTES + 2u * KIB)
 
 /* How often somebody may come back to a conversation and still read what was sent when they were
  * there first. */

@@ -8,7 +8,7 @@
 #define FLAG_IS_SET 1u
 #define HEAD_BYTES (8u + 1u + 1u)
 
-_Static_assert(HEAD_BYTES + REGISTER_OPERATIONS_MAX * 8u + REGISTER_VALUE_MAX_BYTES <=
+_Static_assert(HEAD_BYTES + REGISTER_OPERATIONS_MAX * 8u + DOCUMENT_MAX_BYTES <=
                    REGISTER_STATE_MAX_BYTES,
                "the largest value fits its column");
 
@@ -31,7 +31,7 @@ bool register_state_read(struct slice bytes, struct register_state *out_state)
         }
         state.is_set = flags == FLAG_IS_SET;
         state.value = reader_bytes(&reader, reader_left(&reader));
-        if (reader.failed || state.value.size > REGISTER_VALUE_MAX_BYTES ||
+        if (reader.failed || state.value.size > DOCUMENT_MAX_BYTES ||
             (!state.is_set && state.value.size > 0)) {
             return false;
         }

@@ -10,17 +10,27 @@
 #include "node/core/request/table.h"
 #include "ring/document.h"
 
+static bool is_document(const struct id *id)
+{
+    static const struct id document = DOCUMENT_REGISTER;
+    return id_equal(id, &document);
+}
+
 /* Who is in the ring is no client's to say. */
 static bool is_for_nodes(const struct event *event, const struct id *id)
 {
-    static const struct id document = DOCUMENT_REGISTER;
-    return id_equal(id, &document) && event->request.connection != CONNECTION_OWN;
+    return is_document(id) && event->request.connection != CONNECTION_OWN;
+}
+
+static size_t value_max_bytes(const struct id *id)
+{
+    return is_document(id) ? DOCUMENT_MAX_BYTES : REGISTER_VALUE_MAX_BYTES;
 }
 
 static void wish_admitted(struct core *core, struct op *op)
 {
     const struct register_wish *wish = op->request;
-    COLUMBA_ASSERT(wish->change.value.size <= REGISTER_VALUE_MAX_BYTES);
+    COLUMBA_ASSERT(wish->change.value.size <= value_max_bytes(&wish->change.id));
     if (op->status.error != COLUMBA_OK) {
         op_finish(core, op);
         return;
@@ -54,7 +64,7 @@ void request_register_change(struct core *core, const struct event *event)
         request_reject(core, event, ERR_NOT_ALLOWED, "this register is the nodes' own");
         return;
     }
-    if (request->value.size > REGISTER_VALUE_MAX_BYTES) {
+    if (request->value.size > value_max_bytes(&request->id)) {
         request_reject(core, event, ERR_TOO_LARGE, "a register's value has at most 65,536 bytes");
         return;
     }
