@@ -1,5 +1,7 @@
 #include "ring/document.h"
 
+enum { FLAG_MOVES = 1, FLAG_GONE = 2, FLAG_GOES_ON = 4, FLAGS_ALL = 7 };
+
 /* ---- into bytes ---- */
 
 static void node_encode(const struct topology_node_spec *node, struct writer *writer)
@@ -19,7 +21,9 @@ static void node_encode(const struct topology_node_spec *node, struct writer *wr
     for (uint32_t i = 0; i < node->token_count; i++) {
         writer_u64(writer, node->tokens[i]);
     }
-    writer_u8(writer, node->is_moving ? 1 : 0);
+    writer_u8(writer,
+              (uint8_t)((node->is_moving ? FLAG_MOVES : 0) | (node->is_gone ? FLAG_GONE : 0) |
+                        (node->goes_on ? FLAG_GOES_ON : 0)));
     writer_u16(writer, (uint16_t)node->other_count);
     for (uint32_t i = 0; i < node->other_count; i++) {
         writer_u64(writer, node->others[i]);
@@ -110,9 +114,11 @@ static bool node_decode(struct reader *reader, struct arena *arena,
     if (!tokens_decode(reader, arena, &out_node->tokens, &out_node->token_count)) {
         return false;
     }
-    uint8_t is_moving = reader_u8(reader);
-    out_node->is_moving = is_moving == 1;
-    reader->failed = reader->failed || is_moving > 1;
+    uint8_t flags = reader_u8(reader);
+    out_node->is_moving = (flags & FLAG_MOVES) != 0;
+    out_node->is_gone = (flags & FLAG_GONE) != 0;
+    out_node->goes_on = (flags & FLAG_GOES_ON) != 0;
+    reader->failed = reader->failed || flags > FLAGS_ALL;
     return tokens_decode(reader, arena, &out_node->others, &out_node->other_count);
 }
 
@@ -259,6 +265,8 @@ static void node_of(const struct topology *topology, uint16_t index,
         .others = node->others,
         .other_count = node->other_count,
         .is_moving = node->is_moving,
+        .is_gone = node->is_gone,
+        .goes_on = node->goes_on,
         .state = (enum member_state)node->state,
         .since = node->since,
     };

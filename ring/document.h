@@ -3,12 +3,13 @@
  * register by which nodes agree on it (docs/decisions/topology.md), and lies in each node's data
  * directory.
  *
- *   [format u8 = 4][version u64][cluster sized]
+ *   [format u8 = 5][version u64][cluster sized]
  *   [keyspace sized][read u8][write u8][is changing u8][since varint]
  *   [factors u8]([data centre sized][factor u8][other factor u8])*
  *   [nodes u16]([host 16][name sized][state u8][since varint]
  *               of those that have not left: [address sized][port u16][data centre sized]
- *               [rack sized][tokens u16][token u64]*[is moving u8][other tokens u16][token u64]*)*
+ *               [rack sized][tokens u16][token u64]*[flags u8][other tokens u16][token u64]*)*
+ *   flags: 1 it moves, 2 it is gone, 4 it goes on
  *   of the default keyspace: [retention varint]
  *   of the others: [greatest number ever u16][keyspaces u16]
  *                  ([name sized][number u16][read u8][write u8][retention varint]
@@ -21,7 +22,7 @@
 #include "base/cursor.h"
 #include "ring/topology.h"
 
-#define DOCUMENT_FORMAT 4u
+#define DOCUMENT_FORMAT 5u
 /* The register's id: no name has this hash. */
 #define DOCUMENT_REGISTER                                                                          \
     {                                                                                              \

@@ -1,5 +1,6 @@
 #include "ring/ring_change.h"
 
+#include "base/assert.h"
 #include "ring/absence.h"
 #include "ring/allocation.h"
 #include "ring/document.h"
@@ -9,6 +10,7 @@
 
 struct making {
     const struct topology *now;
+    bool is_along; /* `now` is the next version as far as it is made: nobody works by it */
     const struct ring_change *change;
     struct memory *memory;
     struct arena *arena;
@@ -37,12 +39,8 @@ static void left_forget(struct making *making)
     }
 }
 
-static enum columba_error copy_make(struct making *making)
+static enum columba_error nodes_copy(struct making *making)
 {
-    enum columba_error error = document_of(making->now, making->arena, &making->spec);
-    if (error != COLUMBA_OK) {
-        return error;
-    }
     uint32_t count = making->spec.node_count;
     making->nodes = arena_allocate_zero(making->arena, (count + 1u) * sizeof(*making->nodes));
     if (making->nodes == NULL) {
@@ -50,38 +48,61 @@ static enum columba_error copy_make(struct making *making)
     }
     memcpy(making->nodes, making->spec.nodes, count * sizeof(*making->nodes));
     making->spec.nodes = making->nodes;
+    return COLUMBA_OK;
+}
+
+static enum columba_error copy_make(struct making *making)
+{
+    enum columba_error error = document_of(making->now, making->arena, &making->spec);
+    if (error == COLUMBA_OK) {
+        error = nodes_copy(making);
+    }
+    if (error != COLUMBA_OK) {
+        return error;
+    }
     left_forget(making);
     for (uint32_t i = 0; i < making->spec.node_count; i++) {
         struct topology_node_spec *node = &making->nodes[i];
-        node->other_count = node->is_moving ? node->other_count : 0; /* it has moved */
+        node->other_count =
+            node->is_moving || node->goes_on ? node->other_count : 0; /* it has moved */
     }
     making->spec.version++;
     return COLUMBA_OK;
 }
 
-/* Who joins, leaves or moves; NULL: nobody. */
-static struct topology_node_spec *moving_find(struct making *making)
+/* It joins, leaves or moves. */
+static bool has_part(const struct topology_node *node)
 {
-    for (uint32_t i = 0; i < making->spec.node_count; i++) {
-        enum member_state state = making->nodes[i].state;
-        if (state == MEMBER_JOINING || state == MEMBER_LEAVING || state == MEMBER_PARTING ||
-            making->nodes[i].is_moving) {
-            return &making->nodes[i];
+    return node->state != MEMBER_NORMAL || node->is_moving || node->goes_on;
+}
+
+/* The first that does; NULL: nobody. */
+static const struct topology_node *moving_find(const struct topology *topology)
+{
+    for (uint16_t i = 0; i < topology->node_count; i++) {
+        if (has_part(&topology->nodes[i])) {
+            return &topology->nodes[i];
         }
     }
     return NULL;
 }
 
+static enum columba_error busy_tell(const struct topology_node *moving,
+                                    struct topology_problem *problem)
+{
+    problem_about(problem, "node", moving->name,
+                  topology_node_joins(moving) ? "is joining: one change at a time"
+                  : moving->other_count > 0   ? "is getting other tokens: one change at a time"
+                                              : "is leaving: one change at a time");
+    return ERR_UNAVAILABLE;
+}
+
 /* It has its turn when that is over. */
 static enum columba_error begin_check(struct making *making)
 {
-    const struct topology_node_spec *moving = moving_find(making);
-    if (moving != NULL) {
-        refuse(making, "node", moving->name,
-               moving->state == MEMBER_JOINING ? "is joining: one change at a time"
-               : moving->is_moving             ? "is getting other tokens: one change at a time"
-                                               : "is leaving: one change at a time");
-        return ERR_UNAVAILABLE;
+    const struct topology_node *moving = moving_find(making->now);
+    if (moving != NULL && !making->is_along) {
+        return busy_tell(moving, making->problem);
     }
     if (making->now->are_factors_changing) {
         refuse(making, "keyspace", factors_changing(making->now)->name,
@@ -127,10 +148,12 @@ static enum columba_error tokens_choose(struct making *making,
     for (uint16_t i = 0; i < now->node_count; i++) {
         const struct topology_node *node = &now->nodes[i];
         bool is_chooser = id_equal(&node->host_id, &chooser->host_id);
-        places[i] = (struct allocation_node){.datacenter = node->datacenter,
-                                             .rack = node->rack,
-                                             .tokens = node->tokens,
-                                             .token_count = is_chooser ? 0 : node->token_count};
+        const uint32_t will_have = node->is_moving ? node->other_count : node->token_count;
+        places[i] =
+            (struct allocation_node){.datacenter = node->datacenter,
+                                     .rack = node->rack,
+                                     .tokens = node->is_moving ? node->others : node->tokens,
+                                     .token_count = is_chooser ? 0 : will_have};
     }
     struct allocation_request request = {.nodes = places,
                                          .node_count = now->node_count,
@@ -216,13 +239,26 @@ static struct topology_node_spec *member_find(struct making *making, struct slic
     return NULL;
 }
 
-static enum columba_error one_leaves(struct making *making, struct slice name)
+/* It is part of it, and does nothing else in this change. */
+static enum columba_error member_check(struct making *making, struct slice name)
 {
-    struct topology_node_spec *node = member_find(making, name);
-    if (node == NULL) {
+    const uint16_t index = topology_node_by_name(making->now, name);
+    if (index == TOPOLOGY_NODE_NONE) {
         return refuse(making, "node", name, "is not part of the cluster");
     }
+    const struct topology_node *node = &making->now->nodes[index];
+    return has_part(node) ? busy_tell(node, making->problem) : COLUMBA_OK;
+}
+
+static enum columba_error one_leaves(struct making *making, struct slice name)
+{
+    enum columba_error error = member_check(making, name);
+    if (error != COLUMBA_OK) {
+        return error;
+    }
+    struct topology_node_spec *node = member_find(making, name);
     node->state = MEMBER_LEAVING;
+    node->is_gone = making->change->are_gone;
     node->since = making->spec.version;
     return COLUMBA_OK;
 }
@@ -381,11 +417,11 @@ static enum columba_error move(struct making *making)
     const uint32_t count = making->change->token_count;
     struct topology_node_spec *node = member_find(making, making->change->name);
     enum columba_error error = begin_check(making);
+    if (error == COLUMBA_OK) {
+        error = member_check(making, making->change->name);
+    }
     if (error != COLUMBA_OK) {
         return error;
-    }
-    if (node == NULL) {
-        return refuse(making, "node", making->change->name, "is not part of the cluster");
     }
     if (count == 0 || count > TOKENS_PER_NODE_MAX) {
         return refuse(making, "node", node->name, "can have 1 to 256 tokens");
@@ -414,39 +450,113 @@ static void move_end(struct making *making, struct topology_node_spec *node, boo
 
 /* ---- the end of any ---- */
 
-/* What becomes of one that joins or leaves. */
-static enum member_state state_after(enum member_state state, bool is_done)
+/* Of one that joins, leaves or moves. Whoever is out afterwards parts first: it has coordinated,
+ * and may be alone in knowing that devices are to be woken. */
+static void part_end(struct making *making, struct topology_node_spec *node, bool is_done)
 {
-    if ((state == MEMBER_JOINING) == is_done) {
-        return MEMBER_NORMAL;
+    if (node->is_moving) {
+        move_end(making, node, is_done);
+        return;
     }
-    return state == MEMBER_LEAVING && is_done ? MEMBER_PARTING : MEMBER_LEFT;
+    const bool joins = node->state == MEMBER_JOINING;
+    node->state = joins == is_done ? MEMBER_NORMAL : MEMBER_PARTING;
+#ifdef COLUMBA_BUG_joiner_goes_at_once
+    node->state = joins && !is_done && !node->goes_on ? MEMBER_LEFT : node->state;
+#endif
+    node->is_gone = node->is_gone && (is_done || node->goes_on);
+    node->since = making->spec.version;
 }
 
-static enum columba_error end(struct making *making, bool is_done)
+/* Of one that parts, or goes on. */
+static void part_follow(struct making *making, struct topology_node_spec *node)
 {
-    struct topology_node_spec *moving = moving_find(making);
-    if (making->now->are_factors_changing) {
-        return factors_end(making->now, is_done, making->arena, &making->spec);
+    if (!node->goes_on) {
+        node->state = MEMBER_LEFT;
+    } else if (node->state == MEMBER_PARTING) {
+        node->state = MEMBER_JOINING;
+    } else if (node->other_count > 0) {
+        node->is_moving = true;
+    } else {
+        node->state = MEMBER_LEAVING;
     }
-    if (moving == NULL) {
-        return refuse(making, "cluster", making->now->cluster_name,
-                      "has no node that joins, leaves or moves, and no factor that changes");
+    node->goes_on = false;
+    node->since = making->spec.version;
+}
+
+static enum columba_error end_check(struct making *making)
+{
+    return making->now->is_changing || making->now->is_parting
+               ? COLUMBA_OK
+               : refuse(making, "cluster", making->now->cluster_name,
+                        "has no node that joins, leaves or moves, and no factor that changes");
+}
+
+/* Members stand in the spec where they do in the topology. */
+static enum columba_error finish(struct making *making)
+{
+    const struct topology *now = making->now;
+    if (now->are_factors_changing) {
+        return factors_end(now, true, making->arena, &making->spec);
     }
-    if (moving->state == MEMBER_PARTING && !is_done) {
-        return refuse(making, "node", moving->name,
-                      "has handed over everything: that cannot be taken back");
-    }
-    for (uint32_t i = 0; i < making->spec.node_count; i++) {
-        struct topology_node_spec *node = &making->nodes[i];
-        if (node->is_moving) {
-            move_end(making, node, is_done);
-        } else if (node->state != MEMBER_NORMAL && node->state != MEMBER_LEFT) {
-            node->state = state_after(node->state, is_done);
-            node->since = making->spec.version;
+    for (uint16_t i = 0; i < now->node_count; i++) {
+        if (has_part(&now->nodes[i]) && now->is_changing) {
+            part_end(making, &making->nodes[i], true);
+        } else if (has_part(&now->nodes[i])) {
+            part_follow(making, &making->nodes[i]);
         }
     }
+    return end_check(making);
+}
+
+/* The part of that node is taken back for good. */
+static enum columba_error named_drop(struct making *making, struct slice name)
+{
+    const uint16_t index = topology_node_by_name(making->now, name);
+    if (index == TOPOLOGY_NODE_NONE || !has_part(&making->now->nodes[index])) {
+        return refuse(making, "node", name, "does not join, leave or move");
+    }
+    making->nodes[index].goes_on = false;
     return COLUMBA_OK;
+}
+
+static enum columba_error parting_refuse(struct making *making)
+{
+    const struct topology *now = making->now;
+    for (uint16_t i = 0; i < now->node_count; i++) {
+        if (now->nodes[i].goes_on) {
+            refuse(making, "node", now->nodes[i].name,
+                   "goes on when another one's part is taken back: one change at a time");
+            return ERR_UNAVAILABLE;
+        }
+    }
+    return refuse(making, "node", moving_find(now)->name,
+                  "holds nothing any more: that it goes cannot be taken back");
+}
+
+static enum columba_error take_back(struct making *making)
+{
+    const struct topology *now = making->now;
+    const struct ring_change *change = making->change;
+    const bool is_of_some = change->name.size > 0;
+    if (!now->is_changing) {
+        return now->is_parting ? parting_refuse(making) : end_check(making);
+    }
+    for (uint16_t i = 0; i < now->node_count; i++) {
+        making->nodes[i].goes_on = is_of_some && has_part(&now->nodes[i]);
+    }
+    enum columba_error error = is_of_some ? named_drop(making, change->name) : COLUMBA_OK;
+    for (uint32_t i = 0; i < change->other_count && error == COLUMBA_OK; i++) {
+        error = named_drop(making, change->others[i]);
+    }
+    if (error == COLUMBA_OK && now->are_factors_changing) {
+        return factors_end(now, false, making->arena, &making->spec);
+    }
+    for (uint16_t i = 0; i < now->node_count && error == COLUMBA_OK; i++) {
+        if (has_part(&now->nodes[i])) {
+            part_end(making, &making->nodes[i], false);
+        }
+    }
+    return error;
 }
 
 static enum columba_error kind_make(struct making *making)
@@ -462,9 +572,9 @@ static enum columba_error kind_make(struct making *making)
     case RING_MOVE:
         return move(making);
     case RING_FINISH:
-        return end(making, true);
+        return finish(making);
     case RING_ABORT:
-        return end(making, false);
+        return take_back(making);
     case RING_ALTER:
     case RING_KEYSPACE_CREATE:
     case RING_KEYSPACE_ALTER:
@@ -477,6 +587,33 @@ static enum columba_error kind_make(struct making *making)
     return ERR_INVALID;
 }
 
+/* The caller destroys the topology of what was made. */
+static enum columba_error next_make(struct making *making, struct topology **out_next)
+{
+    enum columba_error error = making->is_along ? nodes_copy(making) : copy_make(making);
+    if (error == COLUMBA_OK) {
+        error = kind_make(making);
+    }
+    return error != COLUMBA_OK
+               ? error
+               : topology_create(making->memory, &making->spec, out_next, making->problem);
+}
+
+/* The only way on from a version in which somebody parts is a FINISH: it has to be possible. */
+static enum columba_error sequel_check(const struct making *making, const struct topology *next)
+{
+    static const struct ring_change sequel = {.kind = RING_FINISH};
+    struct making trial = {.now = next,
+                           .change = &sequel,
+                           .memory = making->memory,
+                           .arena = making->arena,
+                           .problem = making->problem};
+    struct topology *after = NULL;
+    enum columba_error error = next_make(&trial, &after);
+    topology_destroy(after);
+    return error;
+}
+
 enum columba_error ring_change_make(const struct topology *now, const struct ring_change *change,
                                     struct memory *memory, struct arena *arena,
                                     struct topology_spec *out_spec,
@@ -484,17 +621,76 @@ enum columba_error ring_change_make(const struct topology *now, const struct rin
 {
     struct making making = {
         .now = now, .change = change, .memory = memory, .arena = arena, .problem = out_problem};
-    struct topology *next;
-    enum columba_error error = copy_make(&making);
-    if (error == COLUMBA_OK) {
-        error = kind_make(&making);
+    struct topology *next = NULL;
+    enum columba_error error = next_make(&making, &next);
+    if (error == COLUMBA_OK && change->kind == RING_ABORT && next->is_parting) {
+        error = sequel_check(&making, next);
     }
+    topology_destroy(next);
     if (error == COLUMBA_OK) {
-        error = topology_create(memory, &making.spec, &next, out_problem);
-    }
-    if (error == COLUMBA_OK) {
-        topology_destroy(next);
         *out_spec = making.spec;
     }
     return error;
+}
+
+/* ---- several at once ---- */
+
+bool ring_change_goes_along(const struct ring_change *change)
+{
+    return change->kind == RING_JOIN || change->kind == RING_MOVE ||
+           (change->kind == RING_LEAVE && !change->are_gone);
+}
+
+/* The next version as far as it is made. */
+struct gathering {
+    struct topology *begun; /* NULL: nothing yet */
+    struct topology_spec spec;
+};
+
+/* What is refused beside others may be had after them: it is judged when that is over. */
+static void wish_add(struct making *making, struct ring_wish *wish, struct gathering *gathering)
+{
+    struct topology *next;
+    if (gathering->begun != NULL) {
+        making->now = gathering->begun;
+        making->is_along = true;
+        making->spec = gathering->spec;
+    }
+    wish->error = next_make(making, &next);
+    if (wish->error == COLUMBA_OK) {
+        topology_destroy(gathering->begun);
+        *gathering = (struct gathering){.begun = next, .spec = making->spec};
+    } else if (wish->error == ERR_INVALID && making->is_along) {
+        wish->error = busy_tell(moving_find(gathering->begun), &wish->problem);
+    }
+}
+
+bool ring_change_gather(const struct topology *now, struct ring_wish *wishes, uint32_t count,
+                        struct memory *memory, struct arena *arena, struct topology_spec *out_spec)
+{
+    struct gathering gathering = {.begun = NULL};
+    COLUMBA_ASSERT(count > 0 && count <= RING_WISHES_MAX);
+    for (uint32_t i = 0; i < count; i++) {
+        wishes[i].problem.text[0] = '\0';
+    }
+    if (count == 1) {
+        wishes->error =
+            ring_change_make(now, &wishes->change, memory, arena, out_spec, &wishes->problem);
+        return wishes->error == COLUMBA_OK;
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        struct making making = {.now = now,
+                                .change = &wishes[i].change,
+                                .memory = memory,
+                                .arena = arena,
+                                .problem = &wishes[i].problem};
+        COLUMBA_ASSERT(ring_change_goes_along(making.change));
+        wish_add(&making, &wishes[i], &gathering);
+    }
+    const bool has_begun = gathering.begun != NULL;
+    topology_destroy(gathering.begun);
+    if (has_begun) {
+        *out_spec = gathering.spec;
+    }
+    return has_begun;
 }

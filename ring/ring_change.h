@@ -8,7 +8,8 @@
  *              MOVE         └──────────────────┘
  *              ALTER
  *
- * Whoever leaves stays for one version more, without a range, and ends what it had begun.
+ * Whoever leaves, or does not join after all, stays for one version more, without a range, and ends
+ * what it had begun.
  *
  * REPLACE is one version: who is gone for good has left, and a new one has its tokens. No range has
  * a replica more for it, so as many answer as did before; the new one lacks everything, and counts
@@ -18,7 +19,10 @@
  * (moving.h). Of three versions in a row the first and the last may have no replicas in common, so
  * nobody may still use the first when the last begins: steps_next says when that is so.
  *
- * One change at a time in the whole cluster.
+ * One change at a time in the whole cluster; but in one change several nodes may join, leave and
+ * move, whichever ranges they share (ring_change_gather). Nothing is added to a change that has
+ * begun, nor taken from it: an ABORT that names some takes back all of it, and the FINISH after
+ * that begins it again for the others.
  *
  * A keyspace comes, changes and goes in one version, in which no range moves; but to give it other
  * factors is an ALTER, as for the cluster, whose factors are the default keyspace's.
@@ -44,8 +48,9 @@ enum ring_change_kind {
 
 struct ring_change {
     enum ring_change_kind kind;
-    struct slice name;          /* MOVE: who; LEAVE, REPLACE: who leaves …; KEYSPACE_…: which */
-    const struct slice *others; /* LEAVE: … and who else, at once */
+    /* MOVE: who; LEAVE, REPLACE: who leaves; ABORT: whose part, empty: all; KEYSPACE_…: which */
+    struct slice name;
+    const struct slice *others; /* LEAVE, ABORT: … and who else, at once */
     uint32_t other_count;
     bool are_gone;     /* LEAVE: for good, so that nobody gets from them what only they had … */
     bool accepts_loss; /* … which is known */
@@ -68,6 +73,25 @@ enum columba_error ring_change_make(const struct topology *now, const struct rin
                                     struct topology_spec *out_spec,
                                     struct topology_problem *out_problem);
 
+/* So many are gathered: the tokens of each are chosen beside those of all before it, in one go. */
+#define RING_WISHES_MAX 16u
+
+/* A change that somebody wants, and what came of it, as from ring_change_make. */
+struct ring_wish {
+    struct ring_change change;
+    enum columba_error error;
+    struct topology_problem problem;
+};
+
+/* Whether it can begin with others in one version. Those that are gone for good are taken out by
+ * themselves: what is lost with them is judged of a ring at rest. */
+bool ring_change_goes_along(const struct ring_change *change);
+/* The next version, in which as many of them begin as can, the earlier ones first. One that cannot
+ * go along with those has ERR_UNAVAILABLE, and a sentence that names one. Where there are several,
+ * all are of those that go along. False: none begins. */
+bool ring_change_gather(const struct topology *now, struct ring_wish *wishes, uint32_t count,
+                        struct memory *memory, struct arena *arena, struct topology_spec *out_spec);
+
 /* What a node says of itself, and whether it can be reached. */
 struct member_view {
     bool is_there;
@@ -85,7 +109,8 @@ enum member_step {
 };
 
 /* What the node has to do now. `views` by the topology's index. Who is not there is waited for
- * while the ring changes, but for one that leaves. */
+ * while the ring changes, but for one that leaves, if it is the only one, and those that are gone
+ * for good. */
 enum member_step steps_next(const struct topology *topology, uint16_t self,
                             const struct member_view *views);
 /* The first node that has to do something, or to be there, before another one may join, and what;

@@ -32,27 +32,37 @@ static void newcomer_tell(const struct topology *before, const struct topology_n
         say(text, node->name, " takes the place of ");
         problem_add_quoted(text, gone->name);
     } else {
-        say(text, node->name, node->state == MEMBER_JOINING ? " joins" : " has joined");
+        say(text, node->name,
+            topology_node_joins(node)       ? " joins"
+            : node->state == MEMBER_PARTING ? " does not stay"
+                                            : " has joined");
     }
 }
 
 static void state_tell(const struct topology_node *was, const struct topology_node *is,
                        struct topology_problem *text)
 {
-    if (was->state == is->state) {
+    if (is->goes_on) {
+        say(text, is->name, " goes on in the next version");
+    }
+    if (was->state == is->state || is->goes_on) {
         return;
     }
     switch ((enum member_state)is->state) {
     case MEMBER_NORMAL:
-        say(text, is->name, was->state == MEMBER_JOINING ? " has joined" : " stays after all");
+        say(text, is->name, topology_node_joins(was) ? " has joined" : " stays after all");
         break;
     case MEMBER_LEAVING:
         say(text, is->name, " leaves");
         break;
     case MEMBER_PARTING:
-        say(text, is->name, " has handed over what it held");
+        say(text, is->name,
+            was->state == MEMBER_JOINING ? " does not join after all"
+                                         : " has handed over what it held");
         break;
     case MEMBER_JOINING:
+        say(text, is->name, " joins");
+        break;
     case MEMBER_LEFT:
         break;
     }
@@ -61,7 +71,7 @@ static void state_tell(const struct topology_node *was, const struct topology_no
 static void tokens_tell(const struct topology_node *was, const struct topology_node *is,
                         struct topology_problem *text)
 {
-    if (!is->is_moving && !was->is_moving && is->token_count == was->token_count) {
+    if (is->goes_on || (!is->is_moving && !was->is_moving && is->token_count == was->token_count)) {
         return;
     }
     say(text, is->name,

@@ -15,22 +15,42 @@ static uint64_t progress_of(const struct member_view *view, enum member_step ste
     return view->settled;
 }
 
-/* `absent`: whoever stays is waited for, though it is not there. */
-static bool is_awaited(const struct topology *topology, uint16_t index,
-                       const struct member_view *views, enum member_step step, bool absent)
+/* Who is waited for, though it is not there. */
+enum absentees { ABSENT_NONE, ABSENT_STAYING, ABSENT_NEEDED };
+
+/* One that leaves can be done without, like any replica. Several may be a quorum: they could go on
+ * acknowledging by an older version what those that gain their ranges never get. */
+static enum absentees absentees_of(const struct topology *topology, const struct member_view *views)
 {
+    unsigned away = 0;
+    for (uint16_t i = 0; i < topology->node_count; i++) {
+        const struct topology_node *node = &topology->nodes[i];
+        away += !views[i].is_there && member_is_going(node->state) && !node->is_gone ? 1 : 0;
+    }
+#ifdef COLUMBA_BUG_leavers_away_are_gone
+    away = 0;
+#endif
+    return away > 1 ? ABSENT_NEEDED : ABSENT_STAYING;
+}
+
+static bool is_awaited(const struct topology *topology, uint16_t index,
+                       const struct member_view *views, enum member_step step,
+                       enum absentees absent)
+{
+    const struct topology_node *node = &topology->nodes[index];
     const struct member_view *view = &views[index];
 #ifdef COLUMBA_BUG_silent_joiner_is_done
-    absent = false;
+    absent = ABSENT_NONE;
 #endif
     if (!view->is_there) {
-        return absent && !member_is_going(topology->nodes[index].state);
+        return member_is_going(node->state) ? absent == ABSENT_NEEDED && !node->is_gone
+                                            : absent != ABSENT_NONE;
     }
     return progress_of(view, step) < topology->version;
 }
 
 static uint16_t awaited_find(const struct topology *topology, const struct member_view *views,
-                             bool absent, enum member_step *out_step)
+                             enum absentees absent, enum member_step *out_step)
 {
     static const enum member_step order[] = {STEP_NONE, STEP_REFUSE, STEP_SETTLE};
     for (unsigned i = 0; i < sizeof(order) / sizeof(order[0]); i++) {
@@ -52,7 +72,7 @@ static uint16_t awaited_find(const struct topology *topology, const struct membe
 uint16_t steps_awaited(const struct topology *topology, const struct member_view *views,
                        enum member_step *out_step)
 {
-    return awaited_find(topology, views, true, out_step);
+    return awaited_find(topology, views, absentees_of(topology, views), out_step);
 }
 
 bool steps_is_driver(const struct topology *topology, uint16_t self,
@@ -72,7 +92,8 @@ enum member_step steps_next(const struct topology *topology, uint16_t self,
     enum member_step step;
     /* Only while ranges move everybody has to get what it gains. Else one that is gone for good
      * would keep the others from ever being done, and so from taking it out. */
-    const bool absent = topology->is_changing;
+    const enum absentees absent =
+        topology->is_changing ? absentees_of(topology, views) : ABSENT_NONE;
     uint16_t awaited = awaited_find(topology, views, absent, &step);
     if (awaited == TOPOLOGY_NODE_NONE) {
         bool proposes = (topology->is_changing || topology->is_parting) &&

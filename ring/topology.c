@@ -292,6 +292,8 @@ static enum columba_error node_fill(struct build *build, const struct entry *ent
     node->token_count = spec->token_count;
     node->other_count = spec->other_count;
     node->is_moving = spec->is_moving;
+    node->is_gone = spec->is_gone;
+    node->goes_on = spec->goes_on;
     node->port = (uint16_t)spec->port;
     node->rack = entry->rack;
     node->datacenter = entry->datacenter;
@@ -310,7 +312,7 @@ static enum columba_error moving_note(struct build *build, const struct topology
         return problem_about(build->problem, "node", node->name,
                              "has tokens from before an earlier version");
     }
-    topology->is_parting = topology->is_parting || node->state == MEMBER_PARTING;
+    topology->is_parting = topology->is_parting || node->state == MEMBER_PARTING || node->goes_on;
     if (!is_changing && (node->since == 0 || node->since != topology->version)) {
         return COLUMBA_OK;
     }

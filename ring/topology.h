@@ -66,6 +66,10 @@ struct topology_node_spec {
     const uint64_t *others;
     uint32_t other_count;
     bool is_moving; /* NORMAL: it gets other tokens */
+    bool is_gone;   /* it leaves, and is gone for good: what only it had is given up */
+    /* Another one's part in the change was taken back, and not its own: in the next version it
+     * joins again (PARTING), moves to `others`, or leaves (NORMAL). */
+    bool goes_on;
     enum member_state state;
     uint64_t since; /* the version that put it into this state; 0: it was always so */
 };
@@ -133,7 +137,15 @@ struct topology_node {
     uint8_t datacenter;
     uint8_t state; /* enum member_state; never MEMBER_LEFT */
     bool is_moving;
+    bool is_gone;
+    bool goes_on;
 };
+
+/* It does, or will again in the next version. */
+static inline bool topology_node_joins(const struct topology_node *node)
+{
+    return node->state == MEMBER_JOINING || (node->state == MEMBER_PARTING && node->goes_on);
+}
 
 /* A node that was part of it once. */
 struct topology_left {
@@ -187,7 +199,7 @@ struct topology {
     bool are_factors_changing;
     bool is_changing;                 /* a node joins, leaves or moves, or factors change */
     bool is_moving;                   /* … or have just done so */
-    bool is_parting;                  /* a node has nothing left to hand over, and goes next */
+    bool is_parting;                  /* in the next version a node goes, or a change goes on */
     const struct topology_left *left; /* by host id */
     uint16_t left_count;
     const struct topology_variants *variants;

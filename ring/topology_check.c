@@ -75,6 +75,10 @@ static enum columba_error check_node(const struct topology_node_spec *node,
         return problem_about(problem, "node", node->name,
                              "moves to no tokens, or to more than 256, or joins or leaves besides");
     }
+    if (node->goes_on &&
+        (node->is_moving || node->state == MEMBER_JOINING || node->state == MEMBER_LEAVING)) {
+        return problem_about(problem, "node", node->name, "is to go on with what it still does");
+    }
     return COLUMBA_OK;
 }
 

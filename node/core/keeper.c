@@ -36,6 +36,11 @@ void keeper_heard(struct keeper *keeper, uint64_t version)
     }
 }
 
+static bool bit_is_set(const uint8_t *bits, uint16_t index)
+{
+    return (bits[index / 8] >> (index % 8) & 1) != 0;
+}
+
 static bool is_part_of(const struct keeper *keeper, uint16_t index, const struct topology *newer)
 {
     return topology_node_by_host(newer, &keeper->topology->nodes[index].host_id) !=
@@ -54,9 +59,11 @@ void keeper_learn(struct keeper *keeper, const struct keeper_news *news,
     /* Who is away now was so before anybody took it up, and who is not part of it waits for all the
      * others: nobody has to wait for them. */
     memset(keeper->has_no_turn, 0, sizeof(keeper->has_no_turn));
+    memset(keeper->are_out, 0, sizeof(keeper->are_out));
     for (uint16_t i = 0; i < keeper->topology->node_count; i++) {
-        bool has_turn = views[i].is_there && is_part_of(keeper, i, news->topology);
-        keeper->has_no_turn[i / 8] |= (uint8_t)(has_turn ? 0u : 1u << (i % 8));
+        bool is_in = is_part_of(keeper, i, news->topology);
+        keeper->has_no_turn[i / 8] |= (uint8_t)(is_in && views[i].is_there ? 0u : 1u << (i % 8));
+        keeper->are_out[i / 8] |= (uint8_t)(is_in ? 0u : 1u << (i % 8));
     }
     keeper_heard(keeper, version);
 }
@@ -102,11 +109,12 @@ static bool is_away_for(const struct keeper *keeper, uint16_t index, uint64_t no
 
 /* ---- a newer version ---- */
 
-/* Whoever works without this node has left it; the others count it among the replicas. */
+/* Whoever works without this node has left it; the others count it among the replicas. Those
+ * that are out as well would wait for each other. */
 static bool is_needed(const struct keeper *keeper, const struct member_view *views)
 {
     for (uint16_t i = 0; i < keeper->topology->node_count; i++) {
-        if (i != keeper->self && views[i].is_there) {
+        if (!bit_is_set(keeper->are_out, i) && views[i].is_there) {
             return true;
         }
     }
@@ -119,8 +127,7 @@ static bool is_turn(const struct keeper *keeper, struct member_view *views, uint
         return !is_needed(keeper, views);
     }
     for (uint16_t i = 0; i < keeper->topology->node_count; i++) {
-        bool has_no_turn = (keeper->has_no_turn[i / 8] >> (i % 8) & 1) != 0;
-        if (has_no_turn || is_away_for(keeper, i, now_ms, KEEPER_GONE_MS)) {
+        if (bit_is_set(keeper->has_no_turn, i) || is_away_for(keeper, i, now_ms, KEEPER_GONE_MS)) {
             views[i] = (struct member_view){.is_there = true, .version = keeper->newer};
         } else if (keeper->is_first) {
             views[i].version = keeper->newer;
@@ -183,6 +190,21 @@ static bool may_come_back(const struct keeper *keeper, uint64_t now_ms)
     return false;
 }
 
+/* One that goes next is away before it has ended what it had begun, and is not given up yet. */
+static bool is_parting_awaited(const struct keeper *keeper, const struct member_view *views,
+                               uint64_t now_ms)
+{
+    for (uint16_t i = 0; i < keeper->topology->node_count; i++) {
+        const struct topology_node *node = &keeper->topology->nodes[i];
+        if (node->state == MEMBER_PARTING && !node->is_gone && !node->goes_on &&
+            views[i].settled < keeper->topology->version &&
+            !is_away_for(keeper, i, now_ms, KEEPER_PARTING_MS)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Writes fail because of the change, and because of those that have been away for so long. */
 static bool holds_up(const struct keeper *keeper, uint64_t now_ms)
 {
@@ -198,8 +220,7 @@ static bool holds_up(const struct keeper *keeper, uint64_t now_ms)
 
 /* Whoever stays has what others need: where one of those is away the change waits, unless nobody
  * can write meanwhile. */
-static bool is_in_vain(const struct keeper *keeper, const struct member_view *views,
-                       uint64_t now_ms)
+static bool is_in_vain(struct keeper *keeper, const struct member_view *views, uint64_t now_ms)
 {
     if (!keeper->topology->is_changing || !steps_is_driver(keeper->topology, keeper->self, views)) {
         return false;
@@ -207,10 +228,22 @@ static bool is_in_vain(const struct keeper *keeper, const struct member_view *vi
     for (uint16_t i = 0; i < keeper->topology->node_count; i++) {
         if (keeper->topology->nodes[i].state == MEMBER_JOINING &&
             is_away_for(keeper, i, now_ms, KEEPER_JOINER_MS)) {
+            keeper->given_up = i;
             return true;
         }
     }
+    keeper->given_up = TOPOLOGY_NODE_NONE;
     return holds_up(keeper, now_ms);
+}
+
+struct ring_change keeper_change(const struct keeper *keeper, enum keeper_act act)
+{
+    COLUMBA_ASSERT(act == KEEPER_PROPOSE || act == KEEPER_TAKE_BACK);
+    struct ring_change change = {.kind = act == KEEPER_PROPOSE ? RING_FINISH : RING_ABORT};
+    if (act == KEEPER_TAKE_BACK && keeper->given_up != TOPOLOGY_NODE_NONE) {
+        change.name = keeper->topology->nodes[keeper->given_up].name;
+    }
+    return change;
 }
 
 bool keeper_is_quiet(const struct keeper *keeper)
@@ -240,7 +273,8 @@ enum keeper_act keeper_look(struct keeper *keeper, struct member_view *views, ui
     case STEP_SETTLE:
         return settle(keeper);
     case STEP_FINISH:
-        return must_wait ? KEEPER_REST : KEEPER_PROPOSE;
+        return must_wait || is_parting_awaited(keeper, views, now_ms) ? KEEPER_REST
+                                                                      : KEEPER_PROPOSE;
     }
     return KEEPER_REST;
 }

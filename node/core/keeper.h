@@ -15,7 +15,7 @@
  *         KEEPER_PROPOSE   all have done their part: the end of the change is to be proposed
  *         KEEPER_TAKE_BACK who was to join does not come back, or writes fail because of somebody
  *                          who is away, and would not if nothing changed: that the change is taken
- *                          back is to be proposed
+ *                          back is to be proposed, for `given_up` or for all
  */
 #ifndef COLUMBA_NODE_CORE_KEEPER_H
 #define COLUMBA_NODE_CORE_KEEPER_H
@@ -37,7 +37,7 @@
  * it. */
 #define KEEPER_QUIET_MS (3u * KEEPER_LOOK_MS)
 /* One that cannot be reached for so long is not just starting again: its turn is the next one's,
- * and the part of one that leaves is nobody's then. */
+ * and ranges move on without one that leaves. */
 #define KEEPER_GONE_MS 10000u
 /* As long as a node that joins is away no other one may fail: it is given the time that a machine
  * needs to start again, and no more. */
@@ -45,6 +45,9 @@
 /* Writes may fail for as long as a node needs to start again after a crash; then the change ends.
  */
 #define KEEPER_HELD_UP_MS 60000u
+/* One that parts may be alone in knowing that a message is to be told, or devices to be woken: it
+ * is given as long. */
+#define KEEPER_PARTING_MS KEEPER_HELD_UP_MS
 
 enum keeper_act { KEEPER_REST, KEEPER_KEEP, KEEPER_TAKE_UP, KEEPER_PROPOSE, KEEPER_TAKE_BACK };
 
@@ -64,7 +67,9 @@ struct keeper {
     bool is_refusing; /* older versions; what came of them lies in `batch` or before */
     bool is_settling;
     uint64_t batch;
+    uint16_t given_up; /* KEEPER_TAKE_BACK: position; TOPOLOGY_NODE_NONE: the whole change is */
     uint8_t has_no_turn[NODES_MAX / 8]; /* by position: with `newer` */
+    uint8_t are_out[NODES_MAX / 8];     /* … and those that are not part of it */
     uint64_t away_ms[NODES_MAX];        /* by position: cannot be reached since then; 0: it can */
 };
 
@@ -96,6 +101,8 @@ void keeper_learn(struct keeper *keeper, const struct keeper_news *news,
 bool keeper_is_quiet(const struct keeper *keeper);
 /* `views` are changed. */
 enum keeper_act keeper_look(struct keeper *keeper, struct member_view *views, uint64_t now_ms);
+/* What is to be proposed for KEEPER_PROPOSE or KEEPER_TAKE_BACK. It points into the topology. */
+struct ring_change keeper_change(const struct keeper *keeper, enum keeper_act act);
 /* What others see of this node. */
 struct member_view keeper_view(const struct keeper *keeper);
 

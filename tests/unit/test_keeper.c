@@ -144,6 +144,8 @@ static void a_joining_node_that_stays_away_is_given_up(void **state)
     assert_int_equal(look(2, 0, 100 * SECOND), KEEPER_REST);
     assert_int_equal(look(2, 0, 699 * SECOND), KEEPER_REST);
     assert_int_equal(look(2, 0, 700 * SECOND), KEEPER_TAKE_BACK);
+    /* Others that join with it go on. */
+    assert_true(slice_equal(keeper_change(&keeper, KEEPER_TAKE_BACK).name, slice_of_text("n2")));
 }
 
 static void one_node_alone_proposes_it(void **state)
@@ -171,6 +173,7 @@ static void writes_that_fail_for_a_change_end_it_after_a_minute(void **state)
     assert_int_equal(look(3, 0, 100 * SECOND), KEEPER_REST);
     assert_int_equal(look(3, 0, 159 * SECOND), KEEPER_REST);
     assert_int_equal(look(3, 0, 160 * SECOND), KEEPER_TAKE_BACK);
+    assert_int_equal(keeper_change(&keeper, KEEPER_TAKE_BACK).name.size, 0);
 }
 
 /* Three of four have to answer, and as many are there. */
@@ -290,6 +293,54 @@ static void who_is_out_stays_until_nobody_counts_on_it(void **state)
     assert_int_equal(keeper_look(&keeper, views, 6 * SECOND), KEEPER_TAKE_UP);
 }
 
+/* The last two have handed everything over. */
+static struct topology *two_part(uint16_t self)
+{
+    static const struct ring_change finish = {.kind = RING_FINISH};
+    const struct slice other = slice_of_text("n3");
+    const struct ring_change leave = {
+        .kind = RING_LEAVE, .name = slice_of_text("n2"), .others = &other, .other_count = 1};
+    struct arena arena;
+    arena_init(&arena, memory_system(), MIB);
+    keeper_of(self, NODES, 2, 2);
+    struct topology *leaving = ring_cluster_next(topology, &leave, &arena);
+    struct topology *parting = ring_cluster_next(leaving, &finish, &arena);
+    struct topology *left = ring_cluster_next(parting, &finish, &arena);
+    struct core_config config = core->config;
+    keeper_clear(NULL);
+    topology = parting;
+    core = core_create(memory_system(), &config, topology);
+    keeper_init(&keeper, core, topology, self, topology->version, topology->version);
+    topology_destroy(leaving);
+    arena_clear(&arena);
+    return left;
+}
+
+static void those_that_are_out_together_do_not_wait_for_each_other(void **state)
+{
+    (void)state;
+    struct member_view views[NODES] = {[2] = {.is_there = true}, [3] = {.is_there = true}};
+    struct topology *left = two_part(3);
+    keeper_learn(&keeper, &(struct keeper_news){left, false}, views, SECOND);
+    topology_destroy(left);
+    assert_int_equal(keeper_look(&keeper, views, 2 * SECOND), KEEPER_REST);
+    assert_int_equal(keeper_look(&keeper, views, 3 * SECOND), KEEPER_TAKE_UP);
+}
+
+/* Only its outbox may know of a message. The other one that is away has said that it is done. */
+static void who_parts_and_is_away_is_given_a_minute(void **state)
+{
+    (void)state;
+    topology_destroy(two_part(0));
+    const struct member_view done = keeper_view(&keeper);
+    struct member_view views[NODES] = {done, done, done, {.is_there = false}};
+    assert_int_equal(keeper_look(&keeper, views, 100 * SECOND), KEEPER_REST);
+    views[2].is_there = false;
+    assert_int_equal(keeper_look(&keeper, views, 140 * SECOND), KEEPER_REST);
+    assert_int_equal(keeper_look(&keeper, views, 159 * SECOND), KEEPER_REST);
+    assert_int_equal(keeper_look(&keeper, views, 160 * SECOND), KEEPER_PROPOSE);
+}
+
 /* The others hear of the version from it, so it cannot wait for them. */
 static void who_has_proposed_it_goes_first(void **state)
 {
@@ -323,6 +374,9 @@ int main(void)
         cmocka_unit_test_teardown(the_end_is_proposed_when_all_have_settled, keeper_clear),
         cmocka_unit_test_teardown(who_is_out_stays_until_nobody_counts_on_it, keeper_clear),
         cmocka_unit_test_teardown(who_has_proposed_it_goes_first, keeper_clear),
+        cmocka_unit_test_teardown(those_that_are_out_together_do_not_wait_for_each_other,
+                                  keeper_clear),
+        cmocka_unit_test_teardown(who_parts_and_is_away_is_given_a_minute, keeper_clear),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -118,20 +118,18 @@ static void who_takes_a_place_counts_what_it_hears_when_all_know(void **state)
     assert_true(is_rebuilt());
 }
 
-/* Two are gone for good and are taken out: whoever gains what they held waits for the rest alone.
- */
-static void who_is_gone_has_nothing_to_give(void **state)
+/* The second and the third leave, and are away. */
+static void two_leave(bool are_gone)
 {
-    (void)state;
     struct ring_cluster *cluster = ring_cluster_create(NODES);
     struct core_config config;
     uint64_t tokens[NODES];
-    unsigned gained = 0;
     for (unsigned i = 0; i < NODES; i++) {
         tokens[i] = (i + 1) * (UINT64_MAX / (NODES + 1));
         ring_cluster_tokens(cluster, i, &tokens[i], 1);
         cluster->nodes[i].state = i == 1 || i == 2 ? MEMBER_LEAVING : MEMBER_NORMAL;
         cluster->nodes[i].since = i == 1 || i == 2 ? 2 : 0;
+        cluster->nodes[i].is_gone = (i == 1 || i == 2) && are_gone;
     }
     cluster->spec.version = 2;
     ring_cluster_factor(cluster, "dc1", 3);
@@ -144,6 +142,27 @@ static void who_is_gone_has_nothing_to_give(void **state)
     assert_non_null(core);
     cluster_peer_set(&core->cluster, 3, true, true);
     cluster_peer_set(&core->cluster, 4, true, true);
+}
+
+/* They alone may have what they acknowledged, and nobody has given that up. */
+static void two_that_are_decommissioned_are_waited_for(void **state)
+{
+    (void)state;
+    two_leave(false);
+    const struct replica_set *replicas = placement_replicas(topology, topology->nodes[1].tokens[0]);
+    const struct givers givers = givers_of(core, replicas);
+    const uint16_t stays = (uint16_t)(1u << replica_set_position(replicas, 3));
+    assert_true(givers_gains(&core->cluster, replicas));
+    assert_false(givers_cover(&givers, stays));
+}
+
+/* Two are gone for good and are taken out: whoever gains what they held waits for the rest alone.
+ */
+static void who_is_gone_has_nothing_to_give(void **state)
+{
+    (void)state;
+    unsigned gained = 0;
+    two_leave(true);
     for (uint32_t i = 0; i < placement_range_count(topology); i++) {
         const struct replica_set *replicas = placement_range(topology, i).replicas;
         const struct givers givers = givers_of(core, replicas);
@@ -377,6 +396,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(who_takes_a_place_counts_what_it_hears_when_all_know,
                                         make_newcomer, destroy_core),
         cmocka_unit_test_teardown(who_is_gone_has_nothing_to_give, destroy_core),
+        cmocka_unit_test_teardown(two_that_are_decommissioned_are_waited_for, destroy_core),
         cmocka_unit_test(two_at_the_same_time_are_rebuilt_from_the_third),
         cmocka_unit_test(what_users_logs_held_comes_back_once),
         cmocka_unit_test(what_came_before_all_refused_older_versions_comes_as_well),

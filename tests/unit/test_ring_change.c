@@ -230,7 +230,7 @@ static void after_the_next_change_nothing_is_left_of_the_one_before(void **state
     struct topology *parting = next(three, &finish);
     struct topology *four = next(parting, &finish);
     refused(parting, &take_back,
-            "node \"new\" has handed over everything: that cannot be taken back");
+            "node \"new\" holds nothing any more: that it goes cannot be taken back");
     topology_destroy(parting);
     for (uint32_t i = 0; i < placement_range_count(before); i++) {
         uint64_t token = placement_range(before, i).up_to;
@@ -604,7 +604,7 @@ static void who_is_gone_for_good_does_not_keep_the_others_from_it(void **state)
     views[0].refuses = views[1].refuses = views[3].refuses = 3;
     assert_int_equal(steps_next(stable, 1, views), STEP_SETTLE);
     views[0].settled = views[1].settled = views[3].settled = 3;
-    assert_int_equal(steps_next(stable, 1, views), STEP_NONE);
+    assert_int_equal(steps_next(stable, 0, views), STEP_FINISH); /* who was to join goes */
     /* … nor one that leaves from its end, which cannot be taken back. */
     assert_int_equal(steps_next(parting, 1, views), STEP_FINISH);
     /* Nobody joins before it is there, or out. */
@@ -629,7 +629,8 @@ static void a_document_is_read_as_it_was_written(void **state)
     struct topology *changing = next(before, &joins);
     struct topology *back = next(changing, &take_back);
     const struct ring_change moves = move_of("n1", 2 * TOKENS);
-    struct topology *topology = next(back, &moves);
+    struct topology *rest = next(back, &finish), *topology = next(rest, &moves);
+    topology_destroy(rest);
     struct topology_spec spec, read;
     struct writer writer = writer_of(bytes, sizeof bytes);
     assert_int_equal(document_of(topology, &arena, &spec), COLUMBA_OK);

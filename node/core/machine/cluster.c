@@ -97,7 +97,9 @@ bool cluster_is_heard(const struct cluster *cluster)
 
 bool cluster_is_parting(const struct cluster *cluster)
 {
-    return cluster->topology->nodes[cluster->peers[cluster->self].position].state == MEMBER_PARTING;
+    const struct topology_node *self =
+        &cluster->topology->nodes[cluster->peers[cluster->self].position];
+    return self->state == MEMBER_PARTING && !self->goes_on;
 }
 
 uint8_t cluster_datacenter(const struct cluster *cluster)

@@ -8,6 +8,26 @@ static unsigned count(unsigned bits)
     return (unsigned)__builtin_popcount(bits);
 }
 
+/* Of those that leave and are away, the ones that are not waited for. One alone is like any replica
+ * that is down. Several may be a quorum, and alone with what it has acknowledged: only who has
+ * taken them out can give that up. */
+static uint16_t gone_of(const struct core *core, const struct replica_set *replicas)
+{
+    unsigned away = 0, gone = 0;
+    for (unsigned i = 0; i < replicas->settled; i++) {
+        const struct topology_node *node = &core->cluster.topology->nodes[replicas->node[i]];
+        if (node->state == MEMBER_LEAVING &&
+            !cluster_is_alive(&core->cluster, core->cluster.handles[replicas->node[i]])) {
+            away |= 1u << i;
+            gone |= node->is_gone ? 1u << i : 0u;
+        }
+    }
+#ifdef COLUMBA_BUG_leavers_away_are_gone
+    gone = away;
+#endif
+    return (uint16_t)(count(away) == 1 ? away : gone);
+}
+
 struct givers givers_of(const struct core *core, const struct replica_set *replicas)
 {
     COLUMBA_ASSERT(replicas->settled <= replicas->count && replicas->count <= REPLICAS_MAX);
@@ -15,7 +35,7 @@ struct givers givers_of(const struct core *core, const struct replica_set *repli
     const enum consistency by_itself =
         replicas->is_thinned ? CONSISTENCY_EACH_QUORUM : CONSISTENCY_LOCAL_QUORUM;
     uint8_t datacenter = cluster_datacenter(&core->cluster);
-    struct givers givers = {.self = 0};
+    struct givers givers = {.gone = gone_of(core, replicas)};
     /* Those that are being given it have nothing to give. */
     struct replica_set settled = *replicas;
     settled.count = settled.settled;
@@ -25,12 +45,10 @@ struct givers givers_of(const struct core *core, const struct replica_set *repli
     for (unsigned i = 0; i < settled.count; i++) {
         uint16_t node = core->cluster.handles[replicas->node[i]];
         bool is_self = node == core->config.self;
-        bool is_gone = topology->nodes[replicas->node[i]].state == MEMBER_LEAVING &&
-                       !cluster_is_alive(&core->cluster, node);
+        bool is_gone = (givers.gone >> i & 1u) != 0;
         bool is_whole = !is_self && !is_gone && !core->repair.map.peers[node].was_rebuilding;
         givers.self |= (uint16_t)(is_self ? 1u << i : 0u);
         givers.whole |= (uint16_t)(is_whole ? 1u << i : 0u);
-        givers.gone |= (uint16_t)(is_gone ? 1u << i : 0u);
     }
     if (replicas->after != 0 && !core->is_rebuilding) {
         givers.losing = (uint16_t)(givers.whole & ~(unsigned)replicas->after);
