@@ -62,12 +62,13 @@ enum ctl_flag {
       "status: through when each range is repaired")                                               \
     X(tasks, "list | tasks show|wait|abort ID ", 2, CTL_ONE_NODE | CTL_MAY_LACK, show_tasks,       \
       "what takes long on the node: how far it is, wait for it, stop it")                          \
-    X(topology, "show|history|wait|abort [--watch] ", 1, CTL_MAY_LACK | CTL_WATCHES,               \
-      show_topology,                                                                               \
+    X(topology, "show|history|wait [--watch] | topology abort [NAME...] ", 1,                      \
+      CTL_MAY_LACK | CTL_WATCHES | CTL_REPEATS, show_topology,                                     \
       "who is in the ring, and how far a change of it is; what became of it; wait for the\n"       \
-      "end of a change, or take it back")                                                          \
-    X(decommission, "[--dry-run] ", 0, CTL_ONE_NODE | CTL_PLANS, show_topology,                    \
-      "have the node leave the cluster: others get what it holds, then it ends")                   \
+      "end of a change, or take it back: all of it, or what these nodes do")                       \
+    X(decommission, "[NAME...] [--dry-run] ", 0, CTL_ONE_NODE | CTL_PLANS | CTL_REPEATS,           \
+      show_topology,                                                                               \
+      "have the node, or these, leave the cluster: others get what it holds, then it ends")        \
     X(removenode, "NAME... [--accept-data-loss] [--dry-run] ", 1,                                  \
       CTL_PLANS | CTL_REPEATS | CTL_LOSES, show_topology,                                          \
       "take nodes that are gone for good out of the cluster, all at once")                         \
@@ -194,6 +195,13 @@ static bool is_node_clear(const struct tool *tool, const char *node)
     return node || !contact || !strchr(contact, ',');
 }
 
+/* Its arguments say which are meant. */
+static bool are_nodes_named(const struct tool *tool, const struct ctl_command *command)
+{
+    return (command->flags & CTL_REPEATS) != 0 && tool->argument_count > 0 &&
+           strcmp(tool->arguments[0], "--dry-run") != 0;
+}
+
 /* The task that the answer names has ended well; true if it names none. */
 static bool answer_follow(struct tool *tool, const char *node, const char *answer)
 {
@@ -212,7 +220,7 @@ static enum tool_exit ask(struct tool *tool, const struct ctl_command *command, 
 {
     enum tool_exit result;
     if (command->flags & CTL_ONE_NODE) {
-        if (!is_node_clear(tool, node)) {
+        if (!is_node_clear(tool, node) && !are_nodes_named(tool, command)) {
             return tool_wrong(tool, "which node? --node, or one --contact only");
         }
         tool->timeout_ms = tool->timeout_ms ? tool->timeout_ms : TIMEOUT_LONG_MS;
@@ -376,8 +384,10 @@ static bool is_asked(const struct tool *tool, const char *command, const char *w
 static bool is_word_of_topology(const struct tool *tool)
 {
     return strcmp(tool->command, "topology") != 0 || tool->argument_count == 0 ||
-           is_asked(tool, "topology", "show") || is_asked(tool, "topology", "history") ||
-           is_asked(tool, "topology", "wait") || is_asked(tool, "topology", "abort");
+           is_asked(tool, "topology", "abort") ||
+           (tool->argument_count == 1 &&
+            (is_asked(tool, "topology", "show") || is_asked(tool, "topology", "history") ||
+             is_asked(tool, "topology", "wait")));
 }
 
 static enum tool_exit run_parsed(struct tool *tool, const struct ctl_command *command,
@@ -393,7 +403,8 @@ static enum tool_exit run_parsed(struct tool *tool, const struct ctl_command *co
         endpoints_take(tool, arguments);
     }
     if (!is_word_of_topology(tool)) {
-        return tool_wrong(tool, "'%s': show, history, wait or abort?", tool->arguments[0]);
+        return tool_wrong(tool, "'%s': show, history, wait or abort?",
+                          tool->arguments[tool->argument_count - 1]);
     }
     if (!range_take(tool, &range) || (given->tables && !is_order)) {
         return tool_wrong(tool, "status is that of all ranges and tables");

@@ -9,6 +9,10 @@
 #include "client/tools/columbactl_tasks.h"
 
 #define ASK_INTERVAL_NS 200000000
+/* While nodes start again one after the other, all are there at one of so many looks. */
+#define LOOKS_MAX 10u
+/* The node that gathers may not be one that can be reached from here. */
+#define GATHERER_MS 2000u
 
 static json_int_t number_of(const json_t *object, const char *key)
 {
@@ -284,41 +288,128 @@ struct columba_future *topology_reach(struct tool *tool, json_int_t version)
     return follow(tool, NULL, version);
 }
 
-/* Something is under way that will end by itself: nobody who has to take part is away. */
-static bool is_busy(struct tool *tool, const char *node)
+enum outlook {
+    OUTLOOK_REST,  /* nothing is under way */
+    OUTLOOK_BUSY,  /* … or something that will end by itself */
+    OUTLOOK_STUCK, /* somebody who has to take part is away */
+};
+
+static enum outlook outlook_of(const json_t *answer)
 {
-    json_t *answer = NULL;
-    columba_future_destroy(topology_ask(tool, node, "show", &answer));
-    bool is = answer != NULL && !is_at_rest(answer);
+    bool are_there = answer != NULL;
     size_t i;
     const json_t *member;
     json_array_foreach(json_object_get(answer, "nodes"), i, member)
     {
-        is = is && json_is_true(json_object_get(member, "there"));
+        are_there = are_there && json_is_true(json_object_get(member, "there"));
     }
-    json_decref(answer);
-    return is;
+    return is_at_rest(answer) ? OUTLOOK_REST : are_there ? OUTLOOK_BUSY : OUTLOOK_STUCK;
+}
+
+static enum outlook outlook_ask(struct tool *tool, const char *node)
+{
+    const struct timespec pause = {.tv_nsec = ASK_INTERVAL_NS};
+    enum outlook outlook = OUTLOOK_STUCK;
+    for (unsigned i = 0; i < LOOKS_MAX && outlook == OUTLOOK_STUCK; i++) {
+        json_t *answer = NULL;
+        if (i > 0) {
+            nanosleep(&pause, NULL);
+        }
+        columba_future_destroy(topology_ask(tool, node, "show", &answer));
+        outlook = outlook_of(answer);
+        json_decref(answer);
+    }
+    return outlook;
+}
+
+/* The first that is there and stays: whoever looks finds the same one. NULL: it does not answer. */
+static const char *gatherer_find(struct tool *tool, const json_t *ring)
+{
+    static const char *const show = "show";
+    const struct columba_call call = {.size = sizeof call, .timeout_ms = GATHERER_MS};
+    size_t i;
+    const json_t *member;
+    json_array_foreach(json_object_get(ring, "nodes"), i, member)
+    {
+        if (json_is_true(json_object_get(member, "there")) &&
+            strcmp(show_text(member, "state"), "normal") == 0) {
+            const char *name = show_text(member, "name");
+            struct columba_future *asked =
+                columba_admin(tool->client, name, "topology", &show, 1, &call);
+            bool answers = asked != NULL && columba_future_wait(asked) == COLUMBA_ERROR_OK;
+            columba_future_destroy(asked);
+            return answers ? name : NULL;
+        }
+    }
+    return NULL;
+}
+
+static bool is_dry(const struct tool *tool)
+{
+    const size_t count = tool->argument_count;
+    return count > 0 && strcmp(tool->arguments[count - 1], "--dry-run") == 0;
+}
+
+/* What one node is asked for at the same time begins together: so all ask the same one. The answer
+ * has come. */
+static struct columba_future *change_ask(struct tool *tool, const char *node)
+{
+    const char *const *arguments = tool->arguments;
+    size_t count = tool->argument_count;
+    json_t *ring = NULL;
+    if (!is_dry(tool) &&
+        (strcmp(tool->command, "decommission") == 0 || strcmp(tool->command, "move") == 0)) {
+        columba_future_destroy(topology_ask(tool, node, "show", &ring));
+    }
+    const char *gatherer = gatherer_find(tool, ring);
+    const char *meant = show_text(ring, "node");
+    if (gatherer != NULL && count == 0) {
+        arguments = &meant;
+        count = 1;
+    }
+    struct columba_future *asked = columba_admin(tool->client, gatherer != NULL ? gatherer : node,
+                                                 tool->command, arguments, count, NULL);
+    if (asked != NULL) {
+        (void)columba_future_wait(asked);
+    }
+    json_decref(ring);
+    return asked;
+}
+
+/* False: it takes too long, which was said. */
+static bool rest_await(struct tool *tool, const char *node)
+{
+    struct columba_future *rest = topology_follow(tool, node);
+    const bool has_come = rest != NULL;
+    columba_future_destroy(rest);
+    return has_come;
 }
 
 struct columba_future *topology_change(struct tool *tool, const char *node)
 {
-    const size_t count = tool->argument_count;
-    const bool is_dry = count > 0 && strcmp(tool->arguments[count - 1], "--dry-run") == 0;
-    for (bool is_told = false;; is_told = true) {
-        struct columba_future *asked =
-            columba_admin(tool->client, node, tool->command, tool->arguments, count, NULL);
-        if (is_dry || asked == NULL || columba_future_wait(asked) != COLUMBA_ERROR_UNAVAILABLE ||
-            !is_busy(tool, node)) {
+    const struct timespec pause = {.tv_nsec = ASK_INTERVAL_NS};
+    bool is_told = false;
+    for (unsigned rests = 0;;) {
+        struct columba_future *asked = change_ask(tool, node);
+        if (is_dry(tool) || asked == NULL ||
+            columba_future_code(asked) != COLUMBA_ERROR_UNAVAILABLE) {
             return asked;
         }
-        if (!is_told) {
+        /* What stood in the way may be over by now, or not be known to this node yet. */
+        const enum outlook outlook = outlook_ask(tool, node);
+        rests = outlook == OUTLOOK_REST ? rests + 1 : 0;
+        if (outlook == OUTLOOK_STUCK || rests == LOOKS_MAX) {
+            return asked;
+        }
+        if (!is_told && outlook == OUTLOOK_BUSY) {
             tool_say(tool, "%s: this waits for its turn", columba_future_error(asked)->text);
+            is_told = true;
         }
-        struct columba_future *rest = topology_follow(tool, node);
-        if (rest == NULL) {
+        if (outlook == OUTLOOK_REST) {
+            nanosleep(&pause, NULL);
+        } else if (!rest_await(tool, node)) {
             return asked;
         }
-        columba_future_destroy(rest);
         columba_future_destroy(asked);
     }
 }

@@ -17,7 +17,8 @@ void show_netstats(const json_t *answer);
  * which was said. */
 struct columba_future *topology_follow(struct tool *tool, const char *node);
 /* Asks for the tool's command, which changes the ring. One change at a time: while another one is
- * under way it says so, and waits for the end of that. */
+ * under way it says so, and waits for the end of that. Decommissions and moves that are asked for
+ * at the same time are one change. */
 struct columba_future *topology_change(struct tool *tool, const char *node);
 /* The same when all nodes that are there work by this version. */
 struct columba_future *topology_reach(struct tool *tool, json_int_t version);

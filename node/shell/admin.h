@@ -163,11 +163,13 @@
  * ring can be changed topology agreed             likewise, after reading what the nodes have
  * agreed on by now topology history            {"history": [{"version": n, "unix_ms": n, "text":
  * text}, …]} What became of the ring, the oldest first, since this node has been part of it.
- * topology abort              {"version": n, "document": hex}   what is under way is taken back
+ * topology abort [NAME…]      {"version": n, "document": hex}   what is under way is taken back,
+ *                             or only what these nodes do
  * topology join NAME ADDRESS PORT DATACENTER RACK TOKENS [GONE] as above; of a node that joins, in
  *                             the place of one that is gone for good, or in its own without its
  *                             data
- * decommission                as above: the answering node leaves
+ * decommission [NAME…]        as above: these leave, or the answering node. Joins, decommissions
+ *                             and moves that one node is asked for within a second begin together
  * removenode NAME… [--accept-data-loss]       as above: those that are gone for good
  * move NAME TOKENS            as above: a share of all data that goes by its number of tokens
  * alter replication DC=N,…    as above: so many replicas in these data centres
@@ -223,9 +225,9 @@ struct request;
     X(datakeys, "datakeys", "*")                                                                   \
     X(snapshot, "snapshot list | snapshot create|delete NAME", "list")                             \
     X(backup, "backup make DIR LABEL KEEP | snapshot DIR NAME | verify DIR | result", "result")    \
-    X(topology, "topology show | topology agreed | topology history | topology abort",             \
+    X(topology, "topology show | topology agreed | topology history | topology abort [NAME...]",   \
       "- show agreed history")                                                                     \
-    X(decommission, "decommission [--dry-run]", "--dry-run")                                       \
+    X(decommission, "decommission [NAME...] [--dry-run]", "--dry-run")                             \
     X(removenode, "removenode NAME... [--accept-data-loss] [--dry-run]", "")                       \
     X(move, "move NAME TOKENS [--dry-run]", "")                                                    \
     X(alter,                                                                                       \

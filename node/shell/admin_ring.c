@@ -152,7 +152,7 @@ static void join(const struct call *call, const struct topology_node_spec *joini
     if (!is_settled(call, &joining->name, 1)) {
         return; /* whose name is in use is told so, though the others wait for that node */
     }
-    if (known != NULL && known->state == MEMBER_JOINING && is_at(known, joining)) {
+    if (known != NULL && topology_node_joins(known) && is_at(known, joining)) {
         ring_tell(call); /* it was taken in already, and has not heard of it, or lost that again */
     } else {
         change_make(call, &change);
@@ -229,28 +229,17 @@ static void join_run(const struct call *call)
 
 /* ---- leaving ---- */
 
-static void leave(const struct call *call, struct slice name)
-{
-    struct node *node = call->node;
-    const struct ring_change change = {.kind = RING_LEAVE, .name = name};
-    uint16_t index = topology_node_by_name(node->topology, name);
-    if (index != TOPOLOGY_NODE_NONE && !is_there(node, index)) {
-        request_refuse(node, call->request, ERR_INVALID,
-                       "the node cannot be reached: `columbactl removenode` is for those that are "
-                       "gone for good");
-    } else if (is_settled(call, &name, 1)) {
-        change_make(call, &change);
-    }
-}
-
+/* decommission [NAME…]: without a name this node. They have to be there, as all others. */
 void decommission_run(const struct call *call)
 {
     const struct node *node = call->node;
-    if (given_count(call) > 0) {
-        answer_usage(call);
-        return;
-    }
-    leave(call, node->topology->nodes[node->self].name);
+    const bool is_named = given_count(call) > 0;
+    const struct slice *names =
+        is_named ? call->arguments : &node->topology->nodes[node->self].name;
+    const uint32_t count = is_named ? given_count(call) : 1;
+    const struct ring_change change = {
+        .kind = RING_LEAVE, .name = names[0], .others = names + 1, .other_count = count - 1};
+    ring_change_run(call, &change);
 }
 
 void removenode_run(const struct call *call)
@@ -310,12 +299,18 @@ void move_run(const struct call *call)
 
 static void abort_run(const struct call *call)
 {
-    static const struct ring_change take_back = {.kind = RING_ABORT};
+    struct ring_change take_back = {.kind = RING_ABORT};
+    if (call->argument_count > 1) {
+        take_back.name = call->arguments[1];
+        take_back.others = call->arguments + 2;
+        take_back.other_count = call->argument_count - 2;
+    }
     if (call->node->topology->nodes[call->node->self].state == MEMBER_JOINING) {
-        /* The others hear of a version from who has proposed it, and it would not be part of that.
-         */
+        /* The others hear of a version from who has proposed it, and may not know this one yet. */
         request_refuse(call->node, call->request, ERR_INVALID,
                        "this node is still joining: ask another one (--node)");
+    } else if (call->argument_count > 1 && take_back.name.size == 0) {
+        answer_usage(call); /* it would mean all */
     } else {
         ring_propose(call->node, &take_back, call->request);
     }
@@ -331,7 +326,7 @@ void topology_run(const struct call *call)
         answer_json(call->node, call->request, ring_history_tell(call->node->directory.path));
     } else if (call_says(call, 0, "join")) {
         join_run(call);
-    } else if (call->argument_count == 1 && call_says(call, 0, "abort")) {
+    } else if (call_says(call, 0, "abort")) {
         abort_run(call);
     } else {
         answer_usage(call);

@@ -63,8 +63,8 @@ json_t *report_node(const struct node *node, uint16_t index)
         placement_ownership_effective(topology, index), "version", version_of(node, index),
         "clock_offset_ms", clock_of(node, index), "clock_wrong", gossiper_stands_aside(node, index),
         "disk_full", gossiper_disk_is_full(node, index), "rebuilding",
-        gossiper_is_rebuilding(node, index), "joining", what->state == MEMBER_JOINING, "leaving",
-        member_is_going(what->state), "hints", (json_int_t)hinted.messages);
+        gossiper_is_rebuilding(node, index), "joining", topology_node_joins(what), "leaving",
+        member_is_going(what->state) && !what->goes_on, "hints", (json_int_t)hinted.messages);
 }
 
 /* Operators look for names, not for the order of host ids. */

@@ -54,22 +54,43 @@ void ring_answered(struct node *node, const struct message *message)
 
 /* ---- the end ---- */
 
-static void proposal_end(struct node *node, enum columba_error error, const char *text)
+static void refuse(struct node *node, struct request *request, enum columba_error error,
+                   const char *text)
 {
-    struct ring_proposal *proposal = &node->proposal;
-    struct request *request = proposal->request;
-    proposal->state = PROPOSAL_IDLE;
-    proposal->request = NULL;
-    if (!proposal->is_read_only) {
-        proposal->failed_ms = error == COLUMBA_OK ? 0 : node_now_ms(node);
-    }
-    if (request != NULL && error != COLUMBA_OK) {
+    if (request != NULL) {
         request_refuse(node, request, error, text);
+    }
+}
+
+/* What was not part of the proposal is told why, whatever became of the rest. */
+static void wish_answer(struct node *node, uint32_t index, enum columba_error error,
+                        const char *text)
+{
+    const struct ring_proposal *proposal = &node->proposal;
+    const struct ring_wish *wish = &proposal->wishes[index];
+    struct request *request = proposal->requests[index];
+    if (wish->error != COLUMBA_OK) {
+        refuse(node, request, wish->error, wish->problem.text);
+    } else if (error != COLUMBA_OK) {
+        refuse(node, request, error, text);
     } else if (request != NULL && proposal->is_read_only) {
         answer_json(node, request, ring_report(node));
     } else if (request != NULL) {
         answer_json(node, request, ring_record_tell(node->ring.keeper.newer, proposal->document));
     }
+}
+
+static void proposal_end(struct node *node, enum columba_error error, const char *text)
+{
+    struct ring_proposal *proposal = &node->proposal;
+    proposal->state = PROPOSAL_IDLE;
+    if (!proposal->is_read_only) {
+        proposal->failed_ms = error == COLUMBA_OK ? 0 : node_now_ms(node);
+    }
+    for (uint32_t i = 0; i < proposal->wish_count; i++) {
+        wish_answer(node, i, error, text);
+    }
+    proposal->wish_count = 0;
     arena_clear(&proposal->arena);
 }
 
@@ -91,38 +112,36 @@ static void quorum_missed(struct node *node)
 
 /* ---- what the register holds ---- */
 
-static enum columba_error document_make(struct node *node, char *out_text)
+/* False: there is none, and the proposal has ended. */
+static bool document_make(struct node *node)
 {
     struct ring_proposal *proposal = &node->proposal;
     struct topology_spec spec;
-    struct topology_problem problem = {""};
-    enum columba_error error = ring_change_make(node->topology, &proposal->change, memory_system(),
-                                                &proposal->arena, &spec, &problem);
+    char text[CONFIG_PROBLEM_BYTES];
     uint8_t *bytes = arena_allocate(&proposal->arena, DOCUMENT_MAX_BYTES);
-    if (error != COLUMBA_OK || bytes == NULL) {
-        snprintf(out_text, CONFIG_PROBLEM_BYTES, "%s", problem.text);
-        return error != COLUMBA_OK ? error : ERR_NO_MEMORY;
+    if (bytes == NULL || !ring_change_gather(node->topology, proposal->wishes, proposal->wish_count,
+                                             memory_system(), &proposal->arena, &spec)) {
+        proposal_end(node, ERR_NO_MEMORY, ""); /* or what each wish says itself */
+        return false;
     }
     struct writer writer = writer_of(bytes, DOCUMENT_MAX_BYTES);
     if (!document_encode(&spec, &writer)) {
-        snprintf(out_text, CONFIG_PROBLEM_BYTES,
+        snprintf(text, sizeof text,
                  "the cluster has so many nodes and tokens that what says who has which is larger "
                  "than %u KiB: give new nodes fewer (num_tokens)",
                  DOCUMENT_MAX_BYTES / KIB);
-        return ERR_INVALID;
+        proposal_end(node, ERR_INVALID, text);
+        return false;
     }
     proposal->document = writer_done(&writer);
-    return COLUMBA_OK;
+    return true;
 }
 
 static void change_ask(struct node *node, uint64_t revision)
 {
     struct ring_proposal *proposal = &node->proposal;
-    char text[CONFIG_PROBLEM_BYTES];
     struct message message = {.type = MESSAGE_REGISTER_CHANGE};
-    enum columba_error error = document_make(node, text);
-    if (error != COLUMBA_OK) {
-        proposal_end(node, error, text);
+    if (!document_make(node)) {
         return;
     }
     message.register_change = (struct message_register_change){
@@ -139,12 +158,40 @@ static void change_ask(struct node *node, uint64_t revision)
 static bool is_taken_back(struct node *node)
 {
     struct ring_proposal *proposal = &node->proposal;
-    proposal->is_taken_back = !proposal->is_read_only && proposal->change.kind == RING_ABORT &&
+    proposal->is_taken_back = !proposal->is_read_only &&
+                              proposal->wishes[0].change.kind == RING_ABORT &&
                               node->topology->is_changing && node->ring.keeper.newer == 0;
     if (proposal->is_taken_back) {
         change_ask(node, node->topology->version - CLUSTER_TOPOLOGY_VERSION);
     }
     return proposal->is_taken_back;
+}
+
+static void just_changed(struct node *node)
+{
+    proposal_end(node, ERR_UNAVAILABLE,
+                 "the ring has just been changed: wait until `columbactl topology show` says "
+                 "that it waits for nothing");
+}
+
+/* What is refused anyway waits for nobody. */
+static void gathering_begin(struct node *node)
+{
+    if (document_make(node)) {
+        node->proposal.state = PROPOSAL_GATHERING;
+        uv_timer_start(&node->proposal.timer, answer_due, RING_GATHER_MS, 0);
+    }
+}
+
+static void gathering_end(struct node *node)
+{
+    if (node->ring.keeper.newer != 0) {
+        just_changed(node);
+    } else if (node->mode != NODE_NORMAL) {
+        proposal_end(node, ERR_SHUTTING_DOWN, "");
+    } else {
+        change_ask(node, node->proposal.found.revision);
+    }
 }
 
 static void register_read(struct node *node)
@@ -167,9 +214,7 @@ static void register_read(struct node *node)
     if (proposal->is_read_only) {
         proposal_end(node, COLUMBA_OK, NULL);
     } else if (is_newer || node->ring.keeper.newer != 0) {
-        proposal_end(node, ERR_UNAVAILABLE,
-                     "the ring has just been changed: wait until `columbactl topology show` says "
-                     "that it waits for nothing");
+        just_changed(node);
     } else if (document_version(proposal->found.value) > node->topology->version) {
         /* What is made of the version here would undo that one. */
         proposal_end(node, ERR_UNAVAILABLE,
@@ -178,6 +223,8 @@ static void register_read(struct node *node)
     } else if (proposal->found.value.size == 0 &&
                node->topology->version != CLUSTER_TOPOLOGY_VERSION) {
         proposal_end(node, ERR_CORRUPT, "the nodes' agreement about the ring is lost");
+    } else if (ring_change_goes_along(&proposal->wishes[0].change)) {
+        gathering_begin(node);
     } else {
         change_ask(node, proposal->found.revision);
     }
@@ -207,6 +254,8 @@ static void answer_due(uv_timer_t *timer)
     COLUMBA_ASSERT(node->proposal.is_answered);
     if (node->proposal.state == PROPOSAL_READING) {
         register_read(node);
+    } else if (node->proposal.state == PROPOSAL_GATHERING) {
+        gathering_end(node);
     } else if (node->proposal.state == PROPOSAL_CHANGING) {
         register_changed(node);
     }
@@ -215,52 +264,54 @@ static void answer_due(uv_timer_t *timer)
 
 /* ---- the beginning ---- */
 
-static bool factors_keep(struct ring_proposal *proposal, const struct ring_change *change)
+static bool factors_keep(struct arena *arena, struct ring_change *change)
 {
     struct topology_factor_spec *factors =
-        arena_allocate_array(&proposal->arena, change->factor_count + 1u, sizeof(*factors));
+        arena_allocate_array(arena, change->factor_count + 1u, sizeof(*factors));
     bool are_kept = factors != NULL;
     for (uint32_t i = 0; are_kept && i < change->factor_count; i++) {
         factors[i] = change->factors[i];
-        are_kept = arena_copy(&proposal->arena, change->factors[i].datacenter,
-                              &factors[i].datacenter) == 0;
+        are_kept = arena_copy(arena, change->factors[i].datacenter, &factors[i].datacenter) == 0;
     }
-    proposal->change.factors = factors;
+    change->factors = factors;
     return are_kept;
 }
 
-static bool others_keep(struct ring_proposal *proposal, const struct ring_change *change)
+static bool others_keep(struct arena *arena, struct ring_change *change)
 {
-    struct slice *others =
-        arena_allocate_array(&proposal->arena, change->other_count + 1u, sizeof(*others));
-    proposal->change.others = others;
-    for (uint32_t i = 0; others != NULL && i < change->other_count; i++) {
-        if (arena_copy(&proposal->arena, change->others[i], &others[i]) != 0) {
-            return false;
-        }
+    struct slice *others = arena_allocate_array(arena, change->other_count + 1u, sizeof(*others));
+    bool are_kept = others != NULL;
+    for (uint32_t i = 0; are_kept && i < change->other_count; i++) {
+        are_kept = arena_copy(arena, change->others[i], &others[i]) == 0;
     }
-    return others != NULL;
+    change->others = others;
+    return are_kept;
 }
 
-static bool change_keep(struct ring_proposal *proposal, const struct ring_change *change)
+static bool node_keep(struct arena *arena, struct ring_change *change)
 {
-    struct arena *arena = &proposal->arena;
-    proposal->change = *change;
-    if (arena_copy(arena, change->name, &proposal->change.name) != 0 ||
-        !others_keep(proposal, change) || !factors_keep(proposal, change)) {
+    const struct topology_node_spec *from = change->node;
+    struct topology_node_spec *to = arena_allocate(arena, sizeof(*to));
+    if (to == NULL) {
         return false;
     }
-    if (change->node == NULL) {
-        return true;
-    }
-    const struct topology_node_spec *from = change->node;
-    struct topology_node_spec *to = &proposal->node;
     *to = *from;
-    proposal->change.node = to;
+    change->node = to;
     return arena_copy(arena, from->name, &to->name) == 0 &&
            arena_copy(arena, from->address, &to->address) == 0 &&
            arena_copy(arena, from->datacenter, &to->datacenter) == 0 &&
            arena_copy(arena, from->rack, &to->rack) == 0;
+}
+
+/* False: no memory. */
+static bool wish_keep(struct node *node, const struct ring_change *change, struct ring_wish *wish)
+{
+    struct arena *arena = &node->proposal.arena;
+    *wish = (struct ring_wish){.change = *change};
+    wish->change.seed = random_next(&node->random);
+    return arena_copy(arena, change->name, &wish->change.name) == 0 &&
+           others_keep(arena, &wish->change) && factors_keep(arena, &wish->change) &&
+           (change->node == NULL || node_keep(arena, &wish->change));
 }
 
 static void proposal_begin(struct node *node)
@@ -272,41 +323,42 @@ static void proposal_begin(struct node *node)
     core_ask(node, &message);
 }
 
-static void refuse(struct node *node, struct request *request, enum columba_error error,
-                   const char *text)
+/* With what is being proposed. */
+static bool goes_along(const struct ring_proposal *proposal, const struct ring_change *change)
 {
-    if (request != NULL) {
-        request_refuse(node, request, error, text);
-    }
+    return proposal->state != PROPOSAL_CHANGING && proposal->wish_count < RING_WISHES_MAX &&
+           ring_change_goes_along(&proposal->wishes[0].change) && ring_change_goes_along(change);
 }
 
 /* Every change begins with reading. What this node reads by itself just now is as good. */
 void ring_propose(struct node *node, const struct ring_change *change, struct request *request)
 {
     struct ring_proposal *proposal = &node->proposal;
+    struct ring_wish wish;
     const bool is_idle = proposal->state == PROPOSAL_IDLE;
-    if (!is_idle && !proposal->is_read_only) {
+    if (ring_is_proposing(proposal) && !goes_along(proposal, change)) {
         refuse(node, request, ERR_UNAVAILABLE,
                "a change of the ring is being proposed just now: try again");
         return;
     }
     if (is_idle) {
         arena_init(&proposal->arena, memory_system(), ARENA_BYTES);
-    } else {
-        refuse(node, proposal->request, ERR_UNAVAILABLE,
-               "a change of the ring has just been asked for: try again");
-        proposal->request = NULL;
     }
-    if (!change_keep(proposal, change)) {
+    if (!wish_keep(node, change, &wish)) {
         refuse(node, request, ERR_NO_MEMORY, "");
         if (is_idle) {
             arena_clear(&proposal->arena);
         }
         return;
     }
-    proposal->change.seed = random_next(&node->random);
+    if (!is_idle && proposal->is_read_only) {
+        refuse(node, proposal->requests[0], ERR_UNAVAILABLE,
+               "a change of the ring has just been asked for: try again");
+        proposal->wish_count = 0;
+    }
     proposal->is_read_only = false;
-    proposal->request = request;
+    proposal->wishes[proposal->wish_count] = wish;
+    proposal->requests[proposal->wish_count++] = request;
     if (is_idle) {
         proposal_begin(node);
     }
@@ -317,7 +369,9 @@ static void reading_begin(struct node *node, struct request *request)
     struct ring_proposal *proposal = &node->proposal;
     arena_init(&proposal->arena, memory_system(), ARENA_BYTES);
     proposal->is_read_only = true;
-    proposal->request = request;
+    proposal->wishes[0] = (struct ring_wish){.error = COLUMBA_OK};
+    proposal->requests[0] = request;
+    proposal->wish_count = 1;
     proposal_begin(node);
 }
 
@@ -341,12 +395,11 @@ void ring_proposal_look(struct node *node)
     }
 }
 
-static void own_propose(struct node *node, enum ring_change_kind kind)
+static void own_propose(struct node *node, const struct ring_change *change)
 {
-    const struct ring_change change = {.kind = kind};
     const uint64_t failed_ms = node->proposal.failed_ms;
     if (failed_ms == 0 || node_now_ms(node) >= failed_ms + PAUSE_MS) {
-        ring_propose(node, &change, NULL);
+        ring_propose(node, change, NULL);
     }
 }
 

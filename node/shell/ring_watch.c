@@ -27,7 +27,14 @@ static const char *away_advice(const struct node *node, const struct topology_no
 {
     if (away->state == MEMBER_JOINING) {
         return "start it again. That it joins is taken back after ten minutes, or by `columbactl "
-               "topology abort`";
+               "topology abort` with its name";
+    }
+    if (member_is_going(away->state)) {
+        return node->topology->is_changing
+                   ? "start it again: of those that leave only one may be away. If they are gone "
+                     "for good: `columbactl topology abort`, then `removenode`"
+                   : "start it again, so that it ends what it had begun. After a minute the others "
+                     "go on without it";
     }
     return node->topology->is_changing
                ? "start it again. If it is gone for good: `columbactl topology abort`, and have "
@@ -64,8 +71,8 @@ bool ring_awaits(const struct node *node, const struct member_view *views, char 
     } else if (node->topology->is_changing) {
         snprintf(out_text, size, "%s has not got everything yet, or others lack what it knows of",
                  name);
-    } else if (awaited->state == MEMBER_PARTING) {
-        snprintf(out_text, size, "%s has handed over everything, and ends what it had begun", name);
+    } else if (awaited->state == MEMBER_PARTING && !awaited->goes_on) {
+        snprintf(out_text, size, "%s holds nothing any more, and ends what it had begun", name);
     } else {
         snprintf(out_text, size, "%s is removing what is not its own any more", name);
     }
@@ -198,7 +205,9 @@ void ring_look(struct node *node)
     }
     ring_views(node, views);
     const bool is_busy = !keeper_is_quiet(&ring->keeper) || is_news_due(node->topology, views);
-    switch (keeper_look(&ring->keeper, views, node_now_ms(node))) {
+    const enum keeper_act act = keeper_look(&ring->keeper, views, node_now_ms(node));
+    struct ring_change change;
+    switch (act) {
     case KEEPER_REST:
         break;
     case KEEPER_KEEP:
@@ -208,10 +217,9 @@ void ring_look(struct node *node)
         take_up(node);
         break;
     case KEEPER_PROPOSE:
-        ring->propose(node, RING_FINISH);
-        break;
     case KEEPER_TAKE_BACK:
-        ring->propose(node, RING_ABORT);
+        change = keeper_change(&ring->keeper, act);
+        ring->propose(node, &change);
         break;
     }
     if (is_busy && node->mode == NODE_NORMAL) {
@@ -254,10 +262,16 @@ void ring_watch_clear(struct node *node)
 
 /* ---- what an administrator sees ---- */
 
+/* One that goes on in the next version does so already, to who looks. */
 static const char *state_name(const struct topology_node *member)
 {
-    static const char *const names[] = {"normal", "joining", "leaving", "leaving", "left"};
-    return member->is_moving ? "moving" : names[member->state];
+    if (topology_node_joins(member)) {
+        return "joining";
+    }
+    if (member->is_moving || (member->goes_on && member->other_count > 0)) {
+        return "moving";
+    }
+    return member->goes_on || member_is_going(member->state) ? "leaving" : "normal";
 }
 
 static json_t *member_report(const struct node *node, uint16_t index,
@@ -290,6 +304,7 @@ json_t *ring_report(const struct node *node)
     struct member_view views[NODES_MAX];
     char text[NODE_FILE_TEXT_BYTES];
     const struct topology *topology = node->topology;
+    const struct slice self = topology->nodes[node->self].name;
     json_t *nodes = json_array();
     json_t *left = json_array();
     ring_views(node, views);
@@ -300,10 +315,15 @@ json_t *ring_report(const struct node *node)
         json_array_append_new(left, report_text(topology->left[i].name));
     }
     bool awaits = ring_awaits(node, views, text, sizeof text);
-    return json_pack("{s:o, s:I, s:b, s:o, s:o, s:o, s:o, s:o}", "cluster",
-                     report_text(topology->cluster_name), "version", (json_int_t)topology->version,
-                     "changing", (int)(topology->is_changing || topology->is_parting), "nodes",
-                     nodes, "left", left, "replication", factors_report(topology, false), "becomes",
+    if (!awaits && ring_is_proposing(&node->proposal)) {
+        snprintf(text, sizeof text, "%s is about to propose a change", (const char *)self.data);
+        awaits = true;
+    }
+    return json_pack("{s:o, s:o, s:I, s:b, s:o, s:o, s:o, s:o, s:o}", "node", report_text(self),
+                     "cluster", report_text(topology->cluster_name), "version",
+                     (json_int_t)topology->version, "changing",
+                     (int)(topology->is_changing || topology->is_parting), "nodes", nodes, "left",
+                     left, "replication", factors_report(topology, false), "becomes",
                      topology->are_factors_changing ? factors_report(topology, true) : json_null(),
                      "waits_for", awaits ? json_string(text) : json_null());
 }

@@ -29,7 +29,7 @@ struct ring_watch {
     struct topology_problem news; /* … and what it changes, in words */
     bool is_due;                  /* the node ends to start again with the newer one */
     /* Has the end of a change proposed, or that it is taken back; for those below. */
-    void (*propose)(struct node *node, enum ring_change_kind kind);
+    void (*propose)(struct node *node, const struct ring_change *change);
 };
 
 /* With the record of the ring in its place: empty, where there is none. `absences` may be NULL. */

@@ -54,6 +54,7 @@ columba_cluster_test(live_channels SCRIPT real_live ARGUMENTS irc-channels 2000 
 columba_cluster_test(live_channels_whole SCRIPT real_live ARGUMENTS irc-channels 236313 --devices 10 LABELS slow TIMEOUT 3600)
 columba_cluster_test(periodic_sync)
 columba_cluster_test(repair)
+columba_cluster_test(together)
 columba_cluster_test(large_ring LABELS slow TIMEOUT 400)
 columba_cluster_test(verify)
 columba_cluster_test(backup)
