@@ -21,7 +21,7 @@ columba_program(columba-sim
             diagnosis.c forgery.c host_clock.c host_directory.c host_disk.c host_effects.c host_gossip.c host_intake.c host_life.c host_links.c host_log.c host_requests.c
             host_turn.c importer.c lies.c listener.c main.c
             circle.c circle_audit.c circle_end.c deceit.c handset.c member.c plaintext.c
-            nemesis.c orders.c pests.c plan.c pushes.c receipts.c registers.c replicas.c retention.c rings.c told.c wide.c world.c
+            nemesis.c orders.c pests.c plan.c pushes.c receipts.c registers.c replicas.c retention.c ring_wishes.c rings.c told.c wide.c world.c
     LIBS columba_sim_parts columba_client columba_client_core columba_core columba_gossip columba_store
          columba_proto columba_ring columba_base PkgConfig::POPT PkgConfig::JANSSON
          PkgConfig::SODIUM)
@@ -48,6 +48,11 @@ function(columba_sim_test name first seeds slowed_seeds)
 endfunction()
 columba_sim_test(sim 1 100 15)
 columba_sim_test(sim_ring 9 4 2 --with ring)
+if(NOT is_slowed)
+    add_test(NAME sim_ring_several COMMAND columba-sim --seed 1 --seeds 3 --with ring,several)
+    set_tests_properties(sim_ring_several PROPERTIES LABELS sim TIMEOUT 600 PASS_REGULAR_EXPRESSION
+        " 0 failed;.*ring: [1-9][0-9]* changes of several at once, [1-9][0-9]* taken back, [1-9]")
+endif()
 columba_sim_test(sim_own_replicas 1 4 1 --with ring,own-replicas)
 columba_sim_test(sim_healing 1 20 2 --with healing)
 columba_sim_test(sim_pests 1 6 2 --with pests)

@@ -180,6 +180,8 @@ leaves_with_outbox with ring a node leaves before its outbox is worked off
 former_takes_newer race cluster_view a former replica takes a write of a version that it does not know, by which it is one again
 former_keeps_its_rows race moved … or gives up telling of an act that only it took, though a read may have copied some of it
 weak_write_is_cleaned_up with ring a write is acknowledged only by replicas that give its range up
+joiner_goes_at_once with ring,several a node that does not join after all goes with the pushes that it has noted
+leavers_away_are_gone race ring_gather several that leave, and are away at the same time, are done without
 BUGS
 xargs -r -P "$(nproc)" -L 1 "$0" run <"$programs/list" || failed=1
 exit $((failed * 2))

@@ -47,6 +47,7 @@ struct totals {
     uint64_t crashes;
     uint64_t orphaned;
     uint64_t takeovers;
+    struct ring_counts ring;
     uint64_t trace_events;
     uint64_t virtual_us;
     uint64_t first_failed;
@@ -266,6 +267,9 @@ static void totals_add(struct totals *totals, uint64_t seed, const struct world_
     totals->crashes += result->crashes;
     totals->orphaned += result->orphaned;
     totals->takeovers += result->takeovers;
+    totals->ring.together += result->ring.together;
+    totals->ring.taken_back += result->ring.taken_back;
+    totals->ring.gone_on += result->ring.gone_on;
     totals->trace_events += result->trace_events;
     totals->virtual_us += result->virtual_us;
 }
@@ -296,6 +300,10 @@ static void print_json(const struct totals *totals, const struct world_result *l
     if (totals->failed > 0) {
         json_object_set_new(object, "first_failed", json_integer((json_int_t)totals->first_failed));
     }
+    json_object_set_new(object, "ring",
+                        json_pack("{s:I, s:I, s:I}", "together", (json_int_t)totals->ring.together,
+                                  "taken_back", (json_int_t)totals->ring.taken_back, "gone_on",
+                                  (json_int_t)totals->ring.gone_on));
     json_dumpf(object, stdout, JSON_COMPACT);
     printf("\n");
     json_decref(object);
@@ -318,6 +326,11 @@ static void print_text(const struct totals *totals, const struct world_result *l
            totals->seeds, totals->failed, (double)totals->virtual_us / MICROSECONDS_PER_SECOND,
            totals->trace_events, totals->sends_acknowledged, totals->reads, totals->crashes,
            totals->orphaned, totals->takeovers);
+    if (totals->ring.together + totals->ring.taken_back > 0) {
+        printf("the ring: %" PRIu64 " changes of several at once, %" PRIu64 " taken back, %" PRIu64
+               " begun again for the others\n",
+               totals->ring.together, totals->ring.taken_back, totals->ring.gone_on);
+    }
     printf("trace %016" PRIx64 "\n", last->trace_hash);
 }
 

@@ -249,6 +249,19 @@ static void plan_circle(struct world *world)
     }
 }
 
+/* In four seeds of eleven, which has nothing in common with the other parts that seeds go by. They
+ * have two hosts more, so that there are some to come and go. */
+static void plan_several(struct world *world)
+{
+    static const bool by_seed[11] = {[1] = true, [6] = true, [7] = true, [9] = true};
+    struct world_plan *plan = &world->plan;
+    plan->has_several = world_has(world, EXTRA_RING) && plan->climate == CLIMATE_FOUL &&
+                        (by_seed[world->options.seed % 11] || world_has(world, EXTRA_SEVERAL));
+    if (plan->has_several && world->options.nodes == 0) {
+        plan->node_count += 2;
+    }
+}
+
 void world_plan_draw(struct world *world)
 {
     struct world_plan *plan = &world->plan;
@@ -300,13 +313,15 @@ void world_plan_draw(struct world *world)
     /* What was not read while its disk was away is on fewer than a quorum. */
     plan->has_wide = world_has(world, EXTRA_WIDE) && world->options.seed % 5 == 3 &&
                      (!plan->loses_host || plan->has_rebuild);
+    plan_several(world);
     plan->has_ring = world_has(world, EXTRA_RING) && plan->climate == CLIMATE_FOUL &&
                      plan->node_count > plan->replication_factor;
     plan->has_centres =
         world_has(world, EXTRA_CENTRES) && plan->climate == CLIMATE_FOUL && plan->node_count > 1;
     plan->has_ring = plan->has_ring && (!plan->has_centres || plan->node_count >= 4);
-    plan->has_successor =
-        plan->has_ring && plan->replication_factor >= 3 && world->options.seed % 2 == 1;
+    plan->has_several = plan->has_several && plan->has_ring;
+    plan->has_successor = plan->has_ring && !plan->has_several && plan->replication_factor >= 3 &&
+                          world->options.seed % 2 == 1;
     if (plan->has_ring) {
         plan->loses_host = plan->has_rebuild = plan->has_absence = false;
     }

@@ -6,14 +6,22 @@
 #include "ring/document.h"
 #include "tests/sim/host.h"
 #include "tests/sim/model.h"
+#include "tests/sim/ring_wishes.h"
 
-#define VERSIONS_MAX 16u
+#define VERSIONS_MAX 48u
 #define ARENA_BYTES (4u * MIB)
 #define LOOK_US (KEEPER_LOOK_MS * MICROSECONDS_PER_MS)
 #define OPERATOR_US 500000u
 #define BACK_MIN_US 50000u
 #define BACK_MAX_US 1000000u
 #define FACTOR_MAX 5u
+/* Of changes in which several take part: so many are taken back, and in so many all those fall at
+ * once; within this time, in which ranges mostly still move. */
+#define REGRET_PERMILLE 500u
+#define FALL_PERMILLE 400u
+#define UNDER_WAY_US 12000000u
+/* In some for so long that ranges move on without one that leaves. */
+#define FALLEN_MAX_US (2u * KEEPER_GONE_MS * (uint64_t)MICROSECONDS_PER_MS)
 /* Then nobody answers any more. */
 #define ASKED_MAX_US (10u * (uint64_t)MICROSECONDS_PER_SECOND)
 
@@ -27,11 +35,23 @@ struct rings {
     uint64_t newest;
     struct random random;
     struct keeper_absences absences[HOSTS_MAX]; /* while a host takes a version up */
-    enum { GOAL_NONE, GOAL_JOIN, GOAL_LEAVE, GOAL_REPLACE, GOAL_MOVE, GOAL_ALTER } goal;
+    enum {
+        GOAL_NONE,
+        GOAL_JOIN,
+        GOAL_LEAVE,
+        GOAL_REPLACE,
+        GOAL_MOVE,
+        GOAL_ALTER,
+        GOAL_SEVERAL,
+        GOAL_REGRET
+    } goal;
     uint16_t host;                      /* whose it is */
     uint16_t gone;                      /* REPLACE: whose place it takes */
     uint32_t token_count;               /* MOVE: wanted */
     struct topology_factor_spec factor; /* ALTER: wanted */
+    struct ring_wishes wishes;          /* SEVERAL: wanted … */
+    uint64_t from;                      /* … of this version; REGRET: the one to be taken back */
+    struct ring_change regret;
 };
 
 /* ---- versions ---- */
@@ -77,7 +97,7 @@ static uint64_t version_read(struct world *world, struct slice document)
     return version;
 }
 
-/* All but one of the hosts. */
+/* All hosts but those that are to join. */
 static void first_make(struct world *world)
 {
     struct arena arena;
@@ -88,7 +108,7 @@ static void first_make(struct world *world)
     enum columba_error error = document_of(world->topology, &arena, &spec);
     COLUMBA_ASSERT(error == COLUMBA_OK);
     for (uint32_t i = 0; i < spec.node_count; i++) {
-        if (i != world->rings->host) {
+        if ((world->out_hosts >> i & 1u) == 0) {
             nodes[count++] = spec.nodes[i];
         }
     }
@@ -109,7 +129,8 @@ struct rings *rings_create(struct world *world)
     random_init(&rings->random, world->options.seed, STREAM_RINGS);
     rings->host = (uint16_t)random_below(&rings->random, world->plan.node_count);
     rings->gone = NODE_NONE;
-    world->lost_host = rings->host;
+    world->out_hosts =
+        world->plan.has_several ? ring_wishes_newcomers(world, &rings->random) : 1u << rings->host;
     first_make(world);
     return rings;
 }
@@ -248,29 +269,35 @@ void rings_answered(struct host *host, const struct message *message)
     ring->asking = ring->asking == RING_READING ? RING_READ : RING_CHANGED;
 }
 
-static void propose(struct host *host, const struct ring_change *change)
+/* None: it is only read. */
+static void wishes_propose(struct host *host, const struct ring_wish *wishes, uint32_t count)
 {
     const struct message message = {.type = MESSAGE_REGISTER_READ,
                                     .register_read = {.id = DOCUMENT_REGISTER}};
-    if (host->ring.asking == RING_IDLE && (change == NULL || !host->ring.must_read)) {
-        host->ring.reads_only = change == NULL;
-        host->ring.change = change == NULL ? (struct ring_change){.kind = RING_FINISH} : *change;
+    if (host->ring.asking == RING_IDLE && (count == 0 || !host->ring.must_read)) {
+        for (uint32_t i = 0; i < count; i++) {
+            host->ring.wishes[i] = wishes[i];
+        }
+        host->ring.wish_count = count;
         host->ring.asking = RING_READING;
         ask(host, &message);
     }
+}
+
+static void propose(struct host *host, struct ring_change change)
+{
+    wishes_propose(host, &(struct ring_wish){.change = change}, 1);
 }
 
 static void change_ask(struct host *host)
 {
     struct arena arena;
     struct topology_spec spec;
-    struct topology_problem problem;
     struct message message = {.type = MESSAGE_REGISTER_CHANGE};
     arena_init(&arena, memory_system(), ARENA_BYTES);
-    enum columba_error error = ring_change_make(host->ring.topology, &host->ring.change,
-                                                memory_system(), &arena, &spec, &problem);
     host->ring.asking = RING_IDLE; /* somebody has done it, maybe */
-    if (error == COLUMBA_OK) {
+    if (ring_change_gather(host->ring.topology, host->ring.wishes, host->ring.wish_count,
+                           memory_system(), &arena, &spec)) {
         uint8_t *bytes = arena_allocate(&arena, DOCUMENT_MAX_BYTES);
         struct writer writer = writer_of(bytes, DOCUMENT_MAX_BYTES);
         COLUMBA_ASSERT(document_encode(&spec, &writer));
@@ -303,7 +330,7 @@ static void answer_take(struct host *host)
     ring->must_read = false;
     if (ring->found > ring->topology->version) {
         learn(host, ring->found, true);
-    } else if (was_read && !ring->reads_only) {
+    } else if (was_read && ring->wish_count > 0) {
         change_ask(host);
     }
 }
@@ -329,7 +356,7 @@ static void take_up(struct host *host)
     host_crash(host, false);
     if (is_out) {
         trace_note(&world->trace, "host %u has left the ring", host->index);
-        world->lost_host = host->index;
+        world->out_hosts |= 1u << host->index;
         return;
     }
     schedule_after(&world->schedule, random_between(&host->random, BACK_MIN_US, BACK_MAX_US),
@@ -338,18 +365,17 @@ static void take_up(struct host *host)
 
 static void look(struct host *host)
 {
-    static const struct ring_change finish = {.kind = RING_FINISH};
-    static const struct ring_change take_back = {.kind = RING_ABORT};
     struct member_view views[HOSTS_MAX];
     struct host_ring *ring = &host->ring;
     core_now(host->core, host_monotonic_ms(host), host_unix_ms(host));
     answer_take(host);
     if (ring->must_read && world_now_us(host->world) >= ring->again_us) {
-        propose(host, NULL);
+        wishes_propose(host, NULL, 0);
     }
     const bool is_quiet = keeper_is_quiet(&ring->keeper);
     views_make(host, views);
-    switch (keeper_look(&ring->keeper, views, host_monotonic_ms(host))) {
+    const enum keeper_act act = keeper_look(&ring->keeper, views, host_monotonic_ms(host));
+    switch (act) {
     case KEEPER_REST:
         break;
     case KEEPER_KEEP:
@@ -360,10 +386,8 @@ static void look(struct host *host)
         take_up(host);
         return;
     case KEEPER_PROPOSE:
-        propose(host, &finish);
-        break;
     case KEEPER_TAKE_BACK:
-        propose(host, &take_back);
+        propose(host, keeper_change(&ring->keeper, act));
         break;
     }
     if (!is_quiet) {
@@ -411,6 +435,9 @@ static bool is_reached(const struct world *world)
     const struct rings *rings = world->rings;
     const struct topology *topology = rings->versions[rings->newest].topology;
     uint16_t at = topology_node_by_host(topology, &world->topology->nodes[rings->host].host_id);
+    if (rings->goal == GOAL_SEVERAL || rings->goal == GOAL_REGRET) {
+        return rings->newest > rings->from;
+    }
     if (rings->goal == GOAL_ALTER) {
         uint8_t index = topology_datacenter_by_name(topology, rings->factor.datacenter);
         return topology_of_keyspace(topology, world->plan.keyspace)->datacenters[index].factor ==
@@ -424,14 +451,14 @@ static bool is_reached(const struct world *world)
                : at == TOPOLOGY_NODE_NONE || topology->nodes[at].state != MEMBER_NORMAL;
 }
 
-static void newcomer_start(struct world *world)
+static void newcomer_start(struct world *world, uint16_t index)
 {
     struct rings *rings = world->rings;
-    struct host *host = world->hosts[rings->host];
+    struct host *host = world->hosts[index];
     host->disk->ring = host->disk->refuses = rings->newest;
     host->disk->settled = 0;
     host->disk->is_rebuilding = rings->gone != NODE_NONE;
-    world->lost_host = NODE_NONE;
+    world->out_hosts &= ~(1u << index);
     host_start(host);
 }
 
@@ -469,9 +496,6 @@ static void goal_propose(struct host *host)
                                                   [GOAL_MOVE] = RING_MOVE,
                                                   [GOAL_ALTER] = RING_ALTER};
     static struct topology_node_spec coming;
-    if (!may_change(host)) {
-        return;
-    }
     coming = (struct topology_node_spec){.host_id = node->host_id,
                                          .name = node->name,
                                          .address = node->address,
@@ -489,7 +513,66 @@ static void goal_propose(struct host *host)
         .factors = &rings->factor,
         .factor_count = 1,
         .seed = rings->newest};
-    propose(host, &change);
+    propose(host, change);
+}
+
+/* As in the daemon, a change is taken back however far the others are. */
+static void host_ask(struct host *host)
+{
+    const struct rings *rings = host->world->rings;
+    const struct topology *topology = host->ring.topology;
+    if (rings->goal == GOAL_REGRET) {
+        if (topology->version == rings->from &&
+            topology->nodes[host->ring.keeper.self].state != MEMBER_JOINING) {
+            propose(host, rings->regret);
+        }
+    } else if (rings->goal == GOAL_SEVERAL) {
+        if (topology->version == rings->from && may_change(host)) {
+            wishes_propose(host, rings->wishes.of, rings->wishes.count);
+        }
+    } else if (may_change(host)) {
+        goal_propose(host);
+    }
+}
+
+/* All who join or leave, at once: where they share a range they may be a quorum of it. */
+static void fall_due(void *context, uint64_t argument)
+{
+    struct world *world = context;
+    struct rings *rings = world->rings;
+    const struct version *newest = &rings->versions[rings->newest];
+    const uint64_t down_us = random_between(&rings->random, BACK_MIN_US, FALLEN_MAX_US);
+    (void)argument;
+    for (uint16_t i = 0; i < newest->topology->node_count && !world->is_calm; i++) {
+        struct host *host = world->hosts[newest->handles[i]];
+        if (newest->topology->nodes[i].state != MEMBER_NORMAL && host->state == HOST_UP &&
+            !host->is_disk_full) {
+            host_crash(host, true);
+            schedule_after(&world->schedule, down_us, host_back, host, host->life);
+        }
+    }
+}
+
+/* When the operator looks again. */
+static uint64_t several_begun(struct world *world)
+{
+    struct rings *rings = world->rings;
+    const struct version *newest = &rings->versions[rings->newest];
+    for (uint16_t i = 0; i < newest->topology->node_count; i++) {
+        if ((world->out_hosts >> newest->handles[i] & 1u) != 0) {
+            newcomer_start(world, newest->handles[i]);
+        }
+    }
+    if (random_chance(&rings->random, FALL_PERMILLE)) {
+        schedule_after(&world->schedule, random_below(&rings->random, UNDER_WAY_US), fall_due,
+                       world, 0);
+    }
+    if (newest->topology->is_changing && random_chance(&rings->random, REGRET_PERMILLE)) {
+        rings->goal = GOAL_REGRET;
+        rings->from = rings->newest;
+        rings->regret = ring_wishes_regret(newest->topology, &rings->random);
+    }
+    return random_below(&rings->random, UNDER_WAY_US);
 }
 
 static void operator_acts(void *context, uint64_t argument)
@@ -501,24 +584,43 @@ static void operator_acts(void *context, uint64_t argument)
         return;
     }
     if (is_reached(world)) {
-        bool is_new = brings_one(rings);
+        const bool is_new = brings_one(rings), are_several = rings->goal == GOAL_SEVERAL;
         rings->goal = GOAL_NONE;
         if (is_new) {
-            newcomer_start(world);
+            newcomer_start(world, rings->host);
+        } else if (are_several) {
+            schedule_after(&world->schedule, several_begun(world), operator_acts, world, 0);
         }
         return;
     }
     struct host *host = world->hosts[random_below(&rings->random, world->plan.node_count)];
     if (host->state == HOST_UP && !host->is_dying && !host->is_stopping) {
         core_now(host->core, host_monotonic_ms(host), host_unix_ms(host));
-        goal_propose(host);
+        host_ask(host);
         host_turn_soon(host);
     }
     schedule_after(&world->schedule, OPERATOR_US, operator_acts, world, 0);
 }
 
+/* The ring is at rest. */
+static void several_want(struct world *world, uint32_t joining, uint32_t leaving)
+{
+    struct rings *rings = world->rings;
+    const struct topology *now = rings->versions[rings->newest].topology;
+    if (ring_wishes_draw(world, now, joining, leaving, &rings->random, &rings->wishes)) {
+        rings->goal = GOAL_SEVERAL;
+        rings->from = rings->newest;
+        schedule_after(&world->schedule, random_below(&rings->random, 30000000u), operator_acts,
+                       world, 0);
+    }
+}
+
 void rings_join(struct world *world)
 {
+    if (world->plan.has_several) {
+        several_want(world, world->out_hosts, (uint32_t)random_below(&world->rings->random, 2));
+        return;
+    }
     world->rings->goal = GOAL_JOIN;
     schedule_after(&world->schedule, random_below(&world->rings->random, 30000000u), operator_acts,
                    world, 0);
@@ -527,6 +629,10 @@ void rings_join(struct world *world)
 void rings_leave(struct world *world)
 {
     struct rings *rings = world->rings;
+    if (world->plan.has_several) {
+        several_want(world, 0, (uint32_t)random_between(&rings->random, 2, 3));
+        return;
+    }
     rings->goal = GOAL_LEAVE;
     rings->host = (uint16_t)random_below(&rings->random, world->plan.node_count);
     schedule_after(&world->schedule, random_below(&rings->random, 30000000u), operator_acts, world,
@@ -576,6 +682,9 @@ bool rings_alter(struct world *world)
     uint32_t least = topology->factor_total > datacenter->factor ? 0 : 1;
     uint32_t most = datacenter->node_count - 1u;
     most = most < FACTOR_MAX ? most : FACTOR_MAX;
+    if (world->plan.has_several) {
+        return false;
+    }
     if (world->options.seed % 8 == 4) {
         one_moves(world);
         return true;
@@ -610,6 +719,33 @@ bool rings_are_at_rest(const struct world *world)
               host->disk->settled == rings->newest);
     }
     return is;
+}
+
+/* The version ends a change, and some node is as it was before that. */
+static bool takes_back(const struct topology *before, const struct topology *after)
+{
+    bool does = false;
+    for (uint16_t i = 0; i < before->node_count && !does; i++) {
+        const struct topology_node *was = &before->nodes[i];
+        const uint16_t at = topology_node_by_host(after, &was->host_id);
+        const bool stays = at != TOPOLOGY_NODE_NONE && after->nodes[at].state == MEMBER_NORMAL;
+        does = was->is_moving ? stays && after->nodes[at].token_count == was->token_count
+                              : was->state == (stays ? MEMBER_LEAVING : MEMBER_JOINING);
+    }
+    return does;
+}
+
+struct ring_counts rings_count(const struct world *world)
+{
+    struct ring_counts counts = {0};
+    for (uint64_t i = 2; world->rings != NULL && i <= world->rings->newest; i++) {
+        const struct topology *before = world->rings->versions[i - 1].topology;
+        const struct topology *after = world->rings->versions[i].topology;
+        counts.together += ring_wishes_under_way(after) > 1 ? 1 : 0;
+        counts.taken_back += takes_back(before, after) ? 1 : 0;
+        counts.gone_on += before->is_parting && after->is_changing ? 1 : 0;
+    }
+    return counts;
 }
 
 void rings_report(struct world *world)

@@ -3,7 +3,9 @@
  * on its disk, and does what the daemon does, by the same keeper (node/core/keeper.h). One host is
  * not there at first, joins in bad weather, and another one leaves in the next; in between there
  * are other replication factors in some runs. Whoever takes a version up falls for that, as by a
- * kill. In other seeds the newcomer takes the place of one that dies for good.
+ * kill. In other seeds the newcomer takes the place of one that dies for good. In yet
+ * others several join at once, and several leave (ring_wishes.h); those fall all at the same time,
+ * and changes are taken back, as a whole or in part.
  *
  * In all other runs there are no rings, and every host works by the world's topology, which is also
  * who they all are here: a host's index is its place there.
@@ -26,17 +28,17 @@ struct host_ring {
     enum { RING_IDLE, RING_READING, RING_READ, RING_CHANGING, RING_CHANGED } asking;
     uint64_t asked_us;
     uint64_t again_us; /* it is not read unasked before this */
-    struct ring_change change;
-    bool must_read; /* whoever proposed something may have fallen before anybody heard of it */
-    bool reads_only;
-    bool is_refused; /* the register was not to be had, or somebody came first */
+    struct ring_wish wishes[RING_WISHES_MAX];
+    uint32_t wish_count; /* 0: it only reads */
+    bool must_read;      /* whoever proposed something may have fallen before anybody heard of it */
+    bool is_refused;     /* the register was not to be had, or somebody came first */
     uint64_t revision;
     uint64_t found; /* version */
 };
 
 struct rings *rings_create(struct world *world);
 void rings_destroy(struct rings *rings);
-/* The host that is not there joins; … that one leaves. It is over when they are at rest. */
+/* Whoever is not there joins; … one leaves, or several. It is over when they are at rest. */
 void rings_join(struct world *world);
 void rings_leave(struct world *world);
 /* One dies for good, and the host that is not there takes its place. */
@@ -44,6 +46,7 @@ void rings_replace(struct world *world);
 /* In some runs there are to be more replicas, or fewer, or one host is to have more, or less. */
 bool rings_alter(struct world *world);
 bool rings_are_at_rest(const struct world *world);
+struct ring_counts rings_count(const struct world *world);
 /* Who waits for whom. */
 void rings_report(struct world *world);
 

@@ -92,7 +92,9 @@ static void make_topology(struct world *world)
     };
     /* Where the people's keyspace has those as its own, the cluster has as many as it can. */
     const bool has_own = world_has(world, EXTRA_OWN_REPLICAS);
-    const uint32_t away = world->plan.has_ring ? 1 : 0;
+    const uint32_t away = world->plan.has_several && there == 0 && here > 2 ? 2
+                          : world->plan.has_ring                            ? 1
+                                                                            : 0;
     const struct topology_factor_spec most[] = {
         {.datacenter = slice_of_text("dc1"), .factor = least(5, here - away)},
         {.datacenter = slice_of_text("dc2"), .factor = least(5, there - away)},
@@ -254,7 +256,8 @@ static bool host_is_settled(const struct host *host)
     struct core_counters counters;
     core_counters_get(host->core, &counters);
     /* Who is lost for now cannot be given what it misses. */
-    bool has_hints = counters.hints > 0 && host->world->lost_host == NODE_NONE;
+    bool has_hints =
+        counters.hints > 0 && host->world->lost_host == NODE_NONE && host->world->out_hosts == 0;
     return !core_is_rebuilding(host->core) && counters.outbox_entries == 0 &&
            counters.operations == 0 && !has_hints && core_in_flight(host->core) == 0 &&
            host_sees_all(host);
@@ -735,6 +738,7 @@ static void fill_result(const struct world *world, struct world_result *out_resu
         .trace_hash = world->trace.hash,
         .trace_events = world->trace.events,
         .virtual_us = world->ended_us,
+        .ring = rings_count(world),
     };
     for (uint16_t i = 0; i < world->plan.node_count; i++) {
         out_result->crashes += world->hosts[i]->crashes - 1;

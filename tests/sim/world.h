@@ -77,7 +77,8 @@ struct rings;
     X(TOGETHER, "together", false)          /* changes, listeners and the club in each seed */     \
     X(UNLINKING, "unlinking", false)        /* devices are unlinked, and take other names */       \
     X(SHORT_LOGS, "short-logs", false)      /* devices are away for longer than logs are kept */   \
-    X(CENTRES, "centres", false)            /* two data centres, far from each other */
+    X(CENTRES, "centres", false)            /* two data centres, far from each other */            \
+    X(SEVERAL, "several", false)            /* with ring: several at once in each seed */
 
 enum world_extra {
 #define X(name, text, is_default) EXTRA_##name,
@@ -141,6 +142,7 @@ struct world_plan {
     bool has_circle;    /* tests/sim/circle.h */
     bool has_ring;      /* tests/sim/rings.h */
     bool has_successor; /* … in which a host takes the place of one that is gone for good */
+    bool has_several;   /* … or several join, leave and move at once */
     /* Endpoints with an odd number, hosts among them, are in another data centre. */
     bool has_centres;
     uint16_t keyspace; /* of the people and their devices, by number: 0 or 1 */
@@ -151,6 +153,13 @@ struct world_plan {
 /* Events that a device was told of, and that were on a quorum (told.h): each is told several times.
  */
 #define WORLD_TOLD 1024u
+
+/* What became of a ring. */
+struct ring_counts {
+    uint64_t together;   /* changes in which several joined, left or moved */
+    uint64_t taken_back; /* changes that were … */
+    uint64_t gone_on;    /* … and of them, those that began again for the others */
+};
 
 struct world {
     struct world_options options;
@@ -182,6 +191,7 @@ struct world {
     uint64_t log_lost_us;  /* a host lost commits in bad weather; 0: none did */
     uint16_t lost_host;    /* away for now; NODE_NONE: none */
     uint16_t dead_host;    /* … for good */
+    uint32_t out_hosts;    /* bitmap: not in the ring yet, or not any more */
     bool has_stray_node;   /* one may have served below a quorum what its empty disk took */
     bool has_full_disks;   /* a disk was full */
     bool has_wild_clocks;  /* a node's may have been so far off that healthy ids were refused */
@@ -202,6 +212,7 @@ struct world_result {
     uint64_t crashes;
     uint64_t orphaned; /* coordinators that died between acknowledgement and fan-out */
     uint64_t takeovers;
+    struct ring_counts ring;
     struct findings findings;
 };
 
@@ -243,7 +254,8 @@ static inline struct id world_id(const struct world *world, const struct id *id)
 /* Nobody may hold it to be alive. */
 static inline bool world_is_lost(const struct world *world, uint16_t host)
 {
-    return host == world->lost_host || host == world->dead_host;
+    return host == world->lost_host || host == world->dead_host ||
+           (world->out_hosts >> host & 1u) != 0;
 }
 
 static inline uint64_t world_now_us(const struct world *world)
