@@ -128,6 +128,7 @@ removed_members_send 60 0 a replica takes what was judged by older members
 version_read_in_commit scene version_in_commit … or remembers the version that it read while a newer one waited for the disk
 stamped_by_cached_members scene removal_ahead … or takes, having missed a removal, a message that is stamped before it
 acts_on_old_members race removed_member an act that was held up undoes what was done since
+held_up_request_is_new race act_turns … and so does a request that lay in front of a node that stood still
 removed_members_read 60 0 a reader is shown what was sent while it was no member
 retention_is_forgotten 50 0 a message is shown when its conversation's retention is over
 refused_retention_is_told scene retention … or stops being unread by a retention that had been switched off

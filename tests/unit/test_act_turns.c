@@ -1,4 +1,4 @@
-/* Many changes of one conversation's members that come to a coordinator at once. */
+/* Changes of one conversation's members that come to a coordinator at once, or late. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -24,7 +24,7 @@ static void answered(void *context, uint64_t number, const struct message *messa
     stale += message->status.error == ERR_STALE_MEMBERS;
 }
 
-static void crowd_adds(void)
+static void club_make(void)
 {
     const struct message_member owner = {slice_of_text("owner")};
     const struct message create = {.type = MESSAGE_CONVERSATION_CREATE,
@@ -38,6 +38,11 @@ static void crowd_adds(void)
     race_ask(world, 0, 0, &create);
     race_settle(world);
     done = stale = answers = 0;
+}
+
+static void crowd_adds(void)
+{
+    club_make();
     for (unsigned i = 1; i <= CROWD; i++) {
         char name[16];
         snprintf(name, sizeof name, "guest%u", i);
@@ -90,11 +95,43 @@ static void nobody_waits_long_behind_one_that_is_stuck(void **state)
     race_world_destroy(world);
 }
 
+static bool guest_is_changed(enum act_kind kind, uint64_t asked_ms)
+{
+    const struct message_member guest = {slice_of_text("guest")};
+    const struct message change = {
+        .type = MESSAGE_MEMBERS_CHANGE,
+        .members_change = {.conversation = id_of_name(ID_CONVERSATION, slice_of_text("club")),
+                           .kind = kind,
+                           .members = &guest,
+                           .member_count = 1}};
+    done = 0;
+    race_ask_by(world, 0, 1, &change, asked_ms);
+    race_settle(world);
+    return done == 1;
+}
+
+static void a_request_that_was_held_up_undoes_nothing(void **state)
+{
+    (void)state;
+    club_make();
+    race_wait(world, 100);
+    const uint64_t first_ms = race_unix_ms(world);
+    race_wait(world, 2500);
+    assert_true(guest_is_changed(ACT_ADD, first_ms)); /* late, but nothing has happened since */
+    race_wait(world, 100);
+    assert_true(guest_is_changed(ACT_REMOVE, race_unix_ms(world)));
+    assert_false(guest_is_changed(ACT_ADD, first_ms));
+    /* A clock that is a little behind keeps nobody from asking. */
+    assert_true(guest_is_changed(ACT_ADD, race_unix_ms(world) - 1000));
+    race_world_destroy(world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(all_come_true_at_their_first_asking),
         cmocka_unit_test(nobody_waits_long_behind_one_that_is_stuck),
+        cmocka_unit_test(a_request_that_was_held_up_undoes_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

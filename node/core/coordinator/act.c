@@ -23,6 +23,8 @@
 #define ACT_TRIES_MAX 5u
 /* So long after an attempt that some replicas took somebody may still ask for the same again. */
 #define ACT_REPEATED_MS (10u * 60u * 1000u)
+/* A little less than a client waits before it asks another node. */
+#define ACT_HELD_UP_MS 2000u
 
 /* Versions count in steps of as many as there can be nodes, and each node has a place of its own
  * between two: so no two acts have one version, whatever the clocks say. */
@@ -617,6 +619,19 @@ static void name_claim(struct core *core, struct op *op)
     maker_claim(core, op, name_claimed);
 }
 
+/* It lay in front of a node that stood still, say. Its asker may have had it done elsewhere, and
+ * somebody may have undone that since. Who still wants it asks again. */
+static bool is_overtaken(const struct core *core, const struct op *op)
+{
+    const struct act *act = op->act;
+#ifdef COLUMBA_BUG_held_up_request_is_new
+    return false;
+#endif
+    return act->asked != 0 && act->tries == 0 && op->load->found &&
+           op->load->version > act->asked &&
+           hlc_unix_ms(act->asked) + ACT_HELD_UP_MS < core->unix_ms;
+}
+
 static void conversation_loaded(struct core *core, struct op *op)
 {
     struct act *act = op->act;
@@ -624,6 +639,9 @@ static void conversation_loaded(struct core *core, struct op *op)
         op_finish(core, op);
     } else if (act->only_confirms) {
         act_confirm(core, op);
+    } else if (is_overtaken(core, op)) {
+        op_refuse(core, op, ERR_TIMEOUT,
+                  "it was held up on its way, and the conversation has changed since: ask again");
     } else if (op->load->found) {
         act->is_pair = pair_is_named(op->load->name);
         act->may_add = op->load->may_add;

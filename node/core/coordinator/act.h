@@ -52,6 +52,7 @@ struct act {
     uint8_t role;    /* ADD, ROLE: enum member_role */
     struct slice by; /* empty: an administrator of the cluster, who may do everything */
     struct id actor;
+    uint64_t asked;               /* the stamp of the asker's frame; 0: it had none */
     struct act_subject *subjects; /* ascending by user, each once */
     uint32_t subject_count;
     /* ADD may make the conversation, too. */

@@ -72,5 +72,6 @@ void request_conversation_set(struct core *core, const struct event *event)
         op_refuse(core, op, ERR_NO_MEMORY, NULL);
         return;
     }
+    op->act->asked = event->clock;
     act_begin(core, op);
 }

@@ -137,5 +137,6 @@ void request_conversation_create(struct core *core, const struct event *event)
     }
     /* A direct conversation is the same whichever of the two makes it. */
     op->act->has_rivals = !id_is_zero(&event->request.user) && !pair_is_named(request->name);
+    op->act->asked = event->clock;
     act_begin(core, op);
 }

@@ -67,5 +67,6 @@ void request_members_change(struct core *core, const struct event *event)
         op_refuse(core, op, ERR_NO_MEMORY, NULL);
         return;
     }
+    op->act->asked = event->clock;
     act_begin(core, op);
 }
