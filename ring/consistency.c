@@ -121,6 +121,9 @@ static uint8_t needed(const struct replica_set *replicas, uint16_t members, stru
     }
     unsigned before = side_needed(share, factors.before, members, settled);
     unsigned after = side_needed(share, factors.after, members, replicas->after);
+#ifdef COLUMBA_BUG_joiner_is_needed
+    after = count_of(members);
+#endif
     unsigned most = before > after ? before : after;
     return (uint8_t)(most > 0 ? most : 1); /* nobody is never enough */
 }

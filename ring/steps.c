@@ -78,6 +78,9 @@ uint16_t steps_awaited(const struct topology *topology, const struct member_view
 bool steps_is_driver(const struct topology *topology, uint16_t self,
                      const struct member_view *views)
 {
+#ifdef COLUMBA_BUG_dead_driver_drives
+    return self == 0;
+#endif
     for (uint16_t i = 0; i < self; i++) {
         if (views[i].is_there && topology->nodes[i].state == MEMBER_NORMAL) {
             return false;

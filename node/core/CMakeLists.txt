@@ -61,6 +61,7 @@ columba_unit_test(repair_map LIBS columba_core
 columba_unit_test(settle LIBS columba_core)
 columba_race_test(streaming)
 columba_race_test(taken_back)
+columba_race_test(acceptors)
 columba_race_test(makers)
 columba_race_test(removed_member)
 columba_race_test(hot_group)

@@ -1,7 +1,8 @@
 #!/bin/sh
 # Checks the checker: builds columba-sim once for each historical bug and demands that the simulator
 # find it within so many seeds. Where it takes one order of a few messages to hurt, the test that tries
-# all orders has to find it, or the scene that plays this one.
+# all orders has to find it, or the scene that plays this one; where it takes what the simulator has not
+# (days, one certain token, RocksDB), a unit test.
 #
 #     check_bugs.sh SOURCE_DIR BUILD_DIR [BUG …]
 set -eu
@@ -15,6 +16,13 @@ if [ "$1" = run ]; then
     race)
         found=1
         "$program" 1 6000 >"$program.out" 2>&1 || code=$?
+        ;;
+    unit | rocksdb)
+        "$program" >"$program.out" 2>&1 || code=$?
+        if grep -q -F '[  FAILED  ]' "$program.out"; then
+            echo "$3: found, $(sed -n 's/^\[  FAILED  \] //p' "$program.out" | head -n 1)"
+            exit 0
+        fi
         ;;
     scene) "$program" "$5" >"$program.out" 2>&1 || code=$? ;;
     with) "$program" --seed 1 --seeds 200 --with "$5" --stop >"$program.out" 2>&1 || code=$? ;;
@@ -41,8 +49,13 @@ failed=0
 # build BUG FINDER…: a bug is known to few files, so one build folder serves all.
 build() {
     finder="$2 $3"
+    rocksdb=OFF
     case $2 in
-    race) target=test_$3 ;;
+    race | unit) target=test_$3 ;;
+    rocksdb)
+        target=test_$3
+        rocksdb=ON
+        ;;
     scene)
         target=columba-golden
         finder="scene $source_dir/tests/golden/scenes/$3.txt"
@@ -50,7 +63,7 @@ build() {
     *) target=columba-sim ;;
     esac
     if cmake -S "$source_dir" -B "$build_dir" -G Ninja -DCMAKE_BUILD_TYPE=RelWithDebInfo \
-        -DCOLUMBA_ROCKSDB=OFF -DCOLUMBA_BUG="$1" >"$build_dir.log" 2>&1 &&
+        -DCOLUMBA_ROCKSDB="$rocksdb" -DCOLUMBA_BUG="$1" >"$build_dir.log" 2>&1 &&
         cmake --build "$build_dir" --target "$target" >>"$build_dir.log" 2>&1; then
         cp "$build_dir/bin/$target" "$programs/$1"
         echo "$programs $1 $finder" >>"$programs/list"
@@ -63,7 +76,7 @@ build() {
 mkdir -p "$programs"
 : >"$programs/list"
 # The bug, the seeds within which it must be found and the nodes of the cluster (0: the seed decides), or
-# the extra (with), race (tests/unit) or scene (tests/golden) that finds it, and what it is.
+# the extra (with), race, unit test (unit, rocksdb) or scene (tests/golden) that finds it, and what it is.
 while read -r name finder which _; do
     if [ "$wanted" = "  " ] || [ "${wanted#* "$name" }" != "$wanted" ]; then
         build "$name" "$finder" "$which"
@@ -173,6 +186,25 @@ disputes_are_left race streaming what one giver has and another has not is not s
 quorum_of_the_cluster with own-replicas a keyspace with replicas of its own has the quorums of the cluster
 torn_commit_is_applied with healing what has arrived of a commit when the power goes counts
 damaged_rows_are_none 50 0 rows that fail their checksum are taken as rows that are not there
+old_removal_wins 200 0 a removal that comes late takes what was put since
+collected_before_repair unit garbage what says that something is gone goes before all replicas have it
+outlived_hint_is_sent unit garbage … or before the last hint that would bring it back
+partial_merge_drops_deletion rocksdb engine … or in a merge of some versions, while an older table has the text
+torn_hint_holds_up unit hints a torn hint is tried again for ever, and none behind it is sent
+slow_observer_accuses unit gossip a node that was held up itself blames the others for their silence
+who_left_is_heard unit gossip_trust a host that is no part of the ring any more goes round in gossip
+wrap_is_one_short unit placement the range that wraps lacks token 0
+vote_before_commit race registers a register's replica votes before its disk has it, and forgets that in a crash
+wiped_one_votes unit acceptors … or though it has lost its disk
+registers_stay_behind unit acceptors a range moves without its registers
+second_driver_wins race taken_back of two that propose the next version of the ring both succeed
+dead_driver_drives unit keeper only the first node ends a change, though it is dead
+turn_of_the_hung unit keeper a node that hangs is waited for without end
+joiner_is_needed unit ring_change a write waits for a node that joins, though that is dead
+leaves_with_hints unit moved a node leaves with what it has kept for others
+old_version_is_taken unit replica_write a coordinator that has missed a change is answered by the old replicas
+cleans_while_moving with ring a node cleans up while ranges move, and removes what it is being given
+moved_rows_stay with ring … or never, and has rows that come back with their range when their deletion is gone
 one_of_two_has_it race ring_factors where three replicas become two, what a quorum had may stay on one of them
 join_without_data with ring a node takes ranges over before it has their rows
 old_quorum_while_moving with ring a range that moves has one replica more, and the quorum that it had

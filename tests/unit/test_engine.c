@@ -239,6 +239,26 @@ static void rows_merge_and_their_order_does_not_matter(void **state)
     assert_bytes_equal(got(fixture, SPACE_ROWS, key_slice(&key)), expected);
 }
 
+/* A flush merges an edit and the deletion, and does not see the older table that has the text. */
+static void a_deletion_outlasts_a_merge_of_some_versions(void **state)
+{
+    struct fixture *fixture = *state;
+    const struct engine_table *table = fixture->engine->table;
+    const struct cell edit = {.column = COLUMN_MESSAGE_EDITED, .timestamp = 6};
+    const struct cell dead = {
+        .column = COLUMN_MESSAGE_DELETED, .timestamp = 7, .value = slice_of_text("ann")};
+    const struct slice deletion = row_build(&fixture->arena, &dead, 1);
+    struct key_bytes key = message_key(1, 1);
+    merge_row(fixture, &key, message_row(&fixture->arena, 5, slice_of_text("text")));
+    assert_int_equal(table->flush(fixture->engine), COLUMBA_OK);
+    merge_row(fixture, &key, row_build(&fixture->arena, &edit, 1));
+    merge_row(fixture, &key, deletion);
+    assert_int_equal(table->flush(fixture->engine), COLUMBA_OK);
+    assert_bytes_equal(got(fixture, SPACE_ROWS, key_slice(&key)), deletion);
+    assert_int_equal(table->compact(fixture->engine), COLUMBA_OK);
+    assert_bytes_equal(got(fixture, SPACE_ROWS, key_slice(&key)), deletion);
+}
+
 /* A message of a minute, or for ever. */
 static struct slice kept_row(struct fixture *fixture, uint64_t timestamp, bool is_for_ever)
 {
@@ -629,6 +649,7 @@ static void a_long_random_history_is_remembered(void **state)
     TEST(what_was_put_is_got_and_what_was_removed_is_gone, open),                                  \
     TEST(rows_merge_and_their_order_does_not_matter, open),                                        \
     TEST(a_row_written_many_times_holds_every_write, open),                                        \
+    TEST(a_deletion_outlasts_a_merge_of_some_versions, open),                                      \
     TEST(a_compaction_forgets_what_is_over_for_good, open),                                        \
     TEST(one_batch_may_touch_both_spaces_and_a_key_twice, open),                                   \
     TEST(a_row_that_was_dropped_is_gone_and_may_come_again, open),                                 \

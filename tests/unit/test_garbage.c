@@ -12,6 +12,7 @@
 #include "base/id.h"
 #include "node/core/coordinator/hints.h"
 #include "node/core/task/repair.h"
+#include "node/core/state.h"
 #include "node/store/engine.h"
 #include "node/store/key.h"
 #include "node/store/message_end.h"
@@ -464,6 +465,32 @@ static void a_late_hint_brings_no_removed_row_back(void **state)
     assert_int_equal(counters.hints, 0);
 }
 
+static void comparisons_begin_at(uint64_t now_ms)
+{
+    for (uint16_t i = 0; i < RACE_NODES; i++) {
+        race_core(world, i)->repair.from_ms = now_ms;
+    }
+}
+
+/* All can be reached, but one has missed the removal, and for two months nothing is compared. */
+static void a_removal_stays_until_all_were_compared(void **state)
+{
+    (void)state;
+    hints_are_held(true);
+    row_write("removed", &(struct wide_column){.kind = WIDE_LAST, .name = slice_of_text("x")}, 0);
+    hours_pass(1);
+    comparisons_begin_at(UINT64_MAX);
+    race_gossip(world, 0, 1, false);
+    row_write("removed", NULL, 0);
+    race_gossip(world, 0, 1, true);
+    days_pass(61);
+    comparisons_begin_at(0);
+    days_pass(1);
+    for (uint16_t i = 0; i < RACE_NODES; i++) {
+        assert_int_equal(rows_count(i, wide_count), 0);
+    }
+}
+
 static bool message_count(void *context, struct slice key, struct slice row)
 {
     (void)row;
@@ -504,6 +531,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(an_edit_of_a_clock_far_behind_is_made, begin_empty, end),
         cmocka_unit_test_setup_teardown(rows_go_when_all_of_them_went_long_ago, begin_empty, end),
         cmocka_unit_test_setup_teardown(a_late_hint_brings_no_removed_row_back, begin_empty, end),
+        cmocka_unit_test_setup_teardown(a_removal_stays_until_all_were_compared, begin_empty, end),
         cmocka_unit_test_setup_teardown(a_late_hint_leaves_no_text_of_what_is_over, begin_empty,
                                         end),
     };

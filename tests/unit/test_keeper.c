@@ -156,6 +156,15 @@ static void one_node_alone_proposes_it(void **state)
     assert_int_equal(look(2, 0, 700 * SECOND), KEEPER_REST);
 }
 
+static void the_next_one_proposes_it_when_the_first_is_dead(void **state)
+{
+    (void)state;
+    struct member_view views[NODES] = {[1] = {.is_there = true}, [3] = {.is_there = true}};
+    keeper_make(1, 2);
+    assert_int_equal(keeper_look(&keeper, views, 100 * SECOND), KEEPER_REST);
+    assert_int_equal(keeper_look(&keeper, views, 700 * SECOND), KEEPER_TAKE_BACK);
+}
+
 /* Whoever stays has what others need: an administrator decides. */
 static void another_one_that_is_away_takes_nothing_back(void **state)
 {
@@ -360,6 +369,7 @@ int main(void)
         cmocka_unit_test_teardown(who_comes_back_has_its_turn, keeper_clear),
         cmocka_unit_test_teardown(a_joining_node_that_stays_away_is_given_up, keeper_clear),
         cmocka_unit_test_teardown(one_node_alone_proposes_it, keeper_clear),
+        cmocka_unit_test_teardown(the_next_one_proposes_it_when_the_first_is_dead, keeper_clear),
         cmocka_unit_test_teardown(another_one_that_is_away_takes_nothing_back, keeper_clear),
         cmocka_unit_test_teardown(writes_that_fail_for_a_change_end_it_after_a_minute,
                                   keeper_clear),

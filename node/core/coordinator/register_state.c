@@ -97,6 +97,9 @@ struct message_register_state register_state_change(struct register_state *state
     COLUMBA_ASSERT(change->revision != UINT64_MAX); /* the next would be that of a new one */
     bool was_changed = was_done(state, &change->operation);
     bool is_unsure = false;
+#ifdef COLUMBA_BUG_second_driver_wins
+    state->revision = was_changed ? state->revision : change->revision;
+#endif
     if (!was_changed && change->revision == state->revision) {
         state->revision++;
         if (!change->takes) {

@@ -141,6 +141,10 @@ static void ballot_judge(struct core *core, struct op *op, struct slice row)
     if (judging->ballot.step == BALLOT_ACCEPT) {
         vote->accepted = judging->ballot.number;
     }
+#ifdef COLUMBA_BUG_vote_before_commit
+    judging_durable(core, op);
+    return;
+#endif
     batch_wait_op(&core->batch, op, judging_durable);
 }
 
@@ -194,9 +198,11 @@ static enum columba_error ballot_check(const struct core *core, const struct mes
     if (error != COLUMBA_OK) {
         return error;
     }
+#ifndef COLUMBA_BUG_wiped_one_votes
     if (core->is_rebuilding) {
         return ERR_UNAVAILABLE; /* what it promised and accepted is not known to it */
     }
+#endif
     if (!ballot_is_valid(ballot)) {
         return ERR_INVALID;
     }

@@ -115,9 +115,11 @@ static enum columba_error write_check(struct core *core, const struct message_wr
     if (core->mode == NODE_FAILED) {
         return ERR_SHUTTING_DOWN;
     }
+#ifndef COLUMBA_BUG_old_version_is_taken
     if (!cluster_takes(&core->cluster, write->topology_version)) {
         return ERR_STALE_TOPOLOGY;
     }
+#endif
     bool is_here = partition_is_held(&core->cluster, &partition->id, partition->replicas,
                                      write->topology_version);
 #ifdef COLUMBA_BUG_foreign_rows_are_taken

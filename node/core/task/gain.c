@@ -40,6 +40,11 @@ void gain_look(struct core *core)
 #ifdef COLUMBA_BUG_join_without_data
     is_over = true;
 #endif
+#ifdef COLUMBA_BUG_cleans_while_moving
+    if (is_over) {
+        clean_begin(core);
+    }
+#endif
     gain->state = is_over ? GAIN_DONE : GAIN_UNDER_WAY;
     if (task == NULL && pieces.total > 0) {
         task = task_begin(&core->tasks, TASK_GAIN, core->unix_ms);

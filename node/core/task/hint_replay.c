@@ -195,6 +195,9 @@ static bool message_renew(struct core *core, uint16_t node, struct message *mess
 /* What has removed its rows since may be forgotten (task/garbage.h): they would come back. */
 static bool is_outlived(const struct core *core, const struct replay_row *row)
 {
+#ifdef COLUMBA_BUG_outlived_hint_is_sent
+    return false;
+#endif
     return core->unix_ms > row->unix_ms + core->config.hint_life_ms;
 }
 
@@ -249,6 +252,10 @@ static struct message *message_next(struct core *core, struct replay *replay, ui
             }
             continue;
         }
+#ifdef COLUMBA_BUG_torn_hint_holds_up
+        row_fail(replay);
+        return NULL;
+#endif
         core->counters.hints_unreadable++;
         replay->frames = reader_of(slice_of(NULL, 0));
     }

@@ -22,6 +22,9 @@ void core_settle(struct core *core)
  * only here. While ranges move whoever is away is waited for, too. */
 static bool is_hinted(const struct core *core)
 {
+#ifdef COLUMBA_BUG_leaves_with_hints
+    return false;
+#endif
     for (uint16_t node = 0; node < core->hints.target_count; node++) {
         const struct peer *peer = &core->cluster.peers[node];
         const struct hinted *kept = &core->hints.targets[node].kept;

@@ -146,6 +146,11 @@ static void fragment_send(struct core *core, struct op *op, struct fragment *fra
 static void row_take(struct core *core, struct op *op, struct fragment *fragment, struct slice key,
                      struct slice row)
 {
+#ifdef COLUMBA_BUG_registers_stay_behind
+    if (row_key_table(key) == TABLE_REGISTER) {
+        return;
+    }
+#endif
     struct row_key decoded;
     bool is_key = row_key_decode(key, &decoded);
     COLUMBA_ASSERT(is_key); /* chunk_read */
