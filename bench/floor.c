@@ -202,7 +202,7 @@ static int replicas_settle(struct floor *floor)
     for (unsigned r = 0; r < REPLICAS; r++) {
         struct engine *engine = floor->replicas[r].engine;
         if (engine->table->flush(engine) != COLUMBA_OK ||
-            engine->table->compact(engine) != COLUMBA_OK) {
+            engine->table->compact(engine, NULL) != COLUMBA_OK) {
             return failed(floor, "flush and compact", "the database refused");
         }
     }

@@ -19,7 +19,7 @@
 #include "client/tools/printable.h"
 #include "client/tools/tool.h"
 
-/* Flushing and compacting a full disk takes its time. */
+/* Flushing and draining take their time. */
 #define TIMEOUT_LONG_MS 3600000
 #define WATCH_INTERVAL_S 2
 #define ARGUMENTS_MAX 16u
@@ -32,6 +32,7 @@ enum ctl_flag {
     CTL_WATCHES = 8,  /* --watch */
     CTL_REPEATS = 16, /* the last argument, up to ARGUMENTS_MAX of them */
     CTL_LOSES = 32,   /* --accept-data-loss */
+    CTL_TASK = 64,    /* the node begins a task: what is shown is how that has ended */
 };
 
 /* X(name, arguments, argument count, flags, show, text) */
@@ -83,7 +84,7 @@ enum ctl_flag {
       "which keys the nodes' files, snapshots and backups are encrypted under, and which are\n"    \
       "needed no more")                                                                            \
     X(flush, "", 0, CTL_ONE_NODE, NULL, "write what is in memory to sorted files")                 \
-    X(compact, "", 0, CTL_ONE_NODE, NULL,                                                          \
+    X(compact, "", 0, CTL_ONE_NODE | CTL_TASK, NULL,                                               \
       "merge all sorted files, under the newest data key if there is one")                         \
     X(drain, "", 0, CTL_ONE_NODE, NULL,                                                            \
       "stop taking requests, end those under way, flush; then the node can be stopped")            \
@@ -202,15 +203,18 @@ static bool are_nodes_named(const struct tool *tool, const struct ctl_command *c
            strcmp(tool->arguments[0], "--dry-run") != 0;
 }
 
-/* The task that the answer names has ended well; true if it names none. */
-static bool answer_follow(struct tool *tool, const char *node, const char *answer)
+/* The task that the answer names has ended well, and `asked` is how; true if it names none. */
+static bool answer_follow(struct tool *tool, const char *node, struct columba_future **asked)
 {
-    json_t *object = json_loads(answer, 0, NULL);
+    json_t *object = json_loads(columba_future_json(*asked), 0, NULL);
     const char *id = json_string_value(json_object_get(object, "task"));
     struct columba_future *ended = id == NULL ? NULL : task_follow(tool, node, id);
     bool is_done =
         id == NULL || (ended != NULL && task_is_done(tool, node, columba_future_json(ended)));
-    columba_future_destroy(ended);
+    if (ended != NULL) {
+        columba_future_destroy(*asked);
+        *asked = ended;
+    }
     json_decref(object);
     return is_done;
 }
@@ -238,12 +242,11 @@ static enum tool_exit ask(struct tool *tool, const struct ctl_command *command, 
     }
     bool is_done = tool_wait(tool, asked, "%s", command->name);
     result = TOOL_FAILED;
+    if (is_done && (waits || (command->flags & CTL_TASK))) {
+        is_done = answer_follow(tool, node, &asked);
+    }
     if (is_done && waits) {
-        is_done = answer_follow(tool, node, columba_future_json(asked));
         columba_future_destroy(asked);
-        if (!is_done) {
-            return TOOL_FAILED;
-        }
         const char *arguments[] = {"progress"};
         asked = columba_admin(tool->client, node, command->name, arguments, 1, NULL);
         is_done = tool_wait(tool, asked, "%s", command->name);

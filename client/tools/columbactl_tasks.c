@@ -9,6 +9,8 @@
 #include "client/tools/columbactl_tables.h"
 #include "client/tools/progress.h"
 
+/* Soon at first: many tasks are over in a moment. */
+#define ASK_FIRST_NS 15625000
 #define ASK_INTERVAL_NS 500000000
 
 static json_int_t number_of(const json_t *task, const char *key)
@@ -123,13 +125,14 @@ static bool progress_show(const char *answer, bool is_first)
 
 struct columba_future *task_follow(struct tool *tool, const char *node, const char *id)
 {
-    const struct timespec pause = {.tv_nsec = ASK_INTERVAL_NS};
+    struct timespec pause = {.tv_nsec = ASK_FIRST_NS};
     const char *arguments[] = {"show", id};
     struct columba_future *asked = columba_admin(tool->client, node, "tasks", arguments, 2, NULL);
     bool is_told = tool_wait(tool, asked, "tasks");
     for (bool is_first = true; is_told && progress_show(columba_future_json(asked), is_first);
          is_first = false) {
         nanosleep(&pause, NULL);
+        pause.tv_nsec = pause.tv_nsec < ASK_INTERVAL_NS / 2 ? 2 * pause.tv_nsec : ASK_INTERVAL_NS;
         columba_future_destroy(asked);
         asked = columba_admin(tool->client, node, "tasks", arguments, 2, NULL);
         is_told = tool_wait(tool, asked, "tasks");

@@ -283,33 +283,21 @@ static void tasks_run(const struct call *call)
 
 /* ---- work ---- */
 
-static void job_answer(struct job *job)
+static void flush_answer(struct job *job)
 {
     if (job->error != COLUMBA_OK) {
-        request_refuse(job->node, job->request, job->error,
-                       job->error == ERR_DISK_FULL ? "the disk has no room to write the tables anew"
-                                                   : "the storage engine could not do it");
+        request_refuse(job->node, job->request, job->error, "the storage engine could not do it");
         return;
     }
     answer_json(job->node, job->request,
                 json_pack("{s:b, s:I}", "done", 1, "elapsed_ms", (json_int_t)job_elapsed_ms(job)));
 }
 
-static void job_run_for(const struct call *call, enum task_kind kind, job_work work)
-{
-    if (job_start(call->node, kind, work, NULL, call->request, job_answer) == NULL) {
-        request_refuse(call->node, call->request, ERR_NO_MEMORY, "");
-    }
-}
-
 static void flush_run(const struct call *call)
 {
-    job_run_for(call, TASK_FLUSH, job_flush);
-}
-
-static void compact_run(const struct call *call)
-{
-    job_run_for(call, TASK_COMPACT, job_compact);
+    if (job_start(call->node, TASK_FLUSH, job_flush, NULL, call->request, flush_answer) == NULL) {
+        request_refuse(call->node, call->request, ERR_NO_MEMORY, "");
+    }
 }
 
 static void drain_run(const struct call *call)

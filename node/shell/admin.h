@@ -187,7 +187,7 @@
  *               "bytes": n}, …], "bytes": n, "seconds": n}    about
  *
  * flush     {"done": true, "elapsed_ms": n}       what is in memory is written to sorted files
- * compact   {"done": true, "elapsed_ms": n}
+ * compact   {"task": "12.1"}                      all of them are merged; it may be under way
  * drain     {"done": true, "elapsed_ms": n, "requests_left": n}
  *           The node leaves the cluster's view, answers what it has taken, refuses new requests
  *           with ERR_SHUTTING_DOWN, flushes, and goes on answering ADMIN until it is stopped.
@@ -239,7 +239,7 @@ struct request;
     X(drain, "drain", "")                                                                          \
     X(version, "version", "*")
 
-/* Carries the command out and answers the request: at once, or (flush, compact, drain) when the
+/* Carries the command out and answers the request: at once, or (flush, drain) when the
  * work on another thread has ended. */
 void admin_handle(struct node *node, struct request *request, const struct message_admin *admin);
 /* The answer of `drain`, once it is over. */

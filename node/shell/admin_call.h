@@ -56,6 +56,7 @@ const struct topology_keyspace *keyspace_find(const struct call *call, struct sl
 
 /* What a node holds, on its disk and beside: admin_data.c. */
 void verify_run(const struct call *call);
+void compact_run(const struct call *call);
 void datakeys_run(const struct call *call);
 void snapshot_run(const struct call *call);
 void backup_run(const struct call *call);

@@ -35,6 +35,15 @@ void verify_run(const struct call *call)
     }
 }
 
+void compact_run(const struct call *call)
+{
+    struct tasks *tasks = core_tasks(call->node->core);
+    if (task_running(tasks, TASK_COMPACT) == NULL) {
+        (void)job_start(call->node, TASK_COMPACT, job_compact, NULL, NULL, NULL);
+    }
+    answer_task(call, task_running(tasks, TASK_COMPACT));
+}
+
 /* ---- data keys ---- */
 
 static enum columba_error datakeys_work(struct job *job)

@@ -166,8 +166,19 @@ enum columba_error job_flush(struct job *job)
     return engine->table->flush(engine);
 }
 
+static bool compacted_take(void *context, uint64_t bytes, uint64_t all_bytes)
+{
+    return job_advance(context, bytes, all_bytes);
+}
+
 enum columba_error job_compact(struct job *job)
 {
     struct engine *engine = job->node->engine;
-    return engine->table->compact(engine);
+    const struct engine_compact_watch watch = {.context = job, .written = compacted_take};
+    const enum columba_error error = engine->table->compact(engine, &watch);
+    if (error != COLUMBA_OK) {
+        job_say(job, error == ERR_DISK_FULL ? "the disk has no room to write the tables anew"
+                                            : error_text(error));
+    }
+    return error;
 }

@@ -13,7 +13,7 @@ columba_library(columba_store_files
     LIBS columba_store)
 if(COLUMBA_ROCKSDB)
     columba_library(columba_store_rocksdb
-        SOURCES engine_rocksdb.c rocksdb_options.c rocksdb_gap.c rocksdb_log.c rocksdb_merge.c rocksdb_reader.c rocksdb_snapshot.c rocksdb_status.c rocksdb_waits.c data_format.c
+        SOURCES engine_rocksdb.c rocksdb_compact.c rocksdb_options.c rocksdb_gap.c rocksdb_log.c rocksdb_merge.c rocksdb_reader.c rocksdb_snapshot.c rocksdb_status.c rocksdb_waits.c data_format.c
                 deep_rows.c durable_mark.c rocksdb_files.cc rocksdb_replay.c rocksdb_room.c rocksdb_sums.c rocksdb_upkeep.cc write_rate.c
         LIBS columba_store_files ${ROCKSDB_LIBRARY})
     # These checks need a library which clang does not give to programs that are linked as C.

@@ -102,6 +102,13 @@ struct engine_files_watch {
     bool (*read)(void *context, uint64_t bytes, uint64_t all_bytes);
 };
 
+struct engine_compact_watch {
+    void *context;
+    /* Now and then, on the caller's thread: so many bytes were written, of about `all_bytes` (0:
+     * not known). False: stop soon. */
+    bool (*written)(void *context, uint64_t bytes, uint64_t all_bytes);
+};
+
 struct engine_table {
     void (*close)(struct engine *engine);
 
@@ -131,8 +138,9 @@ struct engine_table {
     enum columba_error (*scan)(struct engine *engine, const struct engine_scan *scan);
 
     enum columba_error (*flush)(struct engine *engine);
-    /* ERR_DISK_FULL: there is no room to write its tables anew. */
-    enum columba_error (*compact)(struct engine *engine);
+    /* ERR_DISK_FULL: there is no room to write its tables anew. ERR_CANCELLED: by `watch`, which
+     * may be NULL. */
+    enum columba_error (*compact)(struct engine *engine, const struct engine_compact_watch *watch);
     /* From now on a compaction leaves little of messages that were over by then: message_left
      * (node/store/message_end.h). */
     void (*forget)(struct engine *engine, uint64_t unix_ms);

@@ -91,10 +91,11 @@ static enum columba_error locked_flush(struct engine *engine)
     return error;
 }
 
-static enum columba_error locked_compact(struct engine *engine)
+static enum columba_error locked_compact(struct engine *engine,
+                                         const struct engine_compact_watch *watch)
 {
     struct engine *inner = enter_writing(engine);
-    enum columba_error error = inner->table->compact(inner);
+    enum columba_error error = inner->table->compact(inner, watch);
     leave(engine);
     return error;
 }

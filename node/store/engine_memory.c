@@ -370,8 +370,10 @@ static enum columba_error memory_flush(struct engine *engine)
     return memory_sync(engine);
 }
 
-static enum columba_error memory_compact(struct engine *engine)
+static enum columba_error memory_compact(struct engine *engine,
+                                         const struct engine_compact_watch *watch)
 {
+    (void)watch; /* it is over at once */
     struct memory_engine *memory_engine = memory_engine_of(engine);
     enum columba_error error = memory_sync(engine);
     list_for_each_safe(at, &memory_engine->mortal)

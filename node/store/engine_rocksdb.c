@@ -20,6 +20,7 @@
 #include "node/store/data_format.h"
 #include "node/store/durable_mark.h"
 #include "node/store/engine.h"
+#include "node/store/rocksdb_compact.h"
 #include "node/store/rocksdb_log.h"
 #include "node/store/rocksdb_options.h"
 #include "node/store/rocksdb_reader.h"
@@ -28,7 +29,6 @@
 #include "node/store/rocksdb_snapshot.h"
 #include "node/store/rocksdb_status.h"
 #include "node/store/rocksdb_sums.h"
-#include "node/store/rocksdb_upkeep.h"
 #include "node/store/store_files.h"
 
 struct engine_batch {
@@ -246,17 +246,11 @@ static enum columba_error rocksdb_engine_flush(struct engine *engine)
     return error;
 }
 
-static enum columba_error rocksdb_engine_compact(struct engine *engine)
+static enum columba_error rocksdb_engine_compact(struct engine *engine,
+                                                 const struct engine_compact_watch *watch)
 {
     struct rocksdb_engine *rocksdb = rocksdb_engine_of(engine);
-    enum columba_error error = COLUMBA_OK;
-    for (unsigned i = 0; i < SPACES && error == COLUMBA_OK; i++) {
-        char *errptr = NULL;
-        rocksdb_upkeep_compact(rocksdb->database, rocksdb->families[i], rocksdb->setup.compaction,
-                               &errptr);
-        error = rocksdb_status_take(errptr, NULL);
-    }
-    return error;
+    return rocksdb_compact(rocksdb->database, &rocksdb->setup, rocksdb->families, SPACES, watch);
 }
 
 static void rocksdb_engine_forget(struct engine *engine, uint64_t unix_ms)

@@ -4,7 +4,10 @@
 #include <sys/stat.h>
 
 #include <algorithm>
+#include <atomic>
+#include <chrono>
 #include <cstring>
+#include <future>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -81,42 +84,51 @@ class Claims : public EventListener
             bytes += stat(path.c_str(), &table) == 0 ? static_cast<uint64_t>(table.st_size) : 0;
         }
         const std::lock_guard<std::mutex> lock(mutex_);
-        bytes_of_job_[job.job_id] = bytes;
+        jobs_[job.job_id] = {bytes, job.compaction_reason == CompactionReason::kManualCompaction};
     }
 
     void OnTableFileCreated(const TableFileCreationInfo &table) override
     {
         const std::lock_guard<std::mutex> lock(mutex_);
-        const auto job = bytes_of_job_.find(table.job_id);
-        if (job != bytes_of_job_.end()) {
-            job->second -= std::min(job->second, table.file_size);
+        const auto job = jobs_.find(table.job_id);
+        if (job != jobs_.end()) {
+            job->second.bytes -= std::min(job->second.bytes, table.file_size);
+            asked_bytes_ += job->second.is_asked ? table.file_size : 0;
         }
     }
 
     void OnCompactionCompleted(DB *, const CompactionJobInfo &job) override
     {
         const std::lock_guard<std::mutex> lock(mutex_);
-        bytes_of_job_.erase(job.job_id);
+        jobs_.erase(job.job_id);
     }
 
-    uint64_t Bytes()
+    upkeep_use Use(uint64_t table_bytes)
     {
-        uint64_t bytes = 0;
         const std::lock_guard<std::mutex> lock(mutex_);
-        for (const auto &job : bytes_of_job_) {
-            bytes += job.second;
+        upkeep_use use = {table_bytes, 0, asked_bytes_};
+        for (const auto &job : jobs_) {
+            use.claimed_bytes += job.second.bytes;
         }
-        return bytes;
+        return use;
     }
 
   private:
+    struct Job {
+        uint64_t bytes; /* yet to be written */
+        bool is_asked;
+    };
+
     std::mutex mutex_;
-    std::map<int, uint64_t> bytes_of_job_;
+    std::map<int, Job> jobs_;
+    uint64_t asked_bytes_ = 0;
 };
 
 /* RocksDB's limit of all tables ends the database's writing when a flush reaches it. So it is set
  * this much too high, and compactions alone have to leave as much unused. */
 const int64_t FAR_BYTES = INT64_C(1) << 60;
+
+constexpr std::chrono::milliseconds ASK_INTERVAL(100);
 
 } // namespace
 
@@ -145,15 +157,25 @@ upkeep_use rocksdb_upkeep_use(const rocksdb_options_t *options)
 {
     SstFileManager *tables = options->rep.sst_file_manager.get();
     if (tables == nullptr) {
-        return {0, 0};
+        return {0, 0, 0};
     }
-    return {tables->GetTotalSize(), static_cast<Claims &>(*options->rep.listeners[0]).Bytes()};
+    return static_cast<Claims &>(*options->rep.listeners[0]).Use(tables->GetTotalSize());
 }
 
 void rocksdb_upkeep_compact(rocksdb_t *database, rocksdb_column_family_handle_t *family,
-                            const rocksdb_compactoptions_t *options, char **errptr)
+                            const rocksdb_compactoptions_t *options, bool (*goes_on)(void *context),
+                            void *context, char **errptr)
 {
-    const Status status = database->rep->CompactRange(options->rep, family->rep, nullptr, nullptr);
+    std::atomic<bool> is_stopped(!goes_on(context));
+    CompactRangeOptions stoppable = options->rep;
+    stoppable.canceled = &is_stopped;
+    /* The call waits to its end, so it has a thread; where none can be had it is made in get(). */
+    std::future<Status> call = std::async(
+        [&] { return database->rep->CompactRange(stoppable, family->rep, nullptr, nullptr); });
+    while (call.wait_for(ASK_INTERVAL) == std::future_status::timeout) {
+        is_stopped = !goes_on(context) || is_stopped;
+    }
+    const Status status = call.get();
     if (!status.ok()) {
         *errptr = strdup(status.ToString().c_str());
     }

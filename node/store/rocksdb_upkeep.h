@@ -6,6 +6,7 @@
 #define COLUMBA_NODE_STORE_ROCKSDB_UPKEEP_H
 
 #include <rocksdb/c.h>
+#include <stdbool.h>
 
 /* A database with these options writes its tables at that rate (write_rate.h). */
 void rocksdb_upkeep_limit(rocksdb_options_t *options, uint64_t bytes_per_s);
@@ -18,13 +19,16 @@ void rocksdb_upkeep_allow(const rocksdb_options_t *options, int64_t bytes);
 struct upkeep_use {
     uint64_t table_bytes;
     uint64_t claimed_bytes; /* what compactions under way have yet to write, at most */
+    uint64_t asked_bytes;   /* what those that were asked for have written, since it was opened */
 };
 
 /* Not watched: zeros. */
 struct upkeep_use rocksdb_upkeep_use(const rocksdb_options_t *options);
 
-/* As rocksdb_compact_range_cf_opt of all keys, but it tells what went wrong. */
+/* As rocksdb_compact_range_cf_opt of all keys, but it tells what went wrong. It asks `goes_on`
+ * first and then ten times a second, and ends soon after a no. */
 void rocksdb_upkeep_compact(rocksdb_t *database, rocksdb_column_family_handle_t *family,
-                            const rocksdb_compactoptions_t *options, char **errptr);
+                            const rocksdb_compactoptions_t *options, bool (*goes_on)(void *context),
+                            void *context, char **errptr);
 
 #endif

@@ -203,7 +203,7 @@ static void disk_compact(struct host *host)
     }
     host->compacted_us = now_us;
     host->engine->table->forget(host->engine, core_forget_ms(host->core));
-    (void)host->engine->table->compact(host->engine);
+    (void)host->engine->table->compact(host->engine, NULL);
 }
 
 void host_disk_look(struct host *host)

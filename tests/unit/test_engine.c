@@ -232,7 +232,7 @@ static void rows_merge_and_their_order_does_not_matter(void **state)
         }
         assert_bytes_equal(got(fixture, SPACE_ROWS, key_slice(&key)), expected);
     }
-    assert_int_equal(fixture->engine->table->compact(fixture->engine), COLUMBA_OK);
+    assert_int_equal(fixture->engine->table->compact(fixture->engine, NULL), COLUMBA_OK);
     struct key_bytes key = message_key(1, 0);
     assert_bytes_equal(got(fixture, SPACE_ROWS, key_slice(&key)), expected);
     merge_row(fixture, &key, second);
@@ -255,7 +255,7 @@ static void a_deletion_outlasts_a_merge_of_some_versions(void **state)
     merge_row(fixture, &key, deletion);
     assert_int_equal(table->flush(fixture->engine), COLUMBA_OK);
     assert_bytes_equal(got(fixture, SPACE_ROWS, key_slice(&key)), deletion);
-    assert_int_equal(table->compact(fixture->engine), COLUMBA_OK);
+    assert_int_equal(table->compact(fixture->engine, NULL), COLUMBA_OK);
     assert_bytes_equal(got(fixture, SPACE_ROWS, key_slice(&key)), deletion);
 }
 
@@ -291,10 +291,10 @@ static void a_compaction_forgets_what_is_over_for_good(void **state)
     merge_row(fixture, &over, row);
     merge_row(fixture, &lasting, kept_row(fixture, 5, true));
     merge_row(fixture, &later, row);
-    assert_int_equal(table->compact(fixture->engine), COLUMBA_OK);
+    assert_int_equal(table->compact(fixture->engine, NULL), COLUMBA_OK);
     assert_bytes_equal(got(fixture, SPACE_ROWS, key_slice(&over)), row);
     table->forget(fixture->engine, then_ms + 60000);
-    assert_int_equal(table->compact(fixture->engine), COLUMBA_OK);
+    assert_int_equal(table->compact(fixture->engine, NULL), COLUMBA_OK);
     uint8_t buffer[LEFT_BYTES];
     const struct slice left = message_left(row, buffer);
     assert_bytes_equal(got(fixture, SPACE_ROWS, key_slice(&over)), left);
@@ -302,7 +302,7 @@ static void a_compaction_forgets_what_is_over_for_good(void **state)
     assert_false(message_is_left(got(fixture, SPACE_ROWS, key_slice(&lasting))));
     /* A copy that comes late, from a time when messages were kept for ever. */
     merge_row(fixture, &over, kept_row(fixture, 4, true));
-    assert_int_equal(table->compact(fixture->engine), COLUMBA_OK);
+    assert_int_equal(table->compact(fixture->engine, NULL), COLUMBA_OK);
     assert_bytes_equal(got(fixture, SPACE_ROWS, key_slice(&over)), left);
 }
 
@@ -328,7 +328,7 @@ static void a_row_written_many_times_holds_every_write(void **state)
     assert_bytes_equal(got(fixture, SPACE_ROWS, key_slice(&key)), expected);
     assert_int_equal(fixture->engine->table->flush(fixture->engine), COLUMBA_OK);
     assert_bytes_equal(got(fixture, SPACE_ROWS, key_slice(&key)), expected);
-    assert_int_equal(fixture->engine->table->compact(fixture->engine), COLUMBA_OK);
+    assert_int_equal(fixture->engine->table->compact(fixture->engine, NULL), COLUMBA_OK);
     assert_bytes_equal(got(fixture, SPACE_ROWS, key_slice(&key)), expected);
 }
 

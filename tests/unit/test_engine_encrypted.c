@@ -169,7 +169,7 @@ static void a_plain_store_comes_under_a_key_and_then_under_the_next(void **state
     const struct data_keys *const steps[][2] = {{&old_key, &old_key}, {&both_keys, &new_key}};
     for (unsigned i = 0; i < 2; i++) {
         struct engine *engine = opened_with(steps[i][0]);
-        assert_int_equal(engine->table->compact(engine), COLUMBA_OK);
+        assert_int_equal(engine->table->compact(engine, NULL), COLUMBA_OK);
         must_have(engine, 2 * ROWS);
         files_look();
         assert_int_equal(telling, 0);

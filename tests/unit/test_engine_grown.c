@@ -34,7 +34,7 @@ static struct engine *level_make(unsigned tables)
         }
     }
     engine->table->batch_destroy(batch);
-    assert_int_equal(engine->table->compact(engine), COLUMBA_OK);
+    assert_int_equal(engine->table->compact(engine, NULL), COLUMBA_OK);
     engine->table->close(engine);
     return opened();
 }

@@ -454,7 +454,7 @@ static void a_row_that_was_compacted_keeps_its_cells_at_the_next_write(void **st
         }
         assert_int_equal(engine->table->flush(engine), COLUMBA_OK);
     }
-    assert_int_equal(engine->table->compact(engine), COLUMBA_OK);
+    assert_int_equal(engine->table->compact(engine, NULL), COLUMBA_OK);
     for (uint64_t token = 1; token <= 3; token++) {
         conversation_write(engine, token, COLUMN_CONVERSATION_KIND, 9, "3");
     }
@@ -465,7 +465,7 @@ static void a_row_that_was_compacted_keeps_its_cells_at_the_next_write(void **st
             assert_cell(engine, token, COLUMN_CONVERSATION_KIND, "3");
         }
         assert_int_equal(engine->table->flush(engine), COLUMBA_OK);
-        assert_int_equal(engine->table->compact(engine), COLUMBA_OK);
+        assert_int_equal(engine->table->compact(engine, NULL), COLUMBA_OK);
         engine->table->close(engine);
         engine = opened();
     }

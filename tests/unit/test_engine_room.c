@@ -95,10 +95,48 @@ static void one_that_is_asked_for_says_that_there_is_no_room(void **state)
     (void)state;
     struct engine *engine = opened_at(64 * MIB);
     tables_write(engine, TABLES - 1, 6);
-    assert_int_equal(engine->table->compact(engine), ERR_DISK_FULL);
+    assert_int_equal(engine->table->compact(engine, NULL), ERR_DISK_FULL);
     assert_false(is_full_with(engine, 6));
     assert_false(is_full_with(engine, DISK_MIB));
-    assert_int_equal(engine->table->compact(engine), COLUMBA_OK);
+    assert_int_equal(engine->table->compact(engine, NULL), COLUMBA_OK);
+    engine->table->close(engine);
+}
+
+struct watched {
+    unsigned calls;
+    unsigned calls_max; /* then it is to stop */
+    uint64_t bytes;
+    uint64_t all_bytes;
+};
+
+static bool written(void *context, uint64_t bytes, uint64_t all_bytes)
+{
+    struct watched *watched = context;
+    assert_in_range(bytes, watched->bytes, all_bytes);
+    watched->bytes = bytes;
+    watched->all_bytes = all_bytes;
+    return ++watched->calls < watched->calls_max;
+}
+
+static void one_that_is_asked_for_says_how_far_it_is_and_can_be_stopped(void **state)
+{
+    (void)state;
+    char first[4096];
+    struct watched watched = {.calls_max = 3}; /* once for each space, and while it writes */
+    const struct engine_compact_watch watch = {.context = &watched, .written = written};
+    struct engine *engine = opened_at(64 * MIB);
+    tables_write(engine, TABLES - 1, DISK_MIB);
+    snprintf(first, sizeof first, "%s", path_at("*.sst", 0));
+    engine->table->close(engine);
+    engine = opened_at(2 * MIB);
+    assert_int_equal(engine->table->compact(engine, &watch), ERR_CANCELLED);
+    assert_in_range(watched.all_bytes, 2 * MIB, 3 * MIB);
+    assert_int_equal(access(first, F_OK), 0);
+    assert_false(engine->table->is_full(engine, 14 * MIB)); /* it claims nothing any more */
+    watched = (struct watched){.calls_max = UINT32_MAX};
+    assert_int_equal(engine->table->compact(engine, &watch), COLUMBA_OK);
+    assert_in_range(watched.bytes, 2 * MIB, 5 * MIB);
+    assert_int_equal(watched.bytes, watched.all_bytes);
     engine->table->close(engine);
 }
 
@@ -110,6 +148,7 @@ int main(void)
         TEST(a_compaction_without_room_waits_and_so_do_writes),
         TEST(writes_leave_a_compaction_the_room_that_it_began_with),
         TEST(one_that_is_asked_for_says_that_there_is_no_room),
+        TEST(one_that_is_asked_for_says_how_far_it_is_and_can_be_stopped),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -42,7 +42,7 @@ struct engine;
 #define TASK_KINDS(X)                                                                              \
     X(REPAIR, 1, "repair", "pieces", true)                                                         \
     X(FLUSH, 2, "flush", "files", false)                                                           \
-    X(COMPACT, 3, "compact", "files", false)                                                       \
+    X(COMPACT, 3, "compact", "bytes", false)                                                       \
     X(VERIFY, 4, "verify", "thousandths", false)                                                   \
     X(SNAPSHOT, 5, "snapshot", "files", false)                                                     \
     X(BACKUP, 6, "backup", "bytes", false)                                                         \
