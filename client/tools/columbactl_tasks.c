@@ -36,6 +36,7 @@ void show_progress(const json_t *task, char out_text[TASK_PROGRESS_BYTES])
     const char *unit = show_text(task, "unit");
     const json_t *total = json_object_get(task, "total");
     const json_t *left = json_object_get(task, "left_s");
+    const char *awaited = json_string_value(json_object_get(task, "waits_for"));
     bool is_counted = strcmp(unit, "bytes") != 0 && strcmp(unit, "thousandths") != 0;
     char done[SHOW_BYTES];
     char all[SHOW_BYTES];
@@ -47,7 +48,10 @@ void show_progress(const json_t *task, char out_text[TASK_PROGRESS_BYTES])
     size_t used =
         (size_t)snprintf(out_text, TASK_PROGRESS_BYTES, "%s%s%s%s%s", done, has_total ? " of " : "",
                          has_total ? all : "", is_counted ? " " : "", is_counted ? unit : "");
-    if (strcmp(show_text(task, "state"), "running") == 0 && used < TASK_PROGRESS_BYTES) {
+    if (awaited != NULL && used < TASK_PROGRESS_BYTES) {
+        used += (size_t)snprintf(out_text + used, TASK_PROGRESS_BYTES - used, ", waits for %s",
+                                 awaited);
+    } else if (strcmp(show_text(task, "state"), "running") == 0 && used < TASK_PROGRESS_BYTES) {
         used += (size_t)snprintf(out_text + used, TASK_PROGRESS_BYTES - used, ", %s/s", pace);
     }
     if (json_is_integer(left) && used < TASK_PROGRESS_BYTES) {

@@ -120,6 +120,7 @@
  *    "state": "running" | "aborting" | "done" | "failed" | "aborted",
  *    "done": n, "total": n | null, "unit": "pieces",          null: not known
  *    "per_s": x, "left_s": n | null,    its pace, and how long it takes at that
+ *    "waits_for": name | null,          a repair: a node that is away, so it is not known how long
  *    "begun_ms": n, "ended_ms": n | null,                     Unix time
  *    "found": n, "mended": n,           what was not as it should be, and was put right
  *    "error": "CANCELLED" | null, "text": text | null}        what went wrong, or what came of it

@@ -56,16 +56,23 @@ static double per_second(const struct task *task, uint64_t unix_ms)
 
 static json_t *seconds_left(const struct task *task, double pace)
 {
-    bool is_known = task->state == TASK_RUNNING && task->total > 0 && pace > 0;
+    bool is_known =
+        task->state == TASK_RUNNING && task->total > 0 && pace > 0 && task->awaited.size == 0;
     return is_known ? json_integer((json_int_t)((double)(task->total - task->done) / pace))
                     : json_null();
+}
+
+static json_t *awaited_report(const struct task *task)
+{
+    const struct slice name = task->awaited;
+    return name.size == 0 ? json_null() : json_stringn_nocheck((const char *)name.data, name.size);
 }
 
 json_t *task_report(const struct task *task, uint64_t unix_ms)
 {
     double pace = per_second(task, unix_ms);
     return json_pack(
-        "{s:o, s:s, s:s, s:I, s:o, s:s, s:f, s:o, s:I, s:o, s:I, s:I, s:o, s:o}", "id",
+        "{s:o, s:s, s:s, s:I, s:o, s:s, s:f, s:o, s:I, s:o, s:I, s:I, s:o, s:o, s:o}", "id",
         task_id_report(task), "kind", task_kind_name(task), "state", state_name(task), "done",
         (json_int_t)task->done, "total",
         task->total == 0 ? json_null() : json_integer((json_int_t)task->total), "unit",
@@ -74,7 +81,8 @@ json_t *task_report(const struct task *task, uint64_t unix_ms)
         task->state == TASK_RUNNING ? json_null() : json_integer((json_int_t)task->ended_ms),
         "found", (json_int_t)task->found, "mended", (json_int_t)task->mended, "error",
         task->error == 0 ? json_null() : json_string(error_name(error_from_number(task->error))),
-        "text", *task->text == '\0' ? json_null() : json_string(task->text));
+        "text", *task->text == '\0' ? json_null() : json_string(task->text), "waits_for",
+        awaited_report(task));
 }
 
 static int newest_first(const void *a, const void *b)

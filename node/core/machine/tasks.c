@@ -112,6 +112,7 @@ void task_end(struct tasks *tasks, struct task *task, uint64_t unix_ms, enum col
     task->state = error == COLUMBA_OK ? TASK_DONE : task->is_aborted ? TASK_ABORTED : TASK_FAILED;
     task->error = (uint32_t)error;
     task->ended_ms = unix_ms;
+    task->awaited = slice_of(NULL, 0);
     text_set(task, slice_of_text(text == NULL ? "" : text));
     tasks->running--;
     task->is_changed = tasks->is_changed = true;

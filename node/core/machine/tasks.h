@@ -27,6 +27,7 @@
 #include <stdint.h>
 
 #include "base/error.h"
+#include "base/slice.h"
 #include "node/core/machine/recovery.h"
 
 struct core;
@@ -75,6 +76,8 @@ struct task {
     uint64_t total;  /* 0: not known */
     uint64_t found;  /* so many rows or files were not as they should be … */
     uint64_t mended; /* … and so many were put right */
+    /* The name of a node without which it cannot end, in the core's topology; empty: none. */
+    struct slice awaited;
     char text[TASK_TEXT_BYTES];
 };
 

@@ -55,6 +55,20 @@ static uint32_t order_left(const struct core *core, bool is_reachable)
     return left;
 }
 
+/* The first node that cannot be reached, and is to be compared with. */
+static struct slice awaited_name(const struct core *core)
+{
+    const struct repair_map *map = &core->repair.map;
+    for (uint16_t node = 0; node < map->peer_count; node++) {
+        const struct peer *peer = &core->cluster.peers[node];
+        if (peer->state != PEER_UP && peer->position != POSITION_NONE &&
+            repair_map_ordered(map, node) > 0) {
+            return core->cluster.topology->nodes[peer->position].name;
+        }
+    }
+    return slice_of(NULL, 0);
+}
+
 static void order_end(struct core *core, struct task *task, enum columba_error error,
                       const char *text)
 {
@@ -90,6 +104,7 @@ void repair_order_look(struct core *core)
     order->reached_ms = reachable > 0 ? core->now_ms : order->reached_ms;
     task->found = core->counters.comparison_differences - order->found;
     task->mended = core->counters.comparison_repairs - order->mended;
+    task->awaited = awaited_name(core);
     uint64_t total = left > task->total ? left : task->total;
     task_advance(task, total - left, total);
     if (task->is_aborted) {
