@@ -17,6 +17,7 @@
 #include "node/shell/backup_set.h"
 #include "node/shell/journal.h"
 #include "node/shell/key_use.h"
+#include "node/shell/directory.h"
 #include "node/shell/manifest.h"
 #include "node/shell/node_file.h"
 #include "node/shell/path.h"
@@ -25,8 +26,6 @@
 #include "node/store/data_format.h"
 #include "node/store/store_files.h"
 
-/* In the data directory: what the backup is made of. */
-#define SNAPSHOT "backup"
 #define COPY_NAME ".copy"
 
 struct backup {
@@ -448,7 +447,7 @@ static enum columba_error present_copy(struct backup *backup)
     struct engine *engine = backup->order->engine;
     identity_read(backup);
     tables_remember(backup);
-    path_print(backup->store, "%s/" SNAPSHOT, backup->order->directory);
+    path_print(backup->store, "%s/" DIRECTORY_BACKUP, backup->order->directory);
     if (!tree_remove(backup->store)) {
         return io_fail(backup, "remove", backup->store);
     }

@@ -8,6 +8,8 @@
  *              the ring, once the nodes have changed it (ring_record.h)
  *   ring.history what became of the ring, for people (ring_history.h)
  *   restoring/ only while the data are being made out of a backup (restore.h)
+ *   verified/  only while the store is checked: a snapshot of it (verify.h)
+ *   backup/    … and while a backup is made (backup.h)
  *   store/     the storage engine's, with its own format version; holds a row with the directory's
  *              id and the start counter
  *
@@ -34,6 +36,8 @@
 /* … with a record of the ring, that a version which knows none must not take for one without. */
 #define DIRECTORY_FORMAT_RING 3u
 #define DIRECTORY_RESTORING "restoring"
+#define DIRECTORY_VERIFIED "verified"
+#define DIRECTORY_BACKUP "backup"
 #define DIRECTORY_PATH_BYTES 1200u
 /* The start counter is the 24 high bits of replica-local sequences. */
 #define DIRECTORY_STARTS_MAX ((UINT64_C(1) << 24) - 1)

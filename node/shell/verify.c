@@ -11,7 +11,7 @@
 #include "node/shell/tree.h"
 
 /* In the data directory, while it is read. Longer than "store". */
-#define SNAPSHOT "verified"
+#define SNAPSHOT DIRECTORY_VERIFIED
 
 struct verifying {
     struct job *job;
