@@ -3,6 +3,7 @@
 #include <xxhash.h>
 
 #include <cstdlib>
+#include <cstring>
 #include <memory>
 #include <string>
 
@@ -413,10 +414,11 @@ void rocksdb_files_sum_tables(rocksdb_options_t *options)
     options->rep.file_checksum_gen_factory = std::make_shared<Sums>();
 }
 
-bool rocksdb_files_have_rotten_log(rocksdb_t *database)
+char *rocksdb_files_logs_try(rocksdb_t *database)
 {
     VectorLogPtr logs;
-    return database->rep->GetSortedWalFiles(logs).IsCorruption();
+    const Status status = database->rep->GetSortedWalFiles(logs);
+    return status.ok() ? nullptr : strdup(status.ToString().c_str());
 }
 
 void rocksdb_files_each_sum(rocksdb_t *database,

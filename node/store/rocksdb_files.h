@@ -22,8 +22,8 @@ rocksdb_env_t *rocksdb_files_env_create(const struct data_keys *keys);
 /* Of the tables that a database with these options writes. */
 void rocksdb_files_sum_tables(rocksdb_options_t *options);
 
-/* One, kept ones included, whose first record fails its check. */
-bool rocksdb_files_have_rotten_log(rocksdb_t *database);
+/* Reads the first record of each log, kept ones included. What RocksDB said; NULL: all is well. */
+char *rocksdb_files_logs_try(rocksdb_t *database);
 
 struct table_sum {
     const char *name;

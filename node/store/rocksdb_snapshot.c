@@ -51,7 +51,8 @@ uint64_t rocksdb_snapshot_unblock(rocksdb_t *database, const char *store)
     const int count = scandir(path, &logs, is_log, versionsort);
     bool is_blocked = true;
     for (int i = 0; i < count; i++) {
-        is_blocked = is_blocked && rocksdb_files_have_rotten_log(database);
+        is_blocked = is_blocked &&
+                     rocksdb_status_take(rocksdb_files_logs_try(database), NULL) == ERR_CORRUPT;
         snprintf(path, sizeof path, "%s/archive/%s", store, logs[i]->d_name);
         removed += is_blocked && unlink(path) == 0;
         free(logs[i]);

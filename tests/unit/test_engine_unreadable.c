@@ -115,6 +115,22 @@ static void in_a_log_it_has_the_store_salvaged(void **state)
     assert_in_range(checked(READING_TO_SALVAGE).rows, ROWS / 8, ROWS - 1);
 }
 
+static void in_a_log_that_is_only_kept_it_prevents_no_snapshot(void **state)
+{
+    (void)state;
+    char snapshot[4096];
+    snprintf(snapshot, sizeof snapshot, "%s/snapshot", directory);
+    engine_log_kept_s = 3600;
+    store_make(true);
+    struct stat file;
+    assert_int_equal(stat(path_at("archive/*.log", 0), &file), 0);
+    bad_at = 0;
+    bad_file = file.st_ino;
+    struct engine *engine = opened();
+    assert_int_equal(engine->table->snapshot(engine, snapshot, text), COLUMBA_OK);
+    engine->table->close(engine);
+}
+
 static void a_read_that_fails_otherwise_is_no_damage(void **state)
 {
     (void)state;
@@ -133,6 +149,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(in_a_table_it_is_told_and_costs_its_block),
         TEST(in_a_log_it_has_the_store_salvaged),
+        TEST(in_a_log_that_is_only_kept_it_prevents_no_snapshot),
         TEST(a_read_that_fails_otherwise_is_no_damage),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
