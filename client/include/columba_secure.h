@@ -100,7 +100,7 @@ COLUMBA_API void columba_secure_close(struct columba_secure *secure);
  *              keep the first, as a store does
  *   EDITED     the new text, with edit_number
  *   REACTION   no text; in `reactions` that of `by`, or nothing if it was taken back
- *   DELETED    is_encrypted: a device of the sender's has signed that
+ *   DELETED    is_encrypted: a device that the sender has now has signed that
  *   HIDDEN     is_encrypted: a device that the user has now has signed that. Without, forget no
  *              encrypted message
  *

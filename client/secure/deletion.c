@@ -119,45 +119,51 @@ static void deletion_unproven(struct device *device)
     if (file_has_read(device, task)) {
         refusal_count_message(device, REFUSED_FORGERY);
         task->problem = ERR_WRONG_KEY;
-        task->problem_text = is_hiding(device) ? "the nodes say that this user has deleted it, and "
-                                                 "none of the user's devices has signed that"
-                                               : "the nodes say that it was deleted, and none of "
-                                                 "its sender's devices has signed that";
+        task->problem_text = is_hiding(device)
+                                 ? "the nodes say that this user has deleted it, and "
+                                   "none of the user's devices has signed that"
+                                 : "the nodes say that it was deleted, and none of "
+                                   "the devices that its sender has now has signed that";
     }
     task_finish(device);
 }
 
-static bool is_by_sender(struct device *device)
+/* Whether the key is, or was, one of a user who may do that. */
+static bool was_entitled(struct device *device)
 {
     const struct task *task = device_task(device);
     struct id message = id_in(&task->message);
     struct id sender = id_of_name(ID_USER, slice_of_text(task->from));
-    return message_id_is_of_sender(&message, &sender) &&
+    return (is_hiding(device) || message_id_is_of_sender(&message, &sender)) &&
            known_had(device, slice_of_text(task->from), device->sender);
 }
 
-/* Not one that was put out: its thief could empty the user's stores and archive. */
-static bool is_by_own_device(struct device *device)
+/* Nobody can tell when a device has signed, and its thief could empty stores and archives. */
+static bool is_still_linked(struct device *device)
 {
-    struct known own;
-    bool is_own = false;
-    if (known_read(device, slice_of_text(device->user), &own)) {
-        for (size_t i = 0; i < own.roster.device_count; i++) {
-            is_own = is_own || slice_equal(own.roster.devices[i].key, device->sender);
+    struct known known;
+    bool is_linked = false;
+    if (known_read(device, slice_of_text(device_task(device)->from), &known)) {
+        for (size_t i = 0; i < known.roster.device_count; i++) {
+            is_linked = is_linked || slice_equal(known.roster.devices[i].key, device->sender);
         }
     }
-    return is_own;
+    return is_linked;
 }
 
+/* A device that is out now may have deleted in its time: that is no reason for an alarm. */
 static void deletion_looked(struct device *device)
 {
-    const bool is_proven = is_hiding(device) ? is_by_own_device(device) : is_by_sender(device);
+    const bool is_excused = was_entitled(device);
+    const bool is_proven = is_excused && is_still_linked(device);
     if (device->is_over) {
         return;
     }
-    if (is_proven) {
+    if (is_excused) {
         const struct id message = id_in(&device_task(device)->message);
         (void)withheld_settle(device, &device->conversation, &message); /* else it is missed */
+    }
+    if (is_proven) {
         device_task(device)->is_proven = true;
         task_finish(device);
     } else {
@@ -177,12 +183,7 @@ static void deletion_told(struct device *device, const struct answer *answer)
         return;
     }
     device->sender = task_copy(device, key);
-    if (device->is_over) {
-        return;
-    }
-    if (!is_hiding(device) && is_by_sender(device)) {
-        deletion_looked(device);
-    } else {
+    if (!device->is_over) {
         people_look(device, &device_task(device)->from, 1, deletion_looked);
     }
 }

@@ -456,6 +456,21 @@ static void a_device_forgets_what_its_sender_has_deleted_and_nothing_else(void *
     assert_false(never_read->is_proven);
 }
 
+static void a_device_that_was_put_out_deletes_nothing(void **state)
+{
+    (void)state;
+    struct device *laptop = linked(ann, "laptop");
+    size_t one = say(ann, "one"), two = say(ann, "two");
+    assert_string_equal(hear(bob, one), "one");
+    assert_string_equal(hear(bob, two), "two");
+    delete (laptop, one);
+    assert_true(forget(bob, one, "ann")->is_proven);
+    assert_string_equal(person_do(ann, people_unlink, "laptop", NULL).said, "");
+    delete (laptop, two);
+    assert_int_equal(forget(bob, two, "ann")->problem, ERR_WRONG_KEY);
+    device_close(laptop);
+}
+
 static void hide(struct device *device, size_t number)
 {
     struct doing doing = {.task = {.message = sents[number].id, .change = next_id(device->user)}};
@@ -704,6 +719,7 @@ int main(void)
         TEST(nodes_pass_nothing_off_as_an_edit),
         TEST(a_text_that_is_kept_passes_for_nothing_else),
         TEST(a_device_forgets_what_its_sender_has_deleted_and_nothing_else),
+        TEST(a_device_that_was_put_out_deletes_nothing),
         TEST(a_message_is_hidden_by_a_device_that_its_user_still_has),
         TEST(who_may_claim_no_more_adds_by_the_last_resort),
         TEST(a_broken_package_keeps_nobody_out),

@@ -108,6 +108,20 @@ static void a_deletion_excuses_if_it_is_signed(void **state)
     assert_int_equal(missed_later(bob), 1);
 }
 
+static void what_a_device_deleted_before_it_was_put_out_is_not_missed(void **state)
+{
+    (void)state;
+    struct device *laptop = linked(ann, "laptop");
+    bob_reads("one");
+    const size_t deleted = say(ann, "deleted");
+    deed(laptop, message_delete, deleted);
+    assert_string_equal(person_do(ann, people_unlink, "laptop", NULL).said, "");
+    deed(bob, deletion_read, deleted);
+    bob_reads("two");
+    assert_int_equal(missed_later(bob), 0);
+    device_close(laptop);
+}
+
 static void what_was_sent_while_a_device_was_out_is_not_missed(void **state)
 {
     (void)state;
@@ -197,6 +211,7 @@ int test_secure_withheld(void)
         TEST(what_comes_late_is_not_missed),
         TEST(attempts_edits_and_reactions_are_not_missed),
         TEST(a_deletion_excuses_if_it_is_signed),
+        TEST(what_a_device_deleted_before_it_was_put_out_is_not_missed),
         TEST(what_was_sent_while_a_device_was_out_is_not_missed),
         TEST(what_has_had_its_time_is_not_missed),
         TEST(a_newcomer_does_not_miss_what_an_old_id_names),
