@@ -239,8 +239,9 @@ struct columba_secure_download {
     struct columba_endpoint endpoint; /* is asked only for a file that lies at one */
 };
 
-/* Opens a file, into PATH.part first, and behind what is there of a call before. INVALID: the URL
- * is none, its name would lie in another folder, or there is a file of this path, which stays;
+/* Opens a file, into columba-….part beside it first, and behind what is there of a call before.
+ * INVALID: the URL is none; without `path`, its name would lie in another folder or begins with "."
+ * or "-"; or there is a file of this path, which stays. IN_USE: the same call is under way;
  * WRONG_KEY: it was altered, cut or swapped, or has another size than the message says; NOT_FOUND:
  * it is not all there; IO, DISK_FULL, and columba_row_get's or an endpoint's. */
 COLUMBA_API struct columba_future *columba_secure_save(struct columba_secure *secure,

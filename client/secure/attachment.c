@@ -6,12 +6,13 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "client/library.h"
 
 #define SCHEME "columba-file:"
 
 /* ---- names ---- */
 
-const char *attachment_name_problem(const char *name)
+static const char *file_name_problem(const char *name)
 {
     size_t size = strlen(name);
     if (size == 0 || strcmp(name, ".") == 0 || strcmp(name, "..") == 0) {
@@ -31,19 +32,32 @@ const char *attachment_name_problem(const char *name)
     return NULL;
 }
 
+/* Where the sender's name is taken: ".profile" is run unseen, and "-rf" is an option to `rm *`. */
+static const char *given_name_problem(const char *name)
+{
+    const char *problem = file_name_problem(name);
+    return problem == NULL && (name[0] == '.' || name[0] == '-')
+               ? "it would be hidden, or taken for an option"
+               : problem;
+}
+
 /* ---- the URL ---- */
 
 static const char *const places[] = {[COLUMBA_ATTACHMENT_NODES] = "nodes/",
                                      [COLUMBA_ATTACHMENT_DIRECTORY] = "directory/",
                                      [COLUMBA_ATTACHMENT_ENDPOINT] = "endpoint/"};
 
-/* Letters, digits and some signs as they are, all else as %XX. */
+/* These stand as they are, all else as %XX: people copy a URL into a shell. */
+static bool is_plain(char sign)
+{
+    return (sign >= 'a' && sign <= 'z') || (sign >= 'A' && sign <= 'Z') ||
+           (sign >= '0' && sign <= '9') || sign == '-' || sign == '_' || sign == '.' || sign == '~';
+}
+
 static void put_text(FILE *out, const char *text)
 {
     for (; *text != '\0'; text++) {
-        bool is_plain = (*text >= 'a' && *text <= 'z') || (*text >= 'A' && *text <= 'Z') ||
-                        (*text >= '0' && *text <= '9') || strchr("-_.~", *text) != NULL;
-        fprintf(out, is_plain ? "%c" : "%%%02X", (unsigned char)*text);
+        fprintf(out, is_plain(*text) ? "%c" : "%%%02X", (unsigned char)*text);
     }
 }
 
@@ -133,7 +147,7 @@ static bool take_hex(const char **rest, uint8_t *out, size_t size)
 static bool take_text(const char **rest, char *out, size_t room)
 {
     size_t size = 0;
-    while (**rest != '\0' && **rest != '&') {
+    while (is_plain(**rest) || **rest == '%') {
         uint8_t byte = (uint8_t) * *rest;
         *rest += 1;
         if ((byte == '%' && (!take_byte(rest, &byte) || byte == 0)) || size + 1 == room) {
@@ -193,8 +207,10 @@ enum columba_error_code columba_attachment_of(const char *media_url,
     return COLUMBA_ERROR_OK;
 }
 
-const char *attachment_place_problem(const struct attachment *attachment,
-                                     const struct columba_secure_download *save)
+/* ---- calls ---- */
+
+static const char *place_problem(const struct attachment *attachment,
+                                 const struct columba_secure_download *save)
 {
     enum columba_attachment_place place = attachment->about.place;
     if (place == COLUMBA_ATTACHMENT_DIRECTORY) {
@@ -206,6 +222,72 @@ const char *attachment_place_problem(const struct attachment *attachment,
     return save->endpoint.url == NULL || save->directory != NULL
                ? "the file lies at an endpoint: say at which one, and name no directory"
                : NULL;
+}
+
+bool attachment_to_send(struct columba_future *future, const struct columba_secure_upload *attach,
+                        const char *owner, struct attachment *out)
+{
+    const char *slash = strrchr(attach->path, '/');
+    const char *name = attach->name != NULL ? attach->name
+                       : slash != NULL      ? slash + 1
+                                            : attach->path;
+    const char *type = attach->type != NULL ? attach->type : "application/octet-stream";
+    const char *problem = file_name_problem(name);
+    if (problem != NULL) {
+        future_refuse(future, ERR_INVALID, "the name '%.80s': %s", name, problem);
+        return false;
+    }
+    if (strlen(type) >= sizeof(out->about.type)) {
+        future_refuse(future, ERR_INVALID, "the type '%.80s…' is longer than types are", type);
+        return false;
+    }
+    if (attach->directory != NULL && attach->endpoint.url != NULL) {
+        future_refuse(future, ERR_INVALID, "a file goes to a directory or an endpoint, not both");
+        return false;
+    }
+    out->about.place = attach->directory != NULL      ? COLUMBA_ATTACHMENT_DIRECTORY
+                       : attach->endpoint.url != NULL ? COLUMBA_ATTACHMENT_ENDPOINT
+                                                      : COLUMBA_ATTACHMENT_NODES;
+    snprintf(out->about.name, sizeof(out->about.name), "%s", name);
+    snprintf(out->about.type, sizeof(out->about.type), "%s", type);
+    snprintf(out->owner, sizeof(out->owner), "%s", owner);
+    return true;
+}
+
+bool attachment_to_save(struct columba_future *future, const struct columba_secure_download *save,
+                        struct attachment *out)
+{
+    const char *problem = save->url == NULL ? "there is none" : attachment_read(save->url, out);
+    if (problem != NULL) {
+        future_refuse(future, ERR_INVALID, "the message's file: %s", problem);
+        return false;
+    }
+    problem = save->path == NULL ? given_name_problem(out->about.name) : NULL;
+    if (problem != NULL) {
+        future_refuse(future, ERR_INVALID,
+                      "the file's name '%.80s': %s. Say where it is to be saved", out->about.name,
+                      problem);
+        return false;
+    }
+    problem = place_problem(out, save);
+    if (problem != NULL) {
+        future_refuse(future, ERR_INVALID, "%s", problem);
+    }
+    return problem == NULL;
+}
+
+/* By all that the message says, so that no sender has another file's part taken or written. */
+void attachment_part_name(const char *url, const char *name, char out[PART_NAME_BYTES])
+{
+    uint8_t hash[ID_BYTES];
+    char digits[2 * sizeof(hash) + 1];
+    crypto_generichash_state state;
+    crypto_generichash_init(&state, NULL, 0, sizeof(hash));
+    crypto_generichash_update(&state, (const uint8_t *)url, strlen(url) + 1);
+    crypto_generichash_update(&state, (const uint8_t *)name, strlen(name));
+    crypto_generichash_final(&state, hash, sizeof(hash));
+    sodium_bin2hex(digits, sizeof(digits), hash, sizeof(hash));
+    snprintf(out, PART_NAME_BYTES, "columba-%s.part", digits);
 }
 
 /* ---- chunks ---- */

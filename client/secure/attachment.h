@@ -35,16 +35,21 @@ struct attachment {
     struct columba_attachment about;
 };
 
-/* NULL, or what is wrong with it as that of a file: it comes from others. */
-const char *attachment_name_problem(const char *name);
 /* False: it is longer than a URL may be. */
 bool attachment_write(const struct attachment *attachment,
                       char out[COLUMBA_MEDIA_URL_MAX_BYTES + 1]);
 /* NULL, or what is wrong. */
 const char *attachment_read(const char *url, struct attachment *out);
-/* NULL, or why it cannot be saved from where `save` says. */
-const char *attachment_place_problem(const struct attachment *attachment,
-                                     const struct columba_secure_download *save);
+
+/* What the readers are told, as far as the call says it. False: the future is refused. */
+bool attachment_to_send(struct columba_future *future, const struct columba_secure_upload *attach,
+                        const char *owner, struct attachment *out);
+/* What the message says, which comes from others. The same. */
+bool attachment_to_save(struct columba_future *future, const struct columba_secure_download *save,
+                        struct attachment *out);
+#define PART_NAME_BYTES (sizeof("columba-.part") + 2u * ID_BYTES)
+/* Of the file that is to get `name`, as long as it is not whole. */
+void attachment_part_name(const char *url, const char *name, char out[PART_NAME_BYTES]);
 
 /* At least one: of an empty file the last one, which is empty. */
 uint32_t attachment_chunks(uint64_t bytes);

@@ -3,8 +3,9 @@
  * the dispatch, so that messages go on meanwhile.
  *
  *   attach   the file is hashed; it gets a key, which stays the same until it is all there, or has
- * one from an attempt before; then it is sealed, and what is not there yet is stored save     into
- * PATH.part, behind what is there of an attempt before; then it is hashed, and gets its name
+ *            one from an attempt before; then it is sealed, and what is not there yet is stored
+ *   save     into a part beside its path, behind what is there of an attempt before; then it is
+ *            hashed, and gets its name
  *
  * Both end with an error where something fails, and go on when they are called again. Whatever ends
  * the future ends the transfer, which is gone then: whoever has refused returns.
@@ -14,6 +15,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -26,6 +28,7 @@
 /* Read in one turn. */
 #define TURN_CHUNKS 16u
 #define CHUNK_ROW_BYTES (ID_BYTES + 4u)
+#define MARK_BYTES 16u
 
 struct transfer {
     struct list link; /* in secure->transfers */
@@ -46,6 +49,7 @@ struct transfer {
     int sealed;
     struct chunks chunks;
     crypto_generichash_state hash;
+    uint8_t (*marks)[MARK_BYTES]; /* attach: the hash up to each chunk, when it got its key */
     uint32_t chunk;
     uint32_t there; /* so many are there from an attempt before */
     uint8_t bytes[CHUNK_BYTES];
@@ -70,6 +74,7 @@ static void transfer_free(struct transfer *transfer)
     free(transfer->directory);
     free(transfer->stored);
     free(transfer->url);
+    free(transfer->marks);
     endpoint_destroy(transfer->endpoint);
     sodium_memzero(transfer, sizeof(*transfer));
     free(transfer);
@@ -195,13 +200,14 @@ static void stream_begin(struct transfer *transfer)
 static bool read_at(int file, uint8_t *out, size_t size, uint64_t at)
 {
     size_t done = 0;
-    ssize_t got = 1;
-    while (done < size && got > 0) {
-        got = pread(file, out + done, size - done, (off_t)(at + done));
-        got = got < 0 && errno == EINTR ? 1 : got;
+    while (done < size) {
+        ssize_t got = pread(file, out + done, size - done, (off_t)(at + done));
+        if (got == 0 || (got < 0 && errno != EINTR)) {
+            return false;
+        }
         done += got > 0 ? (size_t)got : 0;
     }
-    return done == size;
+    return true;
 }
 
 static bool write_at(int file, const uint8_t *bytes, size_t size, uint64_t at)
@@ -300,6 +306,24 @@ static void transfer_ask(struct transfer *transfer, struct columba_future *askin
 
 static void attach_step(struct transfer *transfer);
 
+/* Takes the chunk that was read into the hash. */
+static void chunk_mark(struct transfer *transfer, uint8_t out_mark[MARK_BYTES])
+{
+    uint8_t hash[sizeof(transfer->attachment.about.hash)];
+    crypto_generichash_update(&transfer->hash, transfer->bytes, plain_size(transfer));
+    crypto_generichash_state so_far = transfer->hash;
+    crypto_generichash_final(&so_far, hash, sizeof(hash));
+    memcpy(out_mark, hash, MARK_BYTES);
+}
+
+/* Before it is sealed: two texts at one place of a key's stream would give each other away. */
+static bool chunk_is_as_hashed(struct transfer *transfer)
+{
+    uint8_t mark[MARK_BYTES];
+    chunk_mark(transfer, mark);
+    return memcmp(mark, transfer->marks[transfer->chunk], MARK_BYTES) == 0;
+}
+
 static void attach_stored(struct transfer *transfer)
 {
     transfer->chunk++;
@@ -372,11 +396,7 @@ static void chunk_store(struct transfer *transfer, size_t size)
 static void attach_end(struct transfer *transfer)
 {
     struct device *device = transfer->secure->device;
-    if (!hash_is_right(transfer)) {
-        future_refuse(transfer->future, ERR_INVALID, "%s has changed while it was sent",
-                      transfer->path);
-    } else if ((transfer->directory == NULL ||
-                part_keep(transfer, transfer->sealed, transfer->stored))) {
+    if (transfer->directory == NULL || part_keep(transfer, transfer->sealed, transfer->stored)) {
         if (file_upload_done(device, &transfer->attachment.id) != COLUMBA_OK) {
             future_refuse(transfer->future, device->database.error, "%s", device->database.text);
         } else {
@@ -391,13 +411,12 @@ static void attach_step(struct transfer *transfer)
         attach_end(transfer);
         return;
     }
-    if (!plain_read(transfer)) {
-        future_refuse(transfer->future, ERR_INVALID, "%s has become shorter while it was sent",
+    if (!plain_read(transfer) || !chunk_is_as_hashed(transfer)) {
+        future_refuse(transfer->future, ERR_INVALID, "%s has changed while it was sent",
                       transfer->path);
         return;
     }
     size_t size = plain_size(transfer);
-    crypto_generichash_update(&transfer->hash, transfer->bytes, size);
     chunk_seal(&transfer->chunks, slice_of(transfer->bytes, size), is_last(transfer),
                transfer->seal);
     chunk_store(transfer, size + crypto_secretstream_xchacha20poly1305_ABYTES);
@@ -495,7 +514,7 @@ static void hash_step(struct transfer *transfer)
             future_refuse(transfer->future, ERR_IO, "%s cannot be read", transfer->path);
             return;
         }
-        crypto_generichash_update(&transfer->hash, transfer->bytes, plain_size(transfer));
+        chunk_mark(transfer, transfer->marks[transfer->chunk]);
         transfer->chunk++;
     }
     transfer_next(transfer, hash_step);
@@ -506,7 +525,7 @@ static bool plain_open(struct transfer *transfer)
 {
     struct columba_future *future = transfer->future;
     struct stat about;
-    transfer->plain = open(transfer->path, O_RDONLY | O_CLOEXEC);
+    transfer->plain = open(transfer->path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     if (transfer->plain < 0 || fstat(transfer->plain, &about) != 0) {
         file_refuse(transfer, transfer->path);
         return false;
@@ -520,39 +539,10 @@ static bool plain_open(struct transfer *transfer)
                       "%s has %" PRIu64
                       " bytes, and the nodes take %u: put it into a directory or to an endpoint",
                       transfer->path, (uint64_t)about.st_size, COLUMBA_ATTACHMENT_MAX_BYTES);
+    } else if ((transfer->marks = calloc(chunk_count(transfer), MARK_BYTES)) == NULL) {
+        future_refuse(future, ERR_NO_MEMORY, "%s", error_text(ERR_NO_MEMORY));
     }
     return !future->is_done;
-}
-
-/* What the readers are told. False: refused. */
-static bool about_take(struct columba_future *future, const struct columba_secure_upload *attach,
-                       const char *owner, struct attachment *out)
-{
-    const char *slash = strrchr(attach->path, '/');
-    const char *name = attach->name != NULL ? attach->name
-                       : slash != NULL      ? slash + 1
-                                            : attach->path;
-    const char *type = attach->type != NULL ? attach->type : "application/octet-stream";
-    const char *problem = attachment_name_problem(name);
-    if (problem != NULL) {
-        future_refuse(future, ERR_INVALID, "the name '%.80s': %s", name, problem);
-        return false;
-    }
-    if (strlen(type) >= sizeof(out->about.type)) {
-        future_refuse(future, ERR_INVALID, "the type '%.80s…' is longer than types are", type);
-        return false;
-    }
-    if (attach->directory != NULL && attach->endpoint.url != NULL) {
-        future_refuse(future, ERR_INVALID, "a file goes to a directory or an endpoint, not both");
-        return false;
-    }
-    out->about.place = attach->directory != NULL      ? COLUMBA_ATTACHMENT_DIRECTORY
-                       : attach->endpoint.url != NULL ? COLUMBA_ATTACHMENT_ENDPOINT
-                                                      : COLUMBA_ATTACHMENT_NODES;
-    snprintf(out->about.name, sizeof(out->about.name), "%s", name);
-    snprintf(out->about.type, sizeof(out->about.type), "%s", type);
-    snprintf(out->owner, sizeof(out->owner), "%s", owner);
-    return true;
 }
 
 struct columba_future *columba_secure_attach(struct columba_secure *secure,
@@ -570,9 +560,10 @@ struct columba_future *columba_secure_attach(struct columba_secure *secure,
         future_refuse(future, ERR_INVALID, "which file? there is no path");
         return call_end(future);
     }
-    struct transfer *transfer = about_take(future, &attach, secure->device->user, &attachment)
-                                    ? transfer_new(secure, future)
-                                    : NULL;
+    struct transfer *transfer =
+        attachment_to_send(future, &attach, secure->device->user, &attachment)
+            ? transfer_new(secure, future)
+            : NULL;
     if (transfer == NULL) {
         return call_end(future);
     }
@@ -606,7 +597,7 @@ static void save_end(struct transfer *transfer)
     }
 }
 
-/* What an attempt before has left may be of another file. */
+/* What an attempt before has left may be damaged. */
 static void save_anew(struct transfer *transfer)
 {
     transfer->there = 0;
@@ -718,11 +709,27 @@ static void part_open(struct transfer *transfer)
         file_refuse(transfer, transfer->part);
         return;
     }
+    /* The hash is of what this call has written. */
+    if (flock(transfer->plain, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
+        future_refuse(transfer->future, ERR_IN_USE, "%s is being saved already", transfer->path);
+        return;
+    }
     uint64_t there = (uint64_t)about.st_size / CHUNK_BYTES;
     uint32_t most = chunk_count(transfer) - 1;
     transfer->there = there < most ? (uint32_t)there : most;
     stream_begin(transfer);
     transfer_next(transfer, save_step);
+}
+
+/* False: the transfer is over. */
+static bool part_name(struct transfer *transfer, const char *url)
+{
+    char name[PART_NAME_BYTES], folder[PATH_MAX];
+    const char *slash = strrchr(transfer->path, '/');
+    const char *last = slash != NULL ? slash + 1 : transfer->path;
+    attachment_part_name(url, last, name);
+    snprintf(folder, sizeof(folder), "%.*s", (int)(last - transfer->path), transfer->path);
+    return text_set(transfer, &transfer->part, folder, "", name);
 }
 
 /* False: the transfer is over. */
@@ -734,7 +741,7 @@ static bool save_begin(struct transfer *transfer, const struct columba_secure_do
                         ? text_set(transfer, &transfer->path, save->path, "", "")
                         : text_set(transfer, &transfer->path,
                                    save->folder != NULL ? save->folder : ".", "/", name);
-    if (!is_named || !text_set(transfer, &transfer->part, transfer->path, "", ".part")) {
+    if (!is_named || !part_name(transfer, save->url)) {
         return false;
     }
     if (lstat(transfer->path, &about) == 0) {
@@ -749,35 +756,13 @@ static bool save_begin(struct transfer *transfer, const struct columba_secure_do
         !stored_name(transfer)) {
         return false;
     }
-    transfer->sealed = open(transfer->stored, O_RDONLY | O_CLOEXEC);
+    /* Others write there: a pipe would be waited for. */
+    transfer->sealed = open(transfer->stored, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     if (transfer->sealed < 0) {
         file_refuse(transfer, transfer->stored);
         return false;
     }
     return true;
-}
-
-/* False: refused. What the message says comes from others. */
-static bool save_check(struct columba_future *future, const struct columba_secure_download *save,
-                       struct attachment *out)
-{
-    const char *problem = save->url == NULL ? "there is none" : attachment_read(save->url, out);
-    if (problem != NULL) {
-        future_refuse(future, ERR_INVALID, "the message's file: %s", problem);
-        return false;
-    }
-    problem = save->path == NULL ? attachment_name_problem(out->about.name) : NULL;
-    if (problem != NULL) {
-        future_refuse(future, ERR_INVALID,
-                      "the file's name '%.80s': %s. Say where it is to be saved", out->about.name,
-                      problem);
-        return false;
-    }
-    problem = attachment_place_problem(out, save);
-    if (problem != NULL) {
-        future_refuse(future, ERR_INVALID, "%s", problem);
-    }
-    return problem == NULL;
 }
 
 struct columba_future *columba_secure_save(struct columba_secure *secure,
@@ -789,7 +774,7 @@ struct columba_future *columba_secure_save(struct columba_secure *secure,
     struct columba_secure_download save;
     struct attachment attachment;
     if (call_is_begun(future) && call_arguments(future, given, &save, sizeof(save)) &&
-        save_check(future, &save, &attachment)) {
+        attachment_to_save(future, &save, &attachment)) {
         struct transfer *transfer = transfer_new(secure, future);
         if (transfer != NULL) {
             transfer->attachment = attachment;

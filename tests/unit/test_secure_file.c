@@ -297,15 +297,126 @@ static void two_files_in_one_partition_leave_each_other_whole(void **state)
     assert_true(is_as_it_was());
 }
 
-static void a_part_of_another_file_stops_nobody(void **state)
+static void a_part_that_was_damaged_stops_nobody(void **state)
 {
     char command[300];
     (void)state;
     file_make(FILE_BYTES);
     const char *url = attach(NULL);
-    snprintf(command, sizeof(command), "head -c 100000 /dev/zero > %s.part", saved);
+    assert_int_equal(save_tampered(url, hide_the_last_chunk), COLUMBA_ERROR_NOT_FOUND);
+    snprintf(command, sizeof(command), "head -c 100000 /dev/zero > $(find %s/saved -type f)",
+             folder);
     assert_int_equal(system(command), 0);
     assert_int_equal(save(url, NULL), COLUMBA_ERROR_OK);
+    assert_true(is_as_it_was());
+}
+
+static void a_sender_chooses_no_file_that_is_lost(void **state)
+{
+    char other[128];
+    (void)state;
+    file_make(10);
+    snprintf(other, sizeof(other), "%s.part", saved);
+    assert_int_equal(link(plain, other), 0);
+    assert_int_equal(save(attach(NULL), NULL), COLUMBA_ERROR_OK);
+    assert_int_equal(access(other, F_OK), 0);
+}
+
+static void two_files_of_one_name_do_not_mix(void **state)
+{
+    char url[COLUMBA_MEDIA_URL_MAX_BYTES + 1];
+    (void)state;
+    file_make(0);
+    assert_int_equal(truncate(plain, FILE_BYTES), 0);
+    snprintf(url, sizeof(url), "%s", attach(folder));
+    file_make(FILE_BYTES);
+    const struct columba_secure_download first = {
+        .url = attach(folder), .path = saved, .directory = folder};
+    const struct columba_secure_download second = {.url = url, .path = saved, .directory = folder};
+    struct columba_future *one = columba_secure_save(ann, &first, NULL);
+    struct columba_future *again = columba_secure_save(ann, &first, NULL);
+    struct columba_future *other = columba_secure_save(ann, &second, NULL);
+    assert_int_equal(finish(one), COLUMBA_ERROR_OK);
+    assert_int_not_equal(finish(other), COLUMBA_ERROR_OK);
+    assert_true(is_as_it_was());
+    assert_int_equal(finish(again), COLUMBA_ERROR_IN_USE);
+}
+
+/* With `name` in the place of its own; until the next call. */
+static const char *renamed(const char *url, const char *name)
+{
+    static char other[COLUMBA_MEDIA_URL_MAX_BYTES + 1];
+    snprintf(other, sizeof(other), "%.*s%s%s", (int)(strstr(url, "heron.jpg") - url), url, name,
+             strstr(url, "&type="));
+    return other;
+}
+
+static void the_longest_name_is_saved(void **state)
+{
+    char name[COLUMBA_ATTACHMENT_NAME_MAX_BYTES + 1] = "";
+    (void)state;
+    memset(name, 'a', sizeof(name) - 1);
+    file_make(10);
+    assert_int_equal(save(renamed(attach(NULL), name), NULL), COLUMBA_ERROR_OK);
+}
+
+static void no_name_gets_past_the_user(void **state)
+{
+    (void)state;
+    file_make(10);
+    const char *url = attach(NULL);
+    assert_int_equal(save(renamed(url, ".bash_profile"), NULL), COLUMBA_ERROR_INVALID);
+    assert_int_equal(save(renamed(url, "-rf"), NULL), COLUMBA_ERROR_INVALID);
+    const struct columba_secure_download chosen = {.url = renamed(url, ".profile"), .path = saved};
+    assert_int_equal(finish(columba_secure_save(ann, &chosen, NULL)), COLUMBA_ERROR_OK);
+}
+
+/* `listen` shows it in quotes, as a command to be copied. */
+static void a_url_has_nothing_that_a_shell_heeds(void **state)
+{
+    struct columba_attachment about;
+    (void)state;
+    file_make(10);
+    const char *url = attach(NULL);
+    assert_int_equal(columba_attachment_of(renamed(url, "a';id;'"), &about), COLUMBA_ERROR_INVALID);
+    assert_int_equal(columba_attachment_of(renamed(url, "it%27s"), &about), COLUMBA_ERROR_OK);
+    assert_string_equal(about.name, "it's");
+}
+
+static void a_pipe_in_the_directory_holds_nobody_up(void **state)
+{
+    char stored[128];
+    (void)state;
+    file_make(10);
+    const char *url = attach(folder);
+    snprintf(stored, sizeof(stored), "%s/%.32s", folder, strchr(url, '/') + 1);
+    assert_int_equal(unlink(stored), 0);
+    assert_int_equal(mkfifo(stored, 0600), 0);
+    assert_int_equal(save(url, folder), COLUMBA_ERROR_WRONG_KEY);
+}
+
+/* The file changes while its first chunk is on the way. */
+static bool changing_answer(struct fake_node *whose, const struct message *request,
+                            struct message *answer)
+{
+    if (request->type == MESSAGE_WIDE_WRITE && request->wide_write.key.size == CHUNK_KEY_BYTES &&
+        (truncate(plain, 0) != 0 || truncate(plain, FILE_BYTES) != 0)) {
+        abort();
+    }
+    return group_answer(whose, request, answer);
+}
+
+/* The key stays for the next attempt, and the same key and place seal the same stream. */
+static void nothing_else_is_sealed_with_a_files_key(void **state)
+{
+    (void)state;
+    const struct columba_secure_upload file = {.path = plain};
+    file_make(FILE_BYTES);
+    node->script = changing_answer;
+    assert_int_equal(finish(columba_secure_attach(ann, &file, NULL)), COLUMBA_ERROR_INVALID);
+    node->script = group_answer;
+    file_make(FILE_BYTES);
+    assert_int_equal(save(attach(NULL), NULL), COLUMBA_ERROR_OK);
     assert_true(is_as_it_was());
 }
 
@@ -365,7 +476,14 @@ int main(void)
         TEST(what_cannot_be_sent_says_why),
         TEST(what_was_broken_off_goes_on),
         TEST(two_files_in_one_partition_leave_each_other_whole),
-        TEST(a_part_of_another_file_stops_nobody),
+        TEST(a_part_that_was_damaged_stops_nobody),
+        TEST(a_sender_chooses_no_file_that_is_lost),
+        TEST(two_files_of_one_name_do_not_mix),
+        TEST(the_longest_name_is_saved),
+        TEST(no_name_gets_past_the_user),
+        TEST(a_url_has_nothing_that_a_shell_heeds),
+        TEST(nothing_else_is_sealed_with_a_files_key),
+        TEST(a_pipe_in_the_directory_holds_nobody_up),
         TEST(a_directory_serves_as_well),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
