@@ -413,8 +413,8 @@ COLUMBA_API struct columba_future *columba_archive_share(struct columba_store *s
  * NULL: the one that was shared with this device (NOT_FOUND: none; NOT_ALLOWED: it is not linked).
  * INVALID: that is no key; WRONG_KEY: of no archive of this user; NEWER_FORMAT; CORRUPT: messages
  * that were altered are left out, the others are loaded; IN_USE: the store has another archive. A
- * `recovery_key` replaces that only if a device was put out after it and before the key was made.
- */
+ * `recovery_key` replaces that only if a device was put out after it and before the key was made;
+ * one that was shared does unless it is from before such a removal. */
 COLUMBA_API struct columba_future *columba_archive_join(struct columba_store *store,
                                                         const char *recovery_key,
                                                         const struct columba_call *call);

@@ -261,24 +261,38 @@ static void key_give(struct archive *archive)
 }
 
 /* Else the device would stop saving to the archive in use, and forget its key. */
-static void key_compare(struct archive *archive)
+static void key_weigh(struct archive *archive, bool takes_equal)
 {
     const struct recovery_key *given = &archive->run.key;
     struct recovery_key ours;
     bool is_refused = archive_file_key(file_begin(archive, DATABASE_READ), &ours) &&
                       sodium_memcmp(&ours, given, sizeof(ours)) != 0 &&
-                      recovery_key_generation(&ours) >= recovery_key_generation(given);
+                      (recovery_key_generation(&ours) == recovery_key_generation(given)
+                           ? !takes_equal
+                           : recovery_key_generation(&ours) > recovery_key_generation(given));
     sodium_memzero(&ours, sizeof(ours));
     if (!file_end(archive)) {
         return;
     }
     if (is_refused) {
-        run_fail(archive, ERR_IN_USE,
-                 "this device has another archive, whose key it would lose: recover on a device "
-                 "that has none, or delete this device's archive first");
+        run_fail(
+            archive, ERR_IN_USE,
+            "this device has another archive, whose key it would lose: load this one on a device "
+            "that has none, or delete this device's archive first");
     } else {
         run_next(archive);
     }
+}
+
+static void key_compare(struct archive *archive)
+{
+    key_weigh(archive, false);
+}
+
+/* The nodes may show what was shared before a device was put out. */
+static void shared_compare(struct archive *archive)
+{
+    key_weigh(archive, true);
 }
 
 /* A new archive is loaded like any other, which finds nothing. */
@@ -503,7 +517,8 @@ static void save(struct archive *archive)
 
 /* A key that is given takes the place of the first step. */
 static const archive_step creating[] = {key_make, head_put, key_keep, run_done};
-static const archive_step joining[] = {key_take, head_check, key_keep, load, load_done};
+static const archive_step joining[] = {key_take, head_check, shared_compare,
+                                       key_keep, load,       load_done};
 static const archive_step recovering[] = {NULL, head_check, key_compare, key_keep, load, load_done};
 static const archive_step syncing[] = {key_read, head_check, load, key_judge, save, run_done};
 static const archive_step sharing[] = {key_read, head_check, key_judge, save, key_give, run_done};

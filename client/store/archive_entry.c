@@ -104,7 +104,9 @@ bool archive_entry_decode(struct slice plain, struct arena *arena, struct archiv
         !row_decode(row, arena, &entry.row)) {
         return false;
     }
-    if (name_problem(name) == NULL) {
+    /* A store seals its user's texts for the conversation of that name. */
+    const struct id named = id_of_name(ID_CONVERSATION, name);
+    if (name_problem(name) == NULL && id_equal(&named, &entry.conversation)) {
         memcpy(entry.name, name.data, name.size);
     }
     *out = entry;
