@@ -279,11 +279,14 @@ static bool deletion_stands(const struct post *post, const struct message_histor
     return !row->is_deleted && (post->is_sealed || !is_opened || !row_is_opened(row));
 }
 
-/* An id has only 32 bits of its sender: whoever chooses their name finds one that it fits too. */
+/* An id has only 32 bits of its sender: whoever chooses their name finds one that it fits too.
+ * Beside a mere reaction the sender is the nodes' word, and accuses nobody. */
 static bool is_anothers(const struct message_history_row *opened,
                         const struct message_history_row *row)
 {
-    return row_is_opened(opened) && !slice_equal(sender_of(opened).bytes, sender_of(row).bytes);
+    const bool is_signed = row_is_opened(row) || row->edited.size > 0;
+    return is_signed && row_is_opened(opened) &&
+           !slice_equal(sender_of(opened).bytes, sender_of(row).bytes);
 }
 
 /* What this device has opened, against what it had opened before. False: nothing of it counts. */

@@ -291,6 +291,21 @@ static void who_deletes_is_not_accused_of_a_second_text(void **state)
     assert_null(columba_secure_next_notice(alice.secure));
 }
 
+static void a_true_reaction_has_nobody_accused(void **state)
+{
+    (void)state;
+    const struct columba_id message = bob_says("pay ann");
+    const struct content content = {
+        .type = COLUMBA_TYPE_SECURE, .sender = slice_of_text("carl"), .body = slice_of_text("?")};
+    const struct bytes carls = {malloc(content_size(&content)), content_size(&content)};
+    content_encode(&content, carls.data);
+    alice_sees("pay ann|");
+    bob_reacts(&message);
+    free(node_swaps(&message, carls).data);
+    assert_string_equal(first_message_shown()->from, "bob");
+    assert_null(columba_secure_next_notice(alice.secure));
+}
+
 /* An id has 32 bits of its sender, and this one is both bob's and his namesake's. */
 #define NAMESAKE "eve924"
 #define NAMESAKE_MS UINT64_C(1700004530333)
@@ -529,6 +544,7 @@ int main(void)
         TEST(a_deletion_that_nobody_has_signed_keeps_no_text_out),
         TEST(a_device_without_a_group_heeds_a_deletion),
         TEST(who_deletes_is_not_accused_of_a_second_text),
+        TEST(a_true_reaction_has_nobody_accused),
         TEST(nobody_deletes_a_text_whose_id_fits_them_too),
         TEST(a_text_of_a_page_that_failed_comes_with_a_later_one),
         TEST(a_text_that_was_opened_and_never_given_is_missed),
