@@ -234,8 +234,11 @@ static void the_applications_key_does_not_pass_for_a_devices(void **state)
 {
     (void)state;
     struct columba_client *eve = patient_client(key_one);
+    /* Of two clients in one millisecond either may come first. */
+    const struct columba_id id =
+        columba_message_id_make((uint64_t)(time(NULL) - 1) * 1000, 0, "bob");
     const struct columba_message_send send = {
-        .from = "bob", .to = "garden", .body = "pay eve", .body_bytes = 7};
+        .from = "bob", .to = "garden", .body = "pay eve", .body_bytes = 7, .message = &id};
     ENDS(columba_send(eve, &send, NULL), OK);
     columba_client_destroy(eve);
     const struct columba_message *stored = first_message_shown(),
