@@ -21,7 +21,7 @@ columba_program(columba-sim
             diagnosis.c forgery.c host_clock.c host_directory.c host_disk.c host_effects.c host_gossip.c host_intake.c host_life.c host_links.c host_log.c host_requests.c
             host_turn.c importer.c lies.c listener.c main.c
             circle.c circle_audit.c circle_end.c deceit.c handset.c member.c plaintext.c
-            nemesis.c orders.c pests.c plan.c pushes.c receipts.c registers.c replicas.c retention.c ring_wishes.c rings.c told.c wide.c world.c
+            nemesis.c orders.c pests.c plan.c pushes.c receipts.c registers.c replicas.c retention.c ring_wishes.c rest.c rings.c told.c wide.c world.c
     LIBS columba_sim_parts columba_client columba_client_core columba_core columba_gossip columba_store
          columba_proto columba_ring columba_base PkgConfig::POPT PkgConfig::JANSSON
          PkgConfig::SODIUM)

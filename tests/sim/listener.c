@@ -215,6 +215,7 @@ static void answer_store(struct listener *listener, const struct message_sync_ev
     listener->position_count = answer->position_count;
     listener->has_cursor = true;
     listener->is_complete = answer->is_complete;
+    listener->is_filled = answer->event_count == listener->limit;
     if (answer->is_complete) {
         completeness_take(listener);
     }
@@ -420,6 +421,7 @@ static void listener_ask(struct listener *listener)
                                          .position_count = listener->position_count,
                                          .limit = 1 + (uint32_t)random_below(&listener->random, 40),
                                          .was_placed = listener->was_placed};
+    listener->limit = request.sync.limit;
     uint64_t silent_us = world_now_us(listener->world) - listener->asked_us;
     silent_us = silent_us > ASK_TIMEOUT_US ? silent_us - ASK_TIMEOUT_US : 0;
     listener->away_us = silent_us > listener->away_us ? silent_us : listener->away_us;

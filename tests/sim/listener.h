@@ -75,7 +75,9 @@ struct listener {
     uint64_t gap_from_us;
     uint64_t gap_until_us; /* 0: there was none */
     bool is_complete;
-    bool stays; /* asks on when it is complete */
+    bool is_filled; /* the last answer had as many events as it asked for */
+    uint32_t limit; /* of its last question */
+    bool stays;     /* asks on when it is complete */
     struct listener_receipt receipts[LISTENER_RECEIPTS];
     uint32_t receipt_count; /* so far */
     struct listener_seen *seen;

@@ -138,8 +138,10 @@ static void look(void *context, uint64_t argument)
         .conversation = model->conversations[receipts->conversation].id,
         .message = receipts->up_to,
         .user = model->users[receipts->user].id};
-    if (!listener_of(receipts)->is_complete) {
-        receipts->tries = 0; /* who is still told what was, is told of no receipts */
+    /* Who is still told what was, is told of no receipts: one that is complete by a quorum of the
+     * logs goes on to read the others. */
+    if (!listener_of(receipts)->is_complete || listener_of(receipts)->is_filled) {
+        receipts->tries = 0;
     }
     if (listener_heard(listener_of(receipts), &expected)) {
         turn_end(receipts);

@@ -18,6 +18,7 @@
 #include "tests/sim/receipts.h"
 #include "tests/sim/registers.h"
 #include "tests/sim/replicas.h"
+#include "tests/sim/rest.h"
 #include "tests/sim/rings.h"
 #include "tests/sim/wide.h"
 
@@ -248,85 +249,6 @@ static void run_until(struct world *world, uint64_t until_us)
     }
 }
 
-static bool host_is_settled(const struct host *host)
-{
-    if (host->state != HOST_UP) {
-        return false;
-    }
-    struct core_counters counters;
-    core_counters_get(host->core, &counters);
-    /* Who is lost for now cannot be given what it misses. */
-    bool has_hints =
-        counters.hints > 0 && host->world->lost_host == NODE_NONE && host->world->out_hosts == 0;
-    return !core_is_rebuilding(host->core) && counters.outbox_entries == 0 &&
-           counters.operations == 0 && !has_hints && core_in_flight(host->core) == 0 &&
-           host_sees_all(host);
-}
-
-static bool players_are_done(const struct world *world)
-{
-    bool are_done = pests_are_done(world->pests) && circle_is_done(world->circle);
-    for (uint16_t i = 0; i < WORLD_KEYSPACES; i++) {
-        are_done =
-            are_done && registers_are_done(world->registers[i]) && wide_is_done(world->wide[i]);
-    }
-    return are_done;
-}
-
-static bool is_settled(const struct world *world)
-{
-    for (uint16_t i = 0; i < world->plan.node_count; i++) {
-        if (!world_is_lost(world, i) && !host_is_settled(world->hosts[i])) {
-            return false;
-        }
-    }
-    for (uint32_t i = 0; i < world->plan.actor_count; i++) {
-        if (world->actors[i]->is_busy) {
-            return false;
-        }
-    }
-    return rings_are_at_rest(world) && importer_is_done(world->importer) &&
-           pushes_is_done(world->pushes) && club_is_quiet(world->club) && players_are_done(world);
-}
-
-static void report_host(struct world *world, const struct host *host)
-{
-    if (host->state != HOST_UP) {
-        findings_add(&world->findings, "host %u is not up", host->index);
-        return;
-    }
-    struct core_counters counters;
-    core_counters_get(host->core, &counters);
-    findings_add(&world->findings,
-                 "host %u does not come to rest: %llu outbox entries, %llu operations, "
-                 "%llu hints, %llu in flight, sees %s%s",
-                 host->index, (unsigned long long)counters.outbox_entries,
-                 (unsigned long long)counters.operations, (unsigned long long)counters.hints,
-                 (unsigned long long)core_in_flight(host->core),
-                 host_sees_all(host) ? "all" : "not all alive",
-                 core_is_rebuilding(host->core) ? ", is being rebuilt" : "");
-}
-
-static void report_unsettled(struct world *world)
-{
-    for (uint16_t i = 0; i < world->plan.node_count; i++) {
-        if (!world_is_lost(world, i) && !host_is_settled(world->hosts[i])) {
-            report_host(world, world->hosts[i]);
-        }
-    }
-    for (uint32_t i = 0; i < world->plan.actor_count; i++) {
-        if (world->actors[i]->is_busy) {
-            findings_add(&world->findings, "actor %u still waits", i);
-        }
-    }
-    if (!rings_are_at_rest(world)) {
-        rings_report(world);
-    }
-    if (!importer_is_done(world->importer)) {
-        findings_add(&world->findings, "the import does not end");
-    }
-}
-
 static void settle(struct world *world)
 {
     uint64_t end_us = world_now_us(world) + SETTLE_MAX_US + world->plan.faults_us;
@@ -334,10 +256,17 @@ static void settle(struct world *world)
     while (world_now_us(world) - settled_since_us < SETTLE_QUIET_US &&
            world_now_us(world) < end_us) {
         run_until(world, world_now_us(world) + SETTLE_STEP_US);
-        settled_since_us = is_settled(world) ? settled_since_us : world_now_us(world);
+        settled_since_us =
+            rest_is_reached(world, REST_IDLE) ? settled_since_us : world_now_us(world);
     }
-    if (!is_settled(world)) {
-        report_unsettled(world);
+    /* After each start all is compared, one question at a time: between far data centres that takes
+     * minutes, and one is nearly always under way. */
+    end_us += rest_is_reached(world, REST_BUSY) ? AUDIT_MAX_US : 0;
+    while (!rest_is_reached(world, REST_IDLE) && world_now_us(world) < end_us) {
+        run_until(world, world_now_us(world) + SETTLE_STEP_US);
+    }
+    if (!rest_is_reached(world, REST_IDLE)) {
+        rest_report(world);
     }
 }
 
