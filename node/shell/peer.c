@@ -34,6 +34,15 @@ static void peer_tell(struct peer *peer)
     turn_event(peer->node, &event);
 }
 
+/* It counts only where gossip says that the peer lives. A core that has just started would take
+ * word of any other one for that of its death, and tell clients that there is no quorum. */
+static void connection_tell(struct peer *peer)
+{
+    if (peer->is_alive) {
+        peer_tell(peer);
+    }
+}
+
 /* ---- connecting ---- */
 
 static void retry_fired(uv_timer_t *timer);
@@ -68,7 +77,7 @@ static void peer_lost(struct peer *peer, const char *reason)
         peer->node->counters.peer_disconnects++;
         log_write(peer->node->log, has_stopped ? LOG_DEBUG : LOG_WARNING, "peer_lost",
                   "the connection to %s is lost: %s", peer_name(peer), reason);
-        peer_tell(peer);
+        connection_tell(peer);
         gossiper_unreachable(peer->node, peer->index);
     } else if (peer->failures++ == 0) {
         log_write(peer->node->log, has_stopped ? LOG_DEBUG : LOG_INFO, "peer_unreachable",
@@ -166,7 +175,7 @@ static void peer_welcomed(struct peer *peer)
     stream_handshake_deadline(&peer->stream, 0);
     node->counters.peer_connects++;
     log_info(node->log, "peer_connected", "connected to %s", peer_name(peer));
-    peer_tell(peer);
+    connection_tell(peer);
 }
 
 static void welcome_handle(struct peer *peer, const struct message *message)

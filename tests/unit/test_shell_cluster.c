@@ -287,6 +287,31 @@ static void a_stopping_node_leaves_the_cluster_first(void **state)
     slow_stop(&cluster, &client);
 }
 
+/* A greeting may be answered before gossip is: that is no news of the other one's death. */
+static void a_node_that_has_only_greeted_the_others_says_that_it_starts(void **state)
+{
+    (void)state;
+    struct shell_cluster cluster;
+    struct shell_client client;
+    shell_cluster_start(&cluster, 2, "");
+    shell_node_stop(&cluster.nodes[0]);
+    shell_client_connect(&client, cluster.nodes[1].port);
+    json_decref(shell_client_admin(&client, "drain")); /* it greets, and is not alive */
+    shell_client_close(&client);
+    const uint64_t begun_ns = uv_hrtime();
+    shell_node_start(&cluster.nodes[0]);
+    for (unsigned tries = 0; shell_counter(cluster.nodes[0].port, "peer_connects") == 0; tries++) {
+        assert_true(tries < 1000);
+        usleep(5000);
+    }
+    shell_client_connect(&client, cluster.nodes[0].port);
+    const enum columba_error error = send_text(&client, "chat", "early");
+    const bool is_late = uv_hrtime() - begun_ns > UINT64_C(1900000000); /* on a busy machine */
+    assert_true(error == ERR_STARTING || (is_late && error == ERR_UNAVAILABLE));
+    shell_client_close(&client);
+    shell_cluster_stop(&cluster);
+}
+
 /* ---- what is counted ---- */
 
 static void commits_are_counted(void **state)
@@ -478,6 +503,7 @@ int main(void)
         cmocka_unit_test(a_stopping_node_waits_for_what_is_in_flight_and_flushes),
         cmocka_unit_test(a_drain_waits_for_what_is_in_flight_and_flushes),
         cmocka_unit_test(a_stopping_node_leaves_the_cluster_first),
+        cmocka_unit_test(a_node_that_has_only_greeted_the_others_says_that_it_starts),
         cmocka_unit_test(commits_are_counted),
         cmocka_unit_test(a_drained_node_refuses_requests_and_still_reports),
         cmocka_unit_test(a_failed_commit_stops_the_node),
