@@ -313,6 +313,44 @@ static void parcels_deliver(void)
     }
 }
 
+/* In the session that it has. */
+static void device_go_on(struct device *device, uint16_t node)
+{
+    uint32_t questions = 0;
+    while (device_ask(device, node, false)) {
+        assert_int_equal(device->error, COLUMBA_OK);
+        assert_true(questions++ < MESSAGES_MAX);
+    }
+}
+
+/* The first node had found that it is new, and not yet where the logs end. */
+static void a_new_device_is_placed_once(void **state)
+{
+    (void)state;
+    const struct core *core = race_core(scene.world, 0);
+    struct device phone = device_make(1);
+    phone.session = race_unix_ms(scene.world) << 16;
+    device_begin(&phone, 0, false);
+    const struct session *session = session_find(&core->sessions, &scene.user, &phone.id);
+    while (!session->is_known) {
+        if (race_parcels(scene.world) > 0) {
+            race_deliver(scene.world, 0);
+        } else {
+            assert_true(race_commit(scene.world, 0) || race_commit(scene.world, 1) ||
+                        race_commit(scene.world, 2));
+        }
+    }
+    while (race_parcels(scene.world) > 0) {
+        if (!race_lose(scene.world, 0)) {
+            race_deliver(scene.world, 0);
+        }
+    }
+    assert_true(device_ask(&phone, 1, false) && phone.is_complete);
+    messages_send(1);
+    device_go_on(&phone, 0);
+    assert_got(&phone, 0, 1);
+}
+
 /* Should the device move on then, it would never be told of the choice by this log. */
 static void a_position_lies_in_front_of_what_waits_for_the_disk(void **state)
 {
@@ -443,6 +481,7 @@ int main(void)
                                         begin_channel, end),
         cmocka_unit_test_setup_teardown(who_comes_back_to_a_channel_is_not_told_of_the_time_between,
                                         begin_channel, end),
+        cmocka_unit_test_setup_teardown(a_new_device_is_placed_once, begin_channel, end),
     };
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
     failed += cmocka_run_group_tests(of_a_channel, NULL, NULL);

@@ -635,6 +635,13 @@ static void device_loaded(struct core *core, struct op *op)
     sync_channels_load(core, op, channels_loaded);
 }
 
+/* A device keeps its session from node to node. What another one did with it meanwhile is in its
+ * rows: where it begins in its channels, which is not where their logs end now. */
+static bool was_elsewhere(const struct session *session, const struct message_sync *request)
+{
+    return request->has_cursor && session->must_store && !session->had_cursor;
+}
+
 void sync_begin(struct core *core, struct op *op, const struct message_sync *request)
 {
     COLUMBA_ASSERT(request->limit > 0 && request->limit <= SYNC_EVENTS_MAX);
@@ -653,6 +660,9 @@ void sync_begin(struct core *core, struct op *op, const struct message_sync *req
         sync_refuse(core, op, NULL, ERR_OVERLOADED);
         return;
     }
+#ifndef COLUMBA_BUG_session_is_taken_up_as_it_was
+    session->is_known = session->is_known && !was_elsewhere(session, request);
+#endif
 #ifdef COLUMBA_BUG_confirmed_by_sending
     struct session_position handed_out[REPLICAS_MAX];
     memcpy(handed_out, session->log.positions, session->log.position_count * sizeof(handed_out[0]));

@@ -107,6 +107,7 @@ static void device_read(struct core *core, struct op *op)
         session->gap_since_ms = 0;
         session->caught_up_ms = is_linked ? row.caught_up_ms : core->unix_ms;
         session->must_store = !is_linked;
+        session->had_cursor = sync->has_cursor;
     }
     sync->stored(core, op);
 }

@@ -95,6 +95,7 @@ struct session {
     bool is_complete; /* a quorum was covered, and the device was told */
     bool is_known;    /* the device's row was read */
     bool must_store;  /* a device that was not known */
+    bool had_cursor;  /* when its row was read */
     bool has_moved;   /* events of the user's log were handed out since its row was written */
     bool has_gap;     /* message_sync_events … */
     bool has_unfollowed;
