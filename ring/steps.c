@@ -112,8 +112,7 @@ bool steps_is_turn(const struct topology *topology, uint16_t self, const struct 
 {
     for (uint16_t i = 0; i < topology->node_count; i++) {
         bool is_before = i < self && views[i].version < version;
-        if (i != self && (is_before || !views[i].is_there) &&
-            !member_is_going(topology->nodes[i].state)) {
+        if (i != self && (is_before || !views[i].is_there)) {
             return false;
         }
     }

@@ -531,6 +531,27 @@ static void what_is_not_safe_is_refused(void **state)
 
 /* ---- one step after the other ---- */
 
+/* Until it has the version after the change, others count it among the replicas. */
+static void one_that_leaves_has_its_turn_like_all(void **state)
+{
+    (void)state;
+    struct topology *before = cluster_of(4, 1, 3, 1);
+    const struct ring_change leaves = {.kind = RING_LEAVE, .name = before->nodes[0].name};
+    struct topology *topology = next(before, &leaves);
+    struct member_view views[4];
+    for (unsigned i = 0; i < 4; i++) {
+        views[i] = (struct member_view){.is_there = true, .version = 2};
+    }
+    assert_true(steps_is_turn(topology, 0, views, 3));
+    assert_false(steps_is_turn(topology, 1, views, 3));
+    views[0] = (struct member_view){.is_there = false, .version = 3};
+    assert_false(steps_is_turn(topology, 1, views, 3));
+    views[0].is_there = true;
+    assert_true(steps_is_turn(topology, 1, views, 3));
+    topology_destroy(before);
+    topology_destroy(topology);
+}
+
 static void the_next_version_begins_when_everybody_has_done_its_part(void **state)
 {
     (void)state;
@@ -665,6 +686,7 @@ int main(void)
         cmocka_unit_test(several_leave_at_once),
         cmocka_unit_test(one_of_eight_data_centres_gets_smaller_twice),
         cmocka_unit_test(what_is_not_safe_is_refused),
+        cmocka_unit_test(one_that_leaves_has_its_turn_like_all),
         cmocka_unit_test(the_next_version_begins_when_everybody_has_done_its_part),
         cmocka_unit_test(who_leaves_and_is_gone_is_not_waited_for),
         cmocka_unit_test(who_is_gone_for_good_does_not_keep_the_others_from_it),
