@@ -351,6 +351,20 @@ static void a_new_device_is_placed_once(void **state)
     assert_got(&phone, 0, 1);
 }
 
+static void a_channel_that_another_node_told_of_is_followed(void **state)
+{
+    (void)state;
+    struct device phone = device_make(1);
+    scene.user = id_of_name(ID_USER, slice_of_text("carol"));
+    phone.session = race_unix_ms(scene.world) << 16;
+    assert_true(device_ask(&phone, 0, false) && phone.is_complete);
+    member_change(ACT_ADD, slice_of_text("carol"));
+    device_go_on(&phone, 1);
+    messages_send(1);
+    device_go_on(&phone, 0);
+    assert_got(&phone, 0, 1);
+}
+
 /* Should the device move on then, it would never be told of the choice by this log. */
 static void a_position_lies_in_front_of_what_waits_for_the_disk(void **state)
 {
@@ -482,9 +496,12 @@ int main(void)
         cmocka_unit_test_setup_teardown(who_comes_back_to_a_channel_is_not_told_of_the_time_between,
                                         begin_channel, end),
         cmocka_unit_test_setup_teardown(a_new_device_is_placed_once, begin_channel, end),
+        cmocka_unit_test_setup_teardown(a_channel_that_another_node_told_of_is_followed,
+                                        begin_channel, end),
     };
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
     failed += cmocka_run_group_tests(of_a_channel, NULL, NULL);
     failed += test_devices_trimming();
-    return failed + test_devices_unlinking();
+    failed += test_devices_unlinking();
+    return failed > 0;
 }

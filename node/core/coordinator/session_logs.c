@@ -172,6 +172,28 @@ static bool channel_confirm(struct core *core, struct session *session,
     return is_stored;
 }
 
+static bool is_beyond(const struct session_position *told, const struct session_position *read)
+{
+    if (told->incarnation == 0 || told->incarnation != read->incarnation) {
+        return told->incarnation != 0;
+    }
+    return told->sequence == read->sequence ? told->skip > read->skip
+                                            : told->sequence > read->sequence;
+}
+
+bool session_logs_are_passed(const struct core *core, const struct session *session,
+                             const struct message_sync *request)
+{
+    const struct id none = {{0}};
+    bool are = false;
+    for (unsigned i = 0; i < session->log.position_count && !are; i++) {
+        struct session_position told =
+            position_told(request, &none, position_host(&core->cluster, &session->log, i));
+        are = is_beyond(&told, &session->positions[i]);
+    }
+    return are;
+}
+
 bool session_logs_confirm(struct core *core, struct session *session,
                           const struct message_sync *request)
 {

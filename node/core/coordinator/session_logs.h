@@ -38,6 +38,9 @@ void session_logs_compare(struct core *core, struct session *session);
  * channel that the answer is of. NULL: no memory. */
 const struct message_position *session_logs_show(struct core *core, const struct session *session,
                                                  uint32_t *out_count);
+/* The device has got further in one of its user's logs than this session has read. */
+bool session_logs_are_passed(const struct core *core, const struct session *session,
+                             const struct message_sync *request);
 /* Takes over what the device says that it has. True: that is where it was thought to be. */
 bool session_logs_confirm(struct core *core, struct session *session,
                           const struct message_sync *request);

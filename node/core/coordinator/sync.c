@@ -636,10 +636,12 @@ static void device_loaded(struct core *core, struct op *op)
 }
 
 /* A device keeps its session from node to node. What another one did with it meanwhile is in its
- * rows: where it begins in its channels, which is not where their logs end now. */
-static bool was_elsewhere(const struct session *session, const struct message_sync *request)
+ * rows: which channels it was told to follow, and where a new one begins in them. */
+static bool was_elsewhere(const struct core *core, const struct session *session,
+                          const struct message_sync *request)
 {
-    return request->has_cursor && session->must_store && !session->had_cursor;
+    bool was_new = session->must_store && !session->had_cursor;
+    return request->has_cursor && (was_new || session_logs_are_passed(core, session, request));
 }
 
 void sync_begin(struct core *core, struct op *op, const struct message_sync *request)
@@ -661,7 +663,7 @@ void sync_begin(struct core *core, struct op *op, const struct message_sync *req
         return;
     }
 #ifndef COLUMBA_BUG_session_is_taken_up_as_it_was
-    session->is_known = session->is_known && !was_elsewhere(session, request);
+    session->is_known = session->is_known && !was_elsewhere(core, session, request);
 #endif
 #ifdef COLUMBA_BUG_confirmed_by_sending
     struct session_position handed_out[REPLICAS_MAX];
