@@ -167,11 +167,15 @@ static bool is_taken_back(struct node *node)
     return proposal->is_taken_back;
 }
 
+/* Who wants to take it back must not wait for its end. */
 static void just_changed(struct node *node)
 {
     proposal_end(node, ERR_UNAVAILABLE,
-                 "the ring has just been changed: wait until `columbactl topology show` says "
-                 "that it waits for nothing");
+                 node->proposal.wishes[0].change.kind == RING_ABORT
+                     ? "the ring has just been changed, and this node does not work by that yet: "
+                       "try again in a second, or ask the first one of `columbactl topology show`"
+                     : "the ring has just been changed: wait until `columbactl topology show` says "
+                       "that it waits for nothing");
 }
 
 /* What is refused anyway waits for nobody. */
