@@ -109,6 +109,12 @@ struct slice credential_name(struct slice credential)
     return credential_read(credential, &user, &name) ? name : slice_of(NULL, 0);
 }
 
+bool sealed_is(struct slice sealed, enum mls_content content)
+{
+    struct mls_message_view view;
+    return mls_peek(sealed, &view) == MLS_OK && view.content == content;
+}
+
 bool group_is_of(const struct mls_group *group, const struct id *conversation)
 {
     struct slice id = mls_group_id(group);

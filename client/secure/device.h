@@ -553,6 +553,9 @@ size_t credential_make(struct slice user, struct slice name, uint8_t *out);
 /* Both are empty where it names nobody: such a device is put out, and nothing is asked about it. */
 struct slice credential_user(struct slice credential);
 struct slice credential_name(struct slice credential);
+/* To be asked before a group is given anything: it takes whatever a member has signed. A proposal
+ * would go into our next commit unjudged, and a message in a commit's place would lose its key. */
+bool sealed_is(struct slice sealed, enum mls_content content);
 bool group_is_of(const struct mls_group *group, const struct id *conversation);
 /* A device, by its credential and its key. */
 bool group_has(const struct mls_group *group, struct slice credential, struct slice key);

@@ -220,12 +220,12 @@ static void found_again(struct device *device)
 
 /* From outside come only those who are in already, into their own place (by their own key, which
  * the library checks): whoever was removed does not come back by itself, and no server lets anybody
- * in. */
+ * in. Nobody closes a group: a conversation gets no second one. */
 static bool commit_is_allowed(const struct mls_group *group)
 {
     struct mls_staged_view view;
     return mls_group_look_at_staged(group, MLS_STAGED_RECEIVED, &view) == MLS_OK &&
-           (view.sender != MLS_FROM_NEW_MEMBER || view.replaces);
+           (view.sender != MLS_FROM_NEW_MEMBER || view.replaces) && !view.reinitialises;
 }
 
 /* What the commit's own words show to be wrong is wrong for all members, and none takes it. What
@@ -270,7 +270,7 @@ static void commit_read(struct device *device, struct slice commit)
 {
     struct mls_group *group = device->group->mls;
     struct mls_event event;
-    if (commit.size == 0) {
+    if (!sealed_is(commit, MLS_IS_COMMIT)) {
         commit_count_refused(device);
         head_reached(device);
         return;

@@ -293,6 +293,9 @@ static enum mls_error message_open(struct device *device)
 {
     const struct task *task = device_task(device);
     struct mls_event event;
+    if (!sealed_is(task->body, MLS_IS_APPLICATION)) {
+        return MLS_ERR_MALFORMED;
+    }
     device->storing = task;
     device->can_wait = true;
     enum mls_error error = mls_group_process(device->group->mls, task->body, &event);
