@@ -19,7 +19,8 @@ bool known_is_fresh(struct device *device, struct slice user);
 bool known_lacking(struct device *device, const struct names *users, struct names *out);
 /* Users in whose name device->group has a device that is not known as theirs. The same. */
 bool known_doubtful(struct device *device, struct names *out);
-/* What the nodes show is good; what it has more than before is told, unless this device did it. */
+/* What the nodes show is good; what it has more than before is told, unless this device did it or
+ * its user has confirmed it. */
 enum columba_error known_grow(struct device *device, struct slice user, const struct known *before,
                               struct slice roster, bool is_own_act);
 /* It is not, and what was known holds: that is told once. */

@@ -408,10 +408,10 @@ static void number_make(struct device *device, const struct roster *own, const s
 
 /* Where what the nodes show is refused, it may be true all the same: of a user whom nobody
  * certifies, and who has lost all devices. Then the digits are those of what is shown. */
-static bool shown_confirm(struct device *device, const char *user, const struct roster *own)
+static bool shown_confirm(struct device *device, const char *user, const struct known *before,
+                          const struct roster *own)
 {
     const struct roster_judge judge = {.is_confirmed = true};
-    const struct known nothing = {.looked_s = 0};
     struct roster shown;
     char number[ROSTER_NUMBER_BYTES] = "";
     if (device->problem == NULL ||
@@ -420,7 +420,7 @@ static bool shown_confirm(struct device *device, const char *user, const struct 
     }
     number_make(device, own, &shown, number);
     return number[0] != '\0' && roster_digits_equal(number, device_task(device)->digits) &&
-           known_grow(device, slice_of_text(user), &nothing, device->shown, false) == COLUMBA_OK;
+           known_grow(device, slice_of_text(user), before, device->shown, true) == COLUMBA_OK;
 }
 
 static void person_verify(struct device *device, const struct person *person,
@@ -431,7 +431,7 @@ static void person_verify(struct device *device, const struct person *person,
     /* Of our own user the digits are this device's, and say nothing of what the nodes show. */
     bool is_right =
         !is_own(device, user) &&
-        (task->digits == NULL || shown_confirm(device, user, own) ||
+        (task->digits == NULL || shown_confirm(device, user, &person->known, own) ||
          (person->number[0] != '\0' && roster_digits_equal(person->number, task->digits)));
     if (!is_right) {
         task_fail(device, ERR_WRONG_KEY,

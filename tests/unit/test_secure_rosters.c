@@ -577,6 +577,49 @@ static void numbers_are_compared_and_hold_until_a_device_changes(void **state)
     device_close(laptop);
 }
 
+/* Nobody certifies devices here, so ann believes the digits alone. For her no time passes. */
+static void lost_devices_are_out_once_the_digits_are_compared(void **state)
+{
+    (void)state;
+    char number[ROSTER_NUMBER_BYTES];
+    struct known known, own;
+    standing_s = world_now_s(NULL) + 3600;
+    ann->environment.now_s = standing_now_s;
+    assert_string_equal(hear(bob, say(ann, "hello")), "hello");
+    struct device *anew = begun_anew(bob);
+    assert_string_equal(hear(bob, say(ann, "is that you?")), "is that you?");
+    assert_string_equal(person_do(anew, people_tell, "ann", NULL).said, "");
+    assert_true(known_read(anew, slice_of_text("ann"), &known));
+    assert_true(known_read(anew, slice_of_text("bob"), &own));
+    roster_number(&known.roster, &own.roster, number);
+    arena_clear(&anew->arena);
+    assert_string_equal(person_do(ann, people_verify, "bob", number).said, "");
+    size_t message = say(ann, "it is you");
+    assert_int_equal(hear(bob, message)[0], '[');
+    assert_string_equal(hear(anew, message), "it is you");
+    device_close(anew);
+}
+
+/* It cannot know that it is not the first. The nodes gain no reader by it, and all are told. */
+static void a_new_device_that_is_shown_no_roster_begins_anew(void **state)
+{
+    (void)state;
+    struct device *laptop = laptop_stolen(), *tablet = device_of("ann", "tablet");
+    device_speak_as(tablet, ann->speaks_as);
+    minutes_pass(tablet);
+    register_set(roster_of("ann"), "", 0);
+    publish(tablet);
+    minutes_pass(bob);
+    size_t message = say(bob, "who is there?");
+    assert_string_equal(hear(tablet, message), "who is there?");
+    assert_int_equal(sents[message].reader_count, 2);
+    publish(ann);
+    assert_non_null(strstr(notices(bob), "ann: has begun anew with one device, tablet"));
+    assert_non_null(strstr(notices(ann), "ann: has begun anew with one device, tablet"));
+    device_close(tablet);
+    device_close(laptop);
+}
+
 int test_secure_rosters(void)
 {
     const struct CMUnitTest tests[] = {
@@ -601,6 +644,8 @@ int test_secure_rosters(void)
         TEST(nodes_that_name_members_without_end_keep_no_device_in),
         TEST(ones_own_digits_make_no_roster_true),
         TEST(numbers_are_compared_and_hold_until_a_device_changes),
+        TEST(lost_devices_are_out_once_the_digits_are_compared),
+        TEST(a_new_device_that_is_shown_no_roster_begins_anew),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
