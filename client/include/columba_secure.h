@@ -223,9 +223,9 @@ struct columba_secure_file {
 };
 
 /* Seals a file and puts it where its readers find it. Where that was broken off, the same call goes
- * on behind what is there. It takes as long as it takes; other calls go on meanwhile. INVALID (a
- * name with slashes, no file, one that has changed meanwhile), NOT_FOUND, TOO_LARGE, IO, DISK_FULL,
- * and columba_row_put's or an endpoint's. */
+ * on behind what is there; with a lifetime on the nodes it begins again. It takes as long as it
+ * takes; other calls go on meanwhile. INVALID (a name with slashes, no file, one that has changed
+ * meanwhile), NOT_FOUND, TOO_LARGE, IO, DISK_FULL, and columba_row_put's or an endpoint's. */
 COLUMBA_API struct columba_future *columba_secure_attach(struct columba_secure *secure,
                                                          const struct columba_secure_upload *attach,
                                                          const struct columba_call *call);

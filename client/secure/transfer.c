@@ -478,6 +478,13 @@ static void directory_open(struct transfer *transfer)
     transfer_next(transfer, attach_step);
 }
 
+/* A part's lifetime runs from when it is stored. So a file that has one goes on behind no attempt
+ * before, and no file that is to stay behind its parts. */
+static bool is_passing(const struct transfer *transfer)
+{
+    return transfer->attachment.about.place == COLUMBA_ATTACHMENT_NODES && transfer->lifetime_s > 0;
+}
+
 /* It is known what it is: where an attempt before has got is looked for. */
 static void attach_hashed(struct transfer *transfer)
 {
@@ -485,7 +492,9 @@ static void attach_hashed(struct transfer *transfer)
     crypto_generichash_final(&transfer->hash, transfer->attachment.about.hash,
                              sizeof(transfer->attachment.about.hash));
     bool is_new = true;
-    const char *place = transfer->url != NULL ? transfer->url : transfer->directory;
+    const char *place = is_passing(transfer)    ? "the nodes, for a while"
+                        : transfer->url != NULL ? transfer->url
+                                                : transfer->directory;
     if (file_upload(device, &transfer->attachment, place, &is_new) != COLUMBA_OK) {
         future_refuse(transfer->future, device->database.error, "%s", device->database.text);
         return;
@@ -493,7 +502,7 @@ static void attach_hashed(struct transfer *transfer)
     stream_begin(transfer);
     if (transfer->directory != NULL) {
         directory_open(transfer);
-    } else if (is_new) {
+    } else if (is_new || is_passing(transfer)) {
         transfer_next(transfer, attach_step);
     } else if (transfer->endpoint != NULL) {
         endpoint_resume(transfer->endpoint);

@@ -266,6 +266,30 @@ static void what_was_broken_off_goes_on(void **state)
     chunks_left = -1;
 }
 
+/* Of three chunks two are stored with the first lifetime: all three have to get the second. */
+static void attach_twice(uint32_t first_s, uint32_t second_s)
+{
+    struct columba_secure_upload file = {.path = plain, .lifetime_s = first_s};
+    chunks_left = 2;
+    assert_int_equal(finish(columba_secure_attach(ann, &file, NULL)), COLUMBA_ERROR_NOT_ALLOWED);
+    file.lifetime_s = second_s;
+    chunks_left = 3;
+    assert_int_equal(finish(columba_secure_attach(ann, &file, NULL)), COLUMBA_ERROR_OK);
+    assert_int_equal(chunks_left, 0);
+}
+
+static void all_parts_of_a_file_have_one_lifetime(void **state)
+{
+    (void)state;
+    file_make(FILE_BYTES);
+    node->script = breaking_answer;
+    assert_int_equal(finish(columba_secure_person(ann, NULL, NULL)), COLUMBA_ERROR_OK);
+    attach_twice(60, 0);
+    attach_twice(60, 60);
+    attach_twice(0, 60);
+    chunks_left = -1;
+}
+
 /* As two of a user's ten thousand files may have (proto/sharing.c), all have one partition. */
 static bool crowding_answer(struct fake_node *whose, const struct message *request,
                             struct message *answer)
@@ -475,6 +499,7 @@ int main(void)
         TEST(a_message_that_lies_about_its_file_is_refused),
         TEST(what_cannot_be_sent_says_why),
         TEST(what_was_broken_off_goes_on),
+        TEST(all_parts_of_a_file_have_one_lifetime),
         TEST(two_files_in_one_partition_leave_each_other_whole),
         TEST(a_part_that_was_damaged_stops_nobody),
         TEST(a_sender_chooses_no_file_that_is_lost),
