@@ -6,6 +6,8 @@
 
 #include "client/screen/screen_parts.h"
 
+#define LOCK " 🔒 "
+
 /* Each member of a conversation has a colour, as long as there are colours; the user has none. */
 static enum style style_of(const struct talk *talk, const struct post *post)
 {
@@ -244,7 +246,9 @@ static void draw_notice(const struct screen *screen, struct picture *picture)
     } else if (talk && talk->count > 0 && talk->draft.bytes == 0) {
         snprintf(notice, sizeof(notice), " ↑ reply, react, edit ");
     }
-    put(picture, layout.talk_bottom, layout.talk_column + 1, picture->columns - 1, style, notice);
+    /* Others' names stand here: not where the lock is, or would be. */
+    int end = picture->columns - 1 - sign_columns(slice_of_text(LOCK));
+    put(picture, layout.talk_bottom, layout.talk_column + 1, end, style, notice);
 }
 
 static void draw_bottom(struct screen *screen, struct picture *picture)
@@ -256,7 +260,7 @@ static void draw_bottom(struct screen *screen, struct picture *picture)
     int row = layout.talk_bottom;
     picture_fill(picture, row, column, end, STYLE_BAR, "─");
     if (screen->open && screen->open->is_encrypted) {
-        picture_put_right(picture, row, column, end - 1, STYLE_FAINT, " 🔒 ");
+        picture_put_right(picture, row, column, end - 1, STYLE_FAINT, LOCK);
     }
     draw_notice(screen, picture);
     if (question) {

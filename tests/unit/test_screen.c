@@ -274,6 +274,26 @@ static void who_is_writing_is_shown_for_a_while(void **state)
     screen_destroy(screen);
 }
 
+/* Whoever writes chooses their name, and the nodes anybody's: of every length. */
+static void no_name_forges_the_lock_or_hides_it(void **state)
+{
+    (void)state;
+    char name[100];
+    struct screen *screen = screen_of(10, 80);
+    open_talk(screen, "picnic");
+    for (int spaces = 0; spaces < 80; spaces++) {
+        snprintf(name, sizeof(name), "bob%*s🔒", spaces, "");
+        talk_set_writer(screen->open, name, NOON + 1);
+        screen->open->is_encrypted = false;
+        assert_false(shows(screen, "🔒…─\n"));
+        snprintf(name, sizeof(name), "bob%*s", spaces, "");
+        talk_set_writer(screen->open, name, NOON + 1);
+        screen->open->is_encrypted = true;
+        assert_true(shows(screen, "🔒 ─"));
+    }
+    screen_destroy(screen);
+}
+
 /* --- writing ---------------------------------------------------------------------------------- */
 
 static void a_character_is_what_a_person_takes_for_one(void **state)
@@ -749,6 +769,7 @@ int main(void)
         cmocka_unit_test(a_message_goes_when_its_time_is_over),
         cmocka_unit_test(nothing_steers_the_terminal),
         cmocka_unit_test(who_is_writing_is_shown_for_a_while),
+        cmocka_unit_test(no_name_forges_the_lock_or_hides_it),
         cmocka_unit_test(a_character_is_what_a_person_takes_for_one),
         cmocka_unit_test(a_character_with_more_marks_than_any_is_cut_between_them),
         cmocka_unit_test(each_conversation_keeps_what_is_written_in_it),
