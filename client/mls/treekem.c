@@ -184,7 +184,7 @@ enum mls_error mls_path_open(const struct mls_tree *tree, const struct mls_filte
     if (ciphertext.size != suite->hash_bytes + suite->aead_tag_bytes ||
         !mls_decrypt_with_label(suite, key, "UpdatePathNode", context, kem_output, ciphertext,
                                 secrets->path_secret[first])) {
-        return MLS_ERR_BAD_CIPHERTEXT;
+        return MLS_ERR_PATH_SECRET;
     }
     mls_path_derive(suite, first, path->count, secrets, &keys);
     if (!keys_match(suite, &keys, update, first)) {

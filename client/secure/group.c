@@ -220,26 +220,40 @@ static void found_again(struct device *device)
 
 /* From outside come only those who are in already, into their own place (by their own key, which
  * the library checks): whoever was removed does not come back by itself, and no server lets anybody
- * in. Nobody closes a group: a conversation gets no second one. */
+ * in. Nobody closes a group: a conversation gets no second one. Nobody gives it extensions: they
+ * would outlast their maker, in every welcome and group info. */
 static bool commit_is_allowed(const struct mls_group *group)
 {
     struct mls_staged_view view;
+    struct mls_proposal_view proposal;
+    size_t index = 0;
+    while (mls_group_next_staged_proposal(group, MLS_STAGED_RECEIVED, &index, &proposal)) {
+        if (proposal.kind == MLS_PROPOSE_REINIT || proposal.kind == MLS_PROPOSE_EXTENSIONS) {
+            return false;
+        }
+    }
     return mls_group_look_at_staged(group, MLS_STAGED_RECEIVED, &view) == MLS_OK &&
-           (view.sender != MLS_FROM_NEW_MEMBER || view.replaces) && !view.reinitialises;
+           (view.sender != MLS_FROM_NEW_MEMBER || view.replaces);
 }
 
-/* What the commit's own words show to be wrong is wrong for all members, and none takes it. What
- * only shows in secrets may be wrong for us alone. */
-static bool is_lost(enum mls_error error)
+/* What is wrong for all members none takes, and it is replaced. What may be wrong for us alone the
+ * others may have taken, and we have to come back.
+ *
+ * All who get as far as the confirmation have the same secrets. But one who comes from outside may
+ * have been misled by a group info, and is in its epoch already: the others follow it there. */
+static bool is_lost(enum mls_error error, struct slice commit)
 {
+    struct mls_message_view view;
     switch (error) {
     case MLS_ERR_OWN_COMMIT:
-    case MLS_ERR_UNKNOWN_PROPOSAL:
     case MLS_ERR_PSK_UNKNOWN:
+    case MLS_ERR_PATH_CIPHERTEXTS:
+    case MLS_ERR_PATH_SECRET:
     case MLS_ERR_PATH_KEY_MISMATCH:
     case MLS_ERR_NO_PATH_KEY:
-    case MLS_ERR_BAD_CONFIRMATION_TAG:
         return true;
+    case MLS_ERR_BAD_CONFIRMATION_TAG:
+        return mls_peek(commit, &view) == MLS_OK && view.sender == MLS_FROM_NEW_MEMBER;
     default:
         return false;
     }
@@ -283,7 +297,7 @@ static void commit_read(struct device *device, struct slice commit)
     mls_event_clear(&event);
     if (error == MLS_ERR_NO_MEMORY || error == MLS_ERR_STORAGE) {
         task_is_well(device, error, "taking a commit");
-    } else if (is_lost(error)) {
+    } else if (is_lost(error, commit)) {
         if (error != MLS_ERR_OWN_COMMIT) { /* that is how an old copy of our file sees it */
             commit_count_refused(device);
         }

@@ -102,7 +102,7 @@ static void paths(void **state)
     memcpy(changed, sealed.data, sealed.size);
     changed[sealed.size - 1] ^= 1;
     commit->path.nodes[0].ciphertexts = slice_of(changed, sealed.size);
-    assert_int_equal(judge_path(commit), MLS_ERR_BAD_CIPHERTEXT);
+    assert_int_equal(judge_path(commit), MLS_ERR_PATH_SECRET);
 }
 
 static void a_path_secret_must_lead_to_its_key(void **state)
