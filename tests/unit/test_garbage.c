@@ -12,6 +12,7 @@
 #include "base/id.h"
 #include "node/core/coordinator/hints.h"
 #include "node/core/task/repair.h"
+#include "node/core/replica/collect.h"
 #include "node/core/state.h"
 #include "node/store/engine.h"
 #include "node/store/key.h"
@@ -354,6 +355,28 @@ static void records_go_when_everybody_was_told_long_ago(void **state)
 }
 
 /* Without it an outbox that still has its entry could neither tell of it nor give it up. */
+static void a_record_stays_while_an_outbox_has_to_tell_of_it(void **state)
+{
+    (void)state;
+    const struct id message = message_send(0);
+    const struct id change = message_id_make(race_unix_ms(world), 2, &sender);
+    message_edit(&message, &change, "second", race_unix_ms(world));
+    outbox_add(race_core(world, 1), &conversation, &change, &sender, HAPPENED_CHANGE);
+    const struct message_collect collect = {.topology_version =
+                                                race_core(world, 0)->cluster.topology->version,
+                                            .conversation = conversation,
+                                            .table = TABLE_CHANGE,
+                                            .ids = slice_of(change.bytes, ID_BYTES),
+                                            .unix_ms = race_unix_ms(world) + HOUR_MS};
+    for (uint16_t i = 1; i < RACE_NODES; i++) {
+        replica_collect(race_core(world, i), &collect, &(struct answer_to){.connection = 1});
+    }
+    race_wait(world, 1);
+    race_settle(world);
+    assert_int_equal(rows_count(1, record_count), 1);
+    assert_int_equal(rows_count(2, record_count), 0);
+}
+
 static void the_record_of_an_act_stays(void **state)
 {
     (void)state;
@@ -528,6 +551,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(records_go_when_everybody_was_told_long_ago, begin_empty,
                                         end),
         cmocka_unit_test_setup_teardown(the_record_of_an_act_stays, begin_empty, end),
+        cmocka_unit_test_setup_teardown(a_record_stays_while_an_outbox_has_to_tell_of_it,
+                                        begin_empty, end),
         cmocka_unit_test_setup_teardown(an_edit_of_a_clock_far_behind_is_made, begin_empty, end),
         cmocka_unit_test_setup_teardown(rows_go_when_all_of_them_went_long_ago, begin_empty, end),
         cmocka_unit_test_setup_teardown(a_late_hint_brings_no_removed_row_back, begin_empty, end),

@@ -39,6 +39,17 @@ static bool is_as_it_was_read(struct core *core, const struct collecting *collec
            *written_in(core, &collecting->conversation, clustering) <= collecting->durable;
 }
 
+/* Without its record nobody can be told what a change was: a deleted message would stay unread. */
+static bool is_to_be_told(const struct core *core, const struct collecting *collecting,
+                          struct slice clustering)
+{
+    if (collecting->table != TABLE_CHANGE) {
+        return false;
+    }
+    const struct id change = clustering_to_id(TABLE_CHANGE, clustering.data);
+    return outbox_may_have(&core->outbox, &collecting->conversation, &change);
+}
+
 static void answer(struct core *core, const struct answer_to *to, enum columba_error error)
 {
     answer_written(core, to, &(struct message_written){.error = error});
@@ -65,7 +76,8 @@ static enum columba_error rows_drop(struct core *core, const struct collecting *
     while (packed_reader_next(&reader, &row)) {
         struct key_bytes key = row_key_of(collecting, row.clustering);
         if (!row_is_garbage(key_slice(&key), row.row, &collecting->times) ||
-            !is_as_it_was_read(core, collecting, row.clustering)) {
+            !is_as_it_was_read(core, collecting, row.clustering) ||
+            is_to_be_told(core, collecting, row.clustering)) {
             continue;
         }
         if (!batch_write(core, EFFECT_DROP, key_slice(&key), slice_of(NULL, 0))) {

@@ -262,6 +262,13 @@ void outbox_done(struct core *core, const struct id *conversation, const struct 
     }
 }
 
+bool outbox_may_have(const struct outbox *outbox, const struct id *conversation,
+                     const struct id *message)
+{
+    return !recovery_is_whole(&outbox->recovery) ||
+           entry_find(outbox, conversation, message, false) != NULL;
+}
+
 bool outbox_push_add(struct core *core, const struct id *conversation, const struct id *message,
                      const struct id *sender)
 {

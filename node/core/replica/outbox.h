@@ -110,6 +110,9 @@ void outbox_expect(const struct outbox *outbox, const struct id *message);
 void outbox_add(struct core *core, const struct id *conversation, const struct id *message,
                 const struct id *sender, uint8_t kind);
 void outbox_done(struct core *core, const struct id *conversation, const struct id *message);
+/* It has this entry, or is not read back yet. */
+bool outbox_may_have(const struct outbox *outbox, const struct id *conversation,
+                     const struct id *message);
 
 /* Notes that devices are to be woken for the message. False: no room. */
 bool outbox_push_add(struct core *core, const struct id *conversation, const struct id *message,
