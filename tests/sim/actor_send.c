@@ -294,12 +294,18 @@ static void send_rubbish(struct actor *actor, struct message *request)
     wrong_send(actor, request, "a send whose content is cut off");
 }
 
+/* When nothing at all is left of it, its id is free. */
+static bool may_be_collected(const struct world *world, const struct model_message *message)
+{
+    return world->plan.has_repair && model_may_be_over(world->model, message, world_now_us(world));
+}
+
 /* Another body under an id that was acknowledged. */
 static void send_conflict(struct actor *actor, struct message *request, uint32_t conversation)
 {
     struct model_message *known = actor_known_message(actor, conversation);
     bool is_possible = known != NULL && known->sender == actor->user && !known->deletion.is_asked &&
-                       world_may_differ(actor->world);
+                       world_may_differ(actor->world) && !may_be_collected(actor->world, known);
     if (!is_possible) {
         actor_is_done(actor);
         return;

@@ -197,7 +197,6 @@ static void plan_repair(struct world *world)
     config->repair_pause_ms = REPAIR_PAUSE_MS;
     config->garbage_round_ms = GARBAGE_ROUND_MS;
     config->records_kept_ms = RECORDS_KEPT_MS;
-    config->remains_kept_ms = 0;
     config->compare_rows_max = 5 + (uint32_t)(world->options.seed % 60);
     if (heals) {
         world->plan.rebuild_kind = (enum rebuild_kind)random_below(&world->random, REBUILD_KINDS);
@@ -210,16 +209,17 @@ static void plan_repair(struct world *world)
     }
 }
 
-/* Hints end as they do after hours and weeks: but not where they alone have to do. */
+/* Hints end as they do after hours and weeks, and what is left of messages goes no sooner: but not
+ * where hints alone have to do. */
 static void plan_short_hints(struct world *world)
 {
     struct core_config *config = &world->plan.core;
-    if (!world_has(world, EXTRA_HEALING) || world->plan.climate != CLIMATE_FOUL ||
-        world->plan.has_absence) {
+    if (!world->plan.has_repair || world->plan.climate != CLIMATE_FOUL || world->plan.has_absence) {
         return;
     }
     config->hint_life_ms = config->remains_kept_ms = RECORDS_KEPT_MS / 2;
-    if (world->options.seed % 4 < 2 && config->hint_window_ms > 0) {
+    if (world_has(world, EXTRA_HEALING) && world->options.seed % 4 < 2 &&
+        config->hint_window_ms > 0) {
         config->hint_window_ms = HINT_WINDOW_MS;
     }
 }
