@@ -214,6 +214,22 @@ static enum columba_error store_open(struct node *node, bool mends, char *out_te
     return error == COLUMBA_OK ? storage_open(node->config, path, &node->engine, out_text) : error;
 }
 
+/* A compaction that begins with the opening may meet damage before this start's mark is written. */
+static enum columba_error store_claim(struct node *node, char *out_text)
+{
+    char failure[ENGINE_TEXT_MAX_BYTES];
+    enum columba_error error = directory_store_check(&node->directory, node->engine, out_text);
+    node->engine->table->failure(node->engine, failure);
+    if (error != ERR_CORRUPT || failure[0] == '\0' || !mending_is_possible(node)) {
+        return error;
+    }
+    node->engine->table->close(node->engine);
+    node->engine = NULL;
+    error = store_open(node, true, out_text);
+    return error == COLUMBA_OK ? directory_store_check(&node->directory, node->engine, out_text)
+                               : error;
+}
+
 static enum columba_error state_open(struct node *node, const struct node_options *options,
                                      char *out_text)
 {
@@ -253,7 +269,7 @@ static enum columba_error state_open(struct node *node, const struct node_option
         error = store_open(node, options->mends, out_text);
     }
     if (error == COLUMBA_OK) {
-        error = directory_store_check(&node->directory, node->engine, out_text);
+        error = store_claim(node, out_text);
     }
     if (error == COLUMBA_OK) {
         error = ids_bound_read(node, out_text);
