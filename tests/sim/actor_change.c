@@ -66,6 +66,16 @@ static void check_refusal(const struct changing *changing, const struct message 
     }
 }
 
+/* The library had its time from a node that was further behind than records are kept, weeks outside
+ * of this world. Once it has the right one, its edit looks like an old retry. */
+static bool looks_outlived(const struct changing *changing)
+{
+    const struct world *world = changing->actor->world;
+    return changing->edit != NULL && changing->actor->uses_library &&
+           message_id_unix_ms(&changing->id) + world->plan.core.records_kept_ms / 2 <
+               UNIX_EPOCH_MS + changing->change->asked_at_us / MICROSECONDS_PER_MS;
+}
+
 static void attempt_done(void *context, const struct message *answer)
 {
     struct changing *changing = context;
@@ -73,9 +83,9 @@ static void attempt_done(void *context, const struct message *answer)
     enum model_outcome outcome = actor_outcome(answer);
     check_refusal(changing, answer);
     if (changing->change != NULL) {
-        model_change_end(changing->change, outcome,
-                         model_level_is_quorum(actor->world->model, changing->level),
-                         world_now_us(actor->world));
+        bool holds = model_level_is_quorum(actor->world->model, changing->level) &&
+                     !looks_outlived(changing);
+        model_change_end(changing->change, outcome, holds, world_now_us(actor->world));
     }
     bool wants_again = random_chance(&actor->changes, outcome == OUTCOME_DONE ? 100 : 800);
     if (changing->change == NULL || changing->attempts_left == 0 || !wants_again) {
