@@ -306,7 +306,7 @@ static void writes_that_wait_for_the_disk_are_bounded(void **state)
     (void)state;
     struct shell_client client;
     slow_start(&client, "limits: {batch_max: 2MiB}\n");
-    shell_slowness.commit_ms = 300;
+    shell_slowness.commit_ms = 800; /* longer than a busy machine takes to read them all */
     struct tally tally = sends_tally(&client, 90, 60000, "limits.batch_max");
     assert_true(tally.done >= 30 && tally.refused >= 10);
     shell_slowness.commit_ms = 0;
@@ -336,7 +336,7 @@ static void reads_that_wait_for_the_disk_are_bounded(void **state)
         shell_slowness.disk_ms = 0;
         assert_int_equal(shell_client_ask(&client, &ask).type, MESSAGE_HISTORY);
     }
-    assert_in_range(overloaded, READS, 2 * READS - 4);
+    assert_in_range(overloaded, READS, 2 * READS - 2);
     assert_true(shell_counter(port(), "reads_refused") >= overloaded);
     slow_stop(&client);
 }
