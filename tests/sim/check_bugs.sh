@@ -134,7 +134,7 @@ choice_is_not_told 30 0 a user's other devices do not hear what was chosen on on
 repair_without_places 200 0 a repaired inbox row is not noted among the newest
 later_end_is_taken scene new_device a device that was new while a log could not be read skips what is there later
 placed_without_row scene new_device_busy … or gets positions before its row is written, and hears of a gap elsewhere
-session_is_taken_up_as_it_was race devices a node to which a device comes back goes on as if it had been nowhere else
+session_is_taken_up_as_it_was unit devices a node to which a device comes back goes on as if it had been nowhere else
 lives_by_arrival 200 0 lifetimes stand in an inbox row in the order in which they came
 expired_is_shown 20 0 a message is shown when its lifetime is over
 hidden_is_shown 50 0 a message is shown to who has deleted it for themselves

@@ -641,6 +641,9 @@ static bool was_elsewhere(const struct core *core, const struct session *session
                           const struct message_sync *request)
 {
     bool was_new = session->must_store && !session->had_cursor;
+#ifdef COLUMBA_BUG_session_is_taken_up_as_it_was
+    return false;
+#endif
     return request->has_cursor && (was_new || session_logs_are_passed(core, session, request));
 }
 
@@ -662,9 +665,7 @@ void sync_begin(struct core *core, struct op *op, const struct message_sync *req
         sync_refuse(core, op, NULL, ERR_OVERLOADED);
         return;
     }
-#ifndef COLUMBA_BUG_session_is_taken_up_as_it_was
     session->is_known = session->is_known && !was_elsewhere(core, session, request);
-#endif
 #ifdef COLUMBA_BUG_confirmed_by_sending
     struct session_position handed_out[REPLICAS_MAX];
     memcpy(handed_out, session->log.positions, session->log.position_count * sizeof(handed_out[0]));
