@@ -125,6 +125,16 @@ static enum over message_over(const struct club *club, const struct club_message
     return is_over_by_older(club, message, at_ms) ? OVER_PERHAPS : OVER_NOT;
 }
 
+/* A node whose clock is far ahead stands aside, unless it has heard no majority against it. What it
+ * takes then counts as sent at its time (docs/decisions/clocks.md). */
+static bool is_stamped_after(const struct club *club, const struct club_message *message,
+                             const struct span *span)
+{
+    return club->world->has_wild_clocks && span->until_us != NEVER &&
+           replicas_stamp_ms(club->world, &club->conversation, &message->id) + CLOCKS_US / 1000 >=
+               UNIX_EPOCH_MS + span->until_us / 1000;
+}
+
 static void message_check(struct errand *errand, const struct club_message *message,
                           const struct message_history *page)
 {
@@ -151,7 +161,8 @@ static void message_check(struct errand *errand, const struct club_message *mess
     } else if (!is_read && !may_lack && !page->more &&
                message_over(club, message, now_us) == OVER_NOT && span != NULL && span->is_in &&
                is_remembered(reader, span) && message->known_at_us < errand->start_us &&
-               message->ended_at_us + CLOCKS_US < span->until_us) {
+               message->ended_at_us + CLOCKS_US < span->until_us &&
+               !is_stamped_after(club, message, span)) {
         problem = "which it has to be shown";
     }
     if (problem != NULL) {

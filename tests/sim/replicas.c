@@ -1,6 +1,7 @@
 #include "tests/sim/replicas.h"
 
 #include "base/arena.h"
+#include "base/hlc.h"
 #include "node/store/activity.h"
 #include "node/store/key.h"
 #include "node/store/message_end.h"
@@ -211,12 +212,36 @@ static uint64_t has_it_over(const struct row_key *key, struct slice row, uint64_
     return message_end_of(&message, row, unix_ms) == MESSAGE_IS_OVER;
 }
 
-bool replicas_have_it_over(const struct world *world, const struct id *conversation,
-                           const struct id *message, uint64_t unix_ms)
+static struct row_key message_key(const struct world *world, const struct id *conversation,
+                                  const struct id *message)
 {
     struct row_key key = {.partition = world_id(world, conversation),
                           .table = TABLE_MESSAGE,
                           .clustering_size = ID_BYTES};
     clustering_of_id(TABLE_MESSAGE, message, key.clustering);
+    return key;
+}
+
+bool replicas_have_it_over(const struct world *world, const struct id *conversation,
+                           const struct id *message, uint64_t unix_ms)
+{
+    struct row_key key = message_key(world, conversation, message);
     return replicas_ask(world, &key, has_it_over, unix_ms).most > 0;
+}
+
+static uint64_t content_stamp(const struct row_key *key, struct slice row, uint64_t number)
+{
+    (void)key;
+    (void)number;
+    struct cell cell;
+    bool is_told =
+        row_find(row, COLUMN_MESSAGE_CONTENT, &cell) && cell.timestamp != CONTENT_SETTLED;
+    return is_told ? cell.timestamp : 0;
+}
+
+uint64_t replicas_stamp_ms(const struct world *world, const struct id *conversation,
+                           const struct id *message)
+{
+    struct row_key key = message_key(world, conversation, message);
+    return hlc_unix_ms(replicas_ask(world, &key, content_stamp, 0).most);
 }
