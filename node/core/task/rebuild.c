@@ -18,6 +18,30 @@ static uint16_t compared_with(const struct core *core, const struct replica_set 
     return (uint16_t)compared;
 }
 
+static bool is_enough(const struct givers *givers, uint16_t compared)
+{
+    return givers_cover(givers, compared) && (givers->losing & ~compared) == 0;
+}
+
+/* Who is missing for a piece that was compared with some; empty: those that are up will do. */
+static struct slice awaited_name(const struct core *core, const struct replica_set *replicas,
+                                 const struct givers *givers, uint16_t compared)
+{
+    struct slice name = {0};
+    unsigned reached = compared;
+    for (unsigned i = 0; i < replicas->settled; i++) {
+        if ((givers->self | givers->gone | compared) >> i & 1u) {
+            continue;
+        }
+        if (cluster_is_alive(&core->cluster, core->cluster.handles[replicas->node[i]])) {
+            reached |= 1u << i;
+        } else {
+            name = core->cluster.topology->nodes[replicas->node[i]].name;
+        }
+    }
+    return name.size == 0 || is_enough(givers, (uint16_t)reached) ? slice_of(NULL, 0) : name;
+}
+
 /* Pieces of one range, without wrapping. */
 static void range_look(const struct core *core, const struct replica_set *replicas, uint64_t first,
                        uint64_t last, struct rebuild_pieces *pieces)
@@ -26,8 +50,11 @@ static void range_look(const struct core *core, const struct replica_set *replic
     const struct givers givers = givers_of(core, replicas);
     for (uint32_t piece = piece_of(first); piece <= piece_of(last); piece++) {
         uint16_t compared = compared_with(core, replicas, piece);
-        pieces->compared +=
-            givers_cover(&givers, compared) && (givers.losing & ~compared) == 0 ? 1 : 0;
+        if (is_enough(&givers, compared)) {
+            pieces->compared++;
+        } else if (pieces->awaited.size == 0) {
+            pieces->awaited = awaited_name(core, replicas, &givers, compared);
+        }
         pieces->streamed += streaming_has_passed(&core->streaming, piece) ? 1 : 0;
         pieces->total++;
     }
@@ -68,6 +95,7 @@ void rebuild_show(const struct core *core, struct task *task, const struct rebui
     COLUMBA_ASSERT(now.found >= before->found && now.mended >= before->mended);
     task->found = now.found - before->found;
     task->mended = now.mended - before->mended;
+    task->awaited = pieces->awaited;
     /* Streaming is nearly all of it, but says only at its end what is compared. */
     uint64_t streamed = pieces->streamed > pieces->compared ? pieces->streamed : pieces->compared;
     task_advance(task, (7 * streamed + pieces->compared) / 8, pieces->total);

@@ -22,6 +22,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/slice.h"
+
 struct core;
 struct task;
 
@@ -30,6 +32,8 @@ struct rebuild_pieces {
     uint64_t total;
     uint64_t streamed;
     uint64_t compared; /* with enough others */
+    /* The name of a node that cannot be reached, where the others are not enough; empty: none. */
+    struct slice awaited;
 };
 
 /* Since the start. */
