@@ -597,7 +597,9 @@ void commit_offer(struct device *device, uint64_t epoch, struct mls_commit_bundl
     "to read first: until a page of its session is_complete"
 #define TOO_MANY_FORMAT "an encrypted conversation has %u devices at most: remove some members"
 #define LET_IN_TEXT "a member's devices are let in with the next message that another member sends"
-#define NOT_IN_TEXT "this device is not in the encrypted conversation yet: " LET_IN_TEXT
+#define NOT_IN_TEXT                                                                                \
+    "this device is not in the encrypted conversation yet: " LET_IN_TEXT                           \
+    ". If one was sent since, a member has to remove the user and add it again"
 #define NOT_THEN_TEXT "it was sent before this device was let in: " LET_IN_TEXT
 
 /* ---- setback.c ---- */

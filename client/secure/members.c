@@ -111,8 +111,7 @@ static void members_settled(struct device *device)
         members_settle(device, device->settled); /* after a race that was lost: those are counted */
         return;
     }
-    if (!trail_guard(device) || (device->is_members_due && !has_left_out && !device->has_too_many &&
-                                 !trail_unbar(device))) {
+    if (!trail_guard(device) || (device->is_members_due && !has_left_out && !trail_unbar(device))) {
         return;
     }
     if (device->absent == NULL && !has_left_out && device->is_members_due) {
@@ -183,10 +182,11 @@ static void members_compare(struct device *device, const struct names *members, 
     }
 }
 
+/* Of so many it cannot be known who has left, and nothing is sealed for those. */
 static void members_listed(struct device *device)
 {
     if (device->has_too_many) {
-        lacking_claim(device);
+        task_fail(device, ERR_TOO_LARGE, TOO_MANY_FORMAT, GROUP_DEVICES_MAX);
     } else {
         members_compare(device, &device->members, members_claimed);
     }

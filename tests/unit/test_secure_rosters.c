@@ -536,6 +536,14 @@ static void nodes_that_name_members_without_end_keep_no_device_in(void **state)
     has_more_members = true;
     members_version++;
     minutes_pass(ann);
+    /* Among so many nobody can tell who has left. */
+    struct doing doing = say_begin(ann, "not for who has left");
+    size_t sent = sent_count;
+    doing_begin(ann, &doing, message_send);
+    doing_end(ann, &doing);
+    assert_non_null(strstr(doing.said, "devices at most"));
+    assert_int_equal(sent_count, sent);
+    has_more_members = false;
     assert_int_equal(hear(laptop, say(ann, "without the laptop"))[0], '[');
     device_close(laptop);
 }
