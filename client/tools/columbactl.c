@@ -63,7 +63,7 @@ enum ctl_flag {
       "status: through when each range is repaired")                                               \
     X(tasks, "list | tasks show|wait|abort ID ", 2, CTL_ONE_NODE | CTL_MAY_LACK, show_tasks,       \
       "what takes long on the node: how far it is, wait for it, stop it")                          \
-    X(topology, "show|history|wait [--watch] | topology abort [NAME...] ", 1,                      \
+    X(topology, "show|history|wait [--watch] | topology abort [NAME...] [--dry-run] ", 1,          \
       CTL_MAY_LACK | CTL_WATCHES | CTL_REPEATS, show_topology,                                     \
       "who is in the ring, and how far a change of it is; what became of it; wait for the\n"       \
       "end of a change, or take it back: all of it, or what these nodes do")                       \
@@ -409,6 +409,10 @@ static enum tool_exit run_parsed(struct tool *tool, const struct ctl_command *co
         return tool_wrong(tool, "'%s': show, history, wait or abort?",
                           tool->arguments[tool->argument_count - 1]);
     }
+    if (given->is_dry && (command->flags & CTL_PLANS) == 0 &&
+        !is_asked(tool, "topology", "abort")) {
+        return tool_wrong(tool, "--dry-run goes with abort: the others change nothing");
+    }
     if (!range_take(tool, &range) || (given->tables && !is_order)) {
         return tool_wrong(tool, "status is that of all ranges and tables");
     }
@@ -475,7 +479,9 @@ static enum tool_exit run_command(struct tool *tool, int argc, const char **argv
         (command->flags & CTL_PLANS) != 0     ? dry
         : (command->flags & CTL_WATCHES) != 0 ? again
                                               : end,
-        (command->flags & CTL_LOSES) != 0 ? loses : end,
+        (command->flags & CTL_LOSES) != 0        ? loses
+        : strcmp(command->name, "topology") == 0 ? dry
+                                                 : end,
         POPT_TABLEEND,
     };
     const struct poptOption *table = command->show == show_repair ? of_repair : of_others;

@@ -156,14 +156,17 @@
  *
  * topology [show]             who is in the ring, and how far a change of it is (ring_watch.h)
  *   {"cluster": text, "version": n, "changing": bool,
- *    "nodes": [{"name": text, "address": text, "state": "normal" | "joining" | "leaving" |
- * "moving", "since": n,                                   version; 0: always "there": bool,
- * "rebuilding": bool, "version": n, "refuses": n, "settled": n}, …], "left": [name, …], names that
- * are not used again "replication": {data centre: n, …}, "becomes": {data centre: n, …} | null,
- * while it changes: afterwards "waits_for": text | null}                                null: the
- * ring can be changed topology agreed             likewise, after reading what the nodes have
- * agreed on by now topology history            {"history": [{"version": n, "unix_ms": n, "text":
- * text}, …]} What became of the ring, the oldest first, since this node has been part of it.
+ *    "nodes": [{"name": text, "address": text,
+ *               "state": "normal" | "joining" | "leaving" | "moving",
+ *               "since": n,                     version; 0: always
+ *               "there": bool, "rebuilding": bool, "version": n, "refuses": n, "settled": n}, …],
+ *    "left": [name, …],                         names that are not used again
+ *    "replication": {data centre: n, …},
+ *    "becomes": {data centre: n, …} | null,     while it changes: afterwards
+ *    "waits_for": text | null}                  null: the ring can be changed
+ * topology agreed             likewise, after reading what the nodes have agreed on by now
+ * topology history            {"history": [{"version": n, "unix_ms": n, "text": text}, …]}
+ *   What became of the ring, the oldest first, since this node has been part of it.
  * topology abort [NAME…]      {"version": n, "document": hex}   what is under way is taken back,
  *                             or only what these nodes do
  * topology join NAME ADDRESS PORT DATACENTER RACK TOKENS [GONE] as above; of a node that joins, in
@@ -226,7 +229,8 @@ struct request;
     X(datakeys, "datakeys", "*")                                                                   \
     X(snapshot, "snapshot list | snapshot create|delete NAME", "list")                             \
     X(backup, "backup make DIR LABEL KEEP | snapshot DIR NAME | verify DIR | result", "result")    \
-    X(topology, "topology show | topology agreed | topology history | topology abort [NAME...]",   \
+    X(topology,                                                                                    \
+      "topology show | topology agreed | topology history | topology abort [NAME...] [--dry-run]", \
       "- show agreed history")                                                                     \
     X(decommission, "decommission [NAME...] [--dry-run]", "--dry-run")                             \
     X(removenode, "removenode NAME... [--accept-data-loss] [--dry-run]", "")                       \

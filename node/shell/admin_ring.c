@@ -300,17 +300,20 @@ void move_run(const struct call *call)
 static void abort_run(const struct call *call)
 {
     struct ring_change take_back = {.kind = RING_ABORT};
-    if (call->argument_count > 1) {
+    const uint32_t count = given_count(call);
+    if (count > 1) {
         take_back.name = call->arguments[1];
         take_back.others = call->arguments + 2;
-        take_back.other_count = call->argument_count - 2;
+        take_back.other_count = count - 2;
     }
     if (call->node->topology->nodes[call->node->self].state == MEMBER_JOINING) {
         /* The others hear of a version from who has proposed it, and may not know this one yet. */
         request_refuse(call->node, call->request, ERR_INVALID,
                        "this node is still joining: ask another one (--node)");
-    } else if (call->argument_count > 1 && take_back.name.size == 0) {
+    } else if (count > 1 && take_back.name.size == 0) {
         answer_usage(call); /* it would mean all */
+    } else if (is_dry(call)) {
+        ring_plan(call->node, &take_back, call->request);
     } else {
         ring_propose(call->node, &take_back, call->request);
     }

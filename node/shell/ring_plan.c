@@ -60,7 +60,8 @@ static json_t *plan_report(const struct node *node, const struct topology *next,
         total += share * all;
         most = share * all > most ? share * all : most;
     }
-    double starts_s = (change->kind == RING_REPLACE ? 1 : 2) * START_S * next->node_count;
+    /* A change that is taken back altogether is over with one version, as a replacement is. */
+    double starts_s = (next->is_changing ? 2 : 1) * START_S * next->node_count;
     starts_s += ring_change_goes_along(change) ? RING_GATHER_MS / 1000.0 : 0;
     return json_pack("{s:o, s:I, s:I}", "moves", moves, "bytes", (json_int_t)total, "seconds",
                      (json_int_t)(starts_s + most / GAIN_PACE_BYTES_PER_S + 0.5));
