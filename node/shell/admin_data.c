@@ -85,6 +85,20 @@ static bool name_take(const struct call *call, uint32_t place, struct copying *c
     return true;
 }
 
+/* True: it was answered. */
+static bool refused_beside(const struct call *call, enum task_kind kind)
+{
+    const struct task *task = task_running(core_tasks(call->node->core), kind);
+    char why[128];
+    if (task != NULL) {
+        snprintf(why, sizeof why,
+                 "a %s is under way on this node: wait for it, or abort it (tasks list)",
+                 task_kind_name(task));
+        request_refuse(call->node, call->request, ERR_IN_USE, why);
+    }
+    return task != NULL;
+}
+
 void snapshot_run(const struct call *call)
 {
     struct node *node = call->node;
@@ -97,7 +111,7 @@ void snapshot_run(const struct call *call)
     bool deletes = call_says(call, 0, "delete");
     if (call->argument_count != 2 || (!deletes && !call_says(call, 0, "create"))) {
         answer_usage(call);
-    } else if (name_take(call, 1, &copying)) {
+    } else if (name_take(call, 1, &copying) && !(deletes && refused_beside(call, TASK_BACKUP))) {
         answer_task(call, deletes ? copying_snapshot_delete(node, &copying)
                                   : copying_snapshot(node, &copying));
     }
@@ -136,17 +150,19 @@ void backup_run(const struct call *call)
         snprintf(keep, sizeof keep, "%.*s", (int)call->arguments[3].size,
                  (const char *)call->arguments[3].data);
         copying.keep = (uint32_t)strtoul(keep, NULL, 10);
-        if (root_take(call, &copying) && name_take(call, 2, &copying)) {
+        if (root_take(call, &copying) && name_take(call, 2, &copying) &&
+            !refused_beside(call, TASK_BACKUP)) {
             answer_task(call, copying_backup(call->node, &copying));
         }
     } else if (call->argument_count == 3 && call_says(call, 0, "snapshot")) {
         copying.is_of_snapshot = true;
-        if (name_take(call, 2, &copying) && root_take(call, &copying)) {
+        if (name_take(call, 2, &copying) && root_take(call, &copying) &&
+            !refused_beside(call, TASK_BACKUP)) {
             answer_task(call, copying_backup(call->node, &copying));
         }
     } else if (call->argument_count != 2 || !call_says(call, 0, "verify")) {
         answer_usage(call);
-    } else if (root_take(call, &copying)) {
+    } else if (root_take(call, &copying) && !refused_beside(call, TASK_BACKUP_CHECK)) {
         answer_task(call, copying_backup_check(call->node, &copying));
     }
 }

@@ -38,7 +38,7 @@ struct backup {
     char identity[64];      /* of the store; "": not known */
     json_t *previous;       /* the newest manifest there; NULL: none */
     struct journal journal; /* while it is written */
-    json_t *before;         /* {"name": {"bytes", "hash"}} of tables that are there; may be NULL */
+    json_t *before;         /* {"name": {"bytes", "hash"}} of files that are there */
     struct backup_result result;
     uint64_t done;
     char *text; /* out_text */
@@ -125,7 +125,6 @@ static void tables_remember(struct backup *backup)
     size_t i;
     json_t *file;
     backup->previous = json_incref(newest);
-    backup->before = json_object();
     json_array_foreach(json_object_get(newest, "files"), i, file)
     {
         const char *name = json_string_value(json_object_get(file, "name"));
@@ -136,8 +135,22 @@ static void tables_remember(struct backup *backup)
     json_decref(manifests);
 }
 
-/* The table's entry, if the folder has it; a store never gives a table's number to another one. */
-static json_t *table_before(const struct backup *backup, const char *name, uint64_t bytes)
+/* All of it is of the same snapshot. The journal is made anew: its length is known only then. */
+static void draft_remember(struct backup *backup)
+{
+    size_t i;
+    json_t *file;
+    json_array_foreach(json_object_get(backup->order->draft, "files"), i, file)
+    {
+        const char *name = json_string_value(json_object_get(file, "name"));
+        if (name != NULL) {
+            json_object_set(backup->before, name, file);
+        }
+    }
+}
+
+/* The file's entry, if the folder has it; a store never gives a table's number to another one. */
+static json_t *file_before(const struct backup *backup, const char *name, uint64_t bytes)
 {
     char path[PATH_MAX];
     struct stat status;
@@ -206,10 +219,11 @@ static enum columba_error file_add(struct backup *backup, const char *name, uint
     char from[PATH_MAX];
     char beside[PATH_MAX];
     char hash[FILE_HASH_TEXT_BYTES];
-    json_t *before = table_before(backup, name, bytes);
+    json_t *before = file_before(backup, name, bytes);
     if (before != NULL) {
         json_array_append(files, before);
-        return part_copied(backup, bytes) ? COLUMBA_OK : ERR_CANCELLED;
+        backup->done += bytes;
+        return part_copied(backup, 0) ? COLUMBA_OK : ERR_CANCELLED;
     }
     path_print(from, "%s/%s", backup->store, name);
     path_print(beside, "%s/" COPY_NAME, backup->files);
@@ -322,19 +336,24 @@ static enum columba_error room_check(struct backup *backup, uint64_t bytes)
 }
 
 static enum columba_error files_add(struct backup *backup, struct dirent **entries, int count,
-                                    json_t *files)
+                                    json_t *manifest)
 {
+    json_t *files = json_object_get(manifest, "files");
     uint64_t missing = 0;
     for (int i = 0; i < count; i++) {
         uint64_t bytes = file_bytes(backup->store, entries[i]->d_name);
         backup->result.files++;
         backup->result.bytes += bytes;
-        missing += table_before(backup, entries[i]->d_name, bytes) == NULL ? bytes : 0;
+        missing += file_before(backup, entries[i]->d_name, bytes) == NULL ? bytes : 0;
     }
     enum columba_error error = room_check(backup, missing);
     for (int i = 0; i < count && error == COLUMBA_OK; i++) {
         const char *name = entries[i]->d_name;
+        uint64_t copied = backup->result.copied_files;
         error = file_add(backup, name, file_bytes(backup->store, name), files);
+        if (backup->result.copied_files > copied) {
+            backup->watch->drafted(backup->watch->context, manifest);
+        }
     }
     if (error == COLUMBA_OK && !folder_sync(backup->files)) {
         error = io_fail(backup, "sync", backup->files);
@@ -342,14 +361,14 @@ static enum columba_error files_add(struct backup *backup, struct dirent **entri
     return error;
 }
 
-static enum columba_error store_copy(struct backup *backup, json_t *files)
+static enum columba_error store_copy(struct backup *backup, json_t *manifest)
 {
     struct dirent **entries;
     int count = scandir(backup->store, &entries, is_file, alphasort);
     if (count < 0) {
         return io_fail(backup, "read", backup->store);
     }
-    enum columba_error error = files_add(backup, entries, count, files);
+    enum columba_error error = files_add(backup, entries, count, manifest);
     for (int i = 0; i < count; i++) {
         free(entries[i]);
     }
@@ -433,7 +452,7 @@ static json_t *manifest_begin(const struct backup *backup, uint64_t taken_ms, ui
 
 static enum columba_error store_keep(struct backup *backup, json_t *manifest)
 {
-    enum columba_error error = store_copy(backup, json_object_get(manifest, "files"));
+    enum columba_error error = store_copy(backup, manifest);
     /* The journal is under the newest key, as is the snapshot's copy of RocksDB's manifest. */
     if (error == COLUMBA_OK &&
         json_object_set_new(manifest, "keys", key_use_of_store(backup->store)) != 0) {
@@ -442,42 +461,90 @@ static enum columba_error store_keep(struct backup *backup, json_t *manifest)
     return error == COLUMBA_OK ? manifest_write(backup->folder, manifest, backup->text) : error;
 }
 
-static enum columba_error present_copy(struct backup *backup)
+/* NULL: `out_error` says why. */
+static json_t *present_take(struct backup *backup, enum columba_error *out_error)
 {
     struct engine *engine = backup->order->engine;
-    identity_read(backup);
-    tables_remember(backup);
-    path_print(backup->store, "%s/" DIRECTORY_BACKUP, backup->order->directory);
     if (!tree_remove(backup->store)) {
-        return io_fail(backup, "remove", backup->store);
+        *out_error = io_fail(backup, "remove", backup->store);
+        return NULL;
     }
     const uint64_t taken_ms = wall_clock_ms();
     json_t *manifest = manifest_begin(
         backup, taken_ms, engine->table->log == NULL ? 0 : engine->table->log->end(engine));
-    if (manifest == NULL) {
-        return backup_fail(backup, ERR_NO_MEMORY, "out of memory");
+    *out_error = manifest == NULL ? backup_fail(backup, ERR_NO_MEMORY, "out of memory")
+                                  : engine->table->snapshot(engine, backup->store, backup->text);
+    if (*out_error != COLUMBA_OK) {
+        json_decref(manifest);
+        return NULL;
     }
-    enum columba_error error = engine->table->snapshot(engine, backup->store, backup->text);
     json_integer_set(json_object_get(manifest, "closed_ms"), (json_int_t)wall_clock_ms());
-    if (error == COLUMBA_OK && backup->order->has_journal && backup->previous != NULL) {
+    return manifest;
+}
+
+/* The same of a draft, if its snapshot is still there. */
+static json_t *present_take_again(struct backup *backup, enum columba_error *out_error)
+{
+    json_t *draft = backup->order->draft;
+    if (file_bytes(backup->store, "CURRENT") == 0 || !is_of_same_store(backup, draft)) {
+        *out_error = backup_fail(backup, ERR_NOT_FOUND,
+                                 "the store was written anew since it was begun: make another one");
+        return NULL;
+    }
+    json_t *manifest = json_copy(draft);
+    if (json_object_set_new(manifest, "files", json_array()) != 0) {
+        json_decref(manifest);
+        *out_error = backup_fail(backup, ERR_NO_MEMORY, "out of memory");
+        return NULL;
+    }
+    json_object_del(manifest, "journal_after");
+    json_object_del(manifest, "hash");
+    draft_remember(backup);
+    return manifest;
+}
+
+/* Until it has copied more, what an earlier start had copied must not be forgotten. */
+static void draft_begin(const struct backup *backup, json_t *manifest)
+{
+    json_t *draft = backup->order->draft;
+    backup->watch->drafted(backup->watch->context, draft != NULL ? draft : manifest);
+}
+
+static enum columba_error present_copy(struct backup *backup)
+{
+    enum columba_error error = COLUMBA_OK;
+    identity_read(backup);
+    tables_remember(backup);
+    path_print(backup->store, "%s/" DIRECTORY_BACKUP, backup->order->directory);
+    json_t *manifest = backup->order->draft == NULL ? present_take(backup, &error)
+                                                    : present_take_again(backup, &error);
+    if (manifest == NULL) {
+        return error;
+    }
+    draft_begin(backup, manifest);
+    if (backup->order->has_journal && backup->previous != NULL) {
         error = journal_add(backup, manifest);
     }
     if (error == COLUMBA_OK) {
         error = store_keep(backup, manifest);
     }
     json_decref(manifest);
-    (void)tree_remove(backup->store);
     return error;
 }
 
 /* Whose tables it has is not known: the store may have been written anew since. */
 static enum columba_error snapshot_copy(struct backup *backup, const char *snapshot)
 {
+    const uint64_t made_ms = snapshot_made_ms(snapshot);
     path_print(backup->store, "%s/store", snapshot);
-    json_t *manifest = manifest_begin(backup, snapshot_made_ms(snapshot), 0);
+    json_t *manifest = manifest_begin(backup, made_ms, 0);
     if (manifest == NULL) {
         return backup_fail(backup, ERR_NO_MEMORY, "out of memory");
     }
+    if (manifest_number(backup->order->draft, "taken_ms") == made_ms) {
+        draft_remember(backup);
+    }
+    draft_begin(backup, manifest);
     enum columba_error error = store_keep(backup, manifest);
     json_decref(manifest);
     return error;
@@ -493,14 +560,24 @@ static enum columba_error record_read(struct backup *backup, const char *directo
     return error == COLUMBA_OK ? error : backup_fail(backup, error, "%s", why);
 }
 
-static enum columba_error label_check(struct backup *backup)
+static enum columba_error new_copy(struct backup *backup, const char *snapshot)
 {
+    const struct backup_order *order = backup->order;
     char path[PATH_MAX];
-    path_print(path, "%s/%s.json", backup->folder, backup->order->label);
-    return access(path, F_OK) != 0
-               ? COLUMBA_OK
-               : backup_fail(backup, ERR_INVALID, "there is a backup %s in %.300s already",
-                             backup->order->label, backup->folder);
+    path_print(path, "%s/%s.json", backup->folder, order->label);
+    if (access(path, F_OK) == 0) {
+        /* With a draft it is this one: the node ended just after it was made. */
+        return order->draft != NULL
+                   ? COLUMBA_OK
+                   : backup_fail(backup, ERR_INVALID, "there is a backup %s in %.300s already",
+                                 order->label, backup->folder);
+    }
+    enum columba_error error =
+        record_read(backup, order->is_of_snapshot ? snapshot : order->directory);
+    if (error != COLUMBA_OK) {
+        return error;
+    }
+    return order->is_of_snapshot ? snapshot_copy(backup, snapshot) : present_copy(backup);
 }
 
 enum columba_error backup_make(const struct backup_order *order, const struct backup_watch *watch,
@@ -516,13 +593,8 @@ enum columba_error backup_make(const struct backup_order *order, const struct ba
     enum columba_error error = folders_make(&backup);
     int lock = error == COLUMBA_OK ? folder_lock(&backup, &error) : -1;
     if (error == COLUMBA_OK) {
-        error = label_check(&backup);
-    }
-    if (error == COLUMBA_OK) {
-        error = record_read(&backup, order->is_of_snapshot ? snapshot : order->directory);
-    }
-    if (error == COLUMBA_OK) {
-        error = order->is_of_snapshot ? snapshot_copy(&backup, snapshot) : present_copy(&backup);
+        backup.before = json_object();
+        error = new_copy(&backup, snapshot);
     }
     if (error == COLUMBA_OK) {
         old_remove(&backup);

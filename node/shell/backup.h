@@ -5,6 +5,9 @@
  *
  * A backup that a crash, a full disk or an abort ends leaves the earlier ones as they were: its
  * manifest comes last. Files that no manifest names go with the next backup.
+ *
+ * One that the node's end interrupts goes on from its draft, a manifest with the files so far, and
+ * with the same snapshot: it is of the moment at which it was asked for, however late it is done.
  */
 #ifndef COLUMBA_NODE_SHELL_BACKUP_H
 #define COLUMBA_NODE_SHELL_BACKUP_H
@@ -29,12 +32,15 @@ struct backup_order {
     /* Of the snapshot with the label's name (snapshots.h), not of the store as it is now. Its root
      * is best its own: among later backups it would come between a journal and what it leads to. */
     bool is_of_snapshot;
+    json_t *draft; /* of an earlier start, as `drafted` was told; NULL: it is a new one */
 };
 
 struct backup_watch {
     void *context;
-    /* False: stop here. `bytes` were read just now or need not be. */
+    /* False: stop here. `bytes` were read just now. */
     bool (*progress)(void *context, uint64_t done, uint64_t total, uint64_t bytes);
+    /* backup_make: from now on it could go on from this, which it keeps changing. */
+    void (*drafted)(void *context, json_t *draft);
     /* backup_check: what is wrong, with the file. */
     void (*wrong)(void *context, const char *text);
 };
@@ -48,7 +54,8 @@ struct backup_result {
 };
 
 /* On any thread. ERR_CANCELLED, ERR_IN_USE, ERR_DISK_FULL, ERR_IO, …: out_text
- * (ENGINE_TEXT_MAX_BYTES) says why. */
+ * (ENGINE_TEXT_MAX_BYTES) says why. The caller removes the snapshot (DIRECTORY_BACKUP) unless it is
+ * to go on later. */
 enum columba_error backup_make(const struct backup_order *order, const struct backup_watch *watch,
                                struct backup_result *out_result, char *out_text);
 

@@ -121,7 +121,40 @@ static bool progress_take(void *context, uint64_t done, uint64_t total, uint64_t
     struct paced *paced = context;
     paced->bytes += bytes;
     job_pace(paced->job, paced->bytes);
+    atomic_store(&paced->job->passed, done > paced->bytes ? done - paced->bytes : 0);
     return job_advance(paced->job, done, total);
+}
+
+/* The order, for a later start; `draft` may be NULL. */
+static void order_remember(struct job *job, json_t *draft)
+{
+    const struct copying *copying = job->context;
+    job_remember(job, json_pack("{s:s, s:s, s:I, s:b, s:O*}", "root", copying->root, "name",
+                                copying->name, "keep", (json_int_t)copying->keep, "of_snapshot",
+                                copying->is_of_snapshot, "draft", draft));
+}
+
+/* False also where the configuration allows its root no more. */
+static bool order_recall(const struct node *node, json_t *state, struct copying *out_copying)
+{
+    char why[CONFIG_PROBLEM_BYTES];
+    const char *root, *name;
+    json_int_t keep;
+    int is_of_snapshot;
+    if (json_unpack(state, "{s:s, s:s, s:I, s:b}", "root", &root, "name", &name, "keep", &keep,
+                    "of_snapshot", &is_of_snapshot) != 0 ||
+        (*name != '\0' && !snapshot_name_is_valid(slice_of_text(name)))) {
+        return false;
+    }
+    *out_copying = (struct copying){.keep = (uint32_t)keep, .is_of_snapshot = is_of_snapshot};
+    snprintf(out_copying->name, sizeof out_copying->name, "%s", name);
+    return copying_root(node->config, slice_of_text(root), out_copying->root, why);
+}
+
+static void draft_take(void *context, json_t *draft)
+{
+    const struct paced *paced = context;
+    order_remember(paced->job, draft);
 }
 
 static enum columba_error backup_work(struct job *job)
@@ -131,7 +164,8 @@ static enum columba_error backup_work(struct job *job)
     struct node *node = job->node;
     struct paced paced = {.job = job};
     struct backup_result result;
-    const struct backup_watch watch = {.context = &paced, .progress = progress_take};
+    const struct backup_watch watch = {
+        .context = &paced, .progress = progress_take, .drafted = draft_take};
     const struct backup_order order = {
         .engine = node->engine,
         .keys = node->config->data_keys,
@@ -142,8 +176,14 @@ static enum columba_error backup_work(struct job *job)
         .label = copying->name,
         .keep = copying->keep,
         .is_of_snapshot = copying->is_of_snapshot,
-        .has_journal = node->config->backup_journal_ms > 0};
+        .has_journal = node->config->backup_journal_ms > 0,
+        .draft = json_incref(json_object_get(job->note.state, "draft"))};
     enum columba_error error = backup_make(&order, &watch, &result, said);
+    json_decref(order.draft);
+    if (error == ERR_CANCELLED && atomic_load(&job->is_put_off)) {
+        return error;
+    }
+    directory_leftover_remove(&node->directory, DIRECTORY_BACKUP);
     if (error == COLUMBA_OK) {
         snprintf(said, sizeof said,
                  "%s: %" PRIu64 " files, %" PRIu64 " bytes; %" PRIu64 " of them, %" PRIu64
@@ -170,6 +210,14 @@ const struct task *copying_backup(struct node *node, const struct copying *copyi
     return copying_start(node, copying, TASK_BACKUP, backup_work, copying_done);
 }
 
+bool copying_backup_resume(struct node *node, json_t *state)
+{
+    struct copying copying;
+    return order_recall(node, state, &copying) && *copying.name != '\0' &&
+           json_is_object(json_object_get(state, "draft")) &&
+           copying_backup(node, &copying) != NULL;
+}
+
 static void problem_take(void *context, const char *text)
 {
     struct paced *paced = context;
@@ -189,6 +237,7 @@ static enum columba_error check_work(struct job *job)
     struct backup_result result;
     const struct backup_watch watch = {
         .context = &paced, .progress = progress_take, .wrong = problem_take};
+    order_remember(job, NULL);
     enum columba_error error = backup_check(copying->root, &watch, &result, &backups, said);
     job->context = backups == NULL
                        ? NULL
@@ -210,4 +259,10 @@ static void check_done(struct job *job)
 const struct task *copying_backup_check(struct node *node, const struct copying *copying)
 {
     return copying_start(node, copying, TASK_BACKUP_CHECK, check_work, check_done);
+}
+
+bool copying_backup_check_resume(struct node *node, json_t *state)
+{
+    struct copying copying;
+    return order_recall(node, state, &copying) && copying_backup_check(node, &copying) != NULL;
 }

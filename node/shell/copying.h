@@ -5,6 +5,7 @@
 #ifndef COLUMBA_NODE_SHELL_COPYING_H
 #define COLUMBA_NODE_SHELL_COPYING_H
 
+#include <jansson.h>
 #include <limits.h>
 #include <stdint.h>
 
@@ -27,11 +28,16 @@ struct copying {
 bool copying_root(const struct config *config, struct slice asked, char out_root[PATH_MAX],
                   char *out_text);
 
-/* The task; NULL: no memory, or too many tasks. */
+/* The task; NULL: no memory, or too many tasks. Of backups, and of checks of them, none may be
+ * under way. */
 const struct task *copying_snapshot(struct node *node, const struct copying *copying);
 const struct task *copying_snapshot_delete(struct node *node, const struct copying *copying);
 const struct task *copying_backup(struct node *node, const struct copying *copying);
 /* What it found is in node->backups_checked. */
 const struct task *copying_backup_check(struct node *node, const struct copying *copying);
+
+/* What an earlier start has noted (resuming.h). A check of backups begins anew. */
+bool copying_backup_resume(struct node *node, json_t *state);
+bool copying_backup_check_resume(struct node *node, json_t *state);
 
 #endif

@@ -11,6 +11,9 @@ static void job_work_run(uv_work_t *work)
 {
     struct job *job = container_of(work, struct job, work);
     job->error = job->run(job);
+    if (job->note.kind != NULL) {
+        job_note_close(&job->note, atomic_load(&job->is_put_off));
+    }
 }
 
 static void job_look(struct job *job)
@@ -24,6 +27,8 @@ static void job_look(struct job *job)
     task->found = atomic_load(&job->found);
     task->mended = atomic_load(&job->mended);
     task_advance(task, total > 0 && done > total ? total : done, total);
+    uint64_t passed = atomic_load(&job->passed);
+    task->passed = passed < task->done ? passed : task->done;
     if (task->is_aborted) {
         atomic_store(&job->is_aborted, true);
     }
@@ -53,9 +58,12 @@ void jobs_abort(struct node *node)
     if (list_is_empty(&node->jobs)) {
         return;
     }
+    jobs_look(node);
     list_for_each(link, &node->jobs)
     {
-        atomic_store(&container_of(link, struct job, link)->is_aborted, true);
+        struct job *job = container_of(link, struct job, link);
+        atomic_store(&job->is_put_off, !atomic_load(&job->is_aborted));
+        atomic_store(&job->is_aborted, true);
     }
     uv_timer_init(&node->loop, &node->jobs_end);
     node->jobs_end.data = node;
@@ -71,14 +79,31 @@ static void task_over(struct job *job)
     }
 }
 
+struct job_note job_note_of(const struct node *node, const struct task *task)
+{
+    return (struct job_note){
+        .directory = node->directory.path, .kind = task_kind_name(task), .task = task->id};
+}
+
 /* False: too many are under way. */
 static bool task_start(struct job *job, enum task_kind kind)
 {
+    struct tasks *tasks = core_tasks(job->node->core);
+    bool resumes = task_kind_resumes(kind);
+    const struct task *left = resumes ? task_running(tasks, kind) : NULL;
     const struct task *task =
-        kind == TASK_NONE ? NULL
-                          : task_begin(core_tasks(job->node->core), kind, job->node->turn.unix_ms);
-    job->task = task == NULL ? 0 : task->id;
-    return kind == TASK_NONE || task != NULL;
+        left != NULL ? left : task_begin(tasks, kind, job->node->turn.unix_ms);
+    if (task == NULL) {
+        return false;
+    }
+    job->task = task->id;
+    if (resumes) {
+        job->note = job_note_of(job->node, task);
+    }
+    if (left != NULL) {
+        (void)job_note_read(&job->note);
+    }
+    return true;
 }
 
 /* The last one was waited for. */
@@ -104,6 +129,7 @@ static void job_after(uv_work_t *work, int status)
         job->done(job);
     }
     jobs_ended(job->node);
+    json_decref(job->note.state); /* if its work never began */
     free(job);
 }
 
@@ -115,7 +141,7 @@ struct job *job_start(struct node *node, enum task_kind kind, job_work run, void
         return NULL;
     }
     job->node = node;
-    if (!task_start(job, kind)) {
+    if (kind != TASK_NONE && !task_start(job, kind)) {
         free(job);
         return NULL;
     }
@@ -140,6 +166,12 @@ bool job_advance(struct job *job, uint64_t done, uint64_t total)
     atomic_store(&job->total, total);
     atomic_store(&job->progress, done);
     return !atomic_load(&job->is_aborted);
+}
+
+void job_remember(struct job *job, json_t *state)
+{
+    COLUMBA_ASSERT(job->note.kind != NULL);
+    job_note_set(&job->note, state, uv_hrtime() / 1000000u);
 }
 
 void job_pace(const struct job *job, uint64_t bytes)
@@ -175,6 +207,7 @@ enum columba_error job_compact(struct job *job)
 {
     struct engine *engine = job->node->engine;
     const struct engine_compact_watch watch = {.context = job, .written = compacted_take};
+    job_remember(job, json_object()); /* RocksDB keeps nothing of half a compaction */
     const enum columba_error error = engine->table->compact(engine, &watch);
     if (error != COLUMBA_OK) {
         job_say(job, error == ERR_DISK_FULL ? "the disk has no room to write the tables anew"

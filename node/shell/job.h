@@ -6,6 +6,9 @@
  *     on its thread:     while there is work: if (!job_advance(job, done, total)), ERR_CANCELLED
  *                        job_say(job, "what came of it");      what it returns ends the task
  *     on the core thread: done(job), which may answer the request; the job is freed after it
+ *
+ * Of a kind that resumes one is under way at a time. It notes how far it is (job_note.h), is put
+ * off when the node ends, and is started again as the same task (resuming.h).
  */
 #ifndef COLUMBA_NODE_SHELL_JOB_H
 #define COLUMBA_NODE_SHELL_JOB_H
@@ -16,6 +19,7 @@
 #include "base/error.h"
 #include "base/list.h"
 #include "node/core/machine/tasks.h"
+#include "node/shell/job_note.h"
 
 struct node;
 struct request;
@@ -34,12 +38,15 @@ struct job {
     uint64_t task; /* its id; 0: it is none */
     enum columba_error error;
     uint64_t begun_ns;
+    struct job_note note; /* its thread's; `kind` is NULL where it does not resume */
     /* Written by its thread, read by the core's. */
     _Atomic uint64_t progress;
+    _Atomic uint64_t passed; /* as the task's */
     _Atomic uint64_t total;
     _Atomic uint64_t found;
     _Atomic uint64_t mended;
     atomic_bool is_aborted; /* the other way */
+    atomic_bool is_put_off; /* … by the node's end only: a later start goes on with it */
     char text[TASK_TEXT_BYTES];
 };
 
@@ -48,9 +55,13 @@ struct job {
 struct job *job_start(struct node *node, enum task_kind kind, job_work run, void *context,
                       struct request *request, void (*done)(struct job *job));
 uint64_t job_elapsed_ms(const struct job *job);
+/* Where the note of such a task lies; nothing is read yet. */
+struct job_note job_note_of(const struct node *node, const struct task *task);
 
 /* For its thread. False: somebody wants it to end. Total 0: not known. */
 bool job_advance(struct job *job, uint64_t done, uint64_t total);
+/* Takes what a later start needs to go on from here. The first call comes before the long part. */
+void job_remember(struct job *job, json_t *state);
 /* Reads or writes so many bytes at once since it began: sleeps until they are due, at the pace of
  * flush and compaction (background_write_rate), so that users do not wait for it. */
 void job_pace(const struct job *job, uint64_t bytes);

@@ -10,10 +10,10 @@
 #include "node/shell/admin.h"
 #include "node/shell/handshake.h"
 #include "node/shell/job.h"
+#include "node/shell/resuming.h"
 #include "node/shell/open_files.h"
 #include "node/shell/ring_join.h"
 #include "node/shell/storage.h"
-#include "node/shell/tree.h"
 #include "node/store/data_format.h"
 #include "node/store/id_bound.h"
 
@@ -171,25 +171,12 @@ static enum columba_error ids_bound_read(struct node *node, char *out_text)
     return error;
 }
 
-/* The snapshot of a task that a crash has ended would keep tables that the store has long deleted,
- * under whatever key. A folder that is no store is not ours to remove. */
-static void leftover_remove(const struct node *node, const char *name)
-{
-    char path[DIRECTORY_PATH_BYTES + 32];
-    snprintf(path, sizeof path, "%s/%s/CURRENT", node->directory.path, name);
-    if (access(path, F_OK) == 0) {
-        *strrchr(path, '/') = '\0';
-        (void)tree_remove(path); /* else the next such task says why */
-    }
-}
-
 /* One that is damaged is mended, as far as it can be read at all. */
 static enum columba_error store_open(struct node *node, bool mends, char *out_text)
 {
     const char *path = node->directory.store_path;
     enum columba_error error = ERR_CORRUPT;
-    leftover_remove(node, DIRECTORY_VERIFIED);
-    leftover_remove(node, DIRECTORY_BACKUP);
+    directory_leftover_remove(&node->directory, DIRECTORY_VERIFIED);
     if (mends) {
         snprintf(
             out_text, CONFIG_PROBLEM_BYTES,
@@ -210,6 +197,7 @@ static enum columba_error store_open(struct node *node, bool mends, char *out_te
         return error;
     }
     log_error(node->log, "damaged_data", "%s", out_text);
+    directory_leftover_remove(&node->directory, DIRECTORY_BACKUP); /* it has the same tables */
     error = mending_run(node, out_text);
     return error == COLUMBA_OK ? storage_open(node->config, path, &node->engine, out_text) : error;
 }
@@ -642,6 +630,7 @@ static void ready_tell(const struct node *node)
 enum columba_error node_run(struct node *node)
 {
     ready_tell(node);
+    resuming_start(node);
     uv_run(&node->loop, UV_RUN_DEFAULT);
     if (!node->has_failed) {
         log_info(node->log, "stopped", "stopped");

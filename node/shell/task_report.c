@@ -51,7 +51,7 @@ static double per_second(const struct task *task, uint64_t unix_ms)
     uint64_t end_ms = task->state == TASK_RUNNING ? unix_ms : task->ended_ms;
     return end_ms <= task->resumed_ms
                ? 0
-               : (double)task->done * 1000 / (double)(end_ms - task->resumed_ms);
+               : (double)(task->done - task->passed) * 1000 / (double)(end_ms - task->resumed_ms);
 }
 
 static json_t *seconds_left(const struct task *task, double pace)

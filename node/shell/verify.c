@@ -16,6 +16,7 @@
 struct verifying {
     struct job *job;
     struct verified *verified;
+    uint64_t bytes_before; /* that earlier starts have read */
 };
 
 /* The snapshot's tables are the store's, under the same names. */
@@ -46,16 +47,48 @@ static void damage_take(void *context, const char *said)
 static bool progress_take(void *context, uint32_t permille, const struct check_result *so_far)
 {
     const struct verifying *verifying = context;
-    job_pace(verifying->job, so_far->bytes + so_far->file_bytes);
+    job_pace(verifying->job, so_far->bytes + so_far->file_bytes - verifying->bytes_before);
     return job_advance(verifying->job, permille, 1000);
+}
+
+/* What was damaged is written anew before the node goes on, so a check goes on from before it. */
+static void place_take(void *context, const struct check_place *place)
+{
+    const struct verifying *verifying = context;
+    if (atomic_load(&verifying->job->found) == 0) {
+        job_remember(verifying->job, json_pack("{s:i, s:I, s:I}", "permille", (int)place->permille,
+                                               "rows", (json_int_t)place->result.rows, "bytes",
+                                               (json_int_t)place->result.bytes));
+    }
+}
+
+/* The beginning, where nothing was noted. */
+static struct check_place place_noted(json_t *state)
+{
+    json_int_t permille, rows, bytes;
+    bool is_read = json_unpack(state, "{s:I, s:I, s:I}", "permille", &permille, "rows", &rows,
+                               "bytes", &bytes) == 0 &&
+                   permille >= 0 && permille < 1000;
+    return !is_read
+               ? (struct check_place){0}
+               : (struct check_place){.permille = (uint32_t)permille,
+                                      .result = {.rows = (uint64_t)rows, .bytes = (uint64_t)bytes}};
 }
 
 static enum columba_error snapshot_check(struct job *job, const char *path, char *out_text)
 {
     struct engine *live = job->node->engine;
-    struct verifying verifying = {.job = job, .verified = job->context};
-    const struct check_watch watch = {
-        .context = &verifying, .damaged = damage_take, .progress = progress_take};
+    const struct check_place from = place_noted(job->note.state);
+    struct verifying verifying = {
+        .job = job, .verified = job->context, .bytes_before = from.result.bytes};
+    const struct check_watch watch = {.context = &verifying,
+                                      .from = from,
+                                      .damaged = damage_take,
+                                      .progress = progress_take,
+                                      .reached = place_take};
+    place_take(&verifying, &from);
+    atomic_store(&job->passed, from.permille);
+    (void)job_advance(job, from.permille, 1000);
     enum columba_error error = live->table->snapshot(live, path, out_text);
     return error == COLUMBA_OK ? storage_check(path, job->node->config->data_keys, &watch,
                                                &verifying.verified->result, out_text)
@@ -92,18 +125,30 @@ static void verify_done(struct job *job)
     node->verified = verified;
 }
 
+static bool job_begin(struct node *node)
+{
+    struct verified *verified = calloc(1, sizeof *verified);
+    if (verified == NULL ||
+        job_start(node, TASK_VERIFY, verify_work, verified, NULL, verify_done) == NULL) {
+        free(verified);
+        return false;
+    }
+    return true;
+}
+
 const struct task *verify_start(struct node *node)
 {
-    const struct task *task = task_running(core_tasks(node->core), TASK_VERIFY);
-    struct verified *verified = task != NULL ? NULL : calloc(1, sizeof *verified);
-    if (verified == NULL) {
-        return task;
+    struct tasks *tasks = core_tasks(node->core);
+    if (task_running(tasks, TASK_VERIFY) == NULL) {
+        (void)job_begin(node);
     }
-    if (job_start(node, TASK_VERIFY, verify_work, verified, NULL, verify_done) == NULL) {
-        free(verified);
-        return NULL;
-    }
-    return task_running(core_tasks(node->core), TASK_VERIFY);
+    return task_running(tasks, TASK_VERIFY);
+}
+
+bool verify_resume(struct node *node, json_t *state)
+{
+    (void)state; /* its thread reads it */
+    return job_begin(node);
 }
 
 json_t *verify_report(const struct node *node)

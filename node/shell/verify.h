@@ -28,6 +28,8 @@ struct verified {
 
 /* The task that does it, which may be under way already; NULL: no memory, or too many tasks. */
 const struct task *verify_start(struct node *node);
+/* Goes on with the rows that an earlier start has not read (resuming.h). */
+bool verify_resume(struct node *node, json_t *state);
 /* The newest check that came to its end; NULL: there was none since the start. */
 json_t *verify_report(const struct node *node);
 

@@ -7,10 +7,13 @@
 #define ROWS_BETWEEN 4096u
 /* Of the whole; the local space is small, and the rest is for the files. */
 #define ROWS_PERMILLE 500u
+/* Tokens are spread evenly. */
+#define TOKENS_A_PERMILLE (UINT64_MAX / ROWS_PERMILLE + 1)
 
 struct check {
     const struct check_watch *watch;
     struct check_result result;
+    uint32_t permille; /* that the row at hand belongs to */
     bool is_encrypted;
     bool is_stopped;
 };
@@ -37,6 +40,15 @@ static void row_count(struct check *check, struct slice key, struct slice value,
     }
 }
 
+static void place_reach(struct check *check, uint32_t permille)
+{
+    const struct check_watch *watch = check->watch;
+    if (permille > check->permille && watch->reached != NULL) {
+        watch->reached(watch->context, &(struct check_place){permille, check->result});
+    }
+    check->permille = permille;
+}
+
 static bool row_visit(void *context, struct slice key, struct slice value)
 {
     struct check *check = context;
@@ -46,9 +58,8 @@ static bool row_visit(void *context, struct slice key, struct slice value)
         damage_say("a row is not what its table's rows are", key, key, check->is_encrypted, text);
         damage_take(check, text);
     } else {
-        /* Tokens are spread evenly. */
-        uint64_t share = decoded.token / (UINT64_MAX / ROWS_PERMILLE + 1);
-        row_count(check, key, value, (uint32_t)share);
+        place_reach(check, (uint32_t)(decoded.token / TOKENS_A_PERMILLE));
+        row_count(check, key, value, check->permille);
     }
     return !check->is_stopped;
 }
@@ -62,14 +73,13 @@ static bool local_visit(void *context, struct slice key, struct slice value)
 
 /* In one scan, so that a place that spans many keys is passed over once. */
 static enum columba_error space_check(struct engine *engine, struct check *check,
-                                      enum engine_space space)
+                                      enum engine_space space, struct slice begin)
 {
-    static const uint8_t begin[1] = {0};
     uint8_t end[KEY_MAX_BYTES];
     memset(end, 0xff, sizeof end);
     const struct engine_scan scan = {.space = space,
                                      .tier = TIER_ALL,
-                                     .begin = slice_of(begin, sizeof begin),
+                                     .begin = begin,
                                      .end = slice_of(end, sizeof end),
                                      .visit = space == SPACE_ROWS ? row_visit : local_visit,
                                      .context = check,
@@ -90,10 +100,21 @@ static bool file_read(void *context, uint64_t bytes, uint64_t all_bytes)
 enum columba_error check_store(struct engine *engine, const struct check_watch *watch,
                                struct check_result *out_result)
 {
-    struct check check = {.watch = watch, .is_encrypted = engine->is_encrypted};
-    enum columba_error error = space_check(engine, &check, SPACE_ROWS);
+    static const uint8_t zero[1] = {0};
+    const struct slice first = slice_of(zero, sizeof zero);
+    struct check check = {.watch = watch,
+                          .result = watch->from.result,
+                          .permille = watch->from.permille,
+                          .is_encrypted = engine->is_encrypted};
+    enum columba_error error = COLUMBA_OK;
+    if (check.permille < ROWS_PERMILLE) {
+        const struct key_bytes from = tokens_begin_key(check.permille * TOKENS_A_PERMILLE);
+        error =
+            space_check(engine, &check, SPACE_ROWS, check.permille == 0 ? first : key_slice(&from));
+    }
     if (error == COLUMBA_OK) {
-        error = space_check(engine, &check, SPACE_LOCAL);
+        place_reach(&check, ROWS_PERMILLE);
+        error = space_check(engine, &check, SPACE_LOCAL, first);
     }
     /* Else the same damage would be told twice; and any damage has all files written anew. */
     if (error == COLUMBA_OK && check.result.damaged == 0 && engine->table->files_check != NULL) {

@@ -15,12 +15,21 @@ struct check_result {
     uint64_t damaged;    /* places */
 };
 
+/* How far a check has come: the rows of so many thousandths are read. */
+struct check_place {
+    uint32_t permille;
+    struct check_result result;
+};
+
 struct check_watch {
     void *context;
+    struct check_place from; /* one that `reached` was told, or zero */
     /* With file and range. */
     void (*damaged)(void *context, const char *text);
     /* Now and then. False: stop here. */
     bool (*progress)(void *context, uint32_t permille, const struct check_result *so_far);
+    /* A later check may begin here. May be NULL, as `progress`. */
+    void (*reached)(void *context, const struct check_place *place);
 };
 
 /* ERR_CANCELLED: `progress` said so. ERR_IO, …: something other than damage ended it. */

@@ -316,6 +316,45 @@ static void a_check_tells_how_far_it_is(void **state)
     assert_true(watched.permille < 1000);
 }
 
+struct places {
+    struct check_place all[16];
+    unsigned count;
+};
+
+static void place_keep(void *context, const struct check_place *place)
+{
+    struct places *places = context;
+    assert_true(places->count < 16);
+    places->all[places->count++] = *place;
+}
+
+static void a_check_that_goes_on_reads_each_row_once(void **state)
+{
+    (void)state;
+    struct arena arena;
+    struct places places = {0};
+    struct check_result whole, rest;
+    arena_init(&arena, memory_system(), MIB);
+    struct engine_batch *batch = engine->table->batch_create(engine);
+    for (uint64_t i = 0; i < 20; i++) {
+        const struct key_bytes key = key_of(SPACE_ROWS, i / 2 * (UINT64_MAX / 10) + i % 2);
+        engine->table->batch_merge(batch, key_slice(&key), row_of_size(&arena));
+    }
+    assert_int_equal(engine->table->commit(engine, batch, true), COLUMBA_OK);
+    engine->table->batch_destroy(batch);
+    arena_clear(&arena);
+    struct check_watch watch = {.context = &places, .damaged = name_nothing, .reached = place_keep};
+    assert_int_equal(check_store(engine, &watch, &whole), COLUMBA_OK);
+    assert_true(places.count >= 10);
+    watch.reached = NULL;
+    for (unsigned i = 0; i < places.count; i++) {
+        watch.from = places.all[i];
+        assert_int_equal(check_store(engine, &watch, &rest), COLUMBA_OK);
+        assert_int_equal(rest.rows, whole.rows);
+        assert_int_equal(rest.bytes, whole.bytes);
+    }
+}
+
 static void a_snapshot_is_a_store_that_can_be_checked(void **state)
 {
     (void)state;
@@ -422,6 +461,7 @@ int main(void)
         TEST(rows_written_after_the_damage_are_read),
         TEST(a_check_names_every_damaged_place_and_reads_the_rest),
         TEST(a_check_tells_how_far_it_is),
+        TEST(a_check_that_goes_on_reads_each_row_once),
         TEST(snapshots_leave_no_files_open),
         TEST(a_snapshot_is_a_store_that_can_be_checked),
         TEST(all_that_can_be_read_is_salvaged_and_durable),

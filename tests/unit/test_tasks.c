@@ -73,7 +73,7 @@ static void a_crash_ends_what_cannot_go_on(void **state)
     (void)state;
     struct race_world *world = world_make();
     uint64_t repair = task_begin(tasks_of(world), TASK_REPAIR, 1000)->id;
-    uint64_t compact = task_begin(tasks_of(world), TASK_COMPACT, 1000)->id;
+    uint64_t snapshot = task_begin(tasks_of(world), TASK_SNAPSHOT, 1000)->id;
     struct task *flush = task_begin(tasks_of(world), TASK_FLUSH, 1000);
     uint64_t flushed = flush->id;
     task_end(tasks_of(world), flush, 1234, COLUMBA_OK, "all of it");
@@ -81,8 +81,8 @@ static void a_crash_ends_what_cannot_go_on(void **state)
     race_restart(world, NODE, true, 0);
     race_settle(world);
     assert_int_equal(task_find(tasks_of(world), repair)->state, TASK_RUNNING);
-    assert_int_equal(task_find(tasks_of(world), compact)->state, TASK_FAILED);
-    assert_int_equal(task_find(tasks_of(world), compact)->error, ERR_CANCELLED);
+    assert_int_equal(task_find(tasks_of(world), snapshot)->state, TASK_FAILED);
+    assert_int_equal(task_find(tasks_of(world), snapshot)->error, ERR_CANCELLED);
     assert_int_equal(task_find(tasks_of(world), flushed)->ended_ms, 1234);
     assert_string_equal(task_find(tasks_of(world), flushed)->text, "all of it");
     assert_true(task_begin(tasks_of(world), TASK_FLUSH, 1000)->id > flushed);

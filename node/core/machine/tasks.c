@@ -30,6 +30,12 @@ static const struct task_spec *spec_of(uint8_t kind)
     return NULL;
 }
 
+bool task_kind_resumes(enum task_kind kind)
+{
+    const struct task_spec *spec = spec_of((uint8_t)kind);
+    return spec != NULL && spec->resumes;
+}
+
 const char *task_kind_name(const struct task *task)
 {
     COLUMBA_ASSERT(spec_of(task->kind) != NULL); /* task_begin and row_decode take no other */

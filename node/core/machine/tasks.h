@@ -43,11 +43,11 @@ struct engine;
 #define TASK_KINDS(X)                                                                              \
     X(REPAIR, 1, "repair", "pieces", true)                                                         \
     X(FLUSH, 2, "flush", "files", false)                                                           \
-    X(COMPACT, 3, "compact", "bytes", false)                                                       \
-    X(VERIFY, 4, "verify", "thousandths", false)                                                   \
+    X(COMPACT, 3, "compact", "bytes", true)                                                        \
+    X(VERIFY, 4, "verify", "thousandths", true)                                                    \
     X(SNAPSHOT, 5, "snapshot", "files", false)                                                     \
-    X(BACKUP, 6, "backup", "bytes", false)                                                         \
-    X(BACKUP_CHECK, 7, "backup-verify", "bytes", false)                                            \
+    X(BACKUP, 6, "backup", "bytes", true)                                                          \
+    X(BACKUP_CHECK, 7, "backup-verify", "bytes", true)                                             \
     X(REBUILD, 8, "rebuild", "pieces", true)                                                       \
     X(GAIN, 9, "gain", "pieces", true)                                                             \
     X(CLEAN, 10, "clean", "rows", false)
@@ -73,6 +73,7 @@ struct task {
     uint64_t resumed_ms; /* … and when it last began to do something: its pace is since then */
     uint64_t ended_ms;
     uint64_t done;
+    uint64_t passed; /* of that, what took no time since then: it had been done before */
     uint64_t total;  /* 0: not known */
     uint64_t found;  /* so many rows or files were not as they should be … */
     uint64_t mended; /* … and so many were put right */
@@ -102,6 +103,7 @@ struct task *task_find(struct tasks *tasks, uint64_t id);
 /* One of the kind that is under way; NULL: there is none. */
 struct task *task_running(struct tasks *tasks, enum task_kind kind);
 
+bool task_kind_resumes(enum task_kind kind);
 const char *task_kind_name(const struct task *task);
 const char *task_kind_unit(const struct task *task);
 
