@@ -111,7 +111,8 @@ void snapshot_run(const struct call *call)
     bool deletes = call_says(call, 0, "delete");
     if (call->argument_count != 2 || (!deletes && !call_says(call, 0, "create"))) {
         answer_usage(call);
-    } else if (name_take(call, 1, &copying) && !(deletes && refused_beside(call, TASK_BACKUP))) {
+    } else if (name_take(call, 1, &copying) && !refused_beside(call, TASK_SNAPSHOT) &&
+               !(deletes && refused_beside(call, TASK_BACKUP))) {
         answer_task(call, deletes ? copying_snapshot_delete(node, &copying)
                                   : copying_snapshot(node, &copying));
     }

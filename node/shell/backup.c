@@ -22,7 +22,6 @@
 #include "node/shell/node_file.h"
 #include "node/shell/path.h"
 #include "node/shell/snapshots.h"
-#include "node/shell/tree.h"
 #include "node/store/data_format.h"
 #include "node/store/store_files.h"
 
@@ -135,7 +134,7 @@ static void tables_remember(struct backup *backup)
     json_decref(manifests);
 }
 
-/* All of it is of the same snapshot. The journal is made anew: its length is known only then. */
+/* All of it is of the same snapshot. */
 static void draft_remember(struct backup *backup)
 {
     size_t i;
@@ -283,6 +282,27 @@ static enum columba_error journal_write(struct backup *backup, const char *path,
     return error;
 }
 
+static void journal_count(struct backup *backup, json_t *manifest, uint64_t after)
+{
+    backup->result.files = 1;
+    backup->result.bytes = backup->done;
+    json_object_set_new(manifest, "journal_after", json_integer((json_int_t)after));
+}
+
+/* That of an earlier start: the store may have let those commits go since. False: there is none. */
+static bool journal_adopt(struct backup *backup, json_t *manifest, uint64_t after)
+{
+    uint64_t bytes = manifest_number(json_object_get(backup->before, JOURNAL_NAME), "bytes");
+    json_t *before = file_before(backup, JOURNAL_NAME, bytes);
+    if (before == NULL || manifest_number(backup->order->draft, "journal_after") != after ||
+        json_array_append(json_object_get(manifest, "files"), before) != 0) {
+        return false;
+    }
+    backup->done = bytes;
+    journal_count(backup, manifest, after);
+    return true;
+}
+
 /* The first file of a backup. Where commits are missing it is made without one. */
 static enum columba_error journal_add(struct backup *backup, json_t *manifest)
 {
@@ -292,6 +312,9 @@ static enum columba_error journal_add(struct backup *backup, json_t *manifest)
                                          .up_to = manifest_number(manifest, "log_end"),
                                          .visit = commit_copy,
                                          .context = backup};
+    if (journal_adopt(backup, manifest, scan.after)) {
+        return COLUMBA_OK;
+    }
     path_print(beside, "%s/" COPY_NAME, backup->files);
     enum columba_error error = is_of_same_store(backup, backup->previous)
                                    ? journal_write(backup, beside, &scan, hash)
@@ -301,10 +324,10 @@ static enum columba_error journal_add(struct backup *backup, json_t *manifest)
         backup->result.has_gap = error == ERR_NOT_FOUND;
         return backup->result.has_gap ? COLUMBA_OK : error;
     }
-    backup->result.files = 1;
-    backup->result.bytes = backup->done;
-    json_object_set_new(manifest, "journal_after", json_integer((json_int_t)scan.after));
-    return copy_keep(backup, JOURNAL_NAME, backup->done, hash, json_object_get(manifest, "files"));
+    journal_count(backup, manifest, scan.after);
+    error = copy_keep(backup, JOURNAL_NAME, backup->done, hash, json_object_get(manifest, "files"));
+    backup->watch->drafted(backup->watch->context, manifest);
+    return error;
 }
 
 /* ---- all of it ---- */
@@ -443,19 +466,35 @@ static void old_remove(const struct backup *backup)
 
 static json_t *manifest_begin(const struct backup *backup, uint64_t taken_ms, uint64_t log_end)
 {
-    return json_pack("{s:i, s:s, s:I, s:s, s:i, s:s, s:I, s:i, s:O, s:[]}", "format",
+    return json_pack("{s:i, s:s, s:I, s:s, s:i, s:s, s:I, s:I, s:O, s:[]}", "format",
                      (int)MANIFEST_FORMAT, "label", backup->order->label, "taken_ms",
                      (json_int_t)taken_ms, "software", "columba " COLUMBA_VERSION, "data_format",
                      (int)DATA_FORMAT, "store", backup->identity, "log_end", (json_int_t)log_end,
                      "closed_ms", (json_int_t)taken_ms, "record", backup->record, "files");
 }
 
+/* A journal may be of a later start than the snapshot, and under a newer key. NULL: errno. */
+static json_t *keys_used(const struct backup *backup, const json_t *manifest)
+{
+    char path[PATH_MAX];
+    json_t *use = key_use_of_store(backup->store);
+    const json_t *journal = manifest_file(manifest, JOURNAL_NAME);
+    if (use == NULL || journal == NULL) {
+        return use;
+    }
+    path_print(path, "%s/%s", backup->files, json_string_value(json_object_get(journal, "hash")));
+    if (!key_use_add(use, path)) {
+        json_decref(use);
+        return NULL;
+    }
+    return use;
+}
+
 static enum columba_error store_keep(struct backup *backup, json_t *manifest)
 {
     enum columba_error error = store_copy(backup, manifest);
-    /* The journal is under the newest key, as is the snapshot's copy of RocksDB's manifest. */
     if (error == COLUMBA_OK &&
-        json_object_set_new(manifest, "keys", key_use_of_store(backup->store)) != 0) {
+        json_object_set_new(manifest, "keys", keys_used(backup, manifest)) != 0) {
         error = io_fail(backup, "read", backup->store);
     }
     return error == COLUMBA_OK ? manifest_write(backup->folder, manifest, backup->text) : error;
@@ -465,7 +504,7 @@ static enum columba_error store_keep(struct backup *backup, json_t *manifest)
 static json_t *present_take(struct backup *backup, enum columba_error *out_error)
 {
     struct engine *engine = backup->order->engine;
-    if (!tree_remove(backup->store)) {
+    if (!snapshot_of_task_remove(backup->order->directory, DIRECTORY_BACKUP)) {
         *out_error = io_fail(backup, "remove", backup->store);
         return NULL;
     }

@@ -183,7 +183,7 @@ static enum columba_error backup_work(struct job *job)
     if (error == ERR_CANCELLED && atomic_load(&job->is_put_off)) {
         return error;
     }
-    directory_leftover_remove(&node->directory, DIRECTORY_BACKUP);
+    (void)snapshot_of_task_remove(node->directory.path, DIRECTORY_BACKUP);
     if (error == COLUMBA_OK) {
         snprintf(said, sizeof said,
                  "%s: %" PRIu64 " files, %" PRIu64 " bytes; %" PRIu64 " of them, %" PRIu64

@@ -590,14 +590,3 @@ enum columba_error directory_forget(struct directory *directory, const struct id
     }
     return peer_remember(directory, host_text, NULL);
 }
-
-void directory_leftover_remove(const struct directory *directory, const char *name)
-{
-    char path[DIRECTORY_PATH_BYTES + 32];
-    snprintf(path, sizeof path, "%s/%s/CURRENT", directory->path, name);
-    /* A folder that is no store is not ours to remove. */
-    if (access(path, F_OK) == 0) {
-        *strrchr(path, '/') = '\0';
-        (void)tree_remove(path); /* else the next such task says why */
-    }
-}

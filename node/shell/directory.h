@@ -96,8 +96,4 @@ json_t *directory_known(const struct directory *directory, const struct topology
 enum columba_error directory_forget(struct directory *directory, const struct id *host);
 void directory_close(struct directory *directory);
 
-/* Removes the snapshot of a task that has ended with the node (DIRECTORY_VERIFIED,
- * DIRECTORY_BACKUP): it would keep tables that the store has long deleted, under whatever key. */
-void directory_leftover_remove(const struct directory *directory, const char *name);
-
 #endif

@@ -12,7 +12,9 @@ static void job_work_run(uv_work_t *work)
     struct job *job = container_of(work, struct job, work);
     job->error = job->run(job);
     if (job->note.kind != NULL) {
-        job_note_close(&job->note, atomic_load(&job->is_put_off));
+        /* Also that of one which is done: the task's end is not written any more. */
+        bool has_failed = job->error != COLUMBA_OK && job->error != ERR_CANCELLED;
+        job_note_close(&job->note, atomic_load(&job->is_put_off) && !has_failed);
     }
 }
 

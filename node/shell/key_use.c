@@ -13,9 +13,8 @@
 
 #define PLAIN "plain"
 
-static bool file_count(void *context, const char *path)
+bool key_use_add(json_t *use, const char *path)
 {
-    json_t *use = context;
     struct file_header header;
     struct stat status;
     char key[DATA_KEY_ID_TEXT_BYTES] = PLAIN;
@@ -29,6 +28,11 @@ static bool file_count(void *context, const char *path)
     }
     json_int_t bytes = json_integer_value(json_object_get(use, key)) + status.st_size;
     return json_object_set_new(use, key, json_integer(bytes)) == 0;
+}
+
+static bool file_count(void *use, const char *path)
+{
+    return key_use_add(use, path);
 }
 
 json_t *key_use_of_store(const char *directory)

@@ -345,6 +345,8 @@ int main(int argc, const char **argv)
         fputs("columbad: libsodium cannot be used here\n", stderr);
         return EXIT_FAILED;
     }
+    /* libuv's four could all be taken by tasks of hours, and wake-ups and a drain's flush wait. */
+    setenv("UV_THREADPOOL_SIZE", "8", 0);
     int code = arguments_read(argc, argv, &arguments);
     if (code < 0) {
         code = arguments.audit_path != NULL ? audit_check(arguments.audit_path)

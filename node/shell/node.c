@@ -10,6 +10,7 @@
 #include "node/shell/admin.h"
 #include "node/shell/handshake.h"
 #include "node/shell/job.h"
+#include "node/shell/snapshots.h"
 #include "node/shell/resuming.h"
 #include "node/shell/open_files.h"
 #include "node/shell/ring_join.h"
@@ -176,7 +177,7 @@ static enum columba_error store_open(struct node *node, bool mends, char *out_te
 {
     const char *path = node->directory.store_path;
     enum columba_error error = ERR_CORRUPT;
-    directory_leftover_remove(&node->directory, DIRECTORY_VERIFIED);
+    (void)snapshot_of_task_remove(node->directory.path, DIRECTORY_VERIFIED);
     if (mends) {
         snprintf(
             out_text, CONFIG_PROBLEM_BYTES,
@@ -197,7 +198,8 @@ static enum columba_error store_open(struct node *node, bool mends, char *out_te
         return error;
     }
     log_error(node->log, "damaged_data", "%s", out_text);
-    directory_leftover_remove(&node->directory, DIRECTORY_BACKUP); /* it has the same tables */
+    (void)snapshot_of_task_remove(node->directory.path,
+                                  DIRECTORY_BACKUP); /* it has the same tables */
     error = mending_run(node, out_text);
     return error == COLUMBA_OK ? storage_open(node->config, path, &node->engine, out_text) : error;
 }

@@ -2,6 +2,7 @@
 
 #include "node/shell/copying.h"
 #include "node/shell/job.h"
+#include "node/shell/snapshots.h"
 #include "node/shell/node.h"
 #include "node/shell/verify.h"
 
@@ -38,6 +39,6 @@ void resuming_start(struct node *node)
         json_decref(note.state);
     }
     if (task_running(tasks, TASK_BACKUP) == NULL) {
-        directory_leftover_remove(&node->directory, DIRECTORY_BACKUP);
+        (void)snapshot_of_task_remove(node->directory.path, DIRECTORY_BACKUP);
     }
 }

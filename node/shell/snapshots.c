@@ -91,14 +91,50 @@ enum columba_error snapshot_make(struct engine *engine, const char *directory, c
     return error;
 }
 
-enum columba_error snapshot_delete(const char *directory, const char *name)
+/* It loses its name first: what a crash leaves of it must not be taken for all. */
+static bool discard(const char *folder, const char *name, const char *unfinished_name)
 {
     char path[PATH_MAX];
-    path_print(path, "%s/" SNAPSHOTS_FOLDER "/%s", directory, name);
+    char unfinished[PATH_MAX];
+    path_print(path, "%s/%s", folder, name);
+    path_print(unfinished, "%s/%s", folder, unfinished_name);
+    if (!tree_remove(unfinished)) {
+        return false;
+    }
+    if (rename(path, unfinished) != 0) {
+        /* A disk that is full may have no room for a name. */
+        return errno == ENOENT || tree_remove(path);
+    }
+    return folder_sync(folder) && tree_remove(unfinished);
+}
+
+enum columba_error snapshot_delete(const char *directory, const char *name)
+{
+    char folder[PATH_MAX];
+    char path[PATH_MAX];
+    path_print(folder, "%s/" SNAPSHOTS_FOLDER, directory);
+    path_print(path, "%s/%s", folder, name);
     if (access(path, F_OK) != 0) {
         return ERR_NOT_FOUND;
     }
-    return tree_remove(path) ? COLUMBA_OK : ERR_IO;
+    return discard(folder, name, UNFINISHED) ? COLUMBA_OK : ERR_IO;
+}
+
+bool snapshot_of_task_remove(const char *directory, const char *name)
+{
+    char path[PATH_MAX];
+    char unfinished[PATH_MAX];
+    path_print(unfinished, "%s" SNAPSHOT_UNFINISHED, name);
+    path_print(path, "%s/%s.tmp", directory, unfinished);
+    if (!tree_remove(path)) {
+        return false;
+    }
+    path_print(path, "%s/%s/CURRENT", directory, name);
+    if (access(path, F_OK) == 0) {
+        return discard(directory, name, unfinished);
+    }
+    path_print(path, "%s/%s", directory, unfinished);
+    return tree_remove(path);
 }
 
 uint64_t snapshot_made_ms(const char *snapshot)

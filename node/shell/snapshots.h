@@ -35,4 +35,9 @@ uint64_t snapshot_made_ms(const char *snapshot);
  * not. */
 json_t *snapshots_report(const char *directory);
 
+/* Removes the snapshot that a task has for itself in the data directory (DIRECTORY_VERIFIED,
+ * DIRECTORY_BACKUP), also half a one: it would keep tables that the store has long deleted, under
+ * whatever key. A folder of that name that is no store is not ours, and stays. False: errno. */
+bool snapshot_of_task_remove(const char *directory, const char *name);
+
 #endif

@@ -8,7 +8,7 @@
 #include "node/shell/job.h"
 #include "node/shell/node.h"
 #include "node/shell/storage.h"
-#include "node/shell/tree.h"
+#include "node/shell/snapshots.h"
 
 /* In the data directory, while it is read. Longer than "store". */
 #define SNAPSHOT DIRECTORY_VERIFIED
@@ -101,9 +101,9 @@ static enum columba_error verify_work(struct job *job)
     char said[ENGINE_TEXT_MAX_BYTES] = "";
     const struct verified *verified = job->context;
     snprintf(path, sizeof path, "%s/" SNAPSHOT, job->node->directory.path);
-    bool is_clear = tree_remove(path); /* of a process that died meanwhile */
+    bool is_clear = snapshot_of_task_remove(job->node->directory.path, SNAPSHOT);
     enum columba_error error = is_clear ? snapshot_check(job, path, said) : ERR_IO;
-    (void)tree_remove(path);
+    (void)snapshot_of_task_remove(job->node->directory.path, SNAPSHOT);
     if (error == COLUMBA_OK) {
         snprintf(said, sizeof said, "%" PRIu64 " rows, %" PRIu64 " damaged places",
                  verified->result.rows, verified->result.damaged);

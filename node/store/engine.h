@@ -169,6 +169,9 @@ struct engine_table {
 
 /* The longest text of an error, with its final NUL. */
 #define ENGINE_TEXT_MAX_BYTES 512u
+/* Behind the name of a snapshot that is being made, or was when the process died; RocksDB puts
+ * ".tmp" behind that. They have to be removed before the next one of that name. */
+#define SNAPSHOT_UNFINISHED ".unfinished"
 
 struct engine_rocksdb_options {
     const char *directory; /* must exist */

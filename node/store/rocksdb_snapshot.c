@@ -10,6 +10,7 @@
 
 #include "node/store/data_format.h"
 #include "node/store/durable_mark.h"
+#include "node/store/engine.h"
 #include "node/store/rocksdb_files.h"
 #include "node/store/rocksdb_status.h"
 #include "node/store/store_files.h"

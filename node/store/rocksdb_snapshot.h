@@ -13,9 +13,6 @@
 
 #include "base/error.h"
 
-/* What is being made, or was when the process died: it can be deleted. */
-#define SNAPSHOT_UNFINISHED ".unfinished"
-
 /* As engine_table.snapshot. */
 enum columba_error rocksdb_snapshot_make(rocksdb_t *database, const char *directory,
                                          char *out_text);
