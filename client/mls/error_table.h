@@ -110,7 +110,8 @@
     /* Objects used wrongly. */                                                                    \
     X(REENTERED, "a callback of the group tries to change it: do it after the call")               \
     X(REPLACED, "the storage has another group object's records: destroy this one")                \
-    /* Of paths, and last so that the others keep their numbers. */                                \
-    X(PATH_SECRET, "the path secret that is sealed to us does not open")
+    /* Last, so that the others keep their numbers. */                                             \
+    X(PATH_SECRET, "the path secret that is sealed to us does not open")                           \
+    X(NOT_PLAIN, "the commit does more than change members, or lets a stranger in")
 
 #endif

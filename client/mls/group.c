@@ -67,6 +67,11 @@ enum mls_error mls_group_set_next_identity(struct mls_group *group, struct mls_i
     return error;
 }
 
+void mls_group_keep_plain(struct mls_group *group)
+{
+    group->is_plain = true;
+}
+
 struct mls_identity *mls_group_leaf_identity(const struct mls_group *group)
 {
     return group->next_identity == NULL ? group->identity : group->next_identity;

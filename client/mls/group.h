@@ -108,6 +108,7 @@ struct mls_group {
     struct mls_storage *storage;
     uint64_t writer; /* the object's own number: the last that took the storage writes there */
     bool is_entered; /* a call that changes the group is under way */
+    bool is_plain;   /* mls_group_keep_plain */
     enum mls_group_state state;
     size_t padding_bytes;
     size_t past_max;

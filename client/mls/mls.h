@@ -324,6 +324,12 @@ struct mls_party_view {
  */
 enum mls_error MLS_MUST_CHECK mls_group_set_next_identity(struct mls_group *group,
                                                           struct mls_identity *identity);
+/*
+ * From now on a commit that is received may only add, remove and update, and one from outside only
+ * take the place of a leaf: any other is NOT_PLAIN. That is judged before a secret is opened, so
+ * all members say the same of it. It is not stored.
+ */
+void mls_group_keep_plain(struct mls_group *group);
 /* Why, and whose commit did it. The view lives as long as the group. */
 enum mls_closed mls_group_closed(const struct mls_group *group, struct mls_party_view *out_by);
 /* The parameters of the group that follows a reinitialised one. False: there are none. */

@@ -329,3 +329,9 @@ bool chunk_open(struct chunks *chunks, struct slice sealed, bool is_last, uint8_
                                                       sealed.size, NULL, 0) == 0 &&
            tag == tag_of(is_last);
 }
+
+void attachment_make_new(struct attachment *attachment)
+{
+    randombytes_buf(attachment->id.bytes, ID_BYTES);
+    randombytes_buf(attachment->key, sizeof(attachment->key));
+}

@@ -63,4 +63,7 @@ void chunk_seal(struct chunks *chunks, struct slice plain, bool is_last, uint8_t
 /* Writes ABYTES less. False: it is not this chunk as it was sealed, or not the last one, or is. */
 bool chunk_open(struct chunks *chunks, struct slice sealed, bool is_last, uint8_t *out);
 
+/* Gives it an id and a key of its own. */
+void attachment_make_new(struct attachment *attachment);
+
 #endif

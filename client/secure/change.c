@@ -118,7 +118,8 @@ bool sealed_is(struct slice sealed, enum mls_content content)
 bool group_is_of(const struct mls_group *group, const struct id *conversation)
 {
     struct slice id = mls_group_id(group);
-    return id.size > ID_BYTES && memcmp(id.data, conversation->bytes, ID_BYTES) == 0;
+    return id.size > ID_BYTES && memcmp(id.data, conversation->bytes, ID_BYTES) == 0 &&
+           mls_group_extensions(group).size == 0;
 }
 
 bool group_has(const struct mls_group *group, struct slice credential, struct slice key)

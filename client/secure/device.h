@@ -556,6 +556,7 @@ struct slice credential_name(struct slice credential);
 /* To be asked before a group is given anything: it takes whatever a member has signed. A proposal
  * would go into our next commit unjudged, and a message in a commit's place would lose its key. */
 bool sealed_is(struct slice sealed, enum mls_content content);
+/* It could be the conversation's: by its id, and without extensions, which no commit brings. */
 bool group_is_of(const struct mls_group *group, const struct id *conversation);
 /* A device, by its credential and its key. */
 bool group_has(const struct mls_group *group, struct slice credential, struct slice key);

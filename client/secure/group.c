@@ -218,24 +218,6 @@ static void found_again(struct device *device)
     }
 }
 
-/* From outside come only those who are in already, into their own place (by their own key, which
- * the library checks): whoever was removed does not come back by itself, and no server lets anybody
- * in. Nobody closes a group: a conversation gets no second one. Nobody gives it extensions: they
- * would outlast their maker, in every welcome and group info. */
-static bool commit_is_allowed(const struct mls_group *group)
-{
-    struct mls_staged_view view;
-    struct mls_proposal_view proposal;
-    size_t index = 0;
-    while (mls_group_next_staged_proposal(group, MLS_STAGED_RECEIVED, &index, &proposal)) {
-        if (proposal.kind == MLS_PROPOSE_REINIT || proposal.kind == MLS_PROPOSE_EXTENSIONS) {
-            return false;
-        }
-    }
-    return mls_group_look_at_staged(group, MLS_STAGED_RECEIVED, &view) == MLS_OK &&
-           (view.sender != MLS_FROM_NEW_MEMBER || view.replaces);
-}
-
 /* What is wrong for all members none takes, and it is replaced. What may be wrong for us alone the
  * others may have taken, and we have to come back.
  *
@@ -246,7 +228,6 @@ static bool is_lost(enum mls_error error, struct slice commit)
     struct mls_message_view view;
     switch (error) {
     case MLS_ERR_OWN_COMMIT:
-    case MLS_ERR_PSK_UNKNOWN:
     case MLS_ERR_PATH_CIPHERTEXTS:
     case MLS_ERR_PATH_SECRET:
     case MLS_ERR_PATH_KEY_MISMATCH:
@@ -290,6 +271,11 @@ static void commit_read(struct device *device, struct slice commit)
         return;
     }
     device->step.commit = commit;
+    /* From outside come only those who are in already, into their own place (by their own key):
+     * whoever was removed does not come back by itself, and no server lets anybody in. A
+     * conversation gets no second group, no extensions, which would outlast their maker, and no key
+     * that only some have. */
+    mls_group_keep_plain(group);
     device->can_wait = true; /* it is only staged: the disk has it with the merge */
     enum mls_error error = mls_group_process(group, commit, &event);
     device->can_wait = false;
@@ -307,7 +293,7 @@ static void commit_read(struct device *device, struct slice commit)
         if (trail_merge(device, MLS_STAGED_OWN)) {
             follow_next(device);
         }
-    } else if (error == MLS_OK && type == MLS_EVENT_COMMIT && commit_is_allowed(group)) {
+    } else if (error == MLS_OK && type == MLS_EVENT_COMMIT) {
         if (trail_merge(device, MLS_STAGED_RECEIVED)) {
             follow_next(device);
         }

@@ -479,7 +479,7 @@ static void directory_open(struct transfer *transfer)
 }
 
 /* A part's lifetime runs from when it is stored. So a file that has one goes on behind no attempt
- * before, and no file that is to stay behind its parts. */
+ * before, and shares its parts with no other. */
 static bool is_passing(const struct transfer *transfer)
 {
     return transfer->attachment.about.place == COLUMBA_ATTACHMENT_NODES && transfer->lifetime_s > 0;
@@ -492,17 +492,17 @@ static void attach_hashed(struct transfer *transfer)
     crypto_generichash_final(&transfer->hash, transfer->attachment.about.hash,
                              sizeof(transfer->attachment.about.hash));
     bool is_new = true;
-    const char *place = is_passing(transfer)    ? "the nodes, for a while"
-                        : transfer->url != NULL ? transfer->url
-                                                : transfer->directory;
-    if (file_upload(device, &transfer->attachment, place, &is_new) != COLUMBA_OK) {
+    const char *place = transfer->url != NULL ? transfer->url : transfer->directory;
+    if (is_passing(transfer)) {
+        attachment_make_new(&transfer->attachment);
+    } else if (file_upload(device, &transfer->attachment, place, &is_new) != COLUMBA_OK) {
         future_refuse(transfer->future, device->database.error, "%s", device->database.text);
         return;
     }
     stream_begin(transfer);
     if (transfer->directory != NULL) {
         directory_open(transfer);
-    } else if (is_new || is_passing(transfer)) {
+    } else if (is_new) {
         transfer_next(transfer, attach_step);
     } else if (transfer->endpoint != NULL) {
         endpoint_resume(transfer->endpoint);

@@ -1,8 +1,6 @@
 /*
  * In the device's file: files that are not yet all where they are put to.
  */
-#include <sodium.h>
-
 #include "client/secure/attachment.h"
 #include "client/secure/file.h"
 
@@ -20,8 +18,7 @@ enum columba_error file_upload(struct device *device, struct attachment *attachm
                      VALUES(hash, where));
     *out_is_new = !database_row(database, statement) || column_bytes(statement, 1).size != key.size;
     if (*out_is_new) {
-        randombytes_buf(attachment->id.bytes, ID_BYTES);
-        randombytes_buf(attachment->key, key.size);
+        attachment_make_new(attachment);
     } else {
         attachment->id = column_id(statement, 0);
         memcpy(attachment->key, column_bytes(statement, 1).data, key.size);

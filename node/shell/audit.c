@@ -193,6 +193,8 @@ void audit_refusal(struct node *node, const struct stream *stream, const char *a
     uint64_t left_out;
     const bool is_stranger = passport_flaw(node, stream, ROLE_CLIENT) != NULL;
     struct log_limit *limit = is_stranger ? &node->audit.strangers : &node->audit.refusals;
+    /* All of them, where the log has some or none. */
+    node->counters.requests_forbidden += error == ERR_FORBIDDEN ? 1 : 0;
     if (node->audit.file < 0 || !log_limit_allows(limit, node_now_ms(node), &left_out)) {
         return;
     }

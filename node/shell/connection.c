@@ -284,7 +284,6 @@ static void request_handle(struct connection *connection, const struct frame *fr
             return;
         }
         if (!passport_may(&connection->stream, message)) {
-            node->counters.requests_refused++;
             wrong_refuse(connection, frame, ERR_FORBIDDEN,
                          "a token gives an identity, and nothing else: `columba enrol` takes it");
             return;

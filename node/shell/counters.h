@@ -33,6 +33,7 @@
     X(peers_output_bytes, "memory for unsent messages to other nodes (now)")                       \
     X(input_bytes, "bytes of frames that have arrived in part (now)")                              \
     X(reads_paused, "times a connection was not read from because of its open requests or output") \
+    X(requests_forbidden, "requests answered FORBIDDEN: whoever asked has no right to that")       \
     X(requests_refused, "requests answered OVERLOADED: one of the limits was reached")             \
     X(batch_bytes, "bytes that wait for the commit under way (now)")                               \
     X(pushes_failed, "calls of the push service that were not taken")                              \

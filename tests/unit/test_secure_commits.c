@@ -206,19 +206,24 @@ static void carl_mistakes_key_of(struct device *device)
     ((uint8_t *)(uintptr_t)key.data)[5] ^= 1;
 }
 
-static void who_gets_a_wrong_path_secret_comes_back(void **state)
+static void carl_strands(struct device *device, const struct mls_commit_options *options)
 {
-    (void)state;
-    all_three_talk();
-    carl_mistakes_key_of(bob);
-    struct mls_commit_bundle bundle = carl_makes(NULL);
-    carl_mistakes_key_of(bob); /* so that his group info is true */
+    carl_mistakes_key_of(device);
+    struct mls_commit_bundle bundle = carl_makes(options);
+    carl_mistakes_key_of(device); /* so that his group info is true */
     mls_buffer_clear(&bundle.group_info);
     mls_write_message_head(&bundle.group_info, MLS_WIRE_GROUP_INFO);
     assert_int_equal(mls_epoch_write_info(mls_of(carl), mls_of(carl)->own->epoch, true, true,
                                           &bundle.group_info),
                      MLS_OK);
     carl_publishes(&bundle);
+}
+
+static void who_gets_a_wrong_path_secret_comes_back(void **state)
+{
+    (void)state;
+    all_three_talk();
+    carl_strands(bob, NULL);
     assert_int_equal(hear(bob, say(ann, "lost on bob"))[0], '[');
     assert_string_equal(refusals_of(ann), "00000000");
     assert_string_equal(hear(bob, say(ann, "bob is back")), "bob is back");
@@ -260,14 +265,14 @@ static void a_commit_of_a_proposal_that_nobody_has_strands_nobody(void **state)
     device_close(spy);
 }
 
-static void after_a_key_that_nobody_has_all_come_back(void **state)
+static void a_key_that_nobody_has_strands_nobody(void **state)
 {
     (void)state;
     const struct mls_psk psk = {.id = slice_of_text("mine"), .secret = slice_of_text("alone")};
     all_three_talk();
     assert_int_equal(mls_group_add_psk(mls_of(carl), &psk), MLS_OK);
-    carl_commits(&(struct mls_commit_options){.psk_ids = &psk.id, .psk_count = 1});
-    say(bob, "back");
+    carl_commits_without_info(&(struct mls_commit_options){.psk_ids = &psk.id, .psk_count = 1});
+    assert_string_equal(hear(ann, say(bob, "still here")), "still here");
     the_two_go_on();
 }
 
@@ -278,6 +283,7 @@ static void no_commit_changes_the_extensions(void **state)
     all_three_talk();
     assert_int_equal(mls_extensions_add_sender(carl->identity, &list), MLS_OK);
     const struct slice extensions = mls_buffer_done(&list);
+    carl_mistakes_key_of(ann); /* she is not to think that the others have taken it */
     carl_commits(&(struct mls_commit_options){.extensions = &extensions});
     the_two_go_on();
     assert_int_equal(mls_group_extensions(mls_of(ann)).size, 0);
@@ -300,6 +306,21 @@ static void whom_a_member_adds_unasked_reads_nothing(void **state)
         mls_key_package_destroy(package);
         device_close(others[i]);
     }
+}
+
+/* Bob does not see the commit that lets the spy in: he comes back into a group that has it. */
+static void a_way_back_hides_no_stranger(void **state)
+{
+    (void)state;
+    all_three_talk();
+    struct device *spy = published("spy", "phone");
+    struct mls_key_package *package = file_last_resort(spy);
+    const struct slice add = mls_key_package_message(package);
+    carl_strands(bob, &(struct mls_commit_options){.add = &add, .add_count = 1, .with_path = true});
+    assert_int_equal(sents[say(bob, "we three")].reader_count, 3);
+    assert_int_equal(refusals_of(bob)[REFUSED_COMMIT], '1');
+    mls_key_package_destroy(package);
+    device_close(spy);
 }
 
 /* Carl's commit wins against the one that Ann makes before her text. It puts her out and invites
@@ -440,9 +461,10 @@ int test_secure_commits(void)
         TEST(who_finds_no_way_back_does_with_the_next_commit),
         TEST(a_wrong_confirmation_strands_nobody),
         TEST(a_commit_of_a_proposal_that_nobody_has_strands_nobody),
-        TEST(after_a_key_that_nobody_has_all_come_back),
+        TEST(a_key_that_nobody_has_strands_nobody),
         TEST(no_commit_changes_the_extensions),
         TEST(whom_a_member_adds_unasked_reads_nothing),
+        TEST(a_way_back_hides_no_stranger),
         TEST(a_welcome_in_a_race_hides_no_stranger),
         TEST(who_is_added_without_a_welcome_can_be_removed_and_added),
         TEST(a_path_with_another_key_is_put_out),

@@ -288,6 +288,15 @@ static void all_parts_of_a_file_have_one_lifetime(void **state)
     attach_twice(60, 60);
     attach_twice(0, 60);
     chunks_left = -1;
+    const struct columba_secure_upload file = {.path = plain, .lifetime_s = 60};
+    struct columba_future *both[] = {columba_secure_attach(ann, &file, NULL),
+                                     columba_secure_attach(ann, &file, NULL)};
+    assert_int_equal(columba_future_wait(both[0]), COLUMBA_ERROR_OK);
+    assert_int_equal(columba_future_wait(both[1]), COLUMBA_ERROR_OK);
+    assert_string_not_equal(columba_future_secure_file(both[0])->url,
+                            columba_future_secure_file(both[1])->url);
+    columba_future_destroy(both[0]);
+    columba_future_destroy(both[1]);
 }
 
 /* As two of a user's ten thousand files may have (proto/sharing.c), all have one partition. */

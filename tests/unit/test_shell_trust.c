@@ -293,7 +293,8 @@ static const struct principal principals[] = {
     {CERTIFICATE_OPERATOR, "ops", {false, true, true, true, true, true, true}},
 };
 
-static void right_check(const struct principal *principal, const struct request_kind *kind)
+/* True: it was refused. */
+static bool right_check(const struct principal *principal, const struct request_kind *kind)
 {
     struct shell_client client;
     struct identity identity = trust_somebody(&signer, principal->kind, principal->name, 0);
@@ -310,6 +311,7 @@ static void right_check(const struct principal *principal, const struct request_
                  is_refused ? "refused" : "taken");
     }
     shell_client_close(&client);
+    return is_refused;
 }
 
 static const struct request_kind *kinds_all(unsigned i)
@@ -325,11 +327,13 @@ static const struct request_kind *kinds_all(unsigned i)
 static void every_request_as_everybody(void **state)
 {
     (void)state;
+    uint64_t refused = shell_counter(cluster.nodes[0].port, "requests_forbidden");
     for (unsigned i = 0; kinds_all(i) != NULL; i++) {
         for (unsigned k = 0; k < sizeof principals / sizeof *principals; k++) {
-            right_check(&principals[k], kinds_all(i));
+            refused += right_check(&principals[k], kinds_all(i)) ? 1 : 0;
         }
     }
+    assert_int_equal(shell_counter(cluster.nodes[0].port, "requests_forbidden"), refused);
 }
 
 static void a_node_has_to_show_its_own_certificate(void **state)
