@@ -171,10 +171,12 @@ void gossip_receive(struct gossip *gossip, uint64_t now_ms, const struct gossip_
     if (packet.has_receiver) {
         gossip_judge(gossip, &packet.receiver);
     }
-    for (size_t i = 0; i < packet.records_count + packet.news_count; i++) {
-        gossip_judge(gossip, &packet.records[i]);
-    }
     uint16_t sender = gossip_members_find(&gossip->members, &packet.sender.host);
+    for (size_t i = 0; i < packet.records_count + packet.news_count; i++) {
+        gossip_judge_told(gossip, sender, &packet.records[i]);
+    }
+    sender =
+        gossip_members_find(&gossip->members, &packet.sender.host); /* slots may have changed */
     gossip_probe_receive(gossip, sender, from, &packet);
     gossip_sync_receive(gossip, sender, from, &packet);
     gossip_sync_request(gossip, sender, from, &packet);

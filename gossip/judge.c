@@ -49,6 +49,7 @@ void gossip_judge_status(struct gossip *gossip, uint16_t slot, enum gossip_statu
         gossip_suspect_started(gossip, slot);
     }
     if (joins_probing) {
+        row->doubted_until_ms = gossip->now_ms + 2 * gossip->config.reconnect_interval_ms;
         gossip_round_join(gossip, slot);
     }
     change_note(gossip, slot, true);
@@ -233,6 +234,29 @@ void gossip_judge(struct gossip *gossip, const struct gossip_record *record)
     } else {
         gossip->counters.strangers_refused++;
     }
+}
+
+static bool was_cut_off(struct gossip *gossip, uint16_t slot)
+{
+    const struct gossip_row *row = gossip_row(gossip, slot);
+    return row->status == GOSSIP_DEAD || gossip->now_ms < row->doubted_until_ms;
+}
+
+/* Who was cut off holds all on our side dead. That is a suspicion, which they can refute in time.
+ */
+void gossip_judge_told(struct gossip *gossip, uint16_t teller, const struct gossip_record *record)
+{
+    if (record->status != GOSSIP_DEAD || teller == GOSSIP_NONE || !was_cut_off(gossip, teller)) {
+        gossip_judge(gossip, record);
+        return;
+    }
+    struct gossip_record suspicion = *record;
+    suspicion.status = GOSSIP_SUSPECT;
+    suspicion.suspecters[0] = gossip_tag(&gossip_row(gossip, teller)->host);
+    suspicion.suspecters_count = 1;
+    uint16_t slot = gossip_members_find(&gossip->members, &record->host);
+    bool is_with_us = slot != GOSSIP_NONE && gossip_row(gossip, slot)->status <= GOSSIP_SUSPECT;
+    gossip_judge(gossip, is_with_us ? &suspicion : record);
 }
 
 bool gossip_judge_wants(struct gossip *gossip, const struct gossip_record *record)

@@ -49,6 +49,7 @@ struct gossip_row {
     struct gossip_address address;
     uint64_t since_ms;
     uint64_t suspected_until_ms; /* not dead before, whatever the suspicion's length says */
+    uint64_t doubted_until_ms;   /* it was dead: the deaths that it tells of are suspicions */
     uint16_t next[GOSSIP_LINK_COUNT];
     uint16_t previous[GOSSIP_LINK_COUNT];
 };

@@ -204,6 +204,8 @@ void gossip_suspect_reprieve(struct gossip *gossip, uint64_t until_ms);
 /* Adds ourselves as the first row. */
 void gossip_judge_init(struct gossip *gossip);
 void gossip_judge(struct gossip *gossip, const struct gossip_record *record);
+/* The same of what a member says of others; `teller` is its slot, or GOSSIP_NONE. */
+void gossip_judge_told(struct gossip *gossip, uint16_t teller, const struct gossip_record *record);
 /* Begins our life anew when our own incarnation is one that others do not believe. */
 void gossip_judge_own(struct gossip *gossip);
 /* Takes what is new in a delta of somebody else's state. */

@@ -308,6 +308,26 @@ static void a_partition_kills_on_both_sides_and_heals(void **state)
     network_clear(&network);
 }
 
+/* Two of three would lack a quorum for as long as a refutation takes. */
+static void who_was_cut_off_brings_no_deaths_back(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 1; seed <= 20; seed++) {
+        struct network network = network_peaceful(3, seed);
+        network.nodes[0].island = 1;
+        network_run(&network, 3000 + 50 * seed);
+        assert_int_equal(network_view(&network, 0, 2), GOSSIP_DEAD);
+        network.nodes[0].island = 0;
+        for (unsigned ms = 0; ms < 5000; ms++) {
+            network_run(&network, 1);
+            assert_int_not_equal(network_view(&network, 1, 2), GOSSIP_DEAD);
+            assert_int_not_equal(network_view(&network, 2, 1), GOSSIP_DEAD);
+        }
+        assert_true(network_is_at_peace(&network, 0));
+        network_clear(&network);
+    }
+}
+
 static void a_change_of_state_reaches_all_within_three_intervals(void **state)
 {
     (void)state;
@@ -565,6 +585,7 @@ int main(void)
         cmocka_unit_test(a_restart_before_anybody_noticed_shows_as_a_new_incarnation),
         cmocka_unit_test(a_restart_with_a_clock_set_back_still_wins_over_its_earlier_life),
         cmocka_unit_test(a_partition_kills_on_both_sides_and_heals),
+        cmocka_unit_test(who_was_cut_off_brings_no_deaths_back),
         cmocka_unit_test(a_change_of_state_reaches_all_within_three_intervals),
         cmocka_unit_test(who_hurries_hears_of_a_change_within_an_interval),
         cmocka_unit_test(a_change_of_state_is_reported_once_with_its_newest_value),
