@@ -224,5 +224,7 @@ void requests_tick(struct client *client);
 
 /* routing.c: NULL if none is ready; says which ones are wanted. */
 struct connection *routing_pick(struct client *client, const struct client_request *request);
+/* Connects to some nodes more. False: there is none that has not failed. */
+bool routing_want_more(struct client *client);
 
 #endif

@@ -216,8 +216,11 @@ static void request_failed(struct client *client, struct client_request *request
     switch (request->error.code) {
     case ERR_UNAVAILABLE:
         request->unavailable_attempts++;
-        if (request->unavailable_attempts >= UNAVAILABLE_ATTEMPTS_MAX || client->ready_count < 2 ||
-            request->not_idempotent) {
+        if (client->ready_count < 2 && at_once && !request->not_idempotent &&
+            routing_want_more(client)) {
+            at_once = false; /* the only node that is connected may be the one that is cut off */
+        } else if (request->unavailable_attempts >= UNAVAILABLE_ATTEMPTS_MAX ||
+                   client->ready_count < 2) {
             request_finish(client, request);
             return;
         }

@@ -177,3 +177,16 @@ struct connection *routing_pick(struct client *client, const struct client_reque
     }
     return choice.connection;
 }
+
+bool routing_want_more(struct client *client)
+{
+    uint32_t wanted = 0;
+    for (uint32_t i = 0; i < client->node_count && wanted < WANTED_AT_ONCE_MAX; i++) {
+        struct client_node *node = client->nodes[(client->next_other + i) % client->node_count];
+        if (!node->is_alias && !node_is_ready(client, node) && node->connections[0].failures == 0) {
+            node_want(client, node);
+            wanted++;
+        }
+    }
+    return wanted > 0;
+}

@@ -280,6 +280,23 @@ static void a_node_whose_clock_is_wrong_is_left_at_once(void **state)
     a_node_is_left_at_once(ERR_CLOCK_WRONG);
 }
 
+/* The one node that it is connected to may be the one that is cut off. */
+static void unavailable_has_a_second_node_connected(void **state)
+{
+    (void)state;
+    for (uint8_t i = 0; i < 8; i++) {
+        const struct id some = {{i, 9}};
+        world_start(&world, 3, 1);
+        all_fail_at_first(ERR_UNAVAILABLE, 1);
+        struct client_request request = world_send_request(&some);
+        client_submit(world.client, &request);
+        world_run_until(&world, 1);
+        assert_int_equal(request.error.code, COLUMBA_OK);
+        assert_int_not_equal(world.asked[0].node, world.asked[1].node);
+        world_end(&world);
+    }
+}
+
 static void unavailable_is_asked_of_one_more_node_and_told(void **state)
 {
     (void)state;
@@ -711,6 +728,7 @@ int main(void)
         cmocka_unit_test(a_draining_node_is_left_at_once),
         cmocka_unit_test(a_cluster_that_starts_is_waited_for),
         cmocka_unit_test(a_node_whose_clock_is_wrong_is_left_at_once),
+        cmocka_unit_test(unavailable_has_a_second_node_connected),
         cmocka_unit_test(unavailable_is_asked_of_one_more_node_and_told),
         cmocka_unit_test(what_cannot_be_done_is_told_at_once),
         cmocka_unit_test(what_a_node_says_cannot_steer_a_terminal),
