@@ -1,4 +1,4 @@
-# The fault `ring`: a node joins, leaves, or is lost and then replaced or taken out, and at some step
+# The fault `ring`: a node joins, leaves, moves, or is lost and then replaced or taken out, and at some step
 # of that a node is killed and started again. Needs faults.sh.
 # shellcheck shell=bash disable=SC2154
 
@@ -98,6 +98,17 @@ change_removenode() {
     ask_for_change "${members[0]}" removenode "${names[chosen]}"
 }
 
+change_move() {
+    local tokens=$((RANDOM % 17 + 8))
+    any_node
+    # As many as it has would be refused.
+    while ! ask_node "$chosen" move "${names[chosen]}" "$tokens" --dry-run >/dev/null && ((tokens < 40)); do
+        tokens=$((tokens + 1))
+    done
+    note "node $chosen moves to $tokens tokens"
+    ask_for_change "$chosen" move "${names[chosen]}" "$tokens"
+}
+
 change_replace() {
     any_node
     note "node $chosen is lost, and replaced"
@@ -136,8 +147,8 @@ change_await() {
 }
 
 fault_ring() {
-    local kinds=(replace) kind leaving='' version_before
-    local -A versions=([replace]=1 [join]=2 [decommission]=3 [removenode]=3)
+    local kinds=(replace move) kind leaving='' version_before
+    local -A versions=([replace]=1 [join]=2 [move]=2 [decommission]=3 [removenode]=3)
     # With a node that is lost no other one may lack anything.
     [[ -z $rotten ]] || eventually 180 is_sound "$rotten" || fail "node $rotten does not mend its store"
     rotten=
