@@ -413,6 +413,9 @@ static enum tool_exit run_parsed(struct tool *tool, const struct ctl_command *co
         !is_asked(tool, "topology", "abort")) {
         return tool_wrong(tool, "--dry-run goes with abort: the others change nothing");
     }
+    if (given->watches && is_asked(tool, "topology", "abort")) {
+        return tool_wrong(tool, "--watch would take back one change after the other");
+    }
     if (!range_take(tool, &range) || (given->tables && !is_order)) {
         return tool_wrong(tool, "status is that of all ranges and tables");
     }

@@ -13,14 +13,15 @@
 
 /* Each node takes a change up in turn, in a second or two. */
 #define CHANGE_TIMEOUT_MS 120000u
-/* A word, a name and three settings of two words. */
-#define WORDS_MAX 8u
+/* A word, a name, three settings of two words, and --dry-run. */
+#define WORDS_MAX 9u
 #define TEXT_BYTES 128u
 
 struct keyspace {
     char *replication;
     char *retention;
     char *typed; /* the name, once more */
+    int is_dry;
 };
 
 /* ---- as people see them ---- */
@@ -97,6 +98,8 @@ static void answer_show(struct tool *tool, const char *text)
     json_t *keyspaces = json_object_get(answer, "keyspaces");
     if (tool->is_json) {
         tool_print_json(tool, json_incref(answer));
+    } else if (json_object_get(answer, "moves") != NULL) {
+        show_topology(answer);
     } else if (keyspaces != NULL) {
         show_keyspaces(keyspaces);
     } else {
@@ -194,6 +197,10 @@ static enum tool_exit changed(struct tool *tool, const struct keyspace *keyspace
     if (strcmp(words[0], "alter") == 0 && count == 2) {
         return tool_wrong(tool, "what is to change? --consistency, --retention, --replication");
     }
+    if (keyspace->is_dry) {
+        words[count++] = "--dry-run";
+        return ask(tool, words, count);
+    }
     return change(tool, words, count, keyspace->replication && strcmp(words[0], "alter") == 0);
 }
 
@@ -212,8 +219,11 @@ static enum tool_exit check(struct tool *tool, const struct keyspace *keyspace, 
     if (!changes && (keyspace->replication || keyspace->retention)) {
         return tool_wrong(tool, "--replication and --retention are for create and alter");
     }
+    if (!changes && !drops && keyspace->is_dry) {
+        return tool_wrong(tool, "--dry-run is for create, alter and drop");
+    }
     const char *name = tool->arguments[1];
-    if (drops && (!keyspace->typed || strcmp(keyspace->typed, name) != 0)) {
+    if (drops && !keyspace->is_dry && (!keyspace->typed || strcmp(keyspace->typed, name) != 0)) {
         return tool_wrong(tool,
                           "all users, conversations and rows of %s would be gone for good: if that "
                           "is meant, say its name again, --yes-drop %s",
@@ -243,9 +253,8 @@ static enum tool_exit parsed(struct tool *tool, const struct keyspace *keyspace)
     if (!tool_connect(tool, &result)) {
         return result;
     }
-    return changes ? changed(tool, keyspace, *consistency ? consistency : NULL)
-           : drops ? change(tool, tool->arguments, 2, false)
-                   : ask(tool, tool->arguments, tool->argument_count);
+    return changes || drops ? changed(tool, keyspace, changes && *consistency ? consistency : NULL)
+                            : ask(tool, tool->arguments, tool->argument_count);
 }
 
 enum tool_exit keyspace_run(struct tool *tool, int argc, const char **argv)
@@ -257,6 +266,8 @@ enum tool_exit keyspace_run(struct tool *tool, int argc, const char **argv)
         {"replication", 0, POPT_ARG_STRING, &keyspace.replication, 0,
          "replicas of its own in each data centre (default: the cluster's)", "DC=N[,...]"},
         {"yes-drop", 0, POPT_ARG_STRING, &keyspace.typed, 0, "drop it: its name once more", "NAME"},
+        {"dry-run", 0, POPT_ARG_NONE, &keyspace.is_dry, 0,
+         "say what would move, and change nothing", NULL},
         POPT_TABLEEND,
     };
     enum tool_exit result;

@@ -178,10 +178,11 @@
  * move NAME TOKENS            as above: a share of all data that goes by its number of tokens
  * alter replication DC=N,…    as above: so many replicas in these data centres
  * alter consistency read=LEVEL,write=LEVEL    as above: of who names none
- * keyspace create NAME SETTING…   {"version": n, "document": hex}: it is there when all nodes work
- * by that version. SETTING, two words each: consistency read=LEVEL,write=LEVEL | retention TIME
- * (30d; 0: for ever) | replication DC=N,…, which has to be the cluster's keyspace alter NAME
- * SETTING…    as above keyspace drop NAME          as above: nobody is asked whether that is meant
+ * keyspace create NAME SETTING…   {"version": n, "document": hex}
+ *   It is there when all nodes work by that version. SETTING, two words each:
+ *   consistency read=LEVEL,write=LEVEL | retention TIME (30d; 0: for ever) | replication DC=N,…
+ * keyspace alter NAME SETTING…    as above
+ * keyspace drop NAME          as above: nobody is asked whether that is meant
  * keyspace list               {"keyspaces": [keyspace, …]}, the default one first
  * keyspace describe NAME      keyspace
  *   {"name": text, "number": n, "default": bool, "replication": {data centre: n, …},
@@ -237,7 +238,8 @@ struct request;
     X(move, "move NAME TOKENS [--dry-run]", "")                                                    \
     X(alter,                                                                                       \
       "alter replication DC=N[,...] | alter consistency read|write=LEVEL[,...] [--dry-run]", "")   \
-    X(keyspace, "keyspace list | keyspace describe|create|alter|drop NAME [SETTING VALUE]...",     \
+    X(keyspace,                                                                                    \
+      "keyspace list | keyspace describe|create|alter|drop NAME [SETTING VALUE]... [--dry-run]",   \
       "list describe")                                                                             \
     X(flush, "flush", "")                                                                          \
     X(compact, "compact", "")                                                                      \

@@ -43,6 +43,8 @@ void ring_change_run(const struct call *call, const struct ring_change *change);
 /* The same for what moves no range: nobody who is there may use an older version, and that is all.
  */
 void ring_note_run(const struct call *call, const struct ring_change *change);
+/* Its arguments without a last "--dry-run", which both of these heed. */
+uint32_t call_given_count(const struct call *call);
 /* How many replicas there are: admin_alter.c. */
 void alter_run(const struct call *call);
 /* "dc1=3,dc2=3"; there is room for DATACENTERS_MAX. False: it is something else. */

@@ -61,7 +61,7 @@ static void change_run(const struct call *call, struct ring_change *change)
                        "a keyspace's name is text of 1 to 64 bytes, without control characters");
         return;
     }
-    for (uint32_t i = 2; i < call->argument_count; i += 2) {
+    for (uint32_t i = 2; i < call_given_count(call); i += 2) {
         const char *problem = setting_read(call, i, factors, change);
         if (problem != NULL) {
             request_refuse(call->node, call->request, ERR_INVALID, problem);
@@ -97,7 +97,8 @@ static void describe(const struct call *call)
 
 void keyspace_run(const struct call *call)
 {
-    const bool has_pairs = call->argument_count >= 2 && call->argument_count % 2 == 0;
+    const uint32_t count = call_given_count(call);
+    const bool has_pairs = count >= 2 && count % 2 == 0;
     struct ring_change change = {.kind = RING_KEYSPACE_CREATE};
     if (call->argument_count == 1 && call_says(call, 0, "list")) {
         answer_json(call->node, call->request,
@@ -106,10 +107,10 @@ void keyspace_run(const struct call *call)
         describe(call);
     } else if (has_pairs && call_says(call, 0, "create")) {
         change_run(call, &change);
-    } else if (has_pairs && call->argument_count > 2 && call_says(call, 0, "alter")) {
+    } else if (has_pairs && count > 2 && call_says(call, 0, "alter")) {
         change.kind = RING_KEYSPACE_ALTER;
         change_run(call, &change);
-    } else if (call->argument_count == 2 && call_says(call, 0, "drop")) {
+    } else if (count == 2 && call_says(call, 0, "drop")) {
         change.kind = RING_KEYSPACE_DROP;
         change_run(call, &change);
     } else {

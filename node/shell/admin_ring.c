@@ -89,7 +89,7 @@ static bool is_dry(const struct call *call)
     return call_says(call, call->argument_count - 1, "--dry-run");
 }
 
-static uint32_t given_count(const struct call *call)
+uint32_t call_given_count(const struct call *call)
 {
     return call->argument_count - (is_dry(call) ? 1 : 0);
 }
@@ -115,7 +115,12 @@ void ring_change_run(const struct call *call, const struct ring_change *change)
 
 void ring_note_run(const struct call *call, const struct ring_change *change)
 {
-    if (is_known_to_all(call)) {
+    if (!is_known_to_all(call)) {
+        return;
+    }
+    if (is_dry(call)) {
+        ring_plan(call->node, change, call->request);
+    } else {
         ring_propose(call->node, change, call->request);
     }
 }
@@ -207,7 +212,7 @@ static void replace(const struct call *call, const struct topology_node_spec *jo
  * in its own, if it has lost its data. */
 static void join_run(const struct call *call)
 {
-    const uint32_t count = given_count(call);
+    const uint32_t count = call_given_count(call);
     if (count != 7 && count != 8) {
         answer_usage(call);
         return;
@@ -233,10 +238,10 @@ static void join_run(const struct call *call)
 void decommission_run(const struct call *call)
 {
     const struct node *node = call->node;
-    const bool is_named = given_count(call) > 0;
+    const bool is_named = call_given_count(call) > 0;
     const struct slice *names =
         is_named ? call->arguments : &node->topology->nodes[node->self].name;
-    const uint32_t count = is_named ? given_count(call) : 1;
+    const uint32_t count = is_named ? call_given_count(call) : 1;
     const struct ring_change change = {
         .kind = RING_LEAVE, .name = names[0], .others = names + 1, .other_count = count - 1};
     ring_change_run(call, &change);
@@ -247,7 +252,7 @@ void removenode_run(const struct call *call)
     static const char is_alive[] = "the node is alive: `columbactl decommission --node` it, so "
                                    "that it hands over what only it has";
     const struct node *node = call->node;
-    uint32_t count = given_count(call);
+    uint32_t count = call_given_count(call);
     const bool accepts_loss = count > 0 && call_says(call, count - 1, "--accept-data-loss");
     count -= accepts_loss ? 1 : 0;
     if (count == 0) {
@@ -285,7 +290,7 @@ static bool is_number(struct slice text)
 
 void move_run(const struct call *call)
 {
-    if (given_count(call) != 2 || !is_number(call->arguments[1])) {
+    if (call_given_count(call) != 2 || !is_number(call->arguments[1])) {
         answer_usage(call);
         return;
     }
@@ -300,7 +305,7 @@ void move_run(const struct call *call)
 static void abort_run(const struct call *call)
 {
     struct ring_change take_back = {.kind = RING_ABORT};
-    const uint32_t count = given_count(call);
+    const uint32_t count = call_given_count(call);
     if (count > 1) {
         take_back.name = call->arguments[1];
         take_back.others = call->arguments + 2;

@@ -9,7 +9,7 @@
 /* Of messages of 300 bytes, for one node, on two cores that had other things to do as well
  * (docs/decisions/streaming.md). */
 #define GAIN_PACE_BYTES_PER_S (20.0 * MIB)
-/* Every node starts again for each of the two versions of a change, one after the other. */
+/* Every node starts again for each version of a change, one after the other. */
 #define START_S 0.7
 
 /* What one copy of everything takes, as far as the nodes' loads are known; 0: none is. */
@@ -45,7 +45,7 @@ static double share_gained(const struct topology *next, uint16_t index,
 }
 
 static json_t *plan_report(const struct node *node, const struct topology *next,
-                           const struct ring_change *change)
+                           const struct ring_change *change, unsigned versions)
 {
     json_t *moves = json_array();
     double all = copy_bytes(node), total = 0, most = 0;
@@ -60,30 +60,44 @@ static json_t *plan_report(const struct node *node, const struct topology *next,
         total += share * all;
         most = share * all > most ? share * all : most;
     }
-    /* A change that is taken back altogether is over with one version, as a replacement is. */
-    double starts_s = (next->is_changing ? 2 : 1) * START_S * next->node_count;
+    double starts_s = versions * START_S * next->node_count;
     starts_s += ring_change_goes_along(change) ? RING_GATHER_MS / 1000.0 : 0;
     return json_pack("{s:o, s:I, s:I}", "moves", moves, "bytes", (json_int_t)total, "seconds",
                      (json_int_t)(starts_s + most / GAIN_PACE_BYTES_PER_S + 0.5));
 }
 
+static enum columba_error next_make(const struct topology *now, const struct ring_change *change,
+                                    struct arena *arena, struct topology **out_next,
+                                    struct topology_problem *out_problem)
+{
+    struct topology_spec spec;
+    enum columba_error error =
+        ring_change_make(now, change, memory_system(), arena, &spec, out_problem);
+    return error == COLUMBA_OK ? topology_create(memory_system(), &spec, out_next, out_problem)
+                               : error;
+}
+
 void ring_plan(struct node *node, const struct ring_change *change, struct request *request)
 {
+    const struct ring_change finish = {.kind = RING_FINISH};
     struct arena arena;
-    struct topology_spec spec;
-    struct topology *next;
+    struct topology *next = NULL, *between = NULL;
     struct topology_problem problem = {""};
     arena_init(&arena, memory_system(), ARENA_BYTES);
-    enum columba_error error =
-        ring_change_make(node->topology, change, memory_system(), &arena, &spec, &problem);
-    if (error == COLUMBA_OK) {
-        error = topology_create(memory_system(), &spec, &next, &problem);
+    enum columba_error error = next_make(node->topology, change, &arena, &next, &problem);
+    /* Where only some are taken back, the others begin anew in the version after. */
+    if (error == COLUMBA_OK && next->is_parting) {
+        between = next;
+        next = NULL;
+        error = next_make(between, &finish, &arena, &next, &problem);
     }
     if (error == COLUMBA_OK) {
-        answer_json(node, request, plan_report(node, next, change));
-        topology_destroy(next);
+        unsigned versions = (between != NULL ? 1u : 0u) + (next->is_changing ? 2u : 1u);
+        answer_json(node, request, plan_report(node, next, change, versions));
     } else {
         request_refuse(node, request, error, problem.text);
     }
+    topology_destroy(next);
+    topology_destroy(between);
     arena_clear(&arena);
 }

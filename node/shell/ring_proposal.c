@@ -8,10 +8,13 @@
 #include "node/shell/admin_call.h"
 #include "node/shell/node.h"
 #include "ring/document.h"
+#include "ring/placement.h"
+#include "ring/token.h"
 
 #define ARENA_BYTES (32u * MIB)
 /* Where no quorum is there the core says so at once: the node would do nothing but ask. */
 #define PAUSE_MS 1000u
+#define NAMES_BYTES 128u
 
 static const struct id register_id = DOCUMENT_REGISTER;
 
@@ -102,12 +105,34 @@ static void outcome_unknown(struct node *node)
                  "whether the ring was changed is not known yet: see `columbactl topology show`");
 }
 
+/* Of the register's replicas: ". Missing: node2, node3"; empty: all are there. */
+static void missing_name(const struct node *node, char out_text[NAMES_BYTES])
+{
+    const struct replica_set *replicas =
+        placement_replicas(node->topology, token_of_partition(PARTITION_REGISTER, &register_id));
+    size_t used = 0;
+    *out_text = '\0';
+    for (unsigned i = 0; i < replicas->count && used < NAMES_BYTES; i++) {
+        const uint16_t index = replicas->node[i];
+        if (index != node->self && gossiper_view_of(node, index) != VIEW_UP) {
+            used += (size_t)snprintf(out_text + used, NAMES_BYTES - used, "%s%s",
+                                     used == 0 ? ". Missing: " : ", ",
+                                     (const char *)node->topology->nodes[index].name.data);
+        }
+    }
+}
+
 static void quorum_missed(struct node *node)
 {
-    proposal_end(node, node->proposal.status.error,
-                 "what the nodes have agreed on about the ring cannot be read now: a quorum of "
-                 "its replicas is needed. If they are gone for good, start one again under its "
-                 "name and at its address, on an empty data directory, with --accept-data-loss");
+    char missing[NAMES_BYTES];
+    char text[CONFIG_PROBLEM_BYTES];
+    missing_name(node, missing);
+    snprintf(text, sizeof text,
+             "what the nodes have agreed on about the ring cannot be read now: a quorum of "
+             "its replicas is needed%s. If they are gone for good, start one again under its "
+             "name and at its address, on an empty data directory, with --accept-data-loss",
+             missing);
+    proposal_end(node, node->proposal.status.error, text);
 }
 
 /* ---- what the register holds ---- */

@@ -43,6 +43,19 @@ static const char *away_advice(const struct node *node, const struct topology_no
                  "take out all that are (`removenode`)";
 }
 
+/* One that is away holds up no step, but the keeper gives it a minute before the last one. */
+static uint16_t parting_away(const struct topology *topology, const struct member_view *views)
+{
+    for (uint16_t i = 0; i < topology->node_count; i++) {
+        const struct topology_node *one = &topology->nodes[i];
+        if (one->state == MEMBER_PARTING && !one->is_gone && !one->goes_on && !views[i].is_there &&
+            views[i].settled < topology->version) {
+            return i;
+        }
+    }
+    return TOPOLOGY_NODE_NONE;
+}
+
 bool ring_awaits(const struct node *node, const struct member_view *views, char *out_text,
                  size_t size)
 {
@@ -55,6 +68,7 @@ bool ring_awaits(const struct node *node, const struct member_view *views, char 
                  (const char *)node->topology->nodes[node->self].name.data, newer);
         return true;
     }
+    index = index != TOPOLOGY_NODE_NONE ? index : parting_away(node->topology, views);
     if (index == TOPOLOGY_NODE_NONE) {
         return false;
     }
