@@ -115,6 +115,7 @@ act_without_outbox 100 0 members of a channel are told by its coordinator alone,
 channel_gets_nothing 200 0 what was sent to a group is dropped when it has become a channel
 channel_without_log 200 0 a message to a channel is taken as told when it is stored
 joined_ten_seconds_ago 200 0 who comes into a channel has what was sent a moment before as unread
+left_by_the_clock scene channel_leave_ahead … or who has left what was sent after, by an act whose version was ahead
 mentioned_follower_is_not_told 100 0 whom a channel's message mentions hears of it as the others do
 channel_log_without_devices 200 0 a channel's log is trimmed as that of a user who has no devices
 wiped_are_counted 200 0 a node with an empty directory is counted as the replica it was

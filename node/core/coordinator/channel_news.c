@@ -39,10 +39,20 @@ static bool is_older(const struct channel_news *news, const struct id *message)
     return hlc_of_unix_ms(message_id_unix_ms(message)) <= news->from;
 }
 
+/* By its id it was sent before the user left. But that act's version may be of a clock that was
+ * ahead, and no clock tells that later: who takes the act over may have a wrong one, or be late. */
+static bool is_before_leaving(const struct channel_news *news, const struct id *message)
+{
+#ifdef COLUMBA_BUG_left_by_the_clock
+    return false;
+#endif
+    return news->until != UINT64_MAX && hlc_of_unix_ms(message_id_unix_ms(message)) < news->until;
+}
+
 static bool needs_look(const struct channel_news *news, const struct id *message)
 {
     return is_near(message, news->from) || is_near(message, news->until) ||
-           (is_older(news, message) ? news->act_is_ahead : news->end_is_ahead);
+           (is_older(news, message) ? news->act_is_ahead : is_before_leaving(news, message));
 }
 
 static bool is_outside(const struct channel_news *news, const struct id *message)
@@ -310,7 +320,5 @@ void channel_news_load(struct core *core, struct op *op, struct channel_news *ne
     COLUMBA_ASSERT(news->recent.size == 0 && news->outside_count == 0);
     op->channel_news = news;
     news->done = done;
-    news->end_is_ahead =
-        news->until != UINT64_MAX && hlc_unix_ms(news->until) > core->unix_ms + CLOCK_WRONG_MS;
     read_start(core, op, &log, &query, news->level, recent_read);
 }

@@ -1,8 +1,8 @@
 /*
  * What a channel has brought a user, as a version of the user's row in the inbox: of the newest
  * messages in the channel's log (TABLE_RECENT) those that were sent while the user was in it. Ids
- * tell the time only as well as clocks agree. So of those whose ids lie near the user's coming or
- * going the messages are looked up: their stamps say which came first.
+ * tell the time only as well as clocks agree. So of those whose ids lie near the user's coming, or
+ * near or before its going, the messages are looked up: their stamps say which came first.
  *
  *   the log's row is read --ids near an act--> their messages, page by page --> the row is made
  */
@@ -24,7 +24,6 @@ struct channel_news {
     uint32_t outside_count;
     struct id looked_up; /* the oldest message that was; zero: none yet */
     bool act_is_ahead;   /* the coming's version is of a clock that was: all ids look older */
-    bool end_is_ahead;   /* so is the act by which the user left: later ids look older than it */
     bool begins_anew;    /* that was just seen */
     struct slice row;    /* the result, in the operation's arena; empty: nothing */
 };
