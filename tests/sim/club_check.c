@@ -135,6 +135,13 @@ static bool is_stamped_after(const struct club *club, const struct club_message 
                UNIX_EPOCH_MS + span->until_us / 1000;
 }
 
+/* Then its id is held against versions that may be minutes ahead (docs/decisions/clocks.md). */
+static bool has_lost_its_stamp(const struct club *club, const struct club_message *message)
+{
+    return club->world->has_wild_clocks &&
+           replicas_have_it_settled(club->world, &club->conversation, &message->id);
+}
+
 static void message_check(struct errand *errand, const struct club_message *message,
                           const struct message_history *page)
 {
@@ -154,7 +161,8 @@ static void message_check(struct errand *errand, const struct club_message *mess
     if (is_read && message->is_refused) {
         problem = "which was refused";
     } else if (is_read && span != NULL && !span->is_in &&
-               (ended_us >= NEVER - 1 || ended_us + CLOCKS_US < span->until_us)) {
+               (ended_us >= NEVER - 1 || ended_us + CLOCKS_US < span->until_us) &&
+               !has_lost_its_stamp(club, message)) {
         problem = "sent while it was out";
     } else if (is_read && message_over(club, message, errand->start_us) == OVER_FOR_SURE) {
         problem = "which is over by the retention";

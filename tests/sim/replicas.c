@@ -229,6 +229,21 @@ bool replicas_have_it_over(const struct world *world, const struct id *conversat
     return replicas_ask(world, &key, has_it_over, unix_ms).most > 0;
 }
 
+static uint64_t has_it_settled(const struct row_key *key, struct slice row, uint64_t number)
+{
+    (void)key;
+    (void)number;
+    struct cell cell;
+    return row_find(row, COLUMN_MESSAGE_CONTENT, &cell) && cell.timestamp == CONTENT_SETTLED;
+}
+
+bool replicas_have_it_settled(const struct world *world, const struct id *conversation,
+                              const struct id *message)
+{
+    struct row_key key = message_key(world, conversation, message);
+    return replicas_ask(world, &key, has_it_settled, 0).most > 0;
+}
+
 static uint64_t content_stamp(const struct row_key *key, struct slice row, uint64_t number)
 {
     (void)key;

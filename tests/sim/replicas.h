@@ -22,6 +22,9 @@ bool replicas_agree_on_retention(const struct world *world, const struct id *con
 /* Does a replica keep the message for so short that it is over by then? */
 bool replicas_have_it_over(const struct world *world, const struct id *conversation,
                            const struct id *message, uint64_t unix_ms);
+/* Has a replica settled its body, and with that forgotten its stamp? */
+bool replicas_have_it_settled(const struct world *world, const struct id *conversation,
+                              const struct id *message);
 /* The Unix time in the highest stamp that a replica has for the message; 0: none has one. */
 uint64_t replicas_stamp_ms(const struct world *world, const struct id *conversation,
                            const struct id *message);
