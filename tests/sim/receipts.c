@@ -140,7 +140,8 @@ static void look(void *context, uint64_t argument)
         .user = model->users[receipts->user].id};
     /* Who is still told what was, is told of no receipts: one that is complete by a quorum of the
      * logs goes on to read the others. */
-    if (!listener_of(receipts)->is_complete || listener_of(receipts)->is_filled) {
+    bool is_behind = !listener_of(receipts)->is_complete || listener_of(receipts)->is_filled;
+    if (is_behind && world->findings.count == 0) { /* else it may be so for ever */
         receipts->tries = 0;
     }
     if (listener_heard(listener_of(receipts), &expected)) {

@@ -114,6 +114,17 @@ bool session_channels_are_covered(const struct core *core, const struct session 
     return are_covered;
 }
 
+bool session_channels_have_moved(const struct session *session)
+{
+    list_for_each(at, &session->follows)
+    {
+        if (follow_at(at)->has_moved) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Of a channel that the user has left a quorum's word is enough, once. */
 void session_log_read_to_end(const struct core *core, const struct session *session,
                              struct session_log *log)

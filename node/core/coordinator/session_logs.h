@@ -20,6 +20,8 @@ uint16_t session_log_due(const struct session *session, const struct session_log
 /* By a quorum of its replicas, since the session began. */
 bool session_log_is_covered(const struct core *core, const struct session_log *log);
 bool session_channels_are_covered(const struct core *core, const struct session *session);
+/* In one of them, since that was written down. */
+bool session_channels_have_moved(const struct session *session);
 
 /* All of them are to be read again, from where the device is. */
 void session_logs_restart(struct session *session);

@@ -545,6 +545,19 @@ static void device_store_aside(struct core *core, struct session *session)
     }
 }
 
+/* A device brings its place in one channel only. How far it has come through a backlog in the
+ * others must outlast this node, or one that often changes nodes would begin anew for ever. */
+static void backlog_store_aside(struct core *core, struct session *session)
+{
+    bool is_due = session->is_behind && !session->must_store &&
+                  core->now_ms - session->stored_ms >= SESSION_BACKLOG_STORE_MS &&
+                  session_channels_have_moved(session);
+    struct op *op = is_due ? op_begin_coordinated(core) : NULL;
+    if (op != NULL) {
+        sync_device_store(core, op, session, true, stored_aside);
+    }
+}
+
 static struct session *session_take(struct core *core, struct op *op,
                                     const struct message_sync *request)
 {
@@ -602,6 +615,7 @@ static void device_go_on(struct core *core, struct op *op, struct session *sessi
         session->has_gap = false; /* it has heard of it */
         device_store_aside(core, session);
     }
+    backlog_store_aside(core, session);
     sync_gap_find(core, session);
     session_logs_compare(core, session);
     sync_next(core, op);

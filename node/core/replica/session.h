@@ -36,6 +36,8 @@
  * moved.
  */
 #define SESSION_STORE_MS 10000u
+/* Its places in channels so often, while it works through a backlog. */
+#define SESSION_BACKLOG_STORE_MS 1000u
 #define SESSION_SEEN_MS 60000u
 /* Channels whose logs one session compares then. So each is read in this time; as many questions
  * again may come in between. */
