@@ -531,28 +531,26 @@ static uint64_t spread_ms(const struct session *session, uint64_t most_ms)
     return bytes_get_u32_be(session->user.bytes) % most_ms;
 }
 
-/* Nobody waits for it: what is lost is handed out once more. Of a channel that may be more: with
- * each of its messages all who follow it have moved. */
-static void device_store_aside(struct core *core, struct session *session)
+/* What is lost is handed out once more. Of a channel that may be more: with each of its messages
+ * all who follow it have moved. But a device brings its place in one channel only: its way through
+ * a backlog in the others must outlast this node, or one that often changes nodes never ends it. */
+static bool store_is_due(const struct core *core, const struct session *session)
 {
+    uint64_t since_ms = core->now_ms - session->stored_ms;
     uint64_t pause_ms = session->has_moved
                             ? SESSION_STORE_MS + spread_ms(session, SESSION_STORE_MS)
                             : SESSION_SEEN_MS - spread_ms(session, SESSION_SEEN_MS / 4);
-    bool is_due = session->stored_ms == 0 || core->now_ms - session->stored_ms >= pause_ms;
-    struct op *op = is_due ? op_begin_coordinated(core) : NULL;
-    if (op != NULL) {
-        sync_device_store(core, op, session, true, stored_aside);
+    if (session->is_complete && (session->stored_ms == 0 || since_ms >= pause_ms)) {
+        return true;
     }
+    return session->is_behind && !session->must_store && since_ms >= SESSION_BACKLOG_STORE_MS &&
+           session_channels_have_moved(session);
 }
 
-/* A device brings its place in one channel only. How far it has come through a backlog in the
- * others must outlast this node, or one that often changes nodes would begin anew for ever. */
-static void backlog_store_aside(struct core *core, struct session *session)
+/* Nobody waits for it. */
+static void device_store_aside(struct core *core, struct session *session)
 {
-    bool is_due = session->is_behind && !session->must_store &&
-                  core->now_ms - session->stored_ms >= SESSION_BACKLOG_STORE_MS &&
-                  session_channels_have_moved(session);
-    struct op *op = is_due ? op_begin_coordinated(core) : NULL;
+    struct op *op = store_is_due(core, session) ? op_begin_coordinated(core) : NULL;
     if (op != NULL) {
         sync_device_store(core, op, session, true, stored_aside);
     }
@@ -613,9 +611,8 @@ static void device_go_on(struct core *core, struct op *op, struct session *sessi
     }
     if (session->is_complete) {
         session->has_gap = false; /* it has heard of it */
-        device_store_aside(core, session);
     }
-    backlog_store_aside(core, session);
+    device_store_aside(core, session);
     sync_gap_find(core, session);
     session_logs_compare(core, session);
     sync_next(core, op);
