@@ -40,19 +40,22 @@ static inline void directory_destroy(char *path)
     free(path);
 }
 
-/* Of this process. */
+/*
+ * Of this process. Not by opendir(): libuv closes descriptors by a bare system call, which the
+ * thread sanitizer does not see, and a directory under the same number would be a race to it.
+ */
 static inline size_t files_open(void)
 {
-    size_t count = 0;
-    DIR *all = opendir("/proc/self/fd");
-    if (all == NULL) {
+    struct dirent **names = NULL;
+    const int count = scandir("/proc/self/fd", &names, NULL, NULL);
+    if (count < 0) {
         abort();
     }
-    while (readdir(all) != NULL) {
-        count++;
+    for (int i = 0; i < count; i++) {
+        free(names[i]);
     }
-    closedir(all);
-    return count;
+    free(names);
+    return (size_t)count;
 }
 
 #endif
