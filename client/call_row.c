@@ -1,7 +1,8 @@
 /*
- * columba_row_put, _delete, _get and _scan: rows of the application's own.
+ * columba_row_put, _delete, _get, _scan and their kin: rows of the application's own.
  *
- * A write is stamped here, once: whoever repeats it, through whichever node, repeats the same one.
+ * A write without a condition is stamped here, once: whoever repeats it, through whichever node,
+ * repeats the same one.
  */
 #include <stdlib.h>
 
@@ -9,8 +10,10 @@
 #include "client/library.h"
 #include "proto/sharing.h"
 #include "proto/wide.h"
+#include "ring/consistency.h"
 
 _Static_assert((int)COLUMBA_RULE_SET + 1 == WIDE_ELEMENT, "a rule's kind is one more");
+_Static_assert((int)COLUMBA_ROW_ABSENT == WIDE_IS_ABSENT, "a presence is the same number");
 _Static_assert(COLUMBA_ROW_KEY_MAX_BYTES == WIDE_KEY_MAX_BYTES, "the header tells the limits");
 _Static_assert(COLUMBA_ROW_COLUMN_NAME_MAX_BYTES == WIDE_NAME_MAX_BYTES, "… of names,");
 _Static_assert(COLUMBA_ROW_VALUE_MAX_BYTES == WIDE_VALUE_MAX_BYTES, "… values,");
@@ -59,15 +62,27 @@ static bool partition_id(struct columba_future *future, const char *table, struc
     return !future->is_done;
 }
 
+static const struct id *partition_of_request(const struct message *message)
+{
+    switch (message->type) {
+    case MESSAGE_WIDE_WRITE:
+        return &message->wide_write.partition;
+    case MESSAGE_WIDE_CHANGE:
+        return &message->wide_change.partition;
+    case MESSAGE_WIDE_CLEAR:
+        return &message->wide_clear.partition;
+    default:
+        return &message->wide_read.partition;
+    }
+}
+
 static void row_submit(struct columba_future *future)
 {
     struct part *part = &future->first;
     const struct message *message = future->state;
     part->request = (struct client_request){.node = CLIENT_NODE_ANY};
     part->request.message = *message;
-    call_route(part, PARTITION_WIDE,
-               message->type == MESSAGE_WIDE_WRITE ? &message->wide_write.partition
-                                                   : &message->wide_read.partition);
+    call_route(part, PARTITION_WIDE, partition_of_request(message));
     call_submit(future, part);
 }
 
@@ -157,32 +172,35 @@ static bool columns_encode(struct columba_future *future, const struct wide_colu
     return true;
 }
 
+/* What is meant by columns that are given. */
+enum columns_use { COLUMNS_PUT, COLUMNS_REMOVED, COLUMNS_HAD, COLUMNS_LACKED };
+
 /* False: refused. */
-static bool columns_take(struct columba_future *future, const struct columba_row_write *write,
-                         bool is_removal, struct slice *out_bytes)
+static bool columns_take(struct columba_future *future, const struct columba_row_column *given,
+                         size_t count, enum columns_use use, struct slice *out_bytes)
 {
-    if (write->columns == NULL && write->column_count > 0) {
-        future_refuse(future, ERR_INVALID, "%zu columns at NULL", write->column_count);
+    if (given == NULL && count > 0) {
+        future_refuse(future, ERR_INVALID, "%zu columns at NULL", count);
         return false;
     }
-    struct wide_column *columns =
-        call_allocate(future, write->column_count + 1, sizeof(columns[0]));
-    for (size_t i = 0; columns != NULL && i < write->column_count; i++) {
-        const struct columba_row_column *column = &write->columns[i];
-        if (!column_check(future, column, is_removal)) {
+    struct wide_column *columns = call_allocate(future, count + 1, sizeof(columns[0]));
+    for (size_t i = 0; columns != NULL && i < count; i++) {
+        const struct columba_row_column *column = &given[i];
+        if (!column_check(future, column, use == COLUMNS_REMOVED)) {
             return false;
         }
-        bool has_value = !is_removal || column->rule == COLUMBA_RULE_SET;
+        bool has_value =
+            use == COLUMNS_PUT || use == COLUMNS_HAD || column->rule == COLUMBA_RULE_SET;
         columns[i] = (struct wide_column){
             .kind = (uint8_t)(column->rule + 1),
-            .is_removed = is_removal,
-            .expires_ms = is_removal ? 0 : column->lifetime_s * UINT64_C(1000),
+            .is_removed = use == COLUMNS_REMOVED,
+            .expires_ms = use == COLUMNS_PUT ? column->lifetime_s * UINT64_C(1000) : 0,
             .name = slice_of_text(column->name),
             .value = has_value ? slice_of(column->value, column->value_bytes) : slice_of(NULL, 0),
         };
     }
-    return columns != NULL && columns_sort(future, columns, write->column_count) &&
-           columns_encode(future, columns, write->column_count, out_bytes);
+    return columns != NULL && columns_sort(future, columns, count) &&
+           columns_encode(future, columns, count, out_bytes);
 }
 
 static void write_timed(struct columba_future *future)
@@ -193,13 +211,14 @@ static void write_timed(struct columba_future *future)
     row_submit(future);
 }
 
-static void write_begin(struct columba_future *future, const struct columba_row_write *write,
-                        bool is_removal)
+/* Into future->state. False: refused. */
+static bool write_take(struct columba_future *future, const struct columba_row_write *write,
+                       bool is_removal)
 {
     struct message *message = arena_allocate_zero(&future->arena, sizeof(*message));
     if (message == NULL) {
         future_refuse(future, ERR_NO_MEMORY, "%s", error_text(ERR_NO_MEMORY));
-        return;
+        return false;
     }
     message->type = MESSAGE_WIDE_WRITE;
     future->state = message;
@@ -208,22 +227,23 @@ static void write_begin(struct columba_future *future, const struct columba_row_
                       &request->partition, &request->name) ||
         !bytes_check(future, "row's key", write->row, write->row_bytes,
                      COLUMBA_ROW_KEY_MAX_BYTES) ||
-        !columns_take(future, write, is_removal, &request->columns)) {
-        return;
+        !columns_take(future, write->columns, write->column_count,
+                      is_removal ? COLUMNS_REMOVED : COLUMNS_PUT, &request->columns)) {
+        return false;
     }
     bool is_whole = is_removal && write->column_count == 0;
     if (write->replaces && is_removal) {
         future_refuse(future, ERR_INVALID, "`replaces` is for what is put");
-        return;
+        return false;
     }
     if (write->for_good && !is_whole) {
         future_refuse(future, ERR_INVALID, "a row is removed for good as a whole: without columns");
-        return;
+        return false;
     }
     if (!is_removal && write->column_count == 0) {
         future_refuse(future, ERR_INVALID,
                       "there are no columns to put: a row is the columns it has");
-        return;
+        return false;
     }
     request->removal = write->for_good               ? WIDE_REMOVES_FOR_GOOD
                        : is_whole || write->replaces ? WIDE_REMOVES_ROW
@@ -232,9 +252,7 @@ static void write_begin(struct columba_future *future, const struct columba_row_
         slice_of(call_copy(future, slice_of(write->row, write->row_bytes)), write->row_bytes);
     request->stamp = write->stamp;
     request->consistency = future->consistency;
-    if (request->key.data != NULL) {
-        call_when_timed(future, write_timed);
-    }
+    return request->key.data != NULL;
 }
 
 static struct columba_future *row_write(struct columba_client *client,
@@ -243,8 +261,9 @@ static struct columba_future *row_write(struct columba_client *client,
 {
     struct columba_future *future = call_begin(client, call, call_done_plain);
     struct columba_row_write own;
-    if (call_is_begun(future) && call_arguments(future, write, &own, sizeof(own))) {
-        write_begin(future, &own, is_removal);
+    if (call_is_begun(future) && call_arguments(future, write, &own, sizeof(own)) &&
+        write_take(future, &own, is_removal)) {
+        call_when_timed(future, write_timed);
     }
     return call_end(future);
 }
@@ -316,7 +335,8 @@ static void page_told(struct part *part, const struct message *answer)
                                                     .row_count = page->row_count,
                                                     .more = page->more,
                                                     .next = next,
-                                                    .next_bytes = page->more ? page->next.size : 0};
+                                                    .next_bytes = page->more ? page->next.size : 0,
+                                                    .was_changed = page->was_changed};
     future_done(future);
 }
 
@@ -419,22 +439,12 @@ static struct message *read_begin(struct columba_future *future, const char *tab
 /* ---- removing a range ---------------------------------------------------------------------------
  */
 
-static void clear_submit(struct columba_future *future)
-{
-    struct part *part = &future->first;
-    const struct message *message = future->state;
-    part->request = (struct client_request){.node = CLIENT_NODE_ANY};
-    part->request.message = *message;
-    call_route(part, PARTITION_WIDE, &message->wide_clear.partition);
-    call_submit(future, part);
-}
-
 static void clear_timed(struct columba_future *future)
 {
     struct message_wide_clear *clear = &((struct message *)future->state)->wide_clear;
     clear->stamp = client_clock(future->client->core);
     future->stamp = clear->stamp;
-    clear_submit(future);
+    row_submit(future);
 }
 
 /* A page after the other, all with one stamp. */
@@ -448,7 +458,7 @@ static void page_cleared(struct part *part, const struct message *answer)
     if (!answer->wide_page.more) {
         future_done(future);
     } else if (bound_take(future, answer->wide_page.next, true, &clear->from)) {
-        clear_submit(future);
+        row_submit(future);
     }
 }
 
@@ -499,6 +509,7 @@ struct columba_future *columba_row_get(struct columba_client *client,
         bound_take(future, key, true, &message->wide_read.to) &&
         names_take(future, read.columns, read.column_count, &message->wide_read.names)) {
         message->wide_read.limit = 1;
+        message->wide_read.consistency = read.is_serial ? CONSISTENCY_SERIAL : future->consistency;
         row_submit(future);
     }
     return call_end(future);
@@ -522,4 +533,65 @@ struct columba_future *columba_row_scan(struct columba_client *client,
         row_submit(future);
     }
     return call_end(future);
+}
+
+/* ---- on a condition ---- */
+
+/* The write in future->state becomes a change. False: refused. */
+static bool condition_take(struct columba_future *future,
+                           const struct columba_row_condition *condition)
+{
+    struct message *message = future->state;
+    const struct message_wide_write write = message->wide_write;
+    if (write.stamp != 0) {
+        future_refuse(future, ERR_INVALID,
+                      "a write on a condition has no stamp: it is given one above the row's");
+        return false;
+    }
+    if ((int)condition->presence < 0 || condition->presence > COLUMBA_ROW_ABSENT) {
+        future_refuse(future, ERR_INVALID, "the condition has a presence that there is not");
+        return false;
+    }
+    *message = (struct message){.type = MESSAGE_WIDE_CHANGE,
+                                .wide_change = {.partition = write.partition,
+                                                .key = write.key,
+                                                .columns = write.columns,
+                                                .removal = write.removal,
+                                                .presence = condition->presence}};
+    return columns_take(future, condition->has, condition->has_count, COLUMNS_HAD,
+                        &message->wide_change.has) &&
+           columns_take(future, condition->lacks, condition->lacks_count, COLUMNS_LACKED,
+                        &message->wide_change.lacks);
+}
+
+static struct columba_future *row_change(struct columba_client *client,
+                                         const struct columba_row_write *given_write,
+                                         const struct columba_row_condition *given_condition,
+                                         bool is_removal, const struct columba_call *call)
+{
+    struct columba_future *future = call_begin(client, call, page_told);
+    struct columba_row_write write;
+    struct columba_row_condition condition;
+    if (call_is_begun(future) && call_arguments(future, given_write, &write, sizeof(write)) &&
+        call_arguments(future, given_condition, &condition, sizeof(condition)) &&
+        write_take(future, &write, is_removal) && condition_take(future, &condition)) {
+        row_submit(future);
+    }
+    return call_end(future);
+}
+
+struct columba_future *columba_row_put_if(struct columba_client *client,
+                                          const struct columba_row_write *write,
+                                          const struct columba_row_condition *condition,
+                                          const struct columba_call *call)
+{
+    return row_change(client, write, condition, false, call);
+}
+
+struct columba_future *columba_row_delete_if(struct columba_client *client,
+                                             const struct columba_row_write *write,
+                                             const struct columba_row_condition *condition,
+                                             const struct columba_call *call)
+{
+    return row_change(client, write, condition, true, call);
 }

@@ -41,7 +41,8 @@
     X(CONTACT_SET, 44, contact_set, ContactSet)       /* -> STATUS */                              \
     X(CONTACTS_READ, 45, contacts_read, ContactsRead) /* -> CONTACTS */                            \
     X(CONTACTS, 46, contacts, Contacts)                                                            \
-    X(DEVICE_SET, 58, device_set, DeviceSet) /* -> STATUS */
+    X(DEVICE_SET, 58, device_set, DeviceSet)    /* -> STATUS */                                    \
+    X(WIDE_CHANGE, 59, wide_change, WideChange) /* -> WIDE_PAGE: the row */
 
 struct message_send {
     struct id conversation;
@@ -101,10 +102,10 @@ struct message_wide_read {
     struct slice from; /* the first key; empty: from the start */
     struct slice to;   /* the first one behind the range; empty: to the end */
     bool backwards;
-    uint32_t limit;     /* 0: PAGE_MAX_ROWS */
-    struct slice names; /* [sized]*: of columns that are wanted; empty: all */
-    uint32_t consistency;
-    struct slice name; /* as of a REGISTER_CHANGE */
+    uint32_t limit;       /* 0: PAGE_MAX_ROWS */
+    struct slice names;   /* [sized]*: of columns that are wanted; empty: all */
+    uint32_t consistency; /* SERIAL too, where the range is of one row */
+    struct slice name;    /* as of a REGISTER_CHANGE */
 };
 #define WIDE_READ_FIELDS(F)                                                                        \
     F(NAMED, partition)                                                                            \
@@ -123,6 +124,21 @@ struct message_wide_clear {
 #define WIDE_CLEAR_FIELDS(F)                                                                       \
     F(NAMED, partition) F(BYTES, from) F(BYTES, to) F(U64, stamp) F(U32, consistency) F(BYTES, name)
 
+/* A WIDE_WRITE if the row meets a condition, stamped above all that it has. Not to be repeated
+ * where it may have been done. */
+struct message_wide_change {
+    struct id partition;
+    struct slice key;
+    struct slice columns;
+    uint32_t removal;
+    uint32_t presence;  /* enum wide_presence */
+    struct slice has;   /* columns that it has with these values, */
+    struct slice lacks; /* and that it has with none; of a set, elements */
+};
+#define WIDE_CHANGE_FIELDS(F)                                                                      \
+    F(NAMED, partition)                                                                            \
+    F(BYTES, key) F(BYTES, columns) F(U32, removal) F(U32, presence) F(BYTES, has) F(BYTES, lacks)
+
 struct message_wide_row {
     struct slice key;
     struct slice columns; /* proto/wide.h */
@@ -134,9 +150,11 @@ struct message_wide_page {
     uint32_t row_count;
     bool more;
     struct slice next; /* with `more`: the last key that was looked at, shown or not */
+    bool was_changed;  /* by the WIDE_CHANGE that is answered */
 };
 #define WIDE_PAGE_FIELDS(F)                                                                        \
-    F(ROWS, rows, row_count, PAGE_MAX_ROWS, wide_row, WideRow) F(BOOL, more) F(BYTES, next)
+    F(ROWS, rows, row_count, PAGE_MAX_ROWS, wide_row, WideRow)                                     \
+    F(BOOL, more) F(BYTES, next) F(BOOL, was_changed)
 
 /* A member changes a message. */
 struct message_change {

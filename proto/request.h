@@ -44,7 +44,8 @@
     X(REGISTER_CHANGE, register_change, REGISTER_STATE, SHARED, ID(id), WRITE)                     \
     X(WIDE_WRITE, wide_write, STATUS, SHARED, ID(partition), WRITE)                                \
     X(WIDE_READ, wide_read, WIDE_PAGE, SHARED, ID(partition), READ)                                \
-    X(WIDE_CLEAR, wide_clear, WIDE_PAGE, SHARED, ID(partition), WRITE)
+    X(WIDE_CLEAR, wide_clear, WIDE_PAGE, SHARED, ID(partition), WRITE)                             \
+    X(WIDE_CHANGE, wide_change, WIDE_PAGE, SERVICE, NOBODY, WRITE)
 
 enum request_may {
     REQUEST_MAY_ANYBODY = 1,

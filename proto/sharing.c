@@ -1,5 +1,9 @@
 #include "proto/sharing.h"
 
+#include "base/assert.h"
+#include "base/cursor.h"
+#include "base/limits.h"
+
 #define SHARING_BITS 3u
 #define OWNER_BYTES 12u
 #define TOKEN_KEY_BYTES 32u
@@ -95,6 +99,20 @@ struct id sharing_maker_id(const struct id *conversation)
     memcpy(name + sizeof begin, conversation->bytes, ID_BYTES);
     struct id id = sharing_id(ID_REGISTER, slice_of(name, sizeof name));
     id_keyspace_set(&id, id_keyspace(conversation));
+    return id;
+}
+
+struct id sharing_row_id(const struct id *partition, struct slice key)
+{
+    static const char begin[] = "row"; /* with its zero byte, as a token's */
+    uint8_t buffer[sizeof begin + ID_BYTES + WIDE_KEY_MAX_BYTES];
+    struct writer name = writer_of(buffer, sizeof buffer);
+    writer_bytes(&name, slice_of(begin, sizeof begin));
+    writer_bytes(&name, slice_of(partition->bytes, ID_BYTES));
+    writer_bytes(&name, key);
+    COLUMBA_ASSERT(!name.failed);
+    struct id id = sharing_id(ID_REGISTER, writer_done(&name));
+    id_keyspace_set(&id, id_keyspace(partition));
     return id;
 }
 

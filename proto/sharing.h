@@ -27,6 +27,8 @@ struct id sharing_id(enum id_kind kind, struct slice name);
 struct id sharing_token_id(const uint8_t *key);
 /* The register that says which user makes this conversation; in its keyspace, and no user's. */
 struct id sharing_maker_id(const struct id *conversation);
+/* The register that decides between changes of this row; in its keyspace, and no user's. */
+struct id sharing_row_id(const struct id *partition, struct slice key);
 
 /* As far as the id tells. */
 bool sharing_may_read(const struct id *id);

@@ -39,6 +39,9 @@ enum wide_removal {
     WIDE_REMOVES_FOR_GOOD, /* the row, and whatever is written to it later */
 };
 
+/* What a condition asks of the row as a whole. On the wire. */
+enum wide_presence { WIDE_IS_EITHER = 0, WIDE_IS_PRESENT, WIDE_IS_ABSENT };
+
 int wide_column_compare(const struct wide_column *a, const struct wide_column *b);
 size_t wide_column_size(const struct wide_column *column);
 void wide_column_write(struct writer *writer, const struct wide_column *column);

@@ -9,6 +9,7 @@
 static const char *const too_many = "more rows than it was asked for";
 static const char *const no_way = "a page that claims to have a next one and leads nowhere";
 static const char *const out_of_order = "rows that are out of order or were not asked for";
+static const char *const not_asked_for = "a change that was not asked for";
 static const char *const wrong_name = "a name that does not belong to its id";
 
 static enum message_type answer_type(enum message_type question)
@@ -182,7 +183,7 @@ static const char *register_problem(const struct message *question,
     }
     bool may_change = question->type == MESSAGE_REGISTER_CHANGE &&
                       answer->revision > question->register_change.revision;
-    return answer->was_changed && !may_change ? "a change that was not asked for" : NULL;
+    return answer->was_changed && !may_change ? not_asked_for : NULL;
 }
 
 static bool columns_are_valid(struct slice columns)
@@ -240,6 +241,31 @@ static const char *clear_problem(const struct message_wide_clear *question,
     return answer->row_count > 0 ? too_many : wide_problem(&range, answer);
 }
 
+/* The row that was asked for, or none. */
+static const char *change_problem(const struct message_wide_change *question,
+                                  const struct message_wide_page *answer)
+{
+    const struct message_wide_read one = {.from = question->key, .limit = 1};
+    if (answer->more ||
+        (answer->row_count > 0 && !slice_equal(answer->rows[0].key, question->key))) {
+        return out_of_order;
+    }
+    return wide_problem(&one, answer);
+}
+
+static const char *wide_page_problem(const struct message *question,
+                                     const struct message_wide_page *answer)
+{
+    if (question->type == MESSAGE_WIDE_CHANGE) {
+        return change_problem(&question->wide_change, answer);
+    }
+    if (answer->was_changed) {
+        return not_asked_for;
+    }
+    return question->type == MESSAGE_WIDE_CLEAR ? clear_problem(&question->wide_clear, answer)
+                                                : wide_problem(&question->wide_read, answer);
+}
+
 static const char *contacts_problem(const struct message_contacts_read *question,
                                     const struct message_contacts *answer)
 {
@@ -277,9 +303,7 @@ const char *answer_problem(const struct message *question, const struct message 
     case MESSAGE_REGISTER_STATE:
         return register_problem(question, &answer->register_state);
     case MESSAGE_WIDE_PAGE:
-        return question->type == MESSAGE_WIDE_CLEAR
-                   ? clear_problem(&question->wide_clear, &answer->wide_page)
-                   : wide_problem(&question->wide_read, &answer->wide_page);
+        return wide_page_problem(question, &answer->wide_page);
     case MESSAGE_ADMIN_REPLY:
         return utf8_is_valid(answer->admin_reply.json) ? NULL : "text that is not UTF-8";
     default:

@@ -18,6 +18,13 @@ static bool is_write(const struct client_request *request)
                         : request->message.type == MESSAGE_ADMIN;
 }
 
+/* A change on a condition that was done would be judged anew, by the row that it made. */
+static bool may_be_repeated(const struct client_request *request)
+{
+    return !request->not_idempotent &&
+           !(request->message.type == MESSAGE_WIDE_CHANGE && request->may_be_applied);
+}
+
 /* --- slots ----------------------------------------------------------------------------------- */
 
 static bool slots_grow(struct client *client)
@@ -216,7 +223,7 @@ static void request_failed(struct client *client, struct client_request *request
     switch (request->error.code) {
     case ERR_UNAVAILABLE:
         request->unavailable_attempts++;
-        if (client->ready_count < 2 && at_once && !request->not_idempotent &&
+        if (client->ready_count < 2 && at_once && may_be_repeated(request) &&
             routing_want_more(client)) {
             at_once = false; /* the only node that is connected may be the one that is cut off */
         } else if (request->unavailable_attempts >= UNAVAILABLE_ATTEMPTS_MAX ||
@@ -254,7 +261,7 @@ static void request_failed(struct client *client, struct client_request *request
         request_finish(client, request);
         return;
     }
-    if (request->not_idempotent) {
+    if (!may_be_repeated(request)) {
         request_finish(client, request);
     } else if (at_once) {
         request_route(client, request);
@@ -291,7 +298,7 @@ static void request_attempt_over(struct client *client, struct client_request *r
         connection_mark_silent(client, connection);
     }
     attempt_count(client, request);
-    if (request->not_idempotent) {
+    if (!may_be_repeated(request)) {
         request_finish(client, request);
     } else {
         request_route(client, request);

@@ -28,8 +28,8 @@ extern "C" {
  *                                             .columns = columns, .column_count = 2}, NULL);
  *
  * Whatever reaches the replicas, in whichever order, merges, column by column, by the column's
- * rule. What has to be decided between several writers is a value of columba_cas's. Values are
- * stored as they are given: the client's key does not seal them.
+ * rule. What has to be decided between several writers is put on a condition (columba_row_put_if).
+ * Values are stored as they are given: the client's key does not seal them.
  *
  * Keys are bytes; numbers that are to be sorted are written with the highest byte first. */
 
@@ -41,7 +41,7 @@ extern "C" {
 /* An element of a set. */
 #define COLUMBA_ROW_ELEMENT_MAX_BYTES 128
 /* All columns of a row, each with 16 bytes beside its name and value: more is refused (TOO_LARGE).
- * Where a row has more than five replicas, 716 KiB divided by their number. */
+ * Where a row has more than four replicas, 716 KiB divided by one more than their number. */
 #define COLUMBA_ROW_MAX_BYTES 131072
 /* Columns that one read may name. */
 #define COLUMBA_ROW_NAMES_MAX 64
@@ -101,6 +101,42 @@ COLUMBA_API struct columba_future *columba_row_delete(struct columba_client *cli
                                                       const struct columba_row_write *write,
                                                       const struct columba_call *call);
 
+enum columba_row_presence {
+    COLUMBA_ROW_EITHER = 0,
+    COLUMBA_ROW_PRESENT, /* it has a column */
+    COLUMBA_ROW_ABSENT   /* it has none */
+};
+
+/* All of it has to hold. Of the columns count rule, name and value. */
+struct columba_row_condition {
+    size_t size; /* 0, or sizeof */
+    enum columba_row_presence presence;
+    const struct columba_row_column *has; /* the row has these, with these values */
+    size_t has_count;
+    /* It has none of these, whatever their values; of a set, not these elements. */
+    const struct columba_row_column *lacks;
+    size_t lacks_count;
+};
+
+/* Compare-and-set on a row: as columba_row_put, if the row meets the condition. That it does not is
+ * no error: columba_future_rows tells `was_changed`, and the row as it is afterwards. These calls
+ * and reads with `is_serial` are linearizable among each other, as long as a quorum of all replicas
+ * answers; and every read at QUORUM sees what they have answered. A put without a condition takes
+ * no part in that: it merges by its stamp. The write has no stamp (INVALID), and the call's
+ * consistency is of no concern.
+ *
+ * The library does not repeat what may have been done. After an error with `outcome_unknown` read
+ * the row with `is_serial`; a node that was held up may still do it later, if the condition holds
+ * then. NOT_FOUND: the row was removed for good. TOO_LARGE, UNAVAILABLE, TIMEOUT, OVERLOADED. */
+COLUMBA_API struct columba_future *columba_row_put_if(struct columba_client *client,
+                                                      const struct columba_row_write *write,
+                                                      const struct columba_row_condition *condition,
+                                                      const struct columba_call *call);
+/* The same for columba_row_delete. */
+COLUMBA_API struct columba_future *columba_row_delete_if(
+    struct columba_client *client, const struct columba_row_write *write,
+    const struct columba_row_condition *condition, const struct columba_call *call);
+
 struct columba_row_range;
 /* Removes the rows of a range, as columba_row_delete does without columns: all that were
  * acknowledged before. What is put meanwhile may stay. Of the range its table, partition and
@@ -121,6 +157,9 @@ struct columba_row_read {
     size_t row_bytes;
     const char *const *columns; /* the names that are wanted */
     size_t column_count;        /* 0: all */
+    /* At SERIAL, whatever the call's consistency: a change on a condition that was cut off is
+     * finished first. */
+    bool is_serial;
 };
 
 struct columba_row_range {
@@ -159,6 +198,7 @@ struct columba_row_page {
     bool more;
     const void *next; /* the next page's cursor; NULL: there is no more */
     size_t next_bytes;
+    bool was_changed; /* by this call on a condition; else the row is what it met */
     uint64_t reserved[2];
 };
 
@@ -170,7 +210,7 @@ COLUMBA_API struct columba_future *columba_row_get(struct columba_client *client
 COLUMBA_API struct columba_future *columba_row_scan(struct columba_client *client,
                                                     const struct columba_row_range *range,
                                                     const struct columba_call *call);
-/* Of one of these two that is done; NULL otherwise. */
+/* Of one of these two, or of a call on a condition, that is done; NULL otherwise. */
 COLUMBA_API const struct columba_row_page *columba_future_rows(const struct columba_future *future);
 
 #ifdef __cplusplus

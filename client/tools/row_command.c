@@ -2,6 +2,7 @@
  * row put|get|scan|delete TABLE PARTITION …: rows and columns of the application's own.
  *
  *   put, delete   {"table", "partition", "row", "done": "put"|"delete"}
+ *   … with --if   {"table", "partition", "row", "columns": […], "changed"}      unchanged: exit 2
  *   get           {"table", "partition", "row", "columns": […]}
  *   scan          {"table", "partition", "rows": […], "more", "next"}     next is --cursor's
  *
@@ -31,7 +32,15 @@ struct row_options {
     int replaces;
     int for_good;
     int is_all;
+    int if_present;
+    int if_absent;
+    int is_serial;
 };
+
+static bool has_condition(const struct row_options *options)
+{
+    return options->given.has || options->given.lacks || options->if_present || options->if_absent;
+}
 
 struct row_tool {
     struct tool *tool;
@@ -47,6 +56,30 @@ static json_t *place_json(const struct row_tool *row)
     json_t *object = json_pack("{s:s}", "table", row->table);
     row_add_bytes(object, "partition", row->partition.data, row->partition.size);
     return object;
+}
+
+/* The row of a page of one; without columns if the page has none. */
+static json_t *found_json(const struct row_tool *row, const struct columba_row_page *page)
+{
+    const struct columba_row none = {.row = row->row.data, .row_bytes = row->row.size};
+    return row_json(page->row_count > 0 ? &page->rows[0] : &none);
+}
+
+/* Takes `found`. */
+static void found_print(const struct row_tool *row, json_t *found)
+{
+    if (row->tool->is_json) {
+        json_t *object = place_json(row);
+        json_object_update(object, found);
+        tool_print_json(row->tool, object);
+    } else if (json_array_size(json_object_get(found, "columns")) > 0) {
+        json_t *rows = json_pack("[O]", found);
+        row_print_table(rows);
+        json_decref(rows);
+    } else {
+        tool_say(row->tool, "there is no such row");
+    }
+    json_decref(found);
 }
 
 /* ---- put and delete ----------------------------------------------------------------------------
@@ -88,6 +121,64 @@ static enum tool_exit row_written(const struct row_tool *row, struct columba_fut
     return is_done ? TOOL_DONE : TOOL_FAILED;
 }
 
+static enum tool_exit row_changed(const struct row_tool *row, struct columba_future *future)
+{
+    const struct columba_row_page *page = NULL;
+    if (tool_wait(row->tool, future, "changing row %s in %s %s", row->tool->arguments[3],
+                  row->table, row->partition_text)) {
+        page = columba_future_rows(future);
+    } else if (columba_future_error(future)->outcome_unknown) {
+        tool_say(row->tool, "it may have been done all the same: row get --serial tells");
+    }
+    const bool was_changed = page && page->was_changed;
+    if (page && !was_changed && !row->tool->is_json) {
+        tool_say(row->tool, "nothing was changed: the condition does not hold");
+    }
+    if (page && (!was_changed || row->tool->is_json)) {
+        json_t *found = found_json(row, page);
+        json_object_set_new(found, "changed", json_boolean(was_changed));
+        found_print(row, found);
+    }
+    columba_future_destroy(future);
+    return was_changed ? TOOL_DONE : TOOL_FAILED;
+}
+
+static enum tool_exit row_write_if(const struct row_tool *row,
+                                   const struct columba_row_write *write, bool is_put)
+{
+    const struct row_options *options = row->options;
+    struct row_columns has = {0}, lacks = {0};
+    enum tool_exit result = TOOL_USAGE;
+    if (row_conditions_take(&options->given, options->given.has, true, &has) &&
+        row_conditions_take(&options->given, options->given.lacks, false, &lacks) &&
+        tool_connect(row->tool, &result)) {
+        const struct columba_row_condition condition = {
+            .presence = options->if_present  ? COLUMBA_ROW_PRESENT
+                        : options->if_absent ? COLUMBA_ROW_ABSENT
+                                             : COLUMBA_ROW_EITHER,
+            .has = has.columns,
+            .has_count = has.count,
+            .lacks = lacks.columns,
+            .lacks_count = lacks.count};
+        result = row_changed(row, (is_put ? columba_row_put_if : columba_row_delete_if)(
+                                      row->tool->client, write, &condition, NULL));
+    }
+    row_columns_clear(&has);
+    row_columns_clear(&lacks);
+    return result;
+}
+
+static enum tool_exit row_write_anyhow(const struct row_tool *row,
+                                       const struct columba_row_write *write, bool is_put)
+{
+    enum tool_exit result;
+    if (!tool_connect(row->tool, &result)) {
+        return result;
+    }
+    return is_put ? row_written(row, columba_row_put(row->tool->client, write, NULL), "put")
+                  : row_written(row, columba_row_delete(row->tool->client, write, NULL), "delete");
+}
+
 static enum tool_exit row_write(struct row_tool *row, bool is_put)
 {
     struct row_columns columns = {0};
@@ -98,7 +189,7 @@ static enum tool_exit row_write(struct row_tool *row, bool is_put)
                      tool_number(row->tool, "--stamp", row->options->stamp, 1, UINT64_MAX, &stamp));
     if (is_given && !row_input_take(&row->options->given, &columns)) {
         result = TOOL_FAILED;
-    } else if (is_given && expiry_take(row, &columns) && tool_connect(row->tool, &result)) {
+    } else if (is_given && expiry_take(row, &columns)) {
         const struct columba_row_write write = {.table = row->table,
                                                 .partition = row->partition.data,
                                                 .partition_bytes = row->partition.size,
@@ -109,9 +200,8 @@ static enum tool_exit row_write(struct row_tool *row, bool is_put)
                                                 .replaces = row->options->replaces != 0,
                                                 .for_good = row->options->for_good != 0,
                                                 .stamp = stamp};
-        result = is_put ? row_written(row, columba_row_put(row->tool->client, &write, NULL), "put")
-                        : row_written(row, columba_row_delete(row->tool->client, &write, NULL),
-                                      "delete");
+        result =
+            (has_condition(row->options) ? row_write_if : row_write_anyhow)(row, &write, is_put);
     }
     row_columns_clear(&columns);
     return result;
@@ -181,27 +271,15 @@ static enum tool_exit row_get(struct row_tool *row)
                                           .row = row->row.data,
                                           .row_bytes = row->row.size,
                                           .columns = tool->arguments + 4,
-                                          .column_count = tool->argument_count - 4};
+                                          .column_count = tool->argument_count - 4,
+                                          .is_serial = row->options->is_serial != 0};
     struct columba_future *future = columba_row_get(tool->client, &read, NULL);
     result = TOOL_FAILED;
     if (tool_wait(tool, future, "reading row %s in %s %s", tool->arguments[3], row->table,
                   row->partition_text)) {
         const struct columba_row_page *page = columba_future_rows(future);
-        const struct columba_row none = {.row = row->row.data, .row_bytes = row->row.size};
-        json_t *found = row_json(page->row_count > 0 ? &page->rows[0] : &none);
         result = page->row_count > 0 ? TOOL_DONE : TOOL_FAILED;
-        if (tool->is_json) {
-            json_t *object = place_json(row);
-            json_object_update(object, found);
-            tool_print_json(tool, object);
-        } else if (page->row_count > 0) {
-            json_t *rows = json_pack("[O]", found);
-            row_print_table(rows);
-            json_decref(rows);
-        } else {
-            tool_say(tool, "there is no such row");
-        }
-        json_decref(found);
+        found_print(row, found_json(row, page));
     }
     columba_future_destroy(future);
     return result;
@@ -319,6 +397,22 @@ static const struct row_action {
                {"scan", 3, false, row_scan},
                {"delete", 3, true, row_delete}};
 
+/* NULL, or why the options do not fit. A condition that was passed over would be a write for sure.
+ */
+static const char *options_problem(const struct tool *tool, const struct row_action *action,
+                                   const struct row_options *options)
+{
+    const bool writes_one =
+        (action->run == row_put || action->run == row_delete) && tool->argument_count >= 4;
+    if (has_condition(options) && !writes_one) {
+        return "conditions are for put and delete of one row";
+    }
+    if (options->if_present && options->if_absent) {
+        return "--if-present and --if-absent: no row is both";
+    }
+    return options->is_serial && action->run != row_get ? "--serial is for get" : NULL;
+}
+
 static enum tool_exit run(struct tool *tool, const struct row_options *options)
 {
     const struct row_action *action = NULL;
@@ -331,6 +425,10 @@ static enum tool_exit run(struct tool *tool, const struct row_options *options)
     if (tool->argument_count < action->arguments) {
         return tool_wrong(tool, "row %s TABLE PARTITION%s", action->name,
                           action->arguments > 3 ? " ROW" : "");
+    }
+    const char *problem = options_problem(tool, action, options);
+    if (problem) {
+        return tool_wrong(tool, "%s", problem);
     }
     struct row_tool row = {.tool = tool,
                            .options = options,
@@ -368,6 +466,17 @@ enum tool_exit row_command(struct tool *tool, int argc, const char **argv)
          "put: the row has no other columns afterwards (but by --first and --greatest)", NULL},
         {"for-good", 0, POPT_ARG_NONE, &options.for_good, 0,
          "delete: the row, and whatever is put into it later", NULL},
+        {"if", 0, POPT_ARG_ARGV, &options.given.has, 0,
+         "put, delete: only if the column has this value; may be given many times, as the next",
+         "NAME=VALUE"},
+        {"if-no", 0, POPT_ARG_ARGV, &options.given.lacks, 0,
+         "put, delete: only if the row has no such column", "NAME"},
+        {"if-absent", 0, POPT_ARG_NONE, &options.if_absent, 0,
+         "put, delete: only if there is no such row", NULL},
+        {"if-present", 0, POPT_ARG_NONE, &options.if_present, 0,
+         "put, delete: only if there is such a row", NULL},
+        {"serial", 0, POPT_ARG_NONE, &options.is_serial, 0,
+         "get: finish first what was put on a condition and cut off", NULL},
         {"all", 0, POPT_ARG_NONE, &options.is_all, 0,
          "delete: all rows of the partition (but by --first and --greatest)", NULL},
         {"from", 0, POPT_ARG_STRING, &options.from, 0, "scan, delete: the first row", "ROW"},

@@ -146,9 +146,26 @@ bool row_columns_take(const struct row_given *given, size_t first, bool needs_va
     return is_good;
 }
 
+bool row_conditions_take(const struct row_given *given, char **texts, bool have_values,
+                         struct row_columns *columns)
+{
+    columns->room = texts_count(texts);
+    columns->columns = calloc(columns->room + 1, sizeof(columns->columns[0]));
+    bool is_good = columns->columns != NULL;
+    for (size_t i = 0; is_good && i < columns->room; i++) {
+        if (!have_values && strchr(texts[i], '=')) {
+            tool_wrong(given->tool, "--if-no '%s': it takes a column's name, and no value",
+                       texts[i]);
+            return false;
+        }
+        is_good = column_add(given, columns, texts[i], COLUMBA_RULE_LAST, have_values);
+    }
+    return is_good;
+}
+
 void row_given_clear(struct row_given *given)
 {
-    char **const texts[] = {given->first, given->greatest, given->set};
+    char **const texts[] = {given->first, given->greatest, given->set, given->has, given->lacks};
     for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
         for (size_t k = 0; texts[i] && texts[i][k]; k++) {
             free(texts[i][k]);

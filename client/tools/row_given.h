@@ -12,6 +12,9 @@ struct row_given {
     char **first;
     char **greatest;
     char **set;
+    /* Conditions: NAME=VALUE, and NAME. */
+    char **has;
+    char **lacks;
     char *input; /* the column that standard input is put into */
     int is_hex;
 };
@@ -33,6 +36,9 @@ struct row_columns {
  * False: said. Either way row_columns_clear. */
 bool row_columns_take(const struct row_given *given, size_t first, bool needs_value,
                       struct row_columns *columns);
+/* The same for `has` or `lacks`, which are columns by LAST. */
+bool row_conditions_take(const struct row_given *given, char **texts, bool have_values,
+                         struct row_columns *columns);
 /* Standard input, if a column is to have it. False: said. */
 bool row_input_take(const struct row_given *given, struct row_columns *columns);
 void row_columns_clear(struct row_columns *columns);

@@ -78,6 +78,8 @@ if(COLUMBA_TESTS)
     set_tests_properties(living_page_million PROPERTIES LABELS slow)
 endif()
 columba_race_test(wide_rows ${CMAKE_SOURCE_DIR}/tests/sim/wide_history.c)
+columba_race_test(row_changes ${CMAKE_SOURCE_DIR}/tests/sim/row_history.c
+    ${CMAKE_SOURCE_DIR}/tests/sim/linearity.c)
 columba_race_test(devices ${CMAKE_SOURCE_DIR}/tests/unit/test_devices_trimming.c
     ${CMAKE_SOURCE_DIR}/tests/unit/test_devices_unlinking.c)
 columba_unit_test(user_log LIBS columba_core)

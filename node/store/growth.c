@@ -20,7 +20,8 @@ size_t row_growth_bytes(struct slice row)
 
 size_t row_growth_max(uint8_t table, unsigned replicas)
 {
-    const size_t share = (ROW_MAX_BYTES - 1u * KIB) / replicas;
+    /* What is put on a condition is judged by its coordinator: as by one more replica. */
+    const size_t share = (ROW_MAX_BYTES - 1u * KIB) / (replicas + 1);
     return table != TABLE_WIDE          ? ROW_GROWTH_MAX_BYTES
            : share < WIDE_ROW_MAX_BYTES ? share
                                         : WIDE_ROW_MAX_BYTES;

@@ -501,6 +501,41 @@ static void play_row(struct scene *scene)
     stage_ask(stage_of(scene), node_at(scene, 1), &request);
 }
 
+static struct slice city_write(const char *city, struct writer writer)
+{
+    wide_column_write(&writer, &(struct wide_column){.kind = WIDE_LAST,
+                                                     .name = slice_of_text("city"),
+                                                     .value = slice_of_text(city)});
+    return writer_done(&writer);
+}
+
+/* Its city is put if it is the one that is expected; -: if there is no row. Or it is read. */
+static void play_row_if(struct scene *scene)
+{
+    const struct id partition = id_of_name(ID_WIDE, slice_of_text("rows"));
+    const struct slice key = slice_of_text(word_at(scene, 2));
+    struct message request = {.type = MESSAGE_WIDE_READ,
+                              .wide_read = {.partition = partition,
+                                            .from = key,
+                                            .to = slice_of(key.data, key.size + 1),
+                                            .consistency = CONSISTENCY_SERIAL}};
+    uint8_t expected[128], put[128];
+    if (scene->word_count > 3) {
+        const bool is_new = strcmp(word_at(scene, 3), "-") == 0;
+        request = (struct message){
+            .type = MESSAGE_WIDE_CHANGE,
+            .wide_change = {.partition = partition,
+                            .key = key,
+                            .columns = city_write(word_at(scene, 4), writer_of(put, sizeof put)),
+                            .presence = is_new ? WIDE_IS_ABSENT : WIDE_IS_EITHER}};
+        if (!is_new) {
+            request.wide_change.has =
+                city_write(word_at(scene, 3), writer_of(expected, sizeof expected));
+        }
+    }
+    stage_ask(stage_of(scene), node_at(scene, 1), &request);
+}
+
 static void play_rows(struct scene *scene)
 {
     const struct message request = {
@@ -640,6 +675,7 @@ static const struct {
     {"device", play_device},
     {"cas", play_cas},
     {"row", play_row},
+    {"row-if", play_row_if},
     {"rows", play_rows},
     {"in", play_in},
     {"create", play_create},

@@ -23,6 +23,7 @@
  *     cas N NAME [REVISION VALUE]    a register is read, or changed
  *     row N KEY VALUE                an application's row is put; VALUE -: removed
  *     rows N COUNT [KEY]             … and so many are read, from that key on
+ *     row-if N KEY [WAS VALUE]       … one at SERIAL, or it is put if it was so (-: not there)
  *     as USER                        clients have this user's identity from now on
  *     group N epoch|claims|changes|welcomes CONVERSATION [clear]    that of its group is written
  *     device N USER DEVICE           it can be woken

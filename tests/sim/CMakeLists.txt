@@ -1,6 +1,6 @@
 # What needs no cluster: chance, time, network, model.
 columba_library(columba_sim_parts
-    SOURCES counted_memory.c findings.c found.c linearity.c model.c model_change.c model_marks.c model_reads.c network.c random.c register_history.c schedule.c shrink.c trace.c
+    SOURCES counted_memory.c findings.c found.c linearity.c model.c model_change.c model_marks.c model_reads.c network.c random.c register_history.c row_history.c schedule.c shrink.c trace.c
             transcript.c wide_history.c
     LIBS columba_proto columba_base m PkgConfig::XXHASH)
 target_link_libraries(columba_sim_parts PUBLIC columba_ring columba_store)

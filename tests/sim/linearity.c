@@ -107,7 +107,8 @@ static bool take(struct search *search, size_t i)
     if ((search->value & step->mask) != step->found) {
         return false;
     }
-    const uint64_t value = step->writes ? step->written : search->value;
+    const uint64_t value =
+        step->writes ? (search->value & step->kept) | step->written : search->value;
     const uint64_t taken = search->taken ^ hash(i, 0);
     void *place = (void *)(uintptr_t)hash(value, taken);
     if (tfind(place, &search->visited, hash_order) != NULL) {

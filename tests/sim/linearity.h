@@ -23,6 +23,7 @@ struct linearity_step {
     uint64_t found; /* … were so */
     bool writes;
     uint64_t written;
+    uint64_t kept; /* these bits stay as they are; `written` has none of them */
 };
 
 /* Zeroed it is empty. The value is 0 at first. */

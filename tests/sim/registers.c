@@ -7,6 +7,7 @@
 #include "tests/sim/caller.h"
 #include "tests/sim/linearity.h"
 #include "tests/sim/register_history.h"
+#include "tests/sim/row_history.h"
 
 #define PLAYERS 5u
 #define REGISTERS 2u
@@ -14,12 +15,15 @@
 #define PAUSE_MEAN_US 60000u
 #define TRIES_MAX 3u
 #define AUDIT_TRIES 20u
+/* A node finishes no old change of a row before its clock has settled. */
+#define ROW_AUDIT_TRIES 90u
 
 struct player {
     struct register_players *players;
     struct register_history *history;
     struct register_question question;
-    uint64_t began_us; /* when it was asked first */
+    struct row_question row_question; /* in its place, if there is no `history` */
+    uint64_t began_us;                /* when it was asked first */
     uint32_t tries;
     uint16_t host;
     bool is_busy;
@@ -33,6 +37,7 @@ struct register_players {
     struct id ids[REGISTERS];
     struct register_history histories[REGISTERS];
     struct linearity steps[REGISTERS];
+    struct row_history row;
     uint32_t audits; /* under way */
 };
 
@@ -63,6 +68,7 @@ void registers_destroy(struct register_players *players)
         for (uint32_t i = 0; i < REGISTERS; i++) {
             linearity_clear(&players->steps[i]);
         }
+        row_history_clear(&players->row);
         free(players);
     }
 }
@@ -109,10 +115,30 @@ static bool answer_check(struct player *player, const struct message *answer)
     return true;
 }
 
+/* True: the answer tells what the row is. */
+static bool row_answer_check(struct player *player, const struct message *answer)
+{
+    struct world *world = player->players->world;
+    const char *problem = row_history_answer(&player->players->row, &player->row_question, answer,
+                                             world_now_us(world));
+    if (problem != NULL) {
+        findings_add(&world->findings, "%s", problem);
+    }
+    return answer != NULL && answer->type == MESSAGE_WIDE_PAGE;
+}
+
 /* ---- play ---- */
 
 static void turn(void *context, uint64_t argument);
 static void ask(struct player *player);
+
+static void turn_end(struct player *player)
+{
+    struct register_players *players = player->players;
+    player->is_busy = false;
+    schedule_after(&players->world->schedule,
+                   1 + random_exponential(&players->random, PAUSE_MEAN_US), turn, player, 0);
+}
 
 static void answered(void *context, const struct message *answer)
 {
@@ -125,9 +151,7 @@ static void answered(void *context, const struct message *answer)
         return;
     }
     steps_add(player, is_told ? &answer->register_state : NULL);
-    player->is_busy = false;
-    schedule_after(&players->world->schedule,
-                   1 + random_exponential(&players->random, PAUSE_MEAN_US), turn, player, 0);
+    turn_end(player);
 }
 
 static void ask(struct player *player)
@@ -137,6 +161,23 @@ static void ask(struct player *player)
     player->tries++;
     player->host = (uint16_t)random_below(&players->random, players->world->plan.node_count);
     caller_call(&players->caller, player->host, &message, TIMEOUT_US, answered, player);
+}
+
+static void row_answered(void *context, const struct message *answer)
+{
+    row_answer_check(context, answer);
+    turn_end(context);
+}
+
+static void row_ask(struct player *player)
+{
+    struct register_players *players = player->players;
+    player->row_question = row_question_make(
+        &players->row, random_below(&players->random, UINT32_MAX), world_now_us(players->world));
+    const struct message message = row_question_ask(&player->row_question);
+    player->is_busy = true;
+    player->host = (uint16_t)random_below(&players->random, players->world->plan.node_count);
+    caller_call(&players->caller, player->host, &message, TIMEOUT_US, row_answered, player);
 }
 
 static void turn(void *context, uint64_t argument)
@@ -149,6 +190,10 @@ static void turn(void *context, uint64_t argument)
     (void)argument;
     if (players->world->is_calm || players->world->is_over ||
         history->change_count == REGISTER_CHANGES_MAX) {
+        return;
+    }
+    if (random_chance(random, 333)) {
+        row_ask(player);
         return;
     }
     /* Mostly the newest revision that is known; sometimes one that has gone. */
@@ -180,15 +225,18 @@ static void audit_answered(void *context, const struct message *answer)
 {
     struct player *player = context;
     struct world *world = player->players->world;
-    if (answer_check(player, answer)) {
+    const bool is_row = player->history == NULL;
+    const bool is_told = is_row ? row_answer_check(player, answer) : answer_check(player, answer);
+    if (is_told && !is_row) {
         steps_add(player, &answer->register_state);
-    } else {
-        if (++player->tries < AUDIT_TRIES) {
+    } else if (!is_told) {
+        if (++player->tries < (is_row ? ROW_AUDIT_TRIES : AUDIT_TRIES)) {
             schedule_after(&world->schedule, MICROSECONDS_PER_SECOND, audit_ask, player, 0);
             return;
         }
-        findings_add(&world->findings, "a register cannot be read through host %u: %s",
-                     player->host, answer == NULL ? "no answer" : error_name(answer->status.error));
+        findings_add(&world->findings, "a %s cannot be read through host %u: %s",
+                     is_row ? "row" : "register", player->host,
+                     answer == NULL ? "no answer" : error_name(answer->status.error));
     }
     player->players->audits--;
     free(player);
@@ -197,7 +245,9 @@ static void audit_answered(void *context, const struct message *answer)
 static void audit_ask(void *context, uint64_t argument)
 {
     struct player *player = context;
-    const struct message message = register_question_ask(player->history, &player->question);
+    const struct message message = player->history == NULL
+                                       ? row_question_ask(&player->row_question)
+                                       : register_question_ask(player->history, &player->question);
     (void)argument;
     caller_call(&player->players->caller, player->host, &message, TIMEOUT_US, audit_answered,
                 player);
@@ -205,29 +255,39 @@ static void audit_ask(void *context, uint64_t argument)
 
 void registers_audit(struct register_players *players)
 {
-    uint32_t count = players == NULL ? 0 : REGISTERS * players->world->plan.node_count;
+    const uint32_t kinds = REGISTERS + 1; /* the last one is the row */
+    uint32_t count = players == NULL ? 0 : kinds * players->world->plan.node_count;
     for (uint32_t i = 0; i < count; i++) {
         struct player *player = calloc(1, sizeof *player);
         COLUMBA_ASSERT(player != NULL);
         player->players = players;
-        player->history = &players->histories[i % REGISTERS];
-        player->question =
-            register_question_make(player->history, &players->ids[i % REGISTERS], 0, NULL);
-        player->began_us = world_now_us(players->world);
-        player->host = (uint16_t)(i / REGISTERS);
+        player->began_us = player->row_question.began = world_now_us(players->world);
+        if (i % kinds < REGISTERS) {
+            player->history = &players->histories[i % kinds];
+            player->question =
+                register_question_make(player->history, &players->ids[i % kinds], 0, NULL);
+        }
+        player->host = (uint16_t)(i / kinds);
         players->audits++;
         audit_ask(player, 0);
     }
 }
 
+static void order_check(struct world *world, const char *whose, const struct linearity_step *step)
+{
+    if (step != NULL) {
+        findings_add(&world->findings, "a %s's history is not linearizable: the answer at %llu us",
+                     whose, (unsigned long long)step->end);
+    }
+}
+
 void registers_check(struct register_players *players)
 {
-    for (uint32_t i = 0; players != NULL && i < REGISTERS; i++) {
-        const struct linearity_step *step = linearity_find_break(&players->steps[i]);
-        if (step != NULL) {
-            findings_add(&players->world->findings,
-                         "a register's history is not linearizable: the answer at %llu us",
-                         (unsigned long long)step->end);
-        }
+    if (players == NULL) {
+        return;
     }
+    for (uint32_t i = 0; i < REGISTERS; i++) {
+        order_check(players->world, "register", linearity_find_break(&players->steps[i]));
+    }
+    order_check(players->world, "row", row_history_find_break(&players->row));
 }

@@ -3,6 +3,7 @@
  * few registers through all hosts, and repeat what got no answer under the same id. What they are
  * told has to be linearizable: each answer is held against those before it
  * (register_history.h), and in the end an order of all is searched for (linearity.h).
+ * They also change one row on conditions, which they do not repeat (row_history.h).
  */
 #ifndef COLUMBA_SIM_REGISTERS_H
 #define COLUMBA_SIM_REGISTERS_H

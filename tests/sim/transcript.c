@@ -291,7 +291,7 @@ static void print_wide_page(FILE *out, const struct message_wide_page *page)
                     (int)column.value.size, (const char *)column.value.data);
         }
     }
-    fputs(page->more ? ", more" : "", out);
+    fprintf(out, "%s%s", page->more ? ", more" : "", page->was_changed ? ", changed" : "");
 }
 
 /* Ballots' numbers are times, which say nothing to a reader. */

@@ -310,6 +310,13 @@ static void message_mend(struct message *message)
         message->wide_write.key = a_name();
         message->wide_write.columns = some_columns();
         message->wide_write.removal = below(4);
+    } else if (message->type == MESSAGE_WIDE_CHANGE) {
+        message->wide_change = (struct message_wide_change){.partition = a_known_id()};
+        message->wide_change.key = a_name();
+        message->wide_change.columns = some_columns();
+        message->wide_change.removal = below(4);
+        message->wide_change.presence = below(4);
+        message->wide_change.lacks = below(2) == 0 ? some_columns() : slice_of(NULL, 0);
     } else if (message->type == MESSAGE_WIDE_CLEAR) {
         message->wide_clear.partition = a_known_id();
         message->wide_clear.to = slice_of(NULL, 0);

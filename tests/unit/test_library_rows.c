@@ -310,6 +310,69 @@ static void a_range_is_removed_page_by_page_with_one_stamp(void **state)
     assert_int_equal(cleared.stamp, stamp);
 }
 
+/* What the node says to one change after the other. */
+static const struct message *change_answers;
+static _Atomic uint32_t changes_asked;
+
+static bool changes(struct fake_node *its, const struct message *request, struct message *answer)
+{
+    (void)its;
+    if (request->type != MESSAGE_WIDE_CHANGE) {
+        return false;
+    }
+    *answer = change_answers[changes_asked++];
+    return true;
+}
+
+static struct columba_future *put_if_absent(const struct message *answers)
+{
+    const struct columba_row_write write = a_write();
+    change_answers = answers;
+    changes_asked = 0;
+    struct columba_future *future = columba_row_put_if(
+        client, &write, &(struct columba_row_condition){.presence = COLUMBA_ROW_ABSENT}, NULL);
+    columba_future_wait(future);
+    return future;
+}
+
+/* Else it would meet the row that it has made itself, and say that nothing was changed. */
+static void a_change_is_repeated_only_if_it_was_not_done(void **state)
+{
+    (void)state;
+    static const struct message done = {.type = MESSAGE_WIDE_PAGE, .wide_page.was_changed = true};
+    const struct message refused[] = {{.type = MESSAGE_STATUS, .status.error = ERR_TIMEOUT}, done};
+    const struct message unknown[] = {
+        {.type = MESSAGE_STATUS, .status = {.error = ERR_TIMEOUT, .outcome_unknown = true}}, done};
+    begin(FAKE_WELL, NULL);
+    node->script = changes;
+    struct columba_future *future = put_if_absent(refused);
+    assert_true(columba_future_rows(future)->was_changed);
+    columba_future_destroy(future);
+    future = put_if_absent(unknown);
+    assert_true(columba_future_error(future)->outcome_unknown);
+    assert_int_equal(changes_asked, 1);
+    columba_future_destroy(future);
+    end();
+}
+
+static void a_condition_is_one(void **state)
+{
+    (void)state;
+    struct columba_row_write write = a_write();
+    const struct columba_row_column twice[] = {column, column};
+    const struct columba_row_condition wrong[] = {
+        {.presence = COLUMBA_ROW_ABSENT + 1}, {.has_count = 1}, {.lacks = twice, .lacks_count = 2}};
+    begin(FAKE_WELL, NULL);
+    for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++) {
+        refused_as_invalid(columba_row_put_if(client, &write, &wrong[i], NULL));
+    }
+    refused_as_invalid(columba_row_delete_if(client, &write, NULL, NULL));
+    write.stamp = 7;
+    refused_as_invalid(
+        columba_row_put_if(client, &write, &(struct columba_row_condition){0}, NULL));
+    end();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -321,6 +384,8 @@ int main(void)
         cmocka_unit_test(a_scan_stays_in_its_range),
         cmocka_unit_test(a_write_has_one_stamp),
         cmocka_unit_test(a_range_is_removed_page_by_page_with_one_stamp),
+        cmocka_unit_test(a_change_is_repeated_only_if_it_was_not_done),
+        cmocka_unit_test(a_condition_is_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -160,6 +160,20 @@ struct slice wide_row_make(const struct message_wide_write *write, uint64_t stam
     return row_writer_done(&row);
 }
 
+struct slice wide_row_pack(struct slice key, struct slice row, struct arena *arena)
+{
+    const struct packed_row packed = {.table = TABLE_WIDE, .clustering = key, .row = row};
+    const size_t size = packed_row_size(&packed);
+    uint8_t *bytes = arena_allocate(arena, size);
+    if (bytes == NULL) {
+        return slice_of(NULL, 0);
+    }
+    struct writer writer = writer_of(bytes, size);
+    packed_row_write(&writer, &packed);
+    COLUMBA_ASSERT(!writer.failed);
+    return writer_done(&writer);
+}
+
 /* ---- reading ---- */
 
 const char *wide_range_problem(struct slice from, struct slice to)
@@ -230,4 +244,98 @@ void wide_row_show(struct slice row, uint64_t unix_ms, struct slice names, struc
             wide_column_write(columns, &column);
         }
     }
+}
+
+/* ---- conditions ---- */
+
+struct message_wide_write wide_change_write(const struct message_wide_change *change)
+{
+    return (struct message_wide_write){
+        .key = change->key, .columns = change->columns, .removal = change->removal};
+}
+
+static const char *conditions_problem(struct slice columns)
+{
+    struct reader reader = reader_of(columns);
+    struct wide_column column;
+    while (wide_column_next(&reader, &column)) {
+        if (column.is_removed || column.expires_ms != 0) {
+            return "a condition is a column's rule, name and value, and nothing else";
+        }
+    }
+    return columns_problem(columns);
+}
+
+const char *wide_change_problem(const struct message_wide_change *change)
+{
+    const struct message_wide_write write = wide_change_write(change);
+    if (change->presence > WIDE_IS_ABSENT) {
+        return "a row is asked to be there, or not to be";
+    }
+    const char *problem = wide_write_problem(&write);
+    problem = problem != NULL ? problem : conditions_problem(change->has);
+    return problem != NULL ? problem : conditions_problem(change->lacks);
+}
+
+/* The columns of a stored row that are to be seen, one after the other. */
+struct shown {
+    struct row_reader reader;
+    uint64_t unix_ms;
+    bool has_column;
+    struct wide_column column;
+};
+
+static void shown_next(struct shown *shown)
+{
+    struct cell cell;
+    shown->has_column = false;
+    while (!shown->has_column && row_reader_next(&shown->reader, &cell)) {
+        shown->has_column = cell_show(&cell, shown->unix_ms, &shown->column);
+    }
+}
+
+static struct shown shown_first(struct slice row, uint64_t unix_ms)
+{
+    struct shown shown = {.unix_ms = unix_ms};
+    if (row_reader_init(&shown.reader, row)) {
+        shown_next(&shown);
+    }
+    return shown;
+}
+
+/* Each of the conditions is there with its value, or none of them is there. Both are in order. */
+static bool conditions_hold(struct shown shown, struct slice conditions, bool are_there)
+{
+    struct reader reader = reader_of(conditions);
+    struct wide_column wanted;
+    while (wide_column_next(&reader, &wanted)) {
+        while (shown.has_column && wide_column_compare(&shown.column, &wanted) < 0) {
+            shown_next(&shown);
+        }
+        const bool is_there = shown.has_column && wide_column_compare(&shown.column, &wanted) == 0;
+        if (is_there != are_there || (is_there && !slice_equal(shown.column.value, wanted.value))) {
+            return false;
+        }
+    }
+    return true;
+}
+
+bool wide_row_meets(struct slice row, uint64_t unix_ms, const struct message_wide_change *change)
+{
+    const struct shown first = shown_first(row, unix_ms);
+    return change->presence != (first.has_column ? WIDE_IS_ABSENT : WIDE_IS_PRESENT) &&
+           conditions_hold(first, change->has, true) &&
+           conditions_hold(first, change->lacks, false);
+}
+
+uint64_t wide_row_newest(struct slice row)
+{
+    struct row_reader reader;
+    struct cell cell;
+    uint64_t newest = 0;
+    bool is_read = row_reader_init(&reader, row);
+    while (is_read && row_reader_next(&reader, &cell)) {
+        newest = cell.timestamp > newest ? cell.timestamp : newest;
+    }
+    return newest;
 }

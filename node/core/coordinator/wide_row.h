@@ -20,6 +20,18 @@ const char *wide_write_problem(const struct message_wide_write *write);
 struct slice wide_row_make(const struct message_wide_write *write, uint64_t stamp,
                            struct arena *arena);
 
+/* As a write carries it. Empty: no memory. */
+struct slice wide_row_pack(struct slice key, struct slice row, struct arena *arena);
+
+/* What is written if the condition is met. */
+struct message_wide_write wide_change_write(const struct message_wide_change *change);
+/* NULL: it can be judged and stored. */
+const char *wide_change_problem(const struct message_wide_change *change);
+/* What is to be seen of the stored row (empty: there is none) at that time meets the condition. */
+bool wide_row_meets(struct slice row, uint64_t unix_ms, const struct message_wide_change *change);
+/* The highest stamp in it, of what is removed too. */
+uint64_t wide_row_newest(struct slice row);
+
 /* NULL: rows lie between these keys. */
 const char *wide_range_problem(struct slice from, struct slice to);
 /* [sized]*, at most WIDE_NAMES_MAX. */

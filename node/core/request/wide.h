@@ -1,5 +1,5 @@
 /*
- * What all requests that write rows of an application's have in common.
+ * What all requests about rows of an application's have in common.
  */
 #ifndef COLUMBA_NODE_CORE_REQUEST_WIDE_H
 #define COLUMBA_NODE_CORE_REQUEST_WIDE_H
@@ -9,5 +9,12 @@
 /* True: the request was refused, for its stamp lies in the future, or so far back that what was
  * removed since may be forgotten. */
 bool wide_stamp_refuse(struct core *core, const struct event *event, uint64_t stamp);
+/* It lies that far back. */
+bool wide_stamp_is_outlived(const struct core *core, uint64_t stamp);
+
+#define WIDE_ROW_IS_FULL "the row is full: all its columns may have 128 KiB"
+
+/* A WIDE_READ at SERIAL whose range and names are valid (wide_change.c). */
+void wide_read_serial(struct core *core, const struct event *event);
 
 #endif

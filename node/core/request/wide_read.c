@@ -15,6 +15,7 @@
 #include "node/core/request/page.h"
 #include "node/core/request/shared.h"
 #include "node/core/request/table.h"
+#include "node/core/request/wide.h"
 #include "node/core/state.h"
 #include "node/store/key.h"
 #include "node/store/row.h"
@@ -143,6 +144,10 @@ void request_wide_read(struct core *core, const struct event *event)
     const char *problem = reading_problem(request);
     if (problem != NULL) {
         request_reject(core, event, ERR_INVALID, problem);
+        return;
+    }
+    if (request->consistency == CONSISTENCY_SERIAL) {
+        wide_read_serial(core, event);
         return;
     }
     struct op *op = request_begin(core, event, request->consistency, sizeof(struct wide_reading));

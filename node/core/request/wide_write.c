@@ -12,10 +12,6 @@
 #include "node/core/request/table.h"
 #include "node/core/request/wide.h"
 #include "node/core/state.h"
-#include "node/store/row.h"
-
-/* Table, key and lengths around the row. */
-#define ENVELOPE_BYTES (WIDE_KEY_MAX_BYTES + 16u)
 
 struct writing {
     struct id partition;
@@ -31,21 +27,13 @@ static struct slice fragment_make(struct core *core, struct op *op,
     stamp = hlc_next(&core->hlc, core->unix_ms);
 #endif
     struct slice row = wide_row_make(request, stamp, &op->arena);
-    uint8_t *bytes = row.size == 0 ? NULL : op_allocate(op, row.size + ENVELOPE_BYTES);
-    if (bytes == NULL) {
-        return slice_of(NULL, 0);
-    }
-    struct writer packed = writer_of(bytes, row.size + ENVELOPE_BYTES);
-    packed_row_write(
-        &packed, &(struct packed_row){.table = TABLE_WIDE, .clustering = request->key, .row = row});
-    COLUMBA_ASSERT(!packed.failed);
-    return writer_done(&packed);
+    return row.size == 0 ? row : wide_row_pack(request->key, row, &op->arena);
 }
 
 static void wide_written(struct core *core, struct op *op)
 {
     if (op->status.error == ERR_TOO_LARGE) {
-        op->status.text = slice_of_text("the row is full: all its columns may have 128 KiB");
+        op->status.text = slice_of_text(WIDE_ROW_IS_FULL);
     }
     op_finish(core, op);
 }
@@ -64,7 +52,7 @@ static void writer_admitted(struct core *core, struct op *op)
 }
 
 /* Removals go after a time (task/garbage.h). */
-static bool is_outlived(const struct core *core, uint64_t stamp)
+bool wide_stamp_is_outlived(const struct core *core, uint64_t stamp)
 {
     return core->unix_ms > hlc_unix_ms(stamp) + core->config.records_kept_ms / 2;
 }
@@ -77,7 +65,7 @@ bool wide_stamp_refuse(struct core *core, const struct event *event, uint64_t st
                        "then");
         return true;
     }
-    if (is_outlived(core, stamp)) {
+    if (wide_stamp_is_outlived(core, stamp)) {
         request_reject(core, event, ERR_INVALID,
                        "a row's stamp is older than 30 days: what was removed since may have been "
                        "forgotten, and would come back");

@@ -1,0 +1,413 @@
+/*
+ * WIDE_CHANGE: an application's row is written if it meets a condition; and a read of one at
+ * SERIAL, which is the same without a write.
+ *
+ * Each row has a register (coordinator/registers.h). It holds the change that was decided last,
+ * from then until a quorum of the row's replicas has it as an ordinary fragment. So while the
+ * register is empty a read at QUORUM sees all that was decided, and whoever fills it at the
+ * revision at which he found it empty has judged by the row as it is.
+ *
+ *   the register --empty--> the row is read --met--> register: the fragment -> written -> answer
+ *     |   ^                       '--not met--> register: the same still? -> answer       |
+ *     |   '------------------- somebody was quicker, at either <-'                    emptied
+ *     '--holds one: it is written, and the register emptied
+ *
+ * A coordinator takes the changes of one row one after the other. Clients go to the partition's
+ * first replica, so mostly nobody is quicker.
+ */
+#include <xxhash.h>
+
+#include "base/assert.h"
+#include "node/core/coordinator/read.h"
+#include "node/core/coordinator/registers.h"
+#include "node/core/coordinator/wide_row.h"
+#include "node/core/coordinator/write.h"
+#include "node/core/machine/answer.h"
+#include "node/core/machine/clock.h"
+#include "node/core/machine/latch.h"
+#include "node/core/request/begin.h"
+#include "node/core/request/table.h"
+#include "node/core/request/wide.h"
+#include "node/core/state.h"
+#include "node/store/row.h"
+#include "proto/sharing.h"
+#include "proto/wide.h"
+
+/* Each keeps a row in the arena. Who is outdone so often is told TIMEOUT, and asks again. */
+#define LOOKS_MAX 8u
+
+struct change {
+    struct register_wish wish;        /* first: op->request is the wish's */
+    struct message_wide_change asked; /* its slices lie in the arena, as all here */
+    struct slice names;               /* of the columns that are shown */
+    struct id register_id;
+    struct latch_claim latch;
+    uint64_t give_up_ms;
+    uint32_t looks;
+    uint64_t revision;     /* of the register, when it was last heard of */
+    struct slice row;      /* as it was read; when the change is proposed, with it */
+    struct slice fragment; /* that is proposed */
+    bool is_decided;       /* … and the register has taken it */
+};
+
+static void change_end(struct core *core, struct op *op)
+{
+    struct change *change = op->request;
+    latch_release(core, &change->latch);
+    op_end(core, op);
+}
+
+/* With op->status. That a step of somebody else's change is in doubt says nothing of this one. */
+static void change_fail(struct core *core, struct op *op)
+{
+    COLUMBA_ASSERT(op->status.error != COLUMBA_OK);
+    op->status.outcome_unknown = false;
+    if (!op->may_be_applied && op->status.error == ERR_OUTCOME_UNKNOWN) {
+        op->status.error = ERR_TIMEOUT;
+    }
+    op_reply_status(core, op);
+    change_end(core, op);
+}
+
+static void change_refuse(struct core *core, struct op *op, enum columba_error error,
+                          const char *text)
+{
+    op->status = (struct message_status){.error = error, .text = slice_of_text(text)};
+    change_fail(core, op);
+}
+
+static void change_answer(struct core *core, struct op *op)
+{
+    const struct change *change = op->request;
+    struct message *message = effects_message(&core->effects, MESSAGE_WIDE_PAGE);
+    struct message_wide_row *row = effects_allocate(&core->effects, sizeof(*row));
+    uint8_t *buffer = effects_allocate(&core->effects, change->row.size + 1);
+    if (message == NULL || row == NULL || buffer == NULL) {
+        op->status = (struct message_status){.error = ERR_NO_MEMORY};
+        op_reply_status(core, op);
+        return;
+    }
+    struct writer columns = writer_of(buffer, change->row.size + 1);
+    wide_row_show(change->row, clock_message_ms(core), change->names, &columns);
+    *row = (struct message_wide_row){.key = change->asked.key, .columns = writer_done(&columns)};
+    message->wide_page = (struct message_wide_page){
+        .rows = row, .row_count = row->columns.size > 0, .was_changed = change->is_decided};
+    op_reply(core, op, message);
+}
+
+/* ---- the row and its register ---- */
+
+static void row_read(struct core *core, struct op *op, enum consistency level, op_next *done)
+{
+    const struct change *change = op->request;
+    const struct slice key = change->asked.key;
+    uint8_t behind[WIDE_KEY_MAX_BYTES + 1] = {0};
+    COLUMBA_ASSERT(key.size < sizeof(behind) && !op->may_be_applied);
+    memcpy(behind, key.data, key.size);
+    const struct message_read query = {.table = TABLE_WIDE,
+                                       .begin = key,
+                                       .end = slice_of(behind, key.size + 1),
+                                       .limit_rows = 1,
+                                       .limit_bytes = WIDE_PAGE_MAX_BYTES};
+    struct partition partition =
+        partition_of(&core->cluster, PARTITION_WIDE, &change->asked.partition);
+    read_start(core, op, &partition, &query, level, done);
+}
+
+static void register_read(struct core *core, struct op *op, op_next *done)
+{
+    struct change *change = op->request;
+    change->wish = (struct register_wish){.is_read = true, .done = done};
+    register_ask(core, op, &change->register_id);
+}
+
+/* From the revision that was heard of last. An empty fragment empties it. */
+static void register_change(struct core *core, struct op *op, uint64_t operation,
+                            struct slice fragment, op_next *done)
+{
+    struct change *change = op->request;
+    change->wish = (struct register_wish){.change = {.id = change->register_id,
+                                                     .revision = change->revision,
+                                                     .value = fragment,
+                                                     .is_removal = fragment.size == 0},
+                                          .done = done};
+    bytes_put_u64_be(change->wish.change.operation.bytes, operation);
+    register_ask(core, op, &change->register_id);
+}
+
+/* ---- what was decided is written ---- */
+
+static void register_heard(struct core *core, struct op *op);
+
+static void emptied(struct core *core, struct op *op)
+{
+    const struct change *change = op->request;
+    if (change->is_decided) {
+        change_end(core, op); /* where that failed, the next one who comes does it */
+        return;
+    }
+    op->may_be_applied = false;
+    register_heard(core, op);
+}
+
+/* To empty one revision is one change of the register, whoever does it. */
+static void register_empty(struct core *core, struct op *op)
+{
+    const struct change *change = op->request;
+    register_change(core, op, change->revision, slice_of(NULL, 0), emptied);
+}
+
+static void fragment_written(struct core *core, struct op *op)
+{
+    const struct change *change = op->request;
+    if (op->status.error != COLUMBA_OK) {
+        change_fail(core, op);
+        return;
+    }
+    if (change->is_decided) {
+        change_answer(core, op);
+    }
+    register_empty(core, op);
+}
+
+/* As what others hold already: it was judged before it was decided, and now nobody may refuse it.
+ */
+static void fragment_write(struct core *core, struct op *op, struct slice fragment)
+{
+    const struct change *change = op->request;
+    const struct message_write write = {
+        .packed = wide_row_pack(change->asked.key, fragment, &op->arena), .is_repair = true};
+    if (write.packed.size == 0) {
+        change_refuse(core, op, ERR_NO_MEMORY, "");
+        return;
+    }
+    enum consistency level = CONSISTENCY_QUORUM;
+#ifdef COLUMBA_BUG_decided_reaches_one
+    level = CONSISTENCY_ONE;
+#endif
+    struct partition partition =
+        partition_of(&core->cluster, PARTITION_WIDE, &change->asked.partition);
+    write_start(core, op, &partition, &write, level, fragment_written);
+}
+
+static void outlived_settled(struct core *core, struct op *op)
+{
+    (op->status.error == COLUMBA_OK ? register_empty : change_fail)(core, op);
+}
+
+/* Its coordinator is at it, or has died. One that has waited for so long that a removal of the row
+ * may be forgotten is not written: after a read of all replicas all of them have it, or none. */
+static void other_finish(struct core *core, struct op *op, struct slice fragment)
+{
+    const bool is_fragment = row_check(TABLE_WIDE, fragment) == COLUMBA_OK;
+    const uint64_t stamp = is_fragment ? wide_row_newest(fragment) : 0;
+    /* Columns by GREATEST have no stamp, and nothing but a removal for good removes them. */
+    const bool is_outlived = stamp != 0 && wide_stamp_is_outlived(core, stamp);
+    if (is_outlived && !clock_has_settled(core)) {
+        change_refuse(core, op, ERR_UNAVAILABLE,
+                      "an old change of this row is unfinished, and this node is not sure of the "
+                      "time yet");
+    } else if (is_outlived) {
+        row_read(core, op, CONSISTENCY_ALL, outlived_settled);
+    } else if (!is_fragment) {
+        register_empty(core, op);
+    } else {
+        fragment_write(core, op, fragment);
+    }
+}
+
+/* ---- deciding ---- */
+
+static void proposed(struct core *core, struct op *op)
+{
+    struct change *change = op->request;
+    if (op->status.error != COLUMBA_OK) {
+        change_fail(core, op);
+    } else if (change->wish.told.was_changed) {
+        change->is_decided = true;
+        change->revision++;
+        fragment_write(core, op, change->fragment);
+    } else {
+        op->may_be_applied = false; /* that revision is another's for good */
+        register_heard(core, op);
+    }
+}
+
+/* By which the register knows it again, if a ballot has to be repeated. */
+static uint64_t operation_make(struct core *core)
+{
+    const struct id *host = cluster_host_id(&core->cluster, core->cluster.self);
+    return XXH3_64bits_withSeed(host->bytes, ID_BYTES,
+                                hlc_next(&core->hlc, core->unix_ms) ^ core->config.seed);
+}
+
+static enum columba_error fragment_make(struct core *core, struct op *op, uint64_t stamp)
+{
+    struct change *change = op->request;
+    const struct message_wide_write write = wide_change_write(&change->asked);
+    const struct partition partition =
+        partition_of(&core->cluster, PARTITION_WIDE, &change->asked.partition);
+    change->fragment = wide_row_make(&write, stamp, &op->arena);
+    if (change->fragment.size == 0) {
+        return ERR_NO_MEMORY;
+    }
+    const struct slice versions[] = {change->fragment, change->row};
+    enum columba_error error =
+        row_growth_judge(TABLE_WIDE, change->row, change->fragment,
+                         row_growth_max(TABLE_WIDE, partition.replicas->count), &op->arena);
+    return error != COLUMBA_OK ? error
+                               : row_merge(TABLE_WIDE, versions, change->row.size > 0 ? 2 : 1,
+                                           &op->arena, &change->row);
+}
+
+static void change_propose(struct core *core, struct op *op)
+{
+    const struct change *change = op->request;
+    uint64_t newest = wide_row_newest(change->row);
+    if (hlc_unix_ms(newest) > core->unix_ms + CLOCK_AHEAD_MAX_MS) {
+        change_refuse(core, op, ERR_CLOCK_AHEAD,
+                      "the row has a stamp from the future: nothing can be put over it until then");
+        return;
+    }
+#ifdef COLUMBA_BUG_decided_by_own_clock
+    newest = 0;
+#endif
+    enum columba_error error = fragment_make(core, op, clock_stamp_above(core, newest));
+    if (error != COLUMBA_OK) {
+        change_refuse(core, op, error, error == ERR_TOO_LARGE ? WIDE_ROW_IS_FULL : "");
+        return;
+    }
+    register_change(core, op, operation_make(core), change->fragment, proposed);
+}
+
+/* Replicas answer at different moments: with changes in between, a row may be read with the later
+ * one of two and without the earlier one. */
+static void row_confirmed(struct core *core, struct op *op)
+{
+    const struct change *change = op->request;
+    if (op->status.error == COLUMBA_OK && change->wish.told.revision == change->revision) {
+        change_answer(core, op);
+        change_end(core, op);
+    } else {
+        register_heard(core, op);
+    }
+}
+
+static void row_heard(struct core *core, struct op *op)
+{
+    struct change *change = op->request;
+    struct packed_reader reader;
+    struct packed_row packed = {.row = slice_of(NULL, 0)};
+    struct cell gone;
+    if (op->status.error != COLUMBA_OK) {
+        change_fail(core, op);
+        return;
+    }
+    packed_reader_init(&reader, op->read->packed);
+    packed_reader_next(&reader, &packed);
+    const bool writes = change->asked.columns.size > 0 || change->asked.removal != 0;
+    if (!op_keep(op, packed.row, &change->row)) {
+        change_refuse(core, op, ERR_NO_MEMORY, "");
+    } else if (!writes || !wide_row_meets(change->row, clock_message_ms(core), &change->asked)) {
+        register_read(core, op, row_confirmed);
+    } else if (change->asked.columns.size > 0 && row_find(change->row, COLUMN_WIDE_GONE, &gone)) {
+        /* Else each who asks for a row that is not there would be told that it is his. */
+        change_refuse(core, op, ERR_NOT_FOUND, "the row was removed for good");
+    } else {
+        change_propose(core, op);
+    }
+}
+
+/* Whatever it was asked, the register tells how it stands. */
+static void register_heard(struct core *core, struct op *op)
+{
+    struct change *change = op->request;
+    if (op->status.error != COLUMBA_OK) {
+        change_fail(core, op);
+        return;
+    }
+    if (++change->looks > LOOKS_MAX) {
+        change_refuse(core, op, ERR_TIMEOUT, "others kept changing the row: nothing was done");
+        return;
+    }
+    change->revision = change->wish.told.revision;
+    bool is_unfinished = change->wish.told.is_set;
+#ifdef COLUMBA_BUG_decided_is_overlooked
+    is_unfinished = false;
+#endif
+    if (is_unfinished) {
+        other_finish(core, op, change->wish.told.value);
+    } else {
+        row_read(core, op, CONSISTENCY_QUORUM, row_heard);
+    }
+}
+
+/* ---- beginning ---- */
+
+static void turn_has_come(struct core *core, struct op *op)
+{
+    const struct change *change = op->request;
+    if (core->now_ms >= change->give_up_ms) {
+        change_refuse(core, op, ERR_TIMEOUT, "many wait for this row: nothing was done");
+    } else {
+        register_read(core, op, register_heard);
+    }
+}
+
+static void change_begin(struct core *core, const struct event *event,
+                         const struct message_wide_change *asked, struct slice names)
+{
+    struct op *op = request_begin(core, event, 0, sizeof(struct change));
+    if (op == NULL) {
+        return;
+    }
+    struct change *change = op->request;
+    *change = (struct change){.asked = *asked,
+                              .register_id = sharing_row_id(&asked->partition, asked->key),
+                              .give_up_ms = core->now_ms + core->config.write_timeout_ms};
+    /* The latch of the register's own id is its acceptor's. */
+    struct id latch = change->register_id;
+    latch.bytes[0] ^= 1u;
+    if (!op_keep(op, asked->key, &change->asked.key) ||
+        !op_keep(op, asked->columns, &change->asked.columns) ||
+        !op_keep(op, asked->has, &change->asked.has) ||
+        !op_keep(op, asked->lacks, &change->asked.lacks) || !op_keep(op, names, &change->names)) {
+        op_refuse(core, op, ERR_NO_MEMORY, NULL);
+    } else if (!latch_take(core, &change->latch, op, &latch, turn_has_come)) {
+        core->counters.overloaded++;
+        op_refuse(core, op, ERR_OVERLOADED, "too many wait for this row");
+    }
+}
+
+void request_wide_change(struct core *core, const struct event *event)
+{
+    const struct message_wide_change *request = &event->request.message->wide_change;
+    const char *problem = wide_change_problem(request);
+    if (problem != NULL) {
+        request_reject(core, event, ERR_INVALID, problem);
+        return;
+    }
+    change_begin(core, event, request, slice_of(NULL, 0));
+}
+
+/* The range from a key to the first one behind it. */
+static bool is_of_one_row(const struct message_wide_read *read)
+{
+    return read->from.size > 0 && read->to.size == read->from.size + 1 &&
+           memcmp(read->from.data, read->to.data, read->from.size) == 0 &&
+           read->to.data[read->from.size] == 0;
+}
+
+void wide_read_serial(struct core *core, const struct event *event)
+{
+    const struct message_wide_read *request = &event->request.message->wide_read;
+    if (!id_is_zero(&event->request.user)) {
+        request_reject(core, event, ERR_FORBIDDEN, "services read at SERIAL, users do not");
+    } else if (!is_of_one_row(request)) {
+        request_reject(core, event, ERR_INVALID, "one row is read at SERIAL, not a range");
+    } else {
+        const struct message_wide_change nothing = {.partition = request->partition,
+                                                    .key = request->from};
+        change_begin(core, event, &nothing, request->names);
+    }
+}
