@@ -22,6 +22,7 @@ struct call {
     bool is_quorum_read;
     uint64_t paused_before_us; /* how long the host had paused when it was asked */
     bool may_have_rival;
+    bool takes_turns;
     uint64_t may_wait_us; /* for something to come */
     uint64_t asked_at_us;
     caller_done done;
@@ -45,6 +46,14 @@ static bool may_have_rival(const struct world *world, const struct message *requ
            (request->type == MESSAGE_SEND || request->type == MESSAGE_HISTORY_IMPORT);
 }
 
+/* Those who want one row on a condition hinder each other, the more through different hosts. */
+static bool takes_turns(const struct message *request)
+{
+    return request->type == MESSAGE_WIDE_CHANGE ||
+           (request->type == MESSAGE_WIDE_READ &&
+            request->wide_read.consistency == CONSISTENCY_SERIAL);
+}
+
 /* A host is made to pause in fair weather, too, to see how devices get on without it. */
 static bool has_paused(const struct world *world, const struct call *call)
 {
@@ -56,7 +65,7 @@ static bool has_paused(const struct world *world, const struct call *call)
 static bool is_unhindered(const struct world *world, const struct call *call)
 {
     if (call->asked_at_us < CALLER_STARTED_US || world->plan.climate == CLIMATE_FOUL ||
-        has_paused(world, call)) {
+        has_paused(world, call) || call->takes_turns) {
         return false;
     }
     return world->plan.climate == CLIMATE_FAIR ||
@@ -307,6 +316,7 @@ void caller_call(struct caller *caller, uint16_t host, const struct message *req
     call->host = host;
     call->is_quorum_read = is_quorum_read(request);
     call->may_have_rival = may_have_rival(caller->world, request);
+    call->takes_turns = takes_turns(request);
     call->may_wait_us = request->type == MESSAGE_SYNC ? SYNC_WAIT_US : 0;
     call->asked_at_us = world_now_us(caller->world);
     call->paused_before_us = caller->world->hosts[host]->paused_us;
