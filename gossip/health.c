@@ -7,7 +7,8 @@
 /* Few members: a death must be found within a bound (see gossip_config_defaults). */
 #define HEALTH_WORST_FEW 2u
 #define FEW_MEMBERS 5u
-_Static_assert(HEALTH_WORST + 1 < GOSSIP_PROBES_MAX, "there is always a free probe in its turn");
+_Static_assert(HEALTH_WORST + 1 + 2 * GOSSIP_DISTANCE_MAX_INTERVALS < GOSSIP_PROBES_MAX,
+               "there is always a free probe in its turn");
 
 void gossip_health_move(struct gossip *gossip, int step)
 {

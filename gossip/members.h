@@ -50,6 +50,8 @@ struct gossip_row {
     uint64_t since_ms;
     uint64_t suspected_until_ms; /* not dead before, whatever the suspicion's length says */
     uint64_t doubted_until_ms;   /* it was dead: the deaths that it tells of are suspicions */
+    uint32_t trip_ms;            /* of the last ping that it answered, there and back */
+    uint32_t distance_ms;        /* what is waited for it beyond the usual; 0: it is near */
     uint16_t next[GOSSIP_LINK_COUNT];
     uint16_t previous[GOSSIP_LINK_COUNT];
 };

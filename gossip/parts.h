@@ -22,8 +22,11 @@
 #include "gossip/clocks.h"
 #include "gossip/members.h"
 
-/* Probes that may be open at once: with local health at its worst a probe lasts 9 intervals. */
+/* Probes that may be open at once: with local health at its worst a probe lasts 9 intervals, and
+ * twice the distance more. */
 #define GOSSIP_PROBES_MAX 16u
+/* A longer way there and back is no distance: something is wrong with it. */
+#define GOSSIP_DISTANCE_MAX_INTERVALS 3u
 /* Pings for others that may be open at once; the oldest gives way. A node is asked by few. */
 #define GOSSIP_RELAYS_MAX 32u
 /* Low bits of a sequence number say which probe or relay it belongs to. */
@@ -51,6 +54,7 @@ _Static_assert(GOSSIP_PROBES_MAX + GOSSIP_RELAYS_MAX <= GOSSIP_SEQUENCE_SLOTS, "
 
 struct gossip_probe {
     bool is_open;
+    bool is_awaited; /* the target itself has not answered yet */
     bool is_reprieved;
     bool asked_others;
     uint32_t sequence;
@@ -104,6 +108,7 @@ struct gossip {
     uint16_t probe_order[NODES_MAX];
     struct gossip_probe probes[GOSSIP_PROBES_MAX];
     struct gossip_relay relays[GOSSIP_RELAYS_MAX];
+    unsigned probe_next; /* in turn: one that has failed is remembered for a late answer */
     unsigned relay_next;
 
     uint64_t suspects_at_ms; /* when the first suspicion may run out */

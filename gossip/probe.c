@@ -6,6 +6,10 @@
  * ourselves, says that we may be the slow one, and a probe then lasts longer. Only its length
  * grows, not the interval between probes, so that in a small cluster a death is still found soon;
  * probes overlap instead.
+ *
+ * Distance: a member whose answers take long again and again is far, not dying. Its probes, and
+ * suspicions of it, last longer by that. It is learnt from answers, also from those that come too
+ * late.
  */
 #include "gossip/parts.h"
 
@@ -69,23 +73,27 @@ static bool probe_is_open(const struct gossip *gossip, const struct id *target)
 void gossip_probe_now(struct gossip *gossip, uint16_t slot)
 {
     const struct gossip_row *row = gossip_row(gossip, slot);
-    unsigned free = 0;
-    while (free < GOSSIP_PROBES_MAX && gossip->probes[free].is_open) {
-        free++;
+    unsigned free = gossip->probe_next;
+    for (unsigned i = 1; i < GOSSIP_PROBES_MAX && gossip->probes[free].is_open; i++) {
+        free = (free + 1) % GOSSIP_PROBES_MAX;
     }
-    if (free == GOSSIP_PROBES_MAX || probe_is_open(gossip, &row->host)) {
+    if (gossip->probes[free].is_open || probe_is_open(gossip, &row->host)) {
         return;
     }
+    gossip->probe_next = (free + 1) % GOSSIP_PROBES_MAX;
     uint64_t patience = gossip->health + 1;
     struct gossip_probe *probe = &gossip->probes[free];
     *probe = (struct gossip_probe){
         .is_open = true,
+        .is_awaited = true,
         .sequence = sequence_make(gossip, free),
         .target = row->host,
         .incarnation = row->incarnation,
         .asked_ms = gossip->now_ms,
-        .indirect_at_ms = gossip->now_ms + gossip->config.probe_timeout_ms * patience,
-        .fails_at_ms = gossip->now_ms + gossip->config.probe_interval_ms * patience,
+        .indirect_at_ms =
+            gossip->now_ms + gossip->config.probe_timeout_ms * patience + row->distance_ms,
+        .fails_at_ms =
+            gossip->now_ms + gossip->config.probe_interval_ms * patience + 2ull * row->distance_ms,
     };
     gossip->counters.probes++;
     ping_send(gossip, slot, probe->sequence);
@@ -238,17 +246,40 @@ static void relay_open(struct gossip *gossip, uint16_t sender, const struct goss
         .asker = packet->sender.host,
         .asker_address = *from,
         .nack_at_ms = gossip->now_ms + config->probe_timeout_ms * 4ull / 5,
-        .ends_at_ms = gossip->now_ms + config->probe_interval_ms * 2ull,
+        .ends_at_ms = gossip->now_ms + config->probe_interval_ms * 2ull +
+                      gossip_row(gossip, target)->distance_ms,
     };
     ping_send(gossip, target, gossip->relays[at].sequence);
+}
+
+/* The shorter of the last two: one slow answer is a stall, and the first quick one ends it. */
+static void distance_learn(struct gossip *gossip, const struct gossip_probe *probe)
+{
+    const uint16_t slot = gossip_members_find(&gossip->members, &probe->target);
+    if (slot == GOSSIP_NONE) {
+        return;
+    }
+    struct gossip_row *row = gossip_row(gossip, slot);
+    const uint64_t most_ms =
+        GOSSIP_DISTANCE_MAX_INTERVALS * (uint64_t)gossip->config.probe_interval_ms;
+    const uint32_t trip_ms = (uint32_t)sooner(gossip->now_ms - probe->asked_ms, most_ms);
+    const uint32_t distance_ms = (uint32_t)sooner(trip_ms, row->trip_ms);
+    row->trip_ms = trip_ms;
+    row->distance_ms = distance_ms > gossip->config.probe_timeout_ms / 2 ? distance_ms : 0;
 }
 
 static void probe_answered(struct gossip *gossip, struct gossip_probe *probe,
                            const struct gossip_packet *packet)
 {
     bool is_target = id_equal(&packet->sender.host, &probe->target);
-    if (!probe->is_open || probe->sequence != packet->sequence ||
-        (!is_target && !probe->asked_others)) {
+    if (probe->sequence != packet->sequence) {
+        return;
+    }
+    if (is_target && probe->is_awaited) {
+        probe->is_awaited = false;
+        distance_learn(gossip, probe);
+    }
+    if (!probe->is_open || (!is_target && !probe->asked_others)) {
         return;
     }
     probe->is_open = false;

@@ -31,7 +31,7 @@ static uint64_t suspicion_ms(const struct gossip *gossip, const struct gossip_ro
 
 static uint64_t ends_ms(const struct gossip *gossip, const struct gossip_row *row)
 {
-    uint64_t ends = row->since_ms + suspicion_ms(gossip, row);
+    uint64_t ends = row->since_ms + suspicion_ms(gossip, row) + 2ull * row->distance_ms;
     return ends > row->suspected_until_ms ? ends : row->suspected_until_ms;
 }
 

@@ -118,7 +118,8 @@ static void hosts_list(struct network *network)
 void network_init(struct network *network, const struct network_options *options)
 {
     *network = (struct network){.options = *options, .now_ms = 1000000};
-    COLUMBA_ASSERT(options->delay_max_ms <= NETWORK_DELAY_MAX_MS && options->delay_max_ms > 0);
+    COLUMBA_ASSERT(options->delay_max_ms + options->far_ms <= NETWORK_DELAY_MAX_MS &&
+                   options->delay_max_ms > 0);
     random_init(&network->random, options->seed);
     network->nodes = calloc(options->nodes, sizeof network->nodes[0]);
     COLUMBA_ASSERT(network->nodes != NULL);
@@ -179,7 +180,9 @@ static void packet_send(struct network *network, size_t from, size_t to, struct 
             uint32_t bit = random_below(&network->random, (uint32_t)bytes.size * 8);
             packet->bytes[bit / 8] ^= (uint8_t)(1u << (bit % 8));
         }
-        packet_queue(network, packet, 1 + random_below(&network->random, options->delay_max_ms));
+        packet_queue(network, packet,
+                     1 + random_below(&network->random, options->delay_max_ms) +
+                         (from % 2 != to % 2 ? options->far_ms : 0));
     }
 }
 

@@ -22,6 +22,7 @@ struct network_options {
     unsigned repeat_permille;
     unsigned damage_permille;
     unsigned delay_max_ms; /* 1 … this, so packets overtake each other */
+    unsigned far_ms;       /* more between nodes of odd and of even numbers */
     size_t seeds;          /* every node is given the first so many as seeds */
     bool not_started;      /* nodes are started by hand */
     bool has_walls;        /* the nodes are told what their wall clocks show */

@@ -125,6 +125,34 @@ static void nodes_whose_loops_stall_again_and_again_are_never_declared_dead(void
     }
 }
 
+/* There and back takes two and a half intervals, so that no probe of the usual length is answered.
+ */
+static void a_slow_link_kills_nobody_and_hides_no_death(void **state)
+{
+    (void)state;
+    const uint32_t interval_ms = 40;
+    for (uint64_t seed = 1; seed <= 10; seed++) {
+        struct network network;
+        network_init(&network, &(struct network_options){.nodes = 6,
+                                                         .seed = seed,
+                                                         .probe_interval_ms = interval_ms,
+                                                         .delay_max_ms = 2,
+                                                         .far_ms = 50,
+                                                         .seeds = 2});
+        network_run(&network, 100 * interval_ms);
+        network.false_suspicions = network.false_deaths = 0;
+        network_run(&network, 200 * interval_ms);
+        assert_int_equal(network.false_suspicions, 0);
+        network.options.loss_permille = 20;
+        network_run(&network, 500 * interval_ms);
+        assert_int_equal(network.false_deaths, 0);
+        network_kill(&network, 5);
+        assert_int_not_equal(
+            network_run_until(&network, 30 * interval_ms, network_all_hold_dead, 5), UINT64_MAX);
+        network_clear(&network);
+    }
+}
+
 /* Who hears little doubts itself first, but not for ever. */
 static void a_bad_network_does_not_hide_a_death(void **state)
 {
@@ -576,6 +604,7 @@ int main(void)
         cmocka_unit_test(a_killed_node_is_dead_for_all_survivors_in_time),
         cmocka_unit_test(a_survivor_that_stalls_finds_out_in_time_too),
         cmocka_unit_test(nodes_whose_loops_stall_again_and_again_are_never_declared_dead),
+        cmocka_unit_test(a_slow_link_kills_nobody_and_hides_no_death),
         cmocka_unit_test(a_bad_network_does_not_hide_a_death),
         cmocka_unit_test(an_observer_paused_for_long_does_not_declare_the_others_dead),
         cmocka_unit_test(a_hint_finds_a_death_sooner),
