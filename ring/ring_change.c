@@ -587,12 +587,37 @@ static enum columba_error kind_make(struct making *making)
     return ERR_INVALID;
 }
 
+/* What begins has to leave room for its end, and for being taken back: those add some marks. */
+static enum columba_error size_check(struct making *making)
+{
+    const size_t most = DOCUMENT_MAX_BYTES - 4u * KIB;
+    const enum ring_change_kind kind = making->change->kind;
+    if (kind == RING_FINISH || kind == RING_ABORT || kind == RING_LEAVE || kind == RING_REPLACE ||
+        kind == RING_KEYSPACE_DROP) {
+        return COLUMBA_OK; /* no token more */
+    }
+    uint8_t *bytes = memory_allocate(making->memory, most);
+    if (bytes == NULL) {
+        return ERR_NO_MEMORY;
+    }
+    struct writer writer = writer_of(bytes, most);
+    const bool fits = document_encode(&making->spec, &writer);
+    memory_release(making->memory, bytes);
+    return fits ? COLUMBA_OK
+                : refuse(making, "cluster", making->spec.cluster_name,
+                         "would have too many tokens for the 384 KiB that say who has which: give "
+                         "new nodes fewer (num_tokens)");
+}
+
 /* The caller destroys the topology of what was made. */
 static enum columba_error next_make(struct making *making, struct topology **out_next)
 {
     enum columba_error error = making->is_along ? nodes_copy(making) : copy_make(making);
     if (error == COLUMBA_OK) {
         error = kind_make(making);
+    }
+    if (error == COLUMBA_OK) {
+        error = size_check(making);
     }
     return error != COLUMBA_OK
                ? error

@@ -142,7 +142,6 @@ static bool document_make(struct node *node)
 {
     struct ring_proposal *proposal = &node->proposal;
     struct topology_spec spec;
-    char text[CONFIG_PROBLEM_BYTES];
     uint8_t *bytes = arena_allocate(&proposal->arena, DOCUMENT_MAX_BYTES);
     if (bytes == NULL || !ring_change_gather(node->topology, proposal->wishes, proposal->wish_count,
                                              memory_system(), &proposal->arena, &spec)) {
@@ -151,11 +150,7 @@ static bool document_make(struct node *node)
     }
     struct writer writer = writer_of(bytes, DOCUMENT_MAX_BYTES);
     if (!document_encode(&spec, &writer)) {
-        snprintf(text, sizeof text,
-                 "the cluster has so many nodes and tokens that what says who has which is larger "
-                 "than %u KiB: give new nodes fewer (num_tokens)",
-                 DOCUMENT_MAX_BYTES / KIB);
-        proposal_end(node, ERR_INVALID, text);
+        proposal_end(node, ERR_TOO_LARGE, "what says who has which tokens has no room for it");
         return false;
     }
     proposal->document = writer_done(&writer);

@@ -7,6 +7,7 @@
 #include <stddef.h>
 #include <stdio.h>
 #include <string.h>
+#include <time.h>
 
 #include <cmocka.h>
 
@@ -421,33 +422,72 @@ static void those_that_join_together_get_equal_shares(void **state)
 }
 
 /* Of names as long as those of machines, in three data centres. */
-static void the_largest_ring_can_be_changed(void **state)
+static const char *const places[] = {"eu-central-1", "us-east-1", "ap-southeast-2"};
+
+static const struct topology *large_ring(unsigned count, unsigned each)
 {
-    (void)state;
-    enum { COUNT = NODES_MAX - 2, EACH = 32 };
-    static const char *const places[] = {"eu-central-1", "us-east-1", "ap-southeast-2"};
-    static uint64_t tokens[COUNT][EACH];
-    static char names[COUNT][40];
+    static uint64_t tokens[NODES_MAX][64];
+    static char names[NODES_MAX][40];
     struct random random;
-    struct ring_cluster *cluster = ring_cluster_create(COUNT);
+    struct ring_cluster *cluster = ring_cluster_create(count);
     random_init(&random, 1);
-    for (unsigned i = 0; i < COUNT; i++) {
-        for (unsigned t = 0; t < EACH; t++) {
+    for (unsigned i = 0; i < count; i++) {
+        for (unsigned t = 0; t < each; t++) {
             tokens[i][t] = random_next(&random);
         }
         snprintf(names[i], sizeof names[i], "columba-%04u.%s.internal", i, places[i % 3]);
         cluster->nodes[i].name = slice_of_text(names[i]);
-        ring_cluster_tokens(cluster, i, tokens[i], EACH);
+        ring_cluster_tokens(cluster, i, tokens[i], each);
         ring_cluster_put(cluster, i, places[i % 3], racks[i / 3 % 3]);
     }
     for (unsigned i = 0; i < 3; i++) {
         ring_cluster_factor(cluster, places[i], 3);
     }
-    const struct topology *before = kept(ring_cluster_topology(cluster));
+    const struct topology *ring = kept(ring_cluster_topology(cluster));
     ring_cluster_destroy(cluster);
+    return ring;
+}
+
+static void the_largest_ring_can_be_changed(void **state)
+{
+    (void)state;
+    const struct topology *before = large_ring(NODES_MAX - 2, 32);
     joins(0, places[0], "r1");
     joins(1, places[1], "r1");
     assert_int_equal(next(gathered(before), &finish)->node_count, NODES_MAX);
+}
+
+static long cpu_ms(void)
+{
+    return clock() / (CLOCKS_PER_SEC / 1000);
+}
+
+/* Each node does this for each version, and answers nobody meanwhile. */
+static void a_version_of_a_thousand_nodes_is_taken_up_in_a_moment(void **state)
+{
+    (void)state;
+    struct topology_spec spec;
+    const struct topology *before = large_ring(1000, 16);
+    joins(0, places[0], "r1");
+    const long began_ms = cpu_ms();
+    assert_true(ring_change_gather(before, wishes, 1, memory_system(), &arena, &spec));
+    const long made_ms = cpu_ms();
+    read_back(&spec);
+    const long taken_ms = cpu_ms() - made_ms;
+    print_message("proposed in %ld ms, taken up in %ld ms\n", made_ms - began_ms, taken_ms);
+    assert_in_range(taken_ms, 0, 500); /* with sanitizers too; it is 15 without */
+}
+
+static void who_would_make_the_document_too_large_is_refused_alone(void **state)
+{
+    (void)state;
+    const struct topology *before = large_ring(648, 64); /* 1 KiB is left */
+    wish((struct ring_change){
+        .kind = RING_MOVE, .name = before->nodes[0].name, .token_count = TOKENS_PER_NODE_MAX});
+    joins(0, places[0], "r1");
+    assert_int_equal(gathered(before)->node_count, before->node_count + 1);
+    assert_int_equal(wishes[0].error, ERR_INVALID);
+    assert_non_null(strstr(wishes[0].problem.text, "too many tokens"));
 }
 
 /* ---- taking back ---- */
@@ -531,6 +571,8 @@ int main(void)
         TEST(no_range_gets_more_replicas_than_there_may_be),
         TEST(those_that_join_together_get_equal_shares),
         TEST(the_largest_ring_can_be_changed),
+        TEST(a_version_of_a_thousand_nodes_is_taken_up_in_a_moment),
+        TEST(who_would_make_the_document_too_large_is_refused_alone),
         TEST(one_part_is_taken_back_and_the_others_go_on),
         TEST(of_those_that_leave_only_one_may_be_away),
     };
