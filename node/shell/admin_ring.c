@@ -20,11 +20,12 @@ static bool must_be_gone(const struct call *call, uint16_t index, const char *ad
     struct node *node = call->node;
     enum gossiper_view view = gossiper_view_of(node, index);
     bool is_new = uv_hrtime() - node->started_ns < KEEPER_GONE_MS * UINT64_C(1000000);
-    if (is_there(node, index)) {
+    /* The connection to one that has just died is lost before gossip says anything. */
+    if (index == node->self || (view == VIEW_UP && peer_is_ready(node, index))) {
         request_refuse(node, call->request, ERR_INVALID, advice);
         return false;
     }
-    if (view == VIEW_SUSPECT || (view == VIEW_UNKNOWN && is_new)) {
+    if (view == VIEW_UP || view == VIEW_SUSPECT || (view == VIEW_UNKNOWN && is_new)) {
         request_refuse(node, call->request, ERR_UNAVAILABLE,
                        "whether the node is gone is not known yet: try again in some seconds");
         return false;
