@@ -1,5 +1,5 @@
-# The fault `ring`: a node joins, leaves, moves, or is lost and then replaced or taken out, and at some step
-# of that a node is killed and started again. Needs faults.sh.
+# The fault `ring`: a node joins, leaves, moves, or is lost and then replaced or taken out; two join at once, the
+# factor changes, or a move is taken back; and at some step of that a node is killed and started again. Needs faults.sh.
 # shellcheck shell=bash disable=SC2154
 
 replicas=3
@@ -109,6 +109,28 @@ change_move() {
     ask_for_change "$chosen" move "${names[chosen]}" "$tokens"
 }
 
+change_two() {
+    change_join
+    change_join
+}
+
+change_alter() {
+    any_node
+    replicas=$((replicas == 3 ? 4 : 3))
+    note "there are to be $replicas replicas"
+    ask_for_change "$chosen" alter replication "dc1=$replicas"
+}
+
+# Now and then it is over first.
+change_abort() {
+    change_move
+    note "that is taken back"
+    eventually "$change_seconds" is_taken_back || ring_fail "no abort"
+}
+is_taken_back() {
+    ask_node "$chosen" topology abort >/dev/null || ring_is ".version > $version_before + 1"
+}
+
 change_replace() {
     any_node
     note "node $chosen is lost, and replaced"
@@ -147,8 +169,8 @@ change_await() {
 }
 
 fault_ring() {
-    local kinds=(replace move) kind leaving='' version_before
-    local -A versions=([replace]=1 [join]=2 [move]=2 [decommission]=3 [removenode]=3)
+    local kinds=(replace move abort) kind leaving='' version_before
+    local -A versions=([replace]=1 [join]=2 [two]=2 [move]=2 [alter]=2 [abort]=2 [decommission]=3 [removenode]=3)
     # With a node that is lost no other one may lack anything.
     [[ -z $rotten ]] || eventually 180 is_sound "$rotten" || fail "node $rotten does not mend its store"
     rotten=
@@ -156,6 +178,8 @@ fault_ring() {
     version_before=$(ring_version "${members[0]}") || return
     ((${#members[@]} == places)) || kinds+=(join join)
     ((${#members[@]} == replicas)) || kinds+=(decommission decommission removenode)
+    ((${#members[@]} > places - 2)) || kinds+=(two)
+    ((${#members[@]} == 3)) || kinds+=(alter)
     kind=${kinds[RANDOM % ${#kinds[@]}]}
     "change_$kind"
     kill_at_some_step "${versions[$kind]}"
