@@ -155,7 +155,7 @@ static bool hello_check(struct connection *connection, uint64_t asked_id,
         return false;
     }
     if (!hello_cluster_is_right(connection->node, hello)) {
-        snprintf(text, sizeof text, "this node belongs to the cluster %s",
+        snprintf(text, sizeof text, "the node that was asked belongs to the cluster %s",
                  (const char *)connection->node->topology->cluster_name.data);
         hello_refuse(connection, asked_id, ERR_WRONG_CLUSTER, text);
         return false;

@@ -25,6 +25,7 @@ endforeach()
 if(NOT COLUMBA_SANITIZE)
     columba_cluster_test(clocks)
     columba_cluster_test(faults)
+    columba_cluster_test(ring_troubles)
     columba_cluster_test(secure_partition)
     columba_cluster_test(stalled LABELS slow TIMEOUT 400) # nor is its memory a measure
 endif()

@@ -209,11 +209,12 @@ static void round_ask(struct core *core, struct round *round, enum ballot_step s
     }
 }
 
-/* Above all that was heard of. */
+/* Above all that was heard of. Not by a wrong clock: a replica that is rebuilt takes all ballots
+ * from before that to lie below the time. */
 static void round_prepare(struct core *core, struct round *round)
 {
     COLUMBA_ASSERT(round->promised < BALLOT_END); /* peer_vote_check */
-    uint64_t number = hlc_next(&core->hlc, core->unix_ms);
+    uint64_t number = core->clock_is_wrong ? 0 : hlc_next(&core->hlc, core->unix_ms);
     number = number > round->promised ? number : round->promised + 1;
     round->accepted = 0;
     round->state = slice_of(NULL, 0);

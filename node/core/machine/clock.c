@@ -177,7 +177,8 @@ bool clock_refuses(struct core *core, const struct event *event)
 {
     COLUMBA_ASSERT(event->type == EVENT_REQUEST);
     COLUMBA_ASSERT(event->request.node == NODE_NONE); /* a replica needs no clock */
-    if (!core->clock_is_wrong) {
+    /* The node itself asks for the ring's register, and all others may be waiting for that. */
+    if (!core->clock_is_wrong || event->request.connection == CONNECTION_OWN) {
         return false;
     }
     core->counters.clock_wrong++;
