@@ -80,7 +80,9 @@ static void row_submit(struct columba_future *future)
 {
     struct part *part = &future->first;
     const struct message *message = future->state;
-    part->request = (struct client_request){.node = CLIENT_NODE_ANY};
+    /* No other node could be asked in its stead. */
+    part->request = (struct client_request){
+        .node = CLIENT_NODE_ANY, .no_attempt_timeout = message->type == MESSAGE_WIDE_CHANGE};
     part->request.message = *message;
     call_route(part, PARTITION_WIDE, partition_of_request(message));
     call_submit(future, part);

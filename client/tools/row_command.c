@@ -128,7 +128,8 @@ static enum tool_exit row_changed(const struct row_tool *row, struct columba_fut
                   row->table, row->partition_text)) {
         page = columba_future_rows(future);
     } else if (columba_future_error(future)->outcome_unknown) {
-        tool_say(row->tool, "it may have been done all the same: row get --serial tells");
+        tool_say(row->tool,
+                 "it may have been done all the same, or be done yet: see row get --serial");
     }
     const bool was_changed = page && page->was_changed;
     if (page && !was_changed && !row->tool->is_json) {

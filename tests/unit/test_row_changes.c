@@ -12,6 +12,7 @@
 #include <cmocka.h>
 
 #include "base/random.h"
+#include "proto/wide.h"
 #include "race_world.h"
 #include "races.h"
 #include "tests/sim/row_history.h"
@@ -119,11 +120,100 @@ static void what_is_told_is_linearizable(void **state)
     races_play(race_run, 3);
 }
 
+/* ---- one after the other ---- */
+
+static struct {
+    enum columba_error error;
+    bool was_changed;
+    uint32_t rows;
+} told;
+
+static void told_note(void *context, uint64_t call, const struct message *message)
+{
+    (void)context;
+    (void)call;
+    const bool is_page = message->type == MESSAGE_WIDE_PAGE;
+    told.error = is_page ? COLUMBA_OK : message->status.error;
+    told.was_changed = is_page && message->wide_page.was_changed;
+    told.rows = is_page ? message->wide_page.row_count : 0;
+}
+
+static struct race_world *calm_world(void)
+{
+    struct race_world *world = race_world_create(&(struct race_options){.fanout_members_max = 100,
+                                                                        .recent_messages = 32,
+                                                                        .handles = {0, 1, 2},
+                                                                        .answered = told_note});
+    race_settle(world);
+    return world;
+}
+
+/* So many columns like this one, named "a", "b", … */
+static void change_ask(struct race_world *world, struct wide_column column, unsigned count,
+                       enum wide_presence presence)
+{
+    static uint8_t bytes[8 * WIDE_VALUE_MAX_BYTES];
+    struct writer columns = writer_of(bytes, sizeof bytes);
+    for (unsigned i = 0; i < count; i++) {
+        column.name = slice_of(&"abcdefg"[i], 1);
+        wide_column_write(&columns, &column);
+    }
+    const struct message message = {
+        .type = MESSAGE_WIDE_CHANGE,
+        .wide_change = {.partition = id_of_name(ID_WIDE, slice_of_text("locks")),
+                        .key = slice_of_text("night"),
+                        .columns = writer_done(&columns),
+                        .presence = presence}};
+    race_ask(world, 0, 0, &message);
+}
+
+static void who_is_refused_is_shown_the_lease_that_was_in_the_way(void **state)
+{
+    (void)state;
+    const struct wide_column lease = {.kind = WIDE_LAST, .expires_ms = 1000};
+    for (uint32_t wait_ms = 980; wait_ms < 1000; wait_ms++) {
+        struct race_world *world = calm_world();
+        change_ask(world, lease, 1, WIDE_IS_ABSENT);
+        race_settle(world);
+        assert_true(told.was_changed);
+        race_wait(world, wait_ms);
+        race_settle(world);
+        change_ask(world, lease, 1, WIDE_IS_ABSENT);
+        for (unsigned i = 0; i < 30 && race_parcels(world) > 0; i++) {
+            race_deliver(world, 0);
+            race_wait(world, 1);
+        }
+        race_settle(world);
+        assert_int_equal(told.error, COLUMBA_OK);
+        assert_int_equal(told.rows, 1);
+        race_world_destroy(world);
+    }
+}
+
+/* The row would stay small, but its register could not be read any more. */
+static void columns_that_would_lose_count_as_well(void **state)
+{
+    (void)state;
+    static const uint8_t large[WIDE_VALUE_MAX_BYTES];
+    struct race_world *world = calm_world();
+    change_ask(world, (struct wide_column){.kind = WIDE_FIRST}, 6, WIDE_IS_EITHER);
+    race_settle(world);
+    assert_true(told.was_changed);
+    change_ask(world,
+               (struct wide_column){.kind = WIDE_FIRST, .value = slice_of(large, sizeof large)}, 6,
+               WIDE_IS_EITHER);
+    race_settle(world);
+    assert_int_equal(told.error, ERR_TOO_LARGE);
+    race_world_destroy(world);
+}
+
 int main(int argc, char **argv)
 {
     races_choose(argc, argv, 400);
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(what_is_told_is_linearizable),
+        cmocka_unit_test(who_is_refused_is_shown_the_lease_that_was_in_the_way),
+        cmocka_unit_test(columns_that_would_lose_count_as_well),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

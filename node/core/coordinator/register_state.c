@@ -44,6 +44,7 @@ struct slice register_state_write(const struct register_state *state, struct are
 {
     COLUMBA_ASSERT(state->operation_count <= REGISTER_OPERATIONS_MAX);
     COLUMBA_ASSERT(state->is_set || state->value.size == 0);
+    COLUMBA_ASSERT(state->value.size <= DOCUMENT_MAX_BYTES); /* else nobody could read it again */
     size_t size = HEAD_BYTES + state->operation_count * (size_t)8 + state->value.size;
     uint8_t *buffer = arena_allocate(arena, size);
     if (buffer == NULL) {

@@ -35,6 +35,11 @@
 
 /* Each keeps a row in the arena. Who is outdone so often is told TIMEOUT, and asks again. */
 #define LOOKS_MAX 8u
+/* Nothing is proposed later than so many times what a write may take: its client has gone, and may
+ * have looked whether it was done. */
+#define PATIENCE_WRITES 4u
+
+_Static_assert(2 * WIDE_ROW_MAX_BYTES <= DOCUMENT_MAX_BYTES, "a fragment fits a register");
 
 struct change {
     struct register_wish wish;        /* first: op->request is the wish's */
@@ -42,7 +47,8 @@ struct change {
     struct slice names;               /* of the columns that are shown */
     struct id register_id;
     struct latch_claim latch;
-    uint64_t give_up_ms;
+    uint64_t began_ms;
+    uint64_t judged_ms; /* Unix time by which columns of `row` are over, or not */
     uint32_t looks;
     uint64_t revision;     /* of the register, when it was last heard of */
     struct slice row;      /* as it was read; when the change is proposed, with it */
@@ -88,7 +94,7 @@ static void change_answer(struct core *core, struct op *op)
         return;
     }
     struct writer columns = writer_of(buffer, change->row.size + 1);
-    wide_row_show(change->row, clock_message_ms(core), change->names, &columns);
+    wide_row_show(change->row, change->judged_ms, change->names, &columns);
     *row = (struct message_wide_row){.key = change->asked.key, .columns = writer_done(&columns)};
     message->wide_page = (struct message_wide_page){
         .rows = row, .row_count = row->columns.size > 0, .was_changed = change->is_decided};
@@ -264,6 +270,11 @@ static void change_propose(struct core *core, struct op *op)
 {
     const struct change *change = op->request;
     uint64_t newest = wide_row_newest(change->row);
+    if (core->now_ms - change->began_ms >
+        PATIENCE_WRITES * (uint64_t)core->config.write_timeout_ms) {
+        change_refuse(core, op, ERR_TIMEOUT, "it has taken too long: nothing was done");
+        return;
+    }
     if (hlc_unix_ms(newest) > core->unix_ms + CLOCK_AHEAD_MAX_MS) {
         change_refuse(core, op, ERR_CLOCK_AHEAD,
                       "the row has a stamp from the future: nothing can be put over it until then");
@@ -305,10 +316,11 @@ static void row_heard(struct core *core, struct op *op)
     }
     packed_reader_init(&reader, op->read->packed);
     packed_reader_next(&reader, &packed);
+    change->judged_ms = clock_message_ms(core);
     const bool writes = change->asked.columns.size > 0 || change->asked.removal != 0;
     if (!op_keep(op, packed.row, &change->row)) {
         change_refuse(core, op, ERR_NO_MEMORY, "");
-    } else if (!writes || !wide_row_meets(change->row, clock_message_ms(core), &change->asked)) {
+    } else if (!writes || !wide_row_meets(change->row, change->judged_ms, &change->asked)) {
         register_read(core, op, row_confirmed);
     } else if (change->asked.columns.size > 0 && row_find(change->row, COLUMN_WIDE_GONE, &gone)) {
         /* Else each who asks for a row that is not there would be told that it is his. */
@@ -347,7 +359,7 @@ static void register_heard(struct core *core, struct op *op)
 static void turn_has_come(struct core *core, struct op *op)
 {
     const struct change *change = op->request;
-    if (core->now_ms >= change->give_up_ms) {
+    if (core->now_ms >= change->began_ms + core->config.write_timeout_ms) {
         change_refuse(core, op, ERR_TIMEOUT, "many wait for this row: nothing was done");
     } else {
         register_read(core, op, register_heard);
@@ -364,7 +376,7 @@ static void change_begin(struct core *core, const struct event *event,
     struct change *change = op->request;
     *change = (struct change){.asked = *asked,
                               .register_id = sharing_row_id(&asked->partition, asked->key),
-                              .give_up_ms = core->now_ms + core->config.write_timeout_ms};
+                              .began_ms = core->now_ms};
     /* The latch of the register's own id is its acceptor's. */
     struct id latch = change->register_id;
     latch.bytes[0] ^= 1u;
@@ -385,6 +397,11 @@ void request_wide_change(struct core *core, const struct event *event)
     const char *problem = wide_change_problem(request);
     if (problem != NULL) {
         request_reject(core, event, ERR_INVALID, problem);
+        return;
+    }
+    /* The register has to hold all of them, also those that will lose against the row's. */
+    if (request->columns.size > WIDE_ROW_MAX_BYTES) {
+        request_reject(core, event, ERR_TOO_LARGE, WIDE_ROW_IS_FULL);
         return;
     }
     change_begin(core, event, request, slice_of(NULL, 0));
