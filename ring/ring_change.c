@@ -263,6 +263,26 @@ static enum columba_error one_leaves(struct making *making, struct slice name)
     return COLUMBA_OK;
 }
 
+/* `topology show` tells the cluster's factors alone: where they would let it go, who does not. */
+static enum columba_error too_few_tell(struct making *making, uint8_t datacenter, uint32_t staying)
+{
+    const struct topology *now = making->now;
+    const struct topology_datacenter *own = &now->datacenters[datacenter];
+    for (uint16_t i = 1; i < now->keyspace_count && staying >= own->factor; i++) {
+        if (topology_of_keyspace(now, now->keyspaces[i].number)->datacenters[datacenter].factor >
+            staying) {
+            refuse(making, "keyspace", now->keyspaces[i].name, "keeps more replicas in ");
+            problem_add_quoted(making->problem, own->name);
+            problem_add(making->problem,
+                        " than there would be nodes: add one, or `columbactl keyspace alter` it");
+            return ERR_INVALID;
+        }
+    }
+    return refuse(making, "data centre", own->name,
+                  "would have fewer nodes than it keeps replicas: add one first. The place "
+                  "of one that is gone for good another one can take (`replace`)");
+}
+
 /* Every copy has its node afterwards. */
 static enum columba_error rest_check(struct making *making)
 {
@@ -277,9 +297,7 @@ static enum columba_error rest_check(struct making *making)
         const struct topology_datacenter *datacenter = &making->now->datacenters[i];
         bool loses_some = staying[i] < datacenter->node_count;
         if (loses_some && (staying[i] < factors_most(making->now, i) || total == 0)) {
-            return refuse(making, "data centre", datacenter->name,
-                          "would have fewer nodes than it keeps replicas: add one first. The place "
-                          "of one that is gone for good another one can take (`replace`)");
+            return too_few_tell(making, i, staying[i]);
         }
     }
     return COLUMBA_OK;
@@ -317,7 +335,7 @@ static enum columba_error losses_check(struct making *making)
         problem_add(problem, "all copies of ");
         share_add(problem, losses.all);
         problem_add(problem, ": bring one back, or start it anew under its name, on an empty data "
-                             "directory, with --accept-data-loss");
+                             "directory, with `columbad --accept-data-loss`");
     } else {
         problem_add(problem, "most copies of ");
         share_add(problem, losses.newest);
@@ -370,6 +388,26 @@ static bool has_left(const struct making *making, struct slice name)
     return has;
 }
 
+/* The old one is refused for good afterwards, even if its disk turns up. Others that are just away
+ * are waited for by the new one. */
+static enum columba_error place_losses_check(struct making *making)
+{
+    const uint16_t index = topology_node_by_name(making->now, making->change->name);
+    uint8_t lost[NODES_MAX / 8];
+    memcpy(lost, making->change->lacking, sizeof lost);
+    lost[index / 8] |= (uint8_t)(1u << index % 8);
+    const struct absence_losses losses = absence_losses(making->now, lost);
+    if (making->change->accepts_loss || (losses.all == 0 && losses.newest == 0)) {
+        return COLUMBA_OK;
+    }
+    refuse(making, "node", making->change->name,
+           losses.all > 0 ? "has the last copy of " : "may be alone with the newest of ");
+    share_add(making->problem, losses.all > 0 ? losses.all : losses.newest);
+    problem_add(making->problem, " of a keyspace: bring it back, or start the new one with "
+                                 "`columbad --accept-data-loss`");
+    return ERR_INVALID;
+}
+
 static enum columba_error replace_check(struct making *making,
                                         const struct topology_node_spec *gone)
 {
@@ -387,7 +425,10 @@ static enum columba_error replace_check(struct making *making,
     if (error == COLUMBA_OK && making->spec.node_count == NODES_MAX) {
         return refuse(making, "node", coming->name, "is one more than there may ever be");
     }
-    return error == COLUMBA_OK ? place_check(making, gone, coming) : error;
+    if (error == COLUMBA_OK) {
+        error = place_check(making, gone, coming);
+    }
+    return error == COLUMBA_OK ? place_losses_check(making) : error;
 }
 
 static enum columba_error replace(struct making *making)

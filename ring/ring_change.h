@@ -53,7 +53,9 @@ struct ring_change {
     const struct slice *others; /* LEAVE, ABORT: … and who else, at once */
     uint32_t other_count;
     bool are_gone;     /* LEAVE: for good, so that nobody gets from them what only they had … */
-    bool accepts_loss; /* … which is known */
+    bool accepts_loss; /* … which is known; of a REPLACE too */
+    /* REPLACE, by position: others that have lost their data, and are not whole again. */
+    uint8_t lacking[NODES_MAX / 8];
     const struct topology_node_spec *node; /* JOIN, REPLACE: who comes; only how many tokens */
     uint32_t token_count; /* MOVE: so many, and of all data a share that goes by them */
     uint64_t seed;        /* JOIN, MOVE: of the choice of its tokens */

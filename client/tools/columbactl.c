@@ -219,6 +219,12 @@ static bool answer_follow(struct tool *tool, const char *node, struct columba_fu
     return is_done;
 }
 
+static bool is_asked(const struct tool *tool, const char *command, const char *word)
+{
+    return strcmp(tool->command, command) == 0 && tool->argument_count > 0 &&
+           strcmp(tool->arguments[0], word) == 0;
+}
+
 static enum tool_exit ask(struct tool *tool, const struct ctl_command *command, const char *node,
                           bool waits)
 {
@@ -236,6 +242,8 @@ static enum tool_exit ask(struct tool *tool, const struct ctl_command *command, 
     if (command->flags & CTL_PLANS) {
         tool->timeout_ms = tool->timeout_ms ? tool->timeout_ms : TIMEOUT_LONG_MS;
         asked = topology_change(tool, node);
+    } else if (is_asked(tool, "topology", "abort")) {
+        asked = topology_abort(tool, node);
     } else {
         asked = columba_admin(tool->client, node, question_of(command), tool->arguments,
                               tool->argument_count, NULL);
@@ -376,12 +384,6 @@ struct given {
     int accepts_loss;
     int watches;
 };
-
-static bool is_asked(const struct tool *tool, const char *command, const char *word)
-{
-    return strcmp(tool->command, command) == 0 && tool->argument_count > 0 &&
-           strcmp(tool->arguments[0], word) == 0;
-}
 
 /* What the nodes know, and `wait`, which they do not. */
 static bool is_word_of_topology(const struct tool *tool)

@@ -413,3 +413,17 @@ struct columba_future *topology_change(struct tool *tool, const char *node)
         columba_future_destroy(asked);
     }
 }
+
+struct columba_future *topology_abort(struct tool *tool, const char *node)
+{
+    const struct timespec pause = {.tv_nsec = ASK_INTERVAL_NS};
+    struct columba_future *asked = change_ask(tool, node);
+    for (unsigned looks = 1; looks < LOOKS_MAX && asked != NULL &&
+                             columba_future_code(asked) == COLUMBA_ERROR_UNAVAILABLE;
+         looks++) {
+        columba_future_destroy(asked);
+        nanosleep(&pause, NULL);
+        asked = change_ask(tool, node);
+    }
+    return asked;
+}

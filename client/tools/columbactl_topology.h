@@ -20,6 +20,9 @@ struct columba_future *topology_follow(struct tool *tool, const char *node);
  * under way it says so, and waits for the end of that. Decommissions and moves that are asked for
  * at the same time are one change. */
 struct columba_future *topology_change(struct tool *tool, const char *node);
+/* Asks for `topology abort`. A change that has just begun can be taken back when the node works by
+ * it, so it asks for some seconds. */
+struct columba_future *topology_abort(struct tool *tool, const char *node);
 /* The same when all nodes that are there work by this version. */
 struct columba_future *topology_reach(struct tool *tool, json_int_t version);
 

@@ -468,10 +468,11 @@ enum tool_exit row_command(struct tool *tool, int argc, const char **argv)
         {"for-good", 0, POPT_ARG_NONE, &options.for_good, 0,
          "delete: the row, and whatever is put into it later", NULL},
         {"if", 0, POPT_ARG_ARGV, &options.given.has, 0,
-         "put, delete: only if the column has this value; may be given many times, as the next",
+         "put, delete: only if the column, a plain one, has this value; may be given many times, "
+         "as the next",
          "NAME=VALUE"},
         {"if-no", 0, POPT_ARG_ARGV, &options.given.lacks, 0,
-         "put, delete: only if the row has no such column", "NAME"},
+         "put, delete: only if the row has no such column (sets are not looked at)", "NAME"},
         {"if-absent", 0, POPT_ARG_NONE, &options.if_absent, 0,
          "put, delete: only if there is no such row", NULL},
         {"if-present", 0, POPT_ARG_NONE, &options.if_present, 0,

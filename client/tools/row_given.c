@@ -149,16 +149,18 @@ bool row_columns_take(const struct row_given *given, size_t first, bool needs_va
 bool row_conditions_take(const struct row_given *given, char **texts, bool have_values,
                          struct row_columns *columns)
 {
-    columns->room = texts_count(texts);
+    /* Who asks that there is no such column means none by any rule. */
+    const size_t rules = have_values ? 1 : COLUMBA_RULE_GREATEST + 1;
+    columns->room = texts_count(texts) * rules;
     columns->columns = calloc(columns->room + 1, sizeof(columns->columns[0]));
     bool is_good = columns->columns != NULL;
     for (size_t i = 0; is_good && i < columns->room; i++) {
-        if (!have_values && strchr(texts[i], '=')) {
-            tool_wrong(given->tool, "--if-no '%s': it takes a column's name, and no value",
-                       texts[i]);
+        const char *text = texts[i / rules];
+        if (!have_values && strchr(text, '=')) {
+            tool_wrong(given->tool, "--if-no '%s': it takes a column's name, and no value", text);
             return false;
         }
-        is_good = column_add(given, columns, texts[i], COLUMBA_RULE_LAST, have_values);
+        is_good = column_add(given, columns, text, (enum columba_rule)(i % rules), have_values);
     }
     return is_good;
 }

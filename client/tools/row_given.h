@@ -36,7 +36,7 @@ struct row_columns {
  * False: said. Either way row_columns_clear. */
 bool row_columns_take(const struct row_given *given, size_t first, bool needs_value,
                       struct row_columns *columns);
-/* The same for `has` or `lacks`, which are columns by LAST. */
+/* The same for `has`, which are columns by LAST, or `lacks`. */
 bool row_conditions_take(const struct row_given *given, char **texts, bool have_values,
                          struct row_columns *columns);
 /* Standard input, if a column is to have it. False: said. */

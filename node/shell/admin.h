@@ -169,7 +169,8 @@
  *   What became of the ring, the oldest first, since this node has been part of it.
  * topology abort [NAME…]      {"version": n, "document": hex}   what is under way is taken back,
  *                             or only what these nodes do
- * topology join NAME ADDRESS PORT DATACENTER RACK TOKENS [GONE] as above; of a node that joins, in
+ * topology join NAME ADDRESS PORT DATACENTER RACK TOKENS [GONE [--accept-data-loss]]
+ *                             as above; of a node that joins, in
  *                             the place of one that is gone for good, or in its own without its
  *                             data
  * decommission [NAME…]        as above: these leave, or the answering node. Joins, decommissions

@@ -51,6 +51,11 @@ bool factors_read(struct slice text, struct topology_factor_spec *factors, uint3
             !count_read(value, &factors[count].factor)) {
             return false;
         }
+        for (uint32_t i = 0; i < count; i++) {
+            if (slice_equal(factors[i].datacenter, factors[count].datacenter)) {
+                return false;
+            }
+        }
     }
     *out_count = count;
     return true;

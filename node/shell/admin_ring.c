@@ -186,14 +186,19 @@ static void come_back(const struct call *call, const struct topology_node *known
 }
 
 static void replace(const struct call *call, const struct topology_node_spec *joining,
-                    struct slice gone)
+                    struct slice gone, bool accepts_loss)
 {
     static const char gone_is_alive[] =
         "the node whose place is to be taken is alive: let the new one join, and then "
         "`columbactl decommission` the old one";
     static const char is_alive[] = "a node of this name is alive";
-    const struct ring_change change = {.kind = RING_REPLACE, .name = gone, .node = joining};
+    struct ring_change change = {
+        .kind = RING_REPLACE, .name = gone, .node = joining, .accepts_loss = accepts_loss};
     const struct topology *topology = call->node->topology;
+    for (uint16_t i = 0; i < topology->node_count; i++) {
+        change.lacking[i / 8] |=
+            (uint8_t)((gossiper_is_rebuilding(call->node, i) ? 1u : 0u) << i % 8);
+    }
     uint16_t known = topology_node_by_host(topology, &joining->host_id);
     uint16_t index = topology_node_by_name(topology, gone);
     if (known != TOPOLOGY_NODE_NONE) {
@@ -209,12 +214,13 @@ static void replace(const struct call *call, const struct topology_node_spec *jo
     }
 }
 
-/* join NAME HOST PORT DATACENTER RACK TOKENS [GONE]: in the place of one that is gone for good, or
- * in its own, if it has lost its data. */
+/* join NAME HOST PORT DATACENTER RACK TOKENS [GONE [--accept-data-loss]]: in the place of one that
+ * is gone for good, or in its own, if it has lost its data. */
 static void join_run(const struct call *call)
 {
     const uint32_t count = call_given_count(call);
-    if (count != 7 && count != 8) {
+    const bool accepts_loss = count == 9 && call_says(call, 8, "--accept-data-loss");
+    if (count != 7 && count != 8 && !accepts_loss) {
         answer_usage(call);
         return;
     }
@@ -226,8 +232,8 @@ static void join_run(const struct call *call)
                                                .datacenter = given[4],
                                                .rack = given[5],
                                                .token_count = number_of(given[6])};
-    if (count == 8) {
-        replace(call, &joining, given[7]);
+    if (count > 7) {
+        replace(call, &joining, given[7], accepts_loss);
     } else {
         join(call, &joining);
     }
@@ -279,10 +285,10 @@ void removenode_run(const struct call *call)
 
 /* ---- moving ---- */
 
-/* So many digits have all numbers of tokens. */
+/* That there may not be so many tokens the ring says itself. */
 static bool is_number(struct slice text)
 {
-    bool is = text.size > 0 && text.size <= 3;
+    bool is = text.size > 0 && text.size <= 9;
     for (size_t i = 0; i < text.size && is; i++) {
         is = text.data[i] >= '0' && text.data[i] <= '9';
     }

@@ -224,7 +224,8 @@ static enum columba_error state_open(struct node *node, const struct node_option
                                      char *out_text)
 {
     enum columba_error error =
-        ring_join_or_read(node->config, options->rebuilds, node->log, &node->ring.record, out_text);
+        ring_join_or_read(node->config, options->rebuilds, options->accepts_data_loss, node->log,
+                          &node->ring.record, out_text);
     if (error == COLUMBA_OK) {
         error = cluster_init(&node->cluster, node->config, node->ring.record.document, out_text);
     }

@@ -21,8 +21,9 @@
 /* A conversation with one node. */
 struct talk {
     const struct config *config;
-    const char *gone; /* whose place it takes; empty: nobody's */
-    bool is_dry;      /* only to hear what would be */
+    const char *gone;  /* whose place it takes; empty: nobody's */
+    bool accepts_loss; /* … of what only that one had */
+    bool is_dry;       /* only to hear what would be */
     int socket;
     struct arena arena; /* of the newest answer */
     uint8_t *bytes;     /* FRAME_HEADER_BYTES + FRAME_PAYLOAD_MAX_BYTES */
@@ -281,13 +282,16 @@ static enum columba_error join_ask(struct talk *talk, struct ring_record *out_re
     char tokens[8];
     snprintf(port, sizeof port, "%u", self->address.port);
     snprintf(tokens, sizeof tokens, "%u", (unsigned)config->num_tokens);
-    struct slice arguments[9] = {
+    struct slice arguments[10] = {
         slice_of_text("join"), slice_of_text(config->node_name), slice_of_text(self->address.host),
         slice_of_text(port),   slice_of_text(self->datacenter),  slice_of_text(self->rack),
         slice_of_text(tokens)};
     uint32_t count = 7;
     if (*talk->gone != '\0') {
         arguments[count++] = slice_of_text(talk->gone);
+    }
+    if (*talk->gone != '\0' && talk->accepts_loss) {
+        arguments[count++] = slice_of_text("--accept-data-loss");
     }
     if (talk->is_dry) {
         arguments[count++] = slice_of_text("--dry-run");
@@ -408,10 +412,11 @@ static void talk_close(struct talk *talk)
     identity_wipe(&talk->identity);
 }
 
-static enum columba_error join(const struct config *config, const char *gone, struct log *log,
-                               struct ring_record *out_record, char *out_text)
+static enum columba_error join(const struct config *config, const char *gone, bool accepts_loss,
+                               struct log *log, struct ring_record *out_record, char *out_text)
 {
-    struct talk talk = {.config = config, .gone = gone, .text = out_text};
+    struct talk talk = {
+        .config = config, .gone = gone, .accepts_loss = accepts_loss, .text = out_text};
     const struct timespec pause = {.tv_nsec = PAUSE_MS * 1000000};
     uint64_t until_ms = monotonic_ms() + RING_JOIN_WAIT_MS;
     char told[CONFIG_PROBLEM_BYTES] = "";
@@ -449,8 +454,9 @@ enum columba_error ring_join_plan(const struct config *config, char *out_text)
     return error;
 }
 
-enum columba_error ring_join_or_read(const struct config *config, bool rebuilds, struct log *log,
-                                     struct ring_record *out_record, char *out_text)
+enum columba_error ring_join_or_read(const struct config *config, bool rebuilds, bool accepts_loss,
+                                     struct log *log, struct ring_record *out_record,
+                                     char *out_text)
 {
     char why[NODE_FILE_TEXT_BYTES];
     char path[CONFIG_PROBLEM_BYTES];
@@ -463,6 +469,7 @@ enum columba_error ring_join_or_read(const struct config *config, bool rebuilds,
     snprintf(path, sizeof path, "%s/node.json", config->data_directory);
     bool is_new = access(path, F_OK) != 0;
     const char *gone = rebuilds ? config->node_name : config->replace;
-    return *config->join != '\0' && is_new ? join(config, gone, log, out_record, out_text)
-                                           : COLUMBA_OK;
+    return *config->join != '\0' && is_new
+               ? join(config, gone, accepts_loss, log, out_record, out_text)
+               : COLUMBA_OK;
 }

@@ -21,8 +21,9 @@
 
 /* The record of the data directory; where that is new, and `join` is given, the one it gets. Empty:
  * the cluster is as the configuration says. out_text (CONFIG_PROBLEM_BYTES) says what is wrong. */
-enum columba_error ring_join_or_read(const struct config *config, bool rebuilds, struct log *log,
-                                     struct ring_record *out_record, char *out_text);
+enum columba_error ring_join_or_read(const struct config *config, bool rebuilds, bool accepts_loss,
+                                     struct log *log, struct ring_record *out_record,
+                                     char *out_text);
 
 /* Changes nothing. out_text (CONFIG_PROBLEM_BYTES) says what would be moved to the node, or why it
  * could not join. */

@@ -6,7 +6,9 @@
 #include "node/shell/report.h"
 #include "node/shell/ring_history.h"
 #include "ring/document.h"
+#include "ring/placement.h"
 #include "ring/ring_difference.h"
+#include "ring/token.h"
 
 /* ---- what is known of the others ---- */
 
@@ -20,6 +22,19 @@ void ring_views(const struct node *node, struct member_view *out_views)
         (void)gossiper_number(node, i, GOSSIP_TOPOLOGY_SETTLED, &view->settled);
     }
     out_views[node->self] = keeper_view(&node->ring.keeper);
+}
+
+/* A quorum of those who keep the ring's document is there. */
+static bool can_agree(const struct topology *topology, const struct member_view *views)
+{
+    static const struct id document = DOCUMENT_REGISTER;
+    const struct replica_set *replicas =
+        placement_replicas(topology, token_of_partition(PARTITION_REGISTER, &document));
+    unsigned there = 0;
+    for (unsigned i = 0; i < replicas->settled; i++) {
+        there += views[replicas->node[i]].is_there ? 1 : 0;
+    }
+    return there > replicas->settled / 2u;
 }
 
 /* What to do about a node that does not come back. */
@@ -74,7 +89,14 @@ bool ring_awaits(const struct node *node, const struct member_view *views, char 
     }
     const struct topology_node *awaited = &node->topology->nodes[index];
     const char *name = (const char *)awaited->name.data;
-    if (!views[index].is_there) {
+    if (!views[index].is_there && !can_agree(node->topology, views)) {
+        snprintf(out_text, size,
+                 "%s cannot be reached, nor most of those who keep who is in the ring: start them "
+                 "again. "
+                 "If they are gone for good, one of them on an empty directory, with `columbad "
+                 "--accept-data-loss`",
+                 name);
+    } else if (!views[index].is_there) {
         snprintf(out_text, size, "%s cannot be reached: %s", name, away_advice(node, awaited));
     } else if (step == STEP_NONE) {
         snprintf(out_text, size, "%s does not work by version %" PRIu64 " yet", name, version);

@@ -321,11 +321,9 @@ static void no_node_goes_that_one_of_them_needs(void **state)
     (void)state;
     struct ring_change leave = change_of(RING_LEAVE, "n1");
     struct topology *topology = three_kinds();
-    ring_cluster_refused(
-        topology, &leave, &arena,
-        "data centre \"dc2\" would have fewer nodes than it keeps replicas: add one "
-        "first. The place of one that is gone for good another one can take "
-        "(`replace`)");
+    ring_cluster_refused(topology, &leave, &arena,
+                         "keyspace \"both\" keeps more replicas in \"dc2\" than there would be "
+                         "nodes: add one, or `columbactl keyspace alter` it");
     topology = changed(with(topology, RING_KEYSPACE_ALTER, "both", -1, 2), &finish);
     const uint8_t away[NODES_MAX / 8] = {1u << 1};
     assert_true(absence_losses(topology, away).all > 0); /* of the one with a single replica */

@@ -301,6 +301,29 @@ static struct ring_change replace_of(const char *name, const struct topology_nod
     return (struct ring_change){.kind = RING_REPLACE, .name = slice_of_text(name), .node = node};
 }
 
+static void no_place_is_taken_with_a_loss_unless_somebody_says_so(void **state)
+{
+    (void)state;
+    const struct topology_node_spec node = newcomer();
+    struct topology *single = cluster_of(3, 1, 1, 1), *triple = cluster_of(3, 1, 3, 1);
+    struct ring_change replaces = replace_of("n2", &node);
+    struct topology_spec spec;
+    struct topology_problem said;
+    assert_int_equal(ring_change_make(single, &replaces, memory_system(), &arena, &spec, &said),
+                     ERR_INVALID);
+    assert_non_null(strstr(said.text, "node \"n2\" has the last copy of "));
+    topology_destroy(next(triple, &replaces));
+    replaces.lacking[0] = (uint8_t)(1u << topology_node_by_name(triple, slice_of_text("n1")));
+    refused(triple, &replaces,
+            "node \"n2\" may be alone with the newest of 100.0% of all data of a keyspace: bring "
+            "it back, or start the new one with `columbad --accept-data-loss`");
+    replaces.accepts_loss = true;
+    topology_destroy(next(triple, &replaces));
+    topology_destroy(next(single, &replaces));
+    topology_destroy(single);
+    topology_destroy(triple);
+}
+
 static void who_takes_a_place_has_the_same_ranges(void **state)
 {
     (void)state;
@@ -459,7 +482,7 @@ static void several_leave_at_once(void **state)
     refused(
         before, &leaves,
         "what is to be taken out has all copies of 13.5% of all data: bring one back, or start it "
-        "anew under its name, on an empty data directory, with --accept-data-loss");
+        "anew under its name, on an empty data directory, with `columbad --accept-data-loss`");
     leaves.other_count = 1;
     leaves.accepts_loss = false;
     refused(before, &leaves,
@@ -679,6 +702,7 @@ int main(void)
         cmocka_unit_test(a_range_that_moves_has_one_replica_more_for_a_while),
         cmocka_unit_test(after_the_next_change_nothing_is_left_of_the_one_before),
         cmocka_unit_test(who_takes_a_place_has_the_same_ranges),
+        cmocka_unit_test(no_place_is_taken_with_a_loss_unless_somebody_says_so),
         cmocka_unit_test(a_place_is_taken_of_a_member_only),
         cmocka_unit_test(what_a_version_changed_is_told_in_words),
         cmocka_unit_test(who_gets_more_tokens_gets_more_data),
