@@ -81,17 +81,19 @@ columba_cluster_test(five_devices)
 columba_cluster_test(chaos ARGUMENTS --seed 1 --minutes 0.4)
 # The longest first: they are done when the others are.
 set_tests_properties(cluster_chaos cluster_hints cluster_backup cluster_rot cluster_restore cluster_push
-                     cluster_topology
+                     cluster_topology cluster_tasks cluster_together cluster_replace cluster_centres
     PROPERTIES COST 60)
 # Large, long, or about scripts: with sanitizers lighter ones go the same ways through the programs.
 #   chaos: crash, power_loss, drain     hints: repair, crash
 #   real_zulip: import, import_files    script, quickstart, examples: each of the others
 #   topology, centres: replace, factors     restore: restore_until, backup
+#   full_disk: node_errors, and the store's own test of its room
 set_property(TEST cluster_centres cluster_topology cluster_chaos cluster_hints cluster_real_zulip cluster_script cluster_quickstart
-    cluster_examples cluster_restore APPEND PROPERTY LABELS heavy)
+    cluster_examples cluster_restore cluster_full_disk APPEND PROPERTY LABELS heavy)
 # The other way round: these ask nothing of the kernel or of the clock that others do not, so that after a run with
 # sanitizers one as released tells nothing new.
 set_property(TEST cluster_replace cluster_keyspaces cluster_factors cluster_complete cluster_listen
+    cluster_tasks cluster_together cluster_backup cluster_rot cluster_push cluster_devices cluster_programs cluster_administration
     APPEND PROPERTY LABELS once)
 # The judge is judged: what power loss takes from a cluster that does not sync is seen.
 if(NOT COLUMBA_SANITIZE)
