@@ -5,8 +5,8 @@
  *     static const uint16_t moves[] = {[IDLE] = SM_TO(BUSY), [BUSY] = SM_TO(IDLE)};
  *     sm_move(&state, moves, BUSY);
  */
-#ifndef COLUMBA_NODE_CORE_MACHINE_SM_H
-#define COLUMBA_NODE_CORE_MACHINE_SM_H
+#ifndef COLUMBA_BASE_SM_H
+#define COLUMBA_BASE_SM_H
 
 #include <stdint.h>
 

@@ -1,12 +1,12 @@
 #include "node/core/core.h"
 
 #include "base/assert.h"
+#include "base/sm.h"
 #include "node/core/coordinator/done.h"
 #include "node/core/coordinator/read.h"
 #include "node/core/coordinator/sync.h"
 #include "node/core/machine/answer.h"
 #include "node/core/machine/clock.h"
-#include "node/core/machine/sm.h"
 #include "node/core/machine/tail.h"
 #include "node/core/replica/acceptor.h"
 #include "node/core/replica/collect.h"

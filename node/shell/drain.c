@@ -22,7 +22,7 @@ static void drain_begin(struct node *node)
     if (node->mode != NODE_NORMAL) {
         return;
     }
-    node->mode = NODE_DRAINING;
+    sm_move(&node->mode, node_mode_moves, NODE_DRAINING);
     node->drain.begun_ms = node_now_ms(node);
     log_info(node->log, "draining", "taking no more requests; %llu are under way",
              (unsigned long long)core_in_flight(node->core));
@@ -67,7 +67,10 @@ void drain_request(struct node *node, struct request *request)
 static void drain_done(struct node *node)
 {
     struct request *requester = node->drain.requester;
-    node->mode = NODE_DRAINED;
+    if (node->mode == NODE_STOPPING) {
+        return; /* the last fold has failed */
+    }
+    sm_move(&node->mode, node_mode_moves, NODE_DRAINED);
     log_info(node->log, "drained", "drained in %llu ms, %llu requests were left",
              (unsigned long long)(node_now_ms(node) - node->drain.begun_ms),
              (unsigned long long)node->drain.requests_left);

@@ -35,7 +35,7 @@ static void node_close(struct node *node)
     if (node->mode == NODE_STOPPING || !node->has_handles) {
         return;
     }
-    node->mode = NODE_STOPPING;
+    sm_move(&node->mode, node_mode_moves, NODE_STOPPING);
     jobs_abort(node);
     listener_close(node);
     gossiper_close(node);

@@ -19,6 +19,7 @@
 
 #include "base/log.h"
 #include "base/random.h"
+#include "base/sm.h"
 #include "node/core/core.h"
 #include "node/shell/admission.h"
 #include "node/shell/audit.h"
@@ -66,11 +67,17 @@
 enum { EXIT_DONE = 0, EXIT_USAGE = 1, EXIT_FAILED = 2 };
 
 enum node_mode { NODE_NORMAL, NODE_DRAINING, NODE_DRAINED, NODE_STOPPING };
+static const uint16_t node_mode_moves[] = {
+    [NODE_NORMAL] = SM_TO(NODE_DRAINING) | SM_TO(NODE_STOPPING),
+    [NODE_DRAINING] = SM_TO(NODE_DRAINED) | SM_TO(NODE_STOPPING),
+    [NODE_DRAINED] = SM_TO(NODE_STOPPING),
+    [NODE_STOPPING] = 0,
+};
 
 struct node {
     const struct config *config;
     struct log *log;
-    enum node_mode mode;
+    uint8_t mode;                   /* enum node_mode */
     void (*end)(struct node *node); /* closes everything; for those below */
     /* Another node has greeted back: ring_watch.h; for those below. */
     bool (*welcomed)(struct node *node, const struct message_welcome *welcome);

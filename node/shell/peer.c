@@ -5,9 +5,19 @@
 #include <sys/socket.h>
 
 #include "base/assert.h"
+#include "base/sm.h"
 #include "node/shell/handshake.h"
 #include "node/shell/node.h"
 #include "proto/codec.h"
+
+static const uint16_t moves[] = {
+    [PEER_WAITING] = SM_TO(PEER_WAITING) | SM_TO(PEER_CONNECTING) | SM_TO(PEER_STOPPED),
+    [PEER_CONNECTING] = SM_TO(PEER_GREETING) | SM_TO(PEER_CLOSING),
+    [PEER_GREETING] = SM_TO(PEER_READY) | SM_TO(PEER_CLOSING),
+    [PEER_READY] = SM_TO(PEER_CLOSING),
+    [PEER_CLOSING] = SM_TO(PEER_WAITING) | SM_TO(PEER_STOPPED),
+    [PEER_STOPPED] = 0,
+};
 
 static const struct stream_table peer_table;
 
@@ -53,7 +63,7 @@ static void retry_set(struct peer *peer)
 {
     uint32_t half = peer->backoff_ms / 2;
     uint64_t delay_ms = half + random_below(&peer->node->random, half + 1);
-    peer->state = PEER_WAITING;
+    sm_move(&peer->state, moves, PEER_WAITING);
     uv_timer_start(&peer->retry, retry_fired, delay_ms, 0);
     peer->backoff_ms =
         peer->backoff_ms * 2 < PEER_BACKOFF_MAX_MS ? peer->backoff_ms * 2 : PEER_BACKOFF_MAX_MS;
@@ -68,7 +78,7 @@ static void peer_lost(struct peer *peer, const char *reason)
         return;
     }
     peer->is_asked = true;
-    peer->state = PEER_CLOSING;
+    sm_move(&peer->state, moves, PEER_CLOSING);
     stream_close(&peer->stream);
     if (peer->is_stopping) {
         return;
@@ -103,7 +113,7 @@ static void connected(uv_connect_t *connect, int status)
     }
     uv_tcp_nodelay(&peer->stream.tcp, 1);
     uv_tcp_keepalive(&peer->stream.tcp, 1, NODE_KEEPALIVE_SECONDS);
-    peer->state = PEER_GREETING;
+    sm_move(&peer->state, moves, PEER_GREETING);
     turn_begin(node);
     if (!stream_start(&peer->stream, &node->topology->nodes[peer->index].host_id)) {
         peer_lost(peer, "out of memory, or it closed the connection");
@@ -138,7 +148,7 @@ static void peer_connect(struct peer *peer)
         retry_set(peer);
         return;
     }
-    peer->state = PEER_CONNECTING;
+    sm_move(&peer->state, moves, PEER_CONNECTING);
     source_bind(peer);
     address_to_socket(node_address(node, peer->index), &socket);
     int failed = uv_tcp_connect(&peer->connect, &peer->stream.tcp, &socket.any, connected);
@@ -168,7 +178,7 @@ static void peer_wake(struct peer *peer)
 static void peer_welcomed(struct peer *peer)
 {
     struct node *node = peer->node;
-    peer->state = PEER_READY;
+    sm_move(&peer->state, moves, PEER_READY);
     peer->is_asked = true;
     peer->failures = 0;
     peer->backoff_ms = PEER_BACKOFF_FIRST_MS;
@@ -210,10 +220,10 @@ static void welcome_handle(struct peer *peer, const struct message *message)
         peer_lost(peer, "it works without this node now");
         return;
     }
-    if (admission_check(node, peer->index, &told, &why) == COLUMBA_OK) {
-        peer_welcomed(peer);
-    } else {
+    if (admission_check(node, peer->index, &told, &why) != COLUMBA_OK) {
         peer_lost(peer, why);
+    } else if (!peer->is_stopping) { /* what it has said may have ended this node */
+        peer_welcomed(peer);
     }
 }
 
@@ -260,7 +270,7 @@ static void peer_closed(struct stream *stream)
 {
     struct peer *peer = peer_of(stream);
     if (peer->is_stopping) {
-        peer->state = PEER_STOPPED;
+        sm_move(&peer->state, moves, PEER_STOPPED);
         return;
     }
     retry_set(peer);
@@ -357,7 +367,7 @@ void peers_stop(struct node *node)
         if (has_stream && peer->state != PEER_CLOSING) {
             peer_lost(peer, "");
         } else if (!has_stream) {
-            peer->state = PEER_STOPPED;
+            sm_move(&peer->state, moves, PEER_STOPPED);
         }
     }
 }

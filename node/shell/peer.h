@@ -40,7 +40,7 @@ struct peer {
     uv_timer_t retry;
     struct node *node;
     uint16_t index;
-    enum peer_state state;
+    uint8_t state; /* enum peer_state */
     uint32_t backoff_ms;
     uint32_t failures;   /* since it was last READY */
     bool is_asked;       /* it has answered a greeting once, or could not be reached */

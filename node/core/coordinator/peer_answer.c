@@ -4,31 +4,13 @@
 #include "base/cursor.h"
 #include "base/limits.h"
 #include "node/core/coordinator/register_state.h"
+#include "node/core/machine/peer_status.h"
 #include "node/core/replica/log_rows.h"
 #include "node/store/activity.h"
 #include "node/store/key.h"
 #include "node/store/row.h"
 
 #define DIGEST_BYTES 16u
-
-/* A refusal must not pass for success, nor what does not answer the question for a refusal. */
-static enum columba_error refusal(const struct message *message, enum columba_error otherwise)
-{
-    bool is_refusal = message->type == MESSAGE_STATUS && message->status.error != COLUMBA_OK;
-#ifdef COLUMBA_BUG_any_answer_is_success
-    otherwise = COLUMBA_OK;
-#endif
-    return is_refusal ? message->status.error : otherwise;
-}
-
-struct message_written peer_written(const struct message *message)
-{
-    if (message->type == MESSAGE_WRITTEN) {
-        return message->written;
-    }
-    /* It may have stored what it was given all the same. */
-    return (struct message_written){.error = refusal(message, ERR_OUTCOME_UNKNOWN)};
-}
 
 /* The place of a row among the query's, as the store orders them. */
 static int place_compare(uint8_t table_a, struct slice a, uint8_t table_b, struct slice b)
@@ -124,7 +106,7 @@ enum columba_error peer_rows_check(const struct message *message, const struct m
 {
     COLUMBA_ASSERT(query->limit_rows > 0 && query->limit_rows <= PAGE_MAX_ROWS);
     if (message->type != MESSAGE_ROWS) {
-        return refusal(message, ERR_BAD_ANSWER);
+        return peer_refusal(message, ERR_BAD_ANSWER);
     }
     const struct message_rows *rows = &message->rows;
     if (rows->error != COLUMBA_OK) {
@@ -153,7 +135,7 @@ enum columba_error peer_log_check(const struct message *message,
                                   const struct message_log_read *query)
 {
     if (message->type != MESSAGE_LOG) {
-        return refusal(message, ERR_BAD_ANSWER);
+        return peer_refusal(message, ERR_BAD_ANSWER);
     }
     const struct message_log *log = &message->log;
     if (log->error != COLUMBA_OK) {
@@ -173,7 +155,7 @@ enum columba_error peer_vote_check(const struct message *message,
 {
     COLUMBA_ASSERT((ballot->step == BALLOT_READ) == (ballot->number == 0));
     if (message->type != MESSAGE_VOTE) {
-        return refusal(message, ERR_BAD_ANSWER);
+        return peer_refusal(message, ERR_BAD_ANSWER);
     }
     const struct message_vote *vote = &message->vote;
     if (vote->error != COLUMBA_OK) {

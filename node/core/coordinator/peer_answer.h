@@ -11,9 +11,6 @@
 
 #include "proto/message.h"
 
-/* An answer to a write: `error` says how it went. */
-struct message_written peer_written(const struct message *message);
-
 /* An answer to `query`; asked for a digest if the query says so. On COLUMBA_OK the message's rows
  * are what was asked for. `is_own`: from this node's own store, which knows what it reads. */
 enum columba_error peer_rows_check(const struct message *message, const struct message_read *query,

@@ -3,11 +3,12 @@
 #include <xxhash.h>
 
 #include "base/assert.h"
+#include "base/sm.h"
 #include "node/core/coordinator/peer_answer.h"
 #include "node/core/coordinator/read_merge.h"
 #include "node/core/coordinator/write.h"
 #include "node/core/machine/clock.h"
-#include "node/core/machine/sm.h"
+#include "node/core/machine/peer_status.h"
 #include "node/core/state.h"
 
 static const uint16_t moves[] = {[READ_ASKING] = SM_TO(READ_ASKING_IN_FULL) | SM_TO(READ_DONE),

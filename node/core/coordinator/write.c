@@ -2,7 +2,7 @@
 
 #include "base/assert.h"
 #include "node/core/coordinator/hints.h"
-#include "node/core/coordinator/peer_answer.h"
+#include "node/core/machine/peer_status.h"
 #include "node/core/replica/hint_entry.h"
 #include "node/core/state.h"
 

@@ -2,7 +2,7 @@
 
 #include "base/assert.h"
 #include "base/limits.h"
-#include "node/core/machine/sm.h"
+#include "base/sm.h"
 #include "proto/message.h"
 
 /* Gossip and connections come and go independently. */

@@ -1,7 +1,7 @@
 #include "node/core/machine/op.h"
 
 #include "base/assert.h"
-#include "node/core/machine/sm.h"
+#include "base/sm.h"
 #include "node/core/state.h"
 
 #define INDEX_BITS 24

@@ -1,8 +1,8 @@
 #include "node/core/replica/relay.h"
 
 #include "base/assert.h"
-#include "node/core/coordinator/peer_answer.h"
 #include "node/core/machine/mail.h"
+#include "node/core/machine/peer_status.h"
 #include "node/core/machine/tail.h"
 #include "node/core/state.h"
 

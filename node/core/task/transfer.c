@@ -2,10 +2,10 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
-#include "node/core/coordinator/peer_answer.h"
 #include "node/core/coordinator/write.h"
 #include "node/core/machine/clock.h"
 #include "node/core/machine/mail.h"
+#include "node/core/machine/peer_status.h"
 #include "node/core/state.h"
 #include "node/core/task/dispute.h"
 #include "node/store/row.h"

@@ -1,0 +1,19 @@
+#include "node/core/machine/peer_status.h"
+
+enum columba_error peer_refusal(const struct message *message, enum columba_error otherwise)
+{
+    bool is_refusal = message->type == MESSAGE_STATUS && message->status.error != COLUMBA_OK;
+#ifdef COLUMBA_BUG_any_answer_is_success
+    otherwise = COLUMBA_OK;
+#endif
+    return is_refusal ? message->status.error : otherwise;
+}
+
+struct message_written peer_written(const struct message *message)
+{
+    if (message->type == MESSAGE_WRITTEN) {
+        return message->written;
+    }
+    /* It may have stored what it was given all the same. */
+    return (struct message_written){.error = peer_refusal(message, ERR_OUTCOME_UNKNOWN)};
+}
