@@ -83,7 +83,6 @@ if(COLUMBA_TESTS AND NOT COLUMBA_SANITIZE)
     endif()
 endif()
 
-# Seeds: tests/fuzz/mls_seeds.
 columba_fuzz_target(mls_decode LIBS columba_mls)
 columba_fuzz_target(mls_records LIBS columba_mls)
 columba_fuzz_target(mls_process LIBS columba_mls)

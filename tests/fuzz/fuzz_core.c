@@ -423,6 +423,8 @@ static void do_answer(struct rig *rig)
         rows_alter(rig, &message.rows);
     } else if ((how & 1) != 0 && message.type == MESSAGE_LOG) {
         log_alter(rig, &message.log);
+    } else if ((how & 1) != 0 && message.type == MESSAGE_VOTE) {
+        message.vote.is_granted = !message.vote.is_granted;
     }
     uint16_t node = (how & 2) != 0 ? (uint16_t)(NODES - sent->node) : sent->node;
     uint64_t request_id = sent->request_id + ((how & 4) != 0 ? how >> 5 : 0);

@@ -3,75 +3,13 @@
  * welcome, a group info or a stored state. No crash, and a group that refused is as it was.
  * The first byte chooses.
  */
-#include <sodium.h>
 #include <stdlib.h>
 
 #include "base/assert.h"
 #include "client/mls/group.h"
+#include "tests/fuzz/mls_pair.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
-
-#define SUITE MLS_SUITE_X25519_CHACHA20POLY1305_SHA256_ED25519
-
-struct client {
-    struct mls_environment environment;
-    struct mls_identity *identity;
-    struct mls_key_package *package;
-    struct mls_group *group;
-};
-
-/* Signs, and reads. */
-static struct client ann;
-static struct client bob;
-static struct mls_buffer bob_before;
-
-/* The same every time, so that a finding can be replayed. */
-static void counted_random(void *context, void *out, size_t size)
-{
-    static uint64_t count;
-    uint8_t key[crypto_stream_chacha20_KEYBYTES] = {1};
-    uint8_t nonce[crypto_stream_chacha20_NONCEBYTES] = {0};
-    (void)context;
-    count++;
-    memcpy(nonce, &count, sizeof(nonce));
-    crypto_stream_chacha20(out, size, nonce, key);
-}
-
-static void must(enum mls_error error)
-{
-    COLUMBA_ASSERT(error == MLS_OK);
-}
-
-static void client_open(struct client *client, const char *name)
-{
-    client->environment = (struct mls_environment){
-        .guarded = memory_system(),
-        .random = counted_random,
-        .policy = {.takes_open_members = true, .takes_outside_proposals = true}};
-    must(mls_identity_create(&client->environment, SUITE, slice_of_text(name), &client->identity));
-    must(mls_key_package_create(client->identity, NULL, &client->package));
-}
-
-static void prepare(void)
-{
-    struct mls_commit_bundle bundle;
-    if (ann.identity != NULL) {
-        return;
-    }
-    COLUMBA_ASSERT(sodium_init() >= 0);
-    client_open(&ann, "ann");
-    client_open(&bob, "bob");
-    struct mls_group_options named = {.group_id = slice_of_text("fuzz")};
-    must(mls_group_create(ann.identity, &named, &ann.group));
-    struct slice package = mls_key_package_message(bob.package);
-    struct mls_commit_options adding = {.add = &package, .add_count = 1, .with_path = true};
-    must(mls_group_commit(ann.group, &adding, &bundle));
-    must(mls_group_merge(ann.group, MLS_STAGED_OWN));
-    must(mls_group_join(bob.identity, &bob.package, 1, mls_buffer_done(&bundle.welcome), NULL,
-                        &bob.group));
-    mls_commit_bundle_clear(&bundle);
-    must(mls_group_save(bob.group, &bob_before));
-}
 
 static void put_back(void)
 {

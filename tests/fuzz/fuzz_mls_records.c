@@ -3,8 +3,7 @@
  * staged commit, pending proposals, past epochs, overtaken messages, pre-shared and resumption
  * keys. No crash; and a group that was restored can be used and stored.
  *
- * The input: which record, how it is changed, where, and the bytes for it. Seeds:
- * tests/fuzz/corpus/mls_records.
+ * The input: which record, how it is changed, where, and the bytes for it.
  */
 #include <sodium.h>
 #include <stdlib.h>

@@ -3,19 +3,31 @@
 
 #include "base/assert.h"
 #include "client/secure/roster.h"
+#include "tests/unit/trust_cast.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
+/* The one that vouches in the seeds. */
+static const struct authority *cluster(void)
+{
+    static struct identity made;
+    static bool is_made;
+    if (!is_made) {
+        made = trust_cluster(1);
+        is_made = true;
+    }
+    return &made.cluster;
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    static const struct authority cluster = {.name = {1}, .key = {1}};
     const struct slice user = slice_of_text("ada");
     struct roster roster, again;
     if (size == 0) {
         return 0;
     }
     struct slice bytes = slice_of(data + 1, size - 1);
-    const struct roster_judge judge = {.cluster = data[0] & 1 ? &cluster : NULL,
+    const struct roster_judge judge = {.cluster = data[0] & 1 ? cluster() : NULL,
                                        .known_bytes = data[0] & 2 ? SIZE_MAX : data[0]};
     if (roster_read(user, bytes, &judge, &roster) != NULL) {
         return 0;

@@ -1,12 +1,5 @@
-/*
- * columba-fuzz-seeds DIRECTORY: inputs for each fuzz target to begin with, in a folder of the
- * target's name. They are made, not kept: a change of a format changes them too.
- */
-#include <errno.h>
-#include <stdio.h>
-#include <stdlib.h>
+/* Seeds of what lies on the wire and on a node's disk. */
 #include <string.h>
-#include <sys/stat.h>
 
 #include "base/assert.h"
 #include "base/bytes.h"
@@ -16,43 +9,15 @@
 #include "node/store/key.h"
 #include "node/store/row.h"
 #include "node/store/schema.h"
+#include "proto/act.h"
+#include "proto/change.h"
 #include "proto/codec.h"
 #include "proto/content.h"
+#include "ring/document.h"
+#include "tests/fuzz/seed.h"
 #include "tests/unit/message_samples.h"
 #include "tests/unit/channel_line.h"
 #include "trust/enrolment.h"
-
-#define SEED_MAX_BYTES 8192u
-
-static const char *directory;
-
-static void fail(const char *path)
-{
-    fprintf(stderr, "columba-fuzz-seeds: %s: %s\n", path, strerror(errno));
-    exit(1);
-}
-
-static void folder_make(const char *path)
-{
-    if (mkdir(path, 0777) != 0 && errno != EEXIST) {
-        fail(path);
-    }
-}
-
-/* The n-th seed of the target. */
-static void seed(const char *target, unsigned number, struct slice bytes)
-{
-    char path[4096];
-    int used = snprintf(path, sizeof path, "%s/%s", directory, target);
-    COLUMBA_ASSERT(used > 0 && (size_t)used < sizeof path - 16);
-    folder_make(path);
-    snprintf(path + used, sizeof path - (size_t)used, "/%u", number);
-    FILE *file = fopen(path, "wb");
-    if (file == NULL || fwrite(bytes.data, 1, bytes.size, file) != bytes.size ||
-        fclose(file) != 0) {
-        fail(path);
-    }
-}
 
 /* frame: whole frames; message: a type and a payload. */
 static void seeds_of_messages(void)
@@ -64,9 +29,9 @@ static void seeds_of_messages(void)
         COLUMBA_ASSERT(error == COLUMBA_OK);
         COLUMBA_ASSERT(FRAME_HEADER_BYTES + encoding.payload_bytes <= sizeof bytes);
         codec_encode(&encoding, i, i, bytes);
-        seed("frame", i, slice_of(bytes, FRAME_HEADER_BYTES + encoding.payload_bytes));
+        seed("frame", slice_of(bytes, FRAME_HEADER_BYTES + encoding.payload_bytes));
         bytes[FRAME_HEADER_BYTES - 1] = (uint8_t)sample_messages[i].type;
-        seed("message", i, slice_of(bytes + FRAME_HEADER_BYTES - 1, encoding.payload_bytes + 1));
+        seed("message", slice_of(bytes + FRAME_HEADER_BYTES - 1, encoding.payload_bytes + 1));
     }
 }
 
@@ -80,7 +45,7 @@ static void seed_of_content(unsigned number, bool is_encrypted, const char *body
     uint8_t bytes[512];
     COLUMBA_ASSERT(content_size(&content) <= sizeof bytes);
     content_encode(&content, bytes);
-    seed("content", number, slice_of(bytes, content_size(&content)));
+    seed("content", slice_of(bytes, content_size(&content)));
 }
 
 static void seeds_of_contents(void)
@@ -98,7 +63,7 @@ static void seeds_of_contents(void)
                                  .lifetime_s = 60};
     uint8_t encoded[512];
     content_encode(&full, encoded);
-    seed("content", 3, slice_of(encoded, content_size(&full)));
+    seed("content", slice_of(encoded, content_size(&full)));
     seed_of_content(0, false, "");
     seed_of_content(1, false, "a body");
     seed_of_content(2, true, "0123456789012345678901234567890123456789");
@@ -135,7 +100,6 @@ static struct slice row_of_table(uint8_t table, uint64_t timestamp, uint8_t *buf
 /* row: packed rows, keys, and two rows to be merged. */
 static void seeds_of_rows(void)
 {
-    unsigned number = 0;
     for (uint8_t table = 1; table < 32; table++) {
         uint8_t rows[2][1024];
         uint8_t bytes[3 * 1024];
@@ -152,18 +116,18 @@ static void seeds_of_rows(void)
         packed_row_write(&writer, &packed);
         packed.row = b;
         packed_row_write(&writer, &packed);
-        seed("row", number++, writer_done(&writer));
+        seed("row", writer_done(&writer));
         writer = writer_of(bytes, sizeof bytes);
         writer_u8(&writer, table);
         writer_u8(&writer, (uint8_t)(a.size >> 8));
         writer_u8(&writer, (uint8_t)a.size);
         writer_bytes(&writer, a);
         writer_bytes(&writer, b);
-        seed("row", number++, writer_done(&writer));
+        seed("row", writer_done(&writer));
         struct row_key key = {
             .token = 7, .table = table, .clustering_size = (uint8_t)clustering_bytes};
         struct key_bytes key_bytes = row_key_encode(&key);
-        seed("row", number++, key_slice(&key_bytes));
+        seed("row", key_slice(&key_bytes));
     }
 }
 
@@ -194,7 +158,7 @@ static void seeds_of_gossip(void)
         writer_bytes(&writer, other_bytes);
         struct slice seed_bytes = writer_done(&writer);
         bytes[0] = (uint8_t)(seed_bytes.size - 1);
-        seed("gossip", kind, seed_bytes);
+        seed("gossip", seed_bytes);
     }
 }
 
@@ -223,40 +187,8 @@ static void seeds_of_configurations(void)
         "  replication: {dc1: 1}\n",
     };
     for (unsigned i = 0; i < sizeof texts / sizeof texts[0]; i++) {
-        seed("config", i, slice_of_text(texts[i]));
+        seed("config", slice_of_text(texts[i]));
     }
-}
-
-/* core: what the bytes say stands in fuzz_core.c. */
-static void seeds_of_the_core(void)
-{
-    enum { ASK, SETTLE, ECHO, ANSWER, REQUEST, FALSE_ANSWER, COMMIT, READ, TIME, PEER };
-    enum { RESTART = PEER + 1, SPOIL, REPAIR, HINTS = LOCAL_HINT - LOCAL_OUTBOX };
-    /* Up to three questions are out at once; each is served by its peer, and the answer arrives. */
-#define ROUND ECHO, 0, ECHO, 1, SETTLE, 0, ANSWER, 0, 0, ANSWER, 1, 0, SETTLE, 0
-    static const uint8_t creates[] = {ASK, 0, 0, SETTLE, 0, ROUND, ROUND};
-    static const uint8_t sends[] = {ASK, 0, 0,      SETTLE, 0,     ROUND, ROUND, ASK,
-                                    1,   0, SETTLE, 0,      ROUND, ROUND, ROUND, ROUND};
-    static const uint8_t reads[] = {ASK, 0,      0,      SETTLE, 0,     ROUND,  ROUND, ASK,
-                                    1,   0,      SETTLE, 0,      ROUND, ROUND,  ASK,   2,
-                                    5,   SETTLE, 0,      ROUND,  ASK,   3,      0,     SETTLE,
-                                    0,   ROUND,  ASK,    5,      0,     SETTLE, 0,     ROUND};
-    static const uint8_t lies[] = {
-        ASK, 0, 0,       SETTLE, 0, ECHO,   0, SETTLE,       0,   ANSWER, 0,
-        1,   6, ASK,     2,      5, SETTLE, 0, FALSE_ANSWER, 1,   2,      7,
-        9,   1, REQUEST, 1,      2, 0,      0, TIME,         200, PEER,   6};
-    /* A peer misses a conversation and a message; a byte of its hints is another when it is back.
-     */
-    static const uint8_t spoils[] = {PEER,  0,     REPAIR, 8,      ASK, 0,      0,    SETTLE, 0,
-                                     ROUND, ROUND, ASK,    1,      0,   SETTLE, 0,    ROUND,  ROUND,
-                                     ROUND, ROUND, SPOIL,  HINTS,  1,   4,      1,    7,      1,
-                                     0,     TIME,  200,    SETTLE, 0,   ROUND,  ROUND};
-#undef ROUND
-    seed("core", 0, slice_of(creates, sizeof creates));
-    seed("core", 1, slice_of(sends, sizeof sends));
-    seed("core", 2, slice_of(reads, sizeof reads));
-    seed("core", 3, slice_of(lies, sizeof lies));
-    seed("core", 4, slice_of(spoils, sizeof spoils));
 }
 
 /* Each true message, behind the byte that fuzz_channel.c takes for its place. */
@@ -269,7 +201,7 @@ static void seeds_of_channels(void)
             uint8_t bytes[1 + CHANNEL_GREETING_MAX_BYTES] = {
                 (uint8_t)(way * LINE_STEPS + line.passed)};
             memcpy(bytes + 1, line.bytes, line.size);
-            seed("channel", bytes[0], slice_of(bytes, 1 + line.size));
+            seed("channel", slice_of(bytes, 1 + line.size));
         }
     }
 }
@@ -281,16 +213,16 @@ static void seeds_of_trust(void)
     struct identity ada = trust_somebody(&cluster, CERTIFICATE_USER, "ada", 0);
     char text[IDENTITY_FILE_MAX_BYTES];
     identity_format(&ada, "ada", text);
-    seed("identity", 0, slice_of_text(text));
+    seed("identity", slice_of_text(text));
     struct identity next = trust_next(&cluster, 9000);
     struct identity issuer = trust_somebody(&next, CERTIFICATE_ISSUER, "backend", 0);
     identity_format(&issuer, "the next key's", text);
-    seed("identity", 1, slice_of_text(text));
+    seed("identity", slice_of_text(text));
     const struct identity tokens[] = {trust_somebody(&cluster, CERTIFICATE_TOKEN, "ada", 0),
                                       trust_somebody(&issuer, CERTIFICATE_TOKEN, "ada", 9000)};
     for (unsigned i = 0; i < 2; i++) {
         enrolment_format(&tokens[i], text);
-        seed("enrolment", i, slice_of_text(text));
+        seed("enrolment", slice_of_text(text));
     }
 }
 
@@ -303,28 +235,138 @@ static void seeds_of_manifests(void)
         "\"files\": [{\"name\": \"000012.sst\", \"bytes\": 7, \"hash\":"
         "\"0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef\"}]}";
     static const uint8_t journal[23] = {[7] = 1, [15] = 5, [19] = 3};
-    seed("manifest", 0, slice_of_text(text));
-    seed("journal", 0, slice_of(journal, sizeof journal));
+    seed("manifest", slice_of_text(text));
+    seed("journal", slice_of(journal, sizeof journal));
 }
 
 static void seeds_of_file_headers(void)
 {
     uint8_t file[FILE_HEADER_BYTES + 8] = {0};
     file_header_encode(&(struct file_header){.key_id = {1}, .nonce = {2}}, file);
-    seed("file_header", 0, slice_of(file, sizeof file));
-    seed("file_header", 1,
-         slice_of_text("# a key\n0123456789abcdef0123456789abcdef"
-                       "0123456789abcdef0123456789abcdef\n"));
+    seed("file_header", slice_of(file, sizeof file));
+    seed("file_header", slice_of_text("# a key\n0123456789abcdef0123456789abcdef"
+                                      "0123456789abcdef0123456789abcdef\n"));
 }
 
-int main(int argc, char **argv)
+static void seeds_of_changes(void)
 {
-    if (argc != 2) {
-        fprintf(stderr, "usage: columba-fuzz-seeds DIRECTORY\n");
-        return 1;
+    static const uint8_t users[2 * ID_BYTES] = {1, [ID_BYTES] = 2};
+    const struct slice ann = slice_of_text("ann");
+    const struct change_record record = {.kind = CHANGE_EDIT, .message = {{1}}, .actor = ann};
+    const struct act_record act = {
+        .kind = ACT_ADD, .role = MEMBER_ADMIN, .by = ann, .users = users, .user_count = 2};
+    const struct edit edit = {.number = 300, .content = slice_of_text("a content")};
+    const struct mark marks[] = {
+        {.kind = MARK_REACTION, .key = slice_of(users, ID_BYTES), .value = slice_of_text("+1")},
+        {.kind = MARK_COLUMN, .is_sealed = true, .key = ann, .value = ann},
+        {.kind = MARK_COLUMN, .key = slice_of_text("taken back")}};
+    uint8_t bytes[256];
+    change_record_encode(&record, bytes);
+    seed("change", slice_of(bytes, change_record_size(&record)));
+    act_record_encode(&act, bytes);
+    seed("change", slice_of(bytes, act_record_size(&act)));
+    edit_encode(&edit, bytes);
+    seed("change", slice_of(bytes, edit_size(&edit)));
+    struct writer writer = writer_of(bytes, sizeof bytes);
+    for (size_t i = 0; i < sizeof marks / sizeof *marks; i++) {
+        mark_write(&marks[i], &writer);
     }
-    directory = argv[1];
-    folder_make(directory);
+    seed("change", writer_done(&writer));
+}
+
+/* sharing: a name for each way in which it says who writes. */
+static void seeds_of_shared_names(void)
+{
+#define ID "018f0000-0000-7000-8000-000000000000"
+    static const struct slice names[] = {TEXT("mls roster " ID),   TEXT("mls claims " ID),
+                                         TEXT("mls epoch " ID),    TEXT("mls devices\0ann\0phone"),
+                                         TEXT("mls hidings\0ann"), TEXT("mls welcomes\0ann\0phone"),
+                                         TEXT("mls parts\0" ID),   TEXT("scores\0ann")};
+#undef ID
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        seed("sharing", names[i]);
+    }
+}
+
+/* chunk: a row of each table, up to the range's end, and ended by a limit. */
+static void seeds_of_chunks(void)
+{
+    static uint8_t bytes[SEED_MAX_BYTES];
+    struct writer writer = writer_of(bytes, sizeof bytes);
+    for (uint8_t table = 1; table < 32; table++) {
+        uint8_t row[1024];
+        int clustering_bytes = table_clustering_bytes(table);
+        if (clustering_bytes < 0) {
+            continue;
+        }
+        const struct key_bytes key = row_key_encode(&(struct row_key){
+            .token = table, .table = table, .clustering_size = (uint8_t)clustering_bytes});
+        writer_sized(&writer, key_slice(&key));
+        struct writer stopped = writer;
+        writer_sized(&stopped, slice_of(NULL, 0));
+        seed("chunk", writer_done(&stopped));
+        writer_sized(&writer, row_of_table(table, 1, row, sizeof row));
+    }
+    seed("chunk", writer_done(&writer));
+}
+
+static void seed_of_document(const struct topology_spec *spec)
+{
+    uint8_t bytes[1024];
+    struct writer writer = writer_of(bytes, sizeof bytes);
+    COLUMBA_ASSERT(document_encode(spec, &writer));
+    seed("document", writer_done(&writer));
+}
+
+/* document: a ring with a node in each state, one that moves, and another keyspace. */
+static void seeds_of_documents(void)
+{
+    static const char *const addresses[] = {"127.0.0.1", "127.0.0.2", "127.0.0.3", "::1"};
+    static const uint64_t tokens[] = {1, UINT64_MAX / 4, UINT64_MAX / 2, UINT64_MAX - 9, 77};
+    const struct topology_factor_spec factor = {.datacenter = TEXT("dc1"), .factor = 2};
+    const struct topology_keyspace other = {.name = TEXT("other"),
+                                            .number = 1,
+                                            .read_consistency = CONSISTENCY_ONE,
+                                            .write_consistency = CONSISTENCY_ALL,
+                                            .factors = &factor,
+                                            .factor_count = 1};
+    struct topology_node_spec nodes[4];
+    for (uint8_t i = 0; i < 4; i++) {
+        nodes[i] = (struct topology_node_spec){.host_id = {{1, i}},
+                                               .name = slice_of(&"abcd"[i], 1),
+                                               .address = slice_of_text(addresses[i]),
+                                               .port = 7411,
+                                               .datacenter = factor.datacenter,
+                                               .rack = slice_of(&"rs"[i % 2], 1),
+                                               .tokens = &tokens[i],
+                                               .token_count = 1};
+    }
+    struct topology_spec spec = {.cluster_name = TEXT("local"),
+                                 .version = 2,
+                                 .nodes = nodes,
+                                 .node_count = 4,
+                                 .keyspace = {.name = TEXT("chat"),
+                                              .factors = &factor,
+                                              .factor_count = 1,
+                                              .read_consistency = CONSISTENCY_QUORUM,
+                                              .write_consistency = CONSISTENCY_QUORUM}};
+    nodes[3].since = spec.version;
+    for (enum member_state state = MEMBER_NORMAL; state <= MEMBER_LEFT; state++) {
+        nodes[3].state = state;
+        seed_of_document(&spec);
+    }
+    nodes[2].since = spec.version;
+    nodes[2].is_moving = true;
+    nodes[2].others = &tokens[4];
+    nodes[2].other_count = 1;
+    seed_of_document(&spec);
+    spec.others = &other;
+    spec.other_count = spec.keyspace_last = 1;
+    seed_of_document(&spec);
+}
+
+void seeds_of_nodes(void)
+{
     seeds_of_messages();
     seeds_of_contents();
     seeds_of_rows();
@@ -332,8 +374,10 @@ int main(int argc, char **argv)
     seeds_of_configurations();
     seeds_of_manifests();
     seeds_of_file_headers();
-    seeds_of_the_core();
     seeds_of_channels();
     seeds_of_trust();
-    return 0;
+    seeds_of_changes();
+    seeds_of_shared_names();
+    seeds_of_chunks();
+    seeds_of_documents();
 }

@@ -1,18 +1,16 @@
-/* Writes the seeds of fuzz_client into a directory: good answers to its calls, alone and together,
- * and some that nearly are. */
-#include <stdio.h>
-
+/* Seeds of fuzz_client: good answers to its calls, alone and together, and some that nearly are. */
 #include "base/id.h"
 #include "proto/content.h"
 #include "tests/fuzz/client_calls.h"
+#include "tests/fuzz/seed.h"
 
-static uint8_t seed[16384];
-static size_t seed_size;
+static uint8_t answers[16384];
+static size_t answers_size;
 
 static void seed_begin(void)
 {
-    seed[0] = 0;
-    seed_size = 1;
+    answers[0] = 0;
+    answers_size = 1;
 }
 
 static void seed_answer(const struct message *message)
@@ -21,19 +19,14 @@ static void seed_answer(const struct message *message)
     struct slice payload = client_calls_encode(message, bytes, sizeof(bytes));
     size_t size = payload.size + 1;
     const uint8_t head[] = {0, (uint8_t)size, (uint8_t)(size >> 8), (uint8_t)message->type};
-    memcpy(seed + seed_size, head, sizeof(head));
-    memcpy(seed + seed_size + sizeof(head), payload.data, payload.size);
-    seed_size += sizeof(head) + payload.size;
+    memcpy(answers + answers_size, head, sizeof(head));
+    memcpy(answers + answers_size + sizeof(head), payload.data, payload.size);
+    answers_size += sizeof(head) + payload.size;
 }
 
-static void seed_end(const char *directory, const char *name)
+static void seed_end(void)
 {
-    char path[4096];
-    snprintf(path, sizeof(path), "%s/%s", directory, name);
-    FILE *file = fopen(path, "wb");
-    COLUMBA_ASSERT(file != NULL);
-    COLUMBA_ASSERT(fwrite(seed, 1, seed_size, file) == seed_size);
-    fclose(file);
+    seed("client", slice_of(answers, answers_size));
 }
 
 static struct message history(struct slice *content)
@@ -95,7 +88,7 @@ static void all_good(const struct message *page)
     seed_answer(&done);
 }
 
-int main(int argc, char **argv)
+void seeds_of_answers(void)
 {
     struct slice content;
     struct message page = history(&content);
@@ -105,31 +98,26 @@ int main(int argc, char **argv)
         .status = {
             .error = ERR_OVERLOADED, .text = slice_of_text("full"), .needed = 2, .received = 1}};
     struct message other = conversation("shed");
-    if (argc != 2) {
-        fprintf(stderr, "usage: seeds_client DIRECTORY\n");
-        return 1;
-    }
     seed_begin();
     all_good(&page);
-    seed_end(argv[1], "all-good");
+    seed_end();
     seed_begin();
-    seed[0] = 1;
+    answers[0] = 1;
     seed_answer(&welcome);
     all_good(&page);
-    seed_end(argv[1], "greeting");
+    seed_end();
     seed_begin();
     for (unsigned i = 0; i < CLIENT_CALLS_COUNT; i++) {
         seed_answer(&refusal);
     }
-    seed_end(argv[1], "refusals");
+    seed_end();
     seed_begin();
     for (unsigned i = 0; i < CLIENT_CALLS_COUNT; i++) {
         seed_answer(&other);
     }
-    seed_end(argv[1], "another-conversation");
+    seed_end();
     page.history.row_count = 0;
     seed_begin();
     all_good(&page);
-    seed_end(argv[1], "more-of-nothing");
-    return 0;
+    seed_end();
 }
