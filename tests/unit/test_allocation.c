@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "cpu_time.h"
 #include "ring/token.h"
 #include "ring_growing.h"
 #include "scarce_memory.h"
@@ -275,8 +276,10 @@ static void a_lopsided_cluster_is_allocated_in_no_time(void **state)
     ring_cluster_put(growing->cluster, 500, "dc1", "r1");
     growing->nodes[1000].rack = 1;
     ring_cluster_put(growing->cluster, 1000, "dc1", "r1");
+    const long began_ms = cpu_ms();
     growing_start(growing, 1000);
     growing_join(growing);
+    cpu_assert_within(began_ms, 30000); /* a tenth of it with sanitizers */
     growing_destroy(growing);
 }
 

@@ -7,7 +7,6 @@
 #include <stddef.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 #include <cmocka.h>
 
@@ -15,6 +14,7 @@
 #include "ring/document.h"
 #include "ring/ring_change.h"
 #include "ring/ring_difference.h"
+#include "cpu_time.h"
 #include "ring_cluster.h"
 
 enum { TOKENS = 2, NODES = 12, NEWCOMERS = RING_WISHES_MAX, TOPOLOGIES = 32 };
@@ -455,11 +455,6 @@ static void the_largest_ring_can_be_changed(void **state)
     joins(0, places[0], "r1");
     joins(1, places[1], "r1");
     assert_int_equal(next(gathered(before), &finish)->node_count, NODES_MAX);
-}
-
-static long cpu_ms(void)
-{
-    return clock() / (CLOCKS_PER_SEC / 1000);
 }
 
 /* Each node does this for each version, and answers nobody meanwhile. */

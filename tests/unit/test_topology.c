@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include "cpu_time.h"
 #include "ring_cluster.h"
 #include "scarce_memory.h"
 
@@ -377,8 +378,10 @@ static void the_largest_topology_is_made_in_no_time(void **state)
     ring_cluster_put(cluster, 7, "dc1", "r2");
     cluster->nodes[7].token_count = 1;
     ring_cluster_factor(cluster, "dc1", 2);
+    const long began_ms = cpu_ms();
     struct topology *topology = ring_cluster_topology(cluster);
     assert_true(placement_ownership_effective(topology, 7) > 0.999999);
+    cpu_assert_within(began_ms, 7000); /* a tenth of it with sanitizers */
     topology_destroy(topology);
     ring_cluster_destroy(cluster);
     free(tokens);
