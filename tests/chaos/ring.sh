@@ -5,6 +5,7 @@
 replicas=3
 change_seconds=180 # for each, the kill included
 kills_in_time=0 # that met a change that was not over
+agreement_ms=0 # after the last change
 slowest_agreement_ms=0
 
 # ring_says I FILTER: of jq, holds for the ring as node I shows it.
@@ -30,6 +31,9 @@ ring_names() {
 
 # The filter for a ring that has the members, and nothing left to do.
 at_rest() { echo "([.nodes[].name] | sort) == $(ring_names) and (.changing | not) and .waits_for == null"; }
+
+# … and not just because the change has not begun yet, which may leave the members as they are.
+is_over() { echo ".version > $version_before and $(at_rest)"; }
 
 ring_version() { ask_node "$1" topology show | jq -e .version; }
 
@@ -146,10 +150,10 @@ change_replace() {
 kill_at_some_step() {
     local step=$((RANDOM % $1 + 1)) victims=("${members[@]}" ${leaving:+"$leaving"}) victim
     victim=${victims[RANDOM % ${#victims[@]}]}
-    eventually "$change_seconds" ring_is ".version >= $version_before + $step or ($(at_rest))" ||
+    eventually "$change_seconds" ring_is ".version >= $version_before + $step or ($(is_over))" ||
         ring_fail "the change does not come to its step $step"
     hold 0 10
-    ring_is "$(at_rest)" || kills_in_time=$((kills_in_time + 1))
+    ring_is "$(is_over)" || kills_in_time=$((kills_in_time + 1))
     note "kill node $victim in step $step"
     node_end "$victim" KILL
     hold 0 20
@@ -158,8 +162,8 @@ kill_at_some_step() {
 }
 
 change_await() {
-    local began_ms agreement_ms
-    eventually "$change_seconds" ring_is "$(at_rest)" || ring_fail "the change does not end"
+    local began_ms
+    eventually "$change_seconds" ring_is "$(is_over)" || ring_fail "the change does not end"
     began_ms=$(date +%s%3N)
     eventually 60 ring_is_agreed || ring_fail "the nodes do not agree on the ring"
     agreement_ms=$(($(date +%s%3N) - began_ms))
@@ -185,7 +189,7 @@ fault_ring() {
     kill_at_some_step "${versions[$kind]}"
     change_await
     changes_made=$((changes_made + 1))
-    note "change $changes_made is over: ${#members[@]} nodes"
+    note "change $changes_made is over: ${#members[@]} nodes, agreed in $agreement_ms ms"
 }
 
 ring_sum_up() {
