@@ -192,6 +192,21 @@ static void who_is_still_being_given_the_rows_does_not_vote(void **state)
     assert_int_equal(settle_votes(&all, &leader), SETTLE_ALIKE);
 }
 
+/* It is given to those who have none, whoever holds what of whichever. */
+static void what_leads_while_nothing_is_decided_is_a_body(void **state)
+{
+    (void)state;
+    const struct vote kinds[] = {vote_none(),      vote_not_known(), vote_for("a", 1),
+                                 vote_for("b", 2), vote_left("a"),   vote_left("b")};
+    for (unsigned choice = 0; choice < 6 * 6 * 6 * 6; choice++) {
+        const struct vote votes[] = {kinds[choice % 6], kinds[choice / 6 % 6],
+                                     kinds[choice / 36 % 6], kinds[choice / 216]};
+        const struct votes all = {.votes = votes, .count = 4, .voters = 3, .quorum = 2};
+        unsigned leader;
+        assert_true(settle_votes(&all, &leader) != SETTLE_UNDECIDED || votes[leader].has_content);
+    }
+}
+
 /* A factor above the number of nodes: its quorum is more than there are replicas. */
 static void where_no_quorum_can_be_the_lesser_body_is_settled(void **state)
 {
@@ -311,6 +326,7 @@ int main(void)
         TEST(of_five_that_differ_all_are_heard),
         TEST(of_five_with_two_missing_nothing_is_decided),
         TEST(who_is_still_being_given_the_rows_does_not_vote),
+        TEST(what_leads_while_nothing_is_decided_is_a_body),
         TEST(where_no_quorum_can_be_the_lesser_body_is_settled),
         TEST(what_is_left_of_one_body_is_one_vote),
         TEST(what_is_over_needs_no_settling),

@@ -76,15 +76,15 @@ static const struct vote *first_find(const struct vote *votes, unsigned replicas
     return first;
 }
 
-/* A body that only those have who do not vote leads if it was settled before, or is the only one.
- */
+/* A body that only those have who do not vote leads if it was settled before, or is the only one:
+ * what is left of a body cannot be given to anybody. */
 static const struct vote *leader_find(const struct votes *all)
 {
     const struct vote *leader = first_find(all->votes, all->count, precedes);
     const struct vote *voted = all->voters < all->count && leader != NULL && !is_settled(leader)
                                    ? first_find(all->votes, all->voters, precedes)
                                    : NULL;
-    return voted == NULL ? leader : voted;
+    return voted == NULL || voted->is_over ? leader : voted;
 }
 
 enum settle_verdict settle_votes(const struct votes *all, unsigned *out_leader)
