@@ -312,9 +312,20 @@ static void read_begin(struct errand *errand, uint32_t person)
 
 /* ---- inboxes ---- */
 
+#define AUDIT_REFUSALS_MAX 10u
+
+static void inbox_again(void *context, uint64_t argument);
+
 static void inbox_done(void *context, const struct message *answer)
 {
     struct errand *errand = context;
+    /* All audits come at once, also to a node with room for few. */
+    if (errand->club->is_auditing && answer != NULL && answer->type == MESSAGE_STATUS &&
+        answer->status.error == ERR_OVERLOADED && errand->refusals++ < AUDIT_REFUSALS_MAX) {
+        schedule_after(&errand->club->world->schedule, 100 * MICROSECONDS_PER_MS, inbox_again,
+                       errand, 0);
+        return;
+    }
     if (answer != NULL && answer->type == MESSAGE_INBOX && answer->inbox.row_count > 0) {
         club_inbox_check(errand, &answer->inbox.rows[0]);
     } else if (errand->club->is_auditing && (answer == NULL || answer->type != MESSAGE_INBOX)) {
@@ -330,6 +341,13 @@ static void inbox_begin(struct errand *errand, uint32_t person)
     request.inbox_read = (struct message_inbox_read){.user = errand->club->people[person].id,
                                                      .consistency = CONSISTENCY_QUORUM};
     ask(errand, &request, inbox_done);
+}
+
+static void inbox_again(void *context, uint64_t argument)
+{
+    struct errand *errand = context;
+    (void)argument;
+    inbox_begin(errand, errand->person);
 }
 
 /* ---- the beginning ---- */

@@ -70,6 +70,7 @@ struct errand {
     uint32_t retention_s;
     uint32_t message;
     uint32_t revision;
+    uint32_t refusals; /* in the audit */
     uint64_t start_us;
 };
 
