@@ -162,7 +162,7 @@ static void message_check(struct errand *errand, const struct club_message *mess
         problem = "which was refused";
     } else if (is_read && span != NULL && !span->is_in &&
                (ended_us >= NEVER - 1 || ended_us + CLOCKS_US < span->until_us) &&
-               !has_lost_its_stamp(club, message)) {
+               !has_lost_its_stamp(club, message) && !is_stamped_after(club, message, span)) {
         problem = "sent while it was out";
     } else if (is_read && message_over(club, message, errand->start_us) == OVER_FOR_SURE) {
         problem = "which is over by the retention";
