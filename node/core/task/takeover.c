@@ -115,7 +115,8 @@ static bool order_complete(struct op *op)
         return true;
     }
     bool is_there = packed_reader_next(&reader, &row);
-    if (!is_there || message_is_left(row.row)) {
+    /* Who came after a deletion was told is not told of it, and would have it unread for ever. */
+    if (!is_there || message_is_left(row.row) || row_find(row.row, COLUMN_MESSAGE_DELETED, &cell)) {
         order->lifetime_s = 1; /* any that is over */
     }
     if (!is_there) {
