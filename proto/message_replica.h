@@ -39,6 +39,9 @@ enum event_flag {
     EVENT_IS_OWN = 1,     /* of a message that the user sent */
     EVENT_MENTIONS = 2,   /* of a message that mentions the user, by name or with everybody */
     EVENT_OF_CHANNEL = 4, /* the conversation is a channel */
+    /* … whose members have a version from a clock that was ahead: when this came is not held
+     * against when somebody came. */
+    EVENT_IS_TIMELESS = 8,
 };
 
 /* Does the user follow the conversation's log from this event on? */
@@ -187,7 +190,8 @@ struct message_fanout {
     const struct id *subjects;
     uint32_t subject_count;
     uint32_t subject_kind;
-    bool is_channel; /* the conversation is one */
+    bool is_channel;          /* the conversation is one … */
+    uint64_t members_version; /* … and nobody has come into it by a later version than this */
 };
 #define FANOUT_FIELDS(F)                                                                           \
     F(U64, topology_version)                                                                       \
@@ -200,7 +204,7 @@ struct message_fanout {
     F(U32, lifetime_s)                                                                             \
     F(IDS, subjects, subject_count, WRITE_MAX_ROWS, struct id)                                     \
     F(U32, subject_kind)                                                                           \
-    F(BOOL, is_channel)
+    F(BOOL, is_channel) F(U64, members_version)
 
 /* Does a device of the user listen on this node? */
 struct message_listening {

@@ -201,6 +201,7 @@ wiped_one_votes unit acceptors … or though it has lost its disk
 decided_is_overlooked race row_changes a row is judged without the change that was decided and not written yet
 decided_reaches_one race row_changes a change of a row is done when one replica has it
 decided_by_own_clock race row_changes a change of a row is stamped below the one before, by a clock that is behind
+ahead_is_passed_over scene channel_come_ahead a device passes over a channel's log until the time at which its user came by a wrong clock
 registers_stay_behind unit acceptors a range moves without its registers
 second_driver_wins race taken_back of two that propose the next version of the ring both succeed
 dead_driver_drives unit keeper only the first node ends a change, though it is dead

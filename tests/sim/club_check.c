@@ -135,6 +135,15 @@ static bool is_stamped_after(const struct club *club, const struct club_message 
                UNIX_EPOCH_MS + span->until_us / 1000;
 }
 
+/* The same of one far behind, by which somebody came for the first time. */
+static bool has_come_by_slow_clock(const struct club *club, const struct person *reader,
+                                   const struct span *span)
+{
+    return club->world->has_wild_clocks && span->before == NULL && span->until_us != NEVER &&
+           replicas_reading_ms(club->world, &club->conversation, &reader->id) + CLOCKS_US / 1000 <
+               UNIX_EPOCH_MS + span->until_us / 1000;
+}
+
 /* Then its id is held against versions that may be minutes ahead (docs/decisions/clocks.md). */
 static bool has_lost_its_stamp(const struct club *club, const struct club_message *message)
 {
@@ -162,7 +171,8 @@ static void message_check(struct errand *errand, const struct club_message *mess
         problem = "which was refused";
     } else if (is_read && span != NULL && !span->is_in &&
                (ended_us >= NEVER - 1 || ended_us + CLOCKS_US < span->until_us) &&
-               !has_lost_its_stamp(club, message) && !is_stamped_after(club, message, span)) {
+               !has_lost_its_stamp(club, message) && !is_stamped_after(club, message, span) &&
+               !has_come_by_slow_clock(club, reader, span)) {
         problem = "sent while it was out";
     } else if (is_read && message_over(club, message, errand->start_us) == OVER_FOR_SURE) {
         problem = "which is over by the retention";

@@ -254,6 +254,25 @@ static uint64_t content_stamp(const struct row_key *key, struct slice row, uint6
     return is_told ? cell.timestamp : 0;
 }
 
+/* Turned around, so that the earliest is the most. */
+static uint64_t reading_begin(const struct row_key *key, struct slice row, uint64_t number)
+{
+    (void)key;
+    (void)number;
+    struct cell cell;
+    return row_find(row, COLUMN_MEMBER_READS, &cell) ? ~bytes_get_u64_be(cell.value.data) : 0;
+}
+
+uint64_t replicas_reading_ms(const struct world *world, const struct id *conversation,
+                             const struct id *user)
+{
+    const struct id member = world_id(world, user);
+    struct row_key key = message_key(world, conversation, &member);
+    key.table = TABLE_MEMBER;
+    clustering_of_id(TABLE_MEMBER, &member, key.clustering);
+    return hlc_unix_ms(~replicas_ask(world, &key, reading_begin, 0).most);
+}
+
 uint64_t replicas_stamp_ms(const struct world *world, const struct id *conversation,
                            const struct id *message)
 {

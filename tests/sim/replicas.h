@@ -28,5 +28,8 @@ bool replicas_have_it_settled(const struct world *world, const struct id *conver
 /* The Unix time in the highest stamp that a replica has for the message; 0: none has one. */
 uint64_t replicas_stamp_ms(const struct world *world, const struct id *conversation,
                            const struct id *message);
+/* The earliest time from which on a replica lets the member read. */
+uint64_t replicas_reading_ms(const struct world *world, const struct id *conversation,
+                             const struct id *user);
 
 #endif

@@ -184,11 +184,14 @@ static bool was_sent_outside(const struct channel_news *news, const struct packe
 
 /* The act by which the user came has a version from a clock that was ahead: what was sent after it
  * has an id of before. */
-static bool shows_act_ahead(const struct channel_news *news, const struct packed_row *row)
+static bool shows_act_ahead(struct channel_news *news, const struct packed_row *row)
 {
     struct cell cell;
+    if (!row_find(row->row, COLUMN_MESSAGE_CONTENT, &cell) || cell.timestamp == CONTENT_SETTLED) {
+        return false;
+    }
+    news->is_in_doubt = false;
     return !news->act_is_ahead && !needs_look(news, &news->looked_up) &&
-           row_find(row->row, COLUMN_MESSAGE_CONTENT, &cell) && cell.timestamp != CONTENT_SETTLED &&
            cell.timestamp > news->from;
 }
 
@@ -219,6 +222,15 @@ static bool near_take(struct channel_news *news, struct op *op)
     return news->outside != NULL;
 }
 
+static void near_ask_anew(struct core *core, struct op *op)
+{
+    struct channel_news *news = news_of(op);
+    news->begins_anew = false;
+    news->looked_up = (struct id){{0}};
+    news->outside_count = 0;
+    near_ask(core, op);
+}
+
 static void near_read(struct core *core, struct op *op)
 {
     struct channel_news *news = news_of(op);
@@ -227,12 +239,12 @@ static void near_read(struct core *core, struct op *op)
     } else if (!near_take(news, op)) {
         news_finish(core, op, ERR_NO_MEMORY);
     } else if (news->begins_anew) {
-        news->begins_anew = false;
-        news->looked_up = (struct id){{0}};
-        news->outside_count = 0;
-        near_ask(core, op);
+        near_ask_anew(core, op);
     } else if (op->read->more && op->read->row_count > 0) {
         near_ask(core, op);
+    } else if (news->is_in_doubt && !news->probes_all) {
+        news->probes_all = true;
+        near_ask_anew(core, op);
     } else {
         news_make(core, op);
     }
@@ -241,7 +253,7 @@ static void near_read(struct core *core, struct op *op)
 /* The newest one tells whether ids can be held against the act by which the user came. */
 static bool is_probe(const struct channel_news *news, const struct id *message, bool is_newest)
 {
-    return is_newest && is_older(news, message);
+    return (is_newest || news->probes_all) && is_older(news, message);
 }
 
 /* The next ones, newest first, as messages are stored. */
@@ -292,6 +304,16 @@ static void near_ask(struct core *core, struct op *op)
 
 /* ---- the log's row ---- */
 
+static bool newest_is_older(const struct channel_news *news)
+{
+    struct cell cell;
+    if (!row_find(news->recent, COLUMN_INBOX_UNREAD, &cell) || cell.value.size < ID_BYTES) {
+        return false;
+    }
+    const struct id newest = id_at(cell.value, cell.value.size / ID_BYTES - 1);
+    return is_older(news, &newest);
+}
+
 static void recent_read(struct core *core, struct op *op)
 {
     struct channel_news *news = news_of(op);
@@ -305,6 +327,7 @@ static void recent_read(struct core *core, struct op *op)
     if (!packed_reader_next(&reader, &packed)) {
         news_finish(core, op, COLUMBA_OK);
     } else if (op_keep(op, packed.row, &news->recent)) {
+        news->is_in_doubt = newest_is_older(news);
         near_ask(core, op);
     } else {
         news_finish(core, op, ERR_NO_MEMORY);

@@ -48,10 +48,21 @@ static uint8_t kind_for(const struct message_fanout *fanout, const struct id *us
     return (uint8_t)fanout->kind;
 }
 
+/* Devices pass over rows of a channel's log that were written before their user came, and go by the
+ * version for that. */
+static uint8_t channel_flags(const struct core *core, const struct message_fanout *fanout)
+{
+    bool is_ahead = hlc_unix_ms(fanout->members_version) > core->unix_ms + CLOCK_WRONG_MS;
+#ifdef COLUMBA_BUG_ahead_is_passed_over
+    is_ahead = false;
+#endif
+    return is_ahead ? EVENT_OF_CHANNEL | EVENT_IS_TIMELESS : EVENT_OF_CHANNEL;
+}
+
 static enum columba_error events_append(struct core *core, const struct message_fanout *fanout)
 {
     COLUMBA_ASSERT(core->mode == NODE_SERVING);
-    const uint8_t of_channel = fanout->is_channel ? EVENT_OF_CHANNEL : 0;
+    const uint8_t of_channel = fanout->is_channel ? channel_flags(core, fanout) : 0;
     struct log_event event = {.conversation = fanout->conversation,
                               .message = fanout->message,
                               .lifetime_s = fanout->lifetime_s};

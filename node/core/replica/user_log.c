@@ -195,9 +195,22 @@ static uint8_t *log_row_begin(struct core *core, uint32_t events, struct writer 
     return value;
 }
 
+/* A row with one such event has no time. */
+static void time_withdraw(const struct writer *writer)
+{
+    for (const uint8_t *event = writer->begin + LOG_ROW_HEAD_BYTES; event < writer->at;
+         event += LOG_EVENT_BYTES) {
+        if ((event[1] & EVENT_IS_TIMELESS) != 0) {
+            bytes_put_u32_be(writer->begin + 1, 0);
+            return;
+        }
+    }
+}
+
 static bool log_row_put(struct core *core, const struct id *user, const struct writer *writer)
 {
     COLUMBA_ASSERT(!writer->failed);
+    time_withdraw(writer);
     uint64_t token = token_of_partition(PARTITION_USER, user);
     struct key_bytes key = local_log_key(token, user, ++core->user_log.sequence);
     return batch_write(core, EFFECT_PUT, key_slice(&key), writer_done(writer));
