@@ -414,13 +414,18 @@ struct columba_future *topology_change(struct tool *tool, const char *node)
     }
 }
 
+/* After any other refusal the next change may be another one than that which was meant. */
+static bool is_too_early(const struct columba_future *asked)
+{
+    return asked != NULL && columba_future_code(asked) == COLUMBA_ERROR_UNAVAILABLE &&
+           strstr(columba_future_error(asked)->text, "does not work by that yet") != NULL;
+}
+
 struct columba_future *topology_abort(struct tool *tool, const char *node)
 {
     const struct timespec pause = {.tv_nsec = ASK_INTERVAL_NS};
     struct columba_future *asked = change_ask(tool, node);
-    for (unsigned looks = 1; looks < LOOKS_MAX && asked != NULL &&
-                             columba_future_code(asked) == COLUMBA_ERROR_UNAVAILABLE;
-         looks++) {
+    for (unsigned looks = 1; looks < LOOKS_MAX && is_too_early(asked); looks++) {
         columba_future_destroy(asked);
         nanosleep(&pause, NULL);
         asked = change_ask(tool, node);

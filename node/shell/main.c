@@ -275,12 +275,12 @@ static int config_check(const char *path, const struct config *config)
     return EXIT_DONE;
 }
 
-static int join_plan(const char *path, const struct config *config)
+static int join_plan(const char *path, const struct config *config, bool accepts_loss)
 {
     char text[CONFIG_PROBLEM_BYTES] = "join names no node to ask";
     enum columba_error error = *config->join == '\0' ? ERR_CONFIGURATION : COLUMBA_OK;
     if (error == COLUMBA_OK) {
-        error = ring_join_plan(config, text);
+        error = ring_join_plan(config, accepts_loss, text);
     }
     say("%s: %s", path, text);
     return error == COLUMBA_OK ? EXIT_DONE : EXIT_USAGE;
@@ -327,7 +327,7 @@ static int config_serve(const struct arguments *arguments)
     } else if (arguments->check_config) {
         code = config_check(arguments->config_path, &config);
     } else if (arguments->dry_run) {
-        code = join_plan(arguments->config_path, &config);
+        code = join_plan(arguments->config_path, &config, arguments->accept_data_loss != 0);
     } else if (!user_become(&config)) {
         code = EXIT_USAGE;
     } else if (arguments->restored_path != NULL) {

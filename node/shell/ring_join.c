@@ -441,11 +441,14 @@ static enum columba_error join(const struct config *config, const char *gone, bo
     return error == COLUMBA_OK || error_is_retryable(error) ? error : ERR_CONFIGURATION;
 }
 
-enum columba_error ring_join_plan(const struct config *config, char *out_text)
+enum columba_error ring_join_plan(const struct config *config, bool accepts_loss, char *out_text)
 {
     struct ring_record none;
-    struct talk talk = {
-        .config = config, .gone = config->replace, .is_dry = true, .text = out_text};
+    struct talk talk = {.config = config,
+                        .gone = config->replace,
+                        .accepts_loss = accepts_loss,
+                        .is_dry = true,
+                        .text = out_text};
     enum columba_error error = talk_open(&talk);
     if (error == COLUMBA_OK) {
         error = contacts_ask(&talk, &none);

@@ -27,6 +27,6 @@ enum columba_error ring_join_or_read(const struct config *config, bool rebuilds,
 
 /* Changes nothing. out_text (CONFIG_PROBLEM_BYTES) says what would be moved to the node, or why it
  * could not join. */
-enum columba_error ring_join_plan(const struct config *config, char *out_text);
+enum columba_error ring_join_plan(const struct config *config, bool accepts_loss, char *out_text);
 
 #endif

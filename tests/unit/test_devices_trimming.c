@@ -103,6 +103,24 @@ static void the_log_of_a_channel_goes_by_its_age_alone(void **state)
     assert_true(rows_trimmed(0) > before);
 }
 
+/* To replicas whose clocks were set back the channel's members have come in the future. */
+static void rows_of_a_channel_without_a_time_go_however_many_they_are(void **state)
+{
+    (void)state;
+    struct device phone = device_make(1);
+    for (uint16_t node = 1; node < RACE_NODES; node++) {
+        race_restart(scene.world, node, true, -9000);
+    }
+    race_settle(scene.world);
+    device_sync(&phone, 1);
+    for (unsigned i = 0; i < 300; i++) {
+        messages_send(1);
+        device_sync(&phone, 1);
+    }
+    time_pass(2 * RETENTION_MS);
+    assert_true(rows_trimmed(1) > 200);
+}
+
 static void a_device_that_was_away_too_long_is_told_of_the_gap(void **state)
 {
     (void)state;
@@ -332,6 +350,8 @@ int test_devices_trimming(void)
     };
     /* Of a channel, which its members' devices follow. */
     const struct CMUnitTest of_a_channel[] = {
+        cmocka_unit_test_setup_teardown(rows_of_a_channel_without_a_time_go_however_many_they_are,
+                                        begin_channel, end),
         cmocka_unit_test_setup_teardown(the_log_of_a_channel_goes_by_its_age_alone, begin_channel,
                                         end),
     };

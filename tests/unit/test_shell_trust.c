@@ -930,7 +930,7 @@ static void a_contact_that_dies_does_not_end_a_join(void **state)
     sealed_node_make(config.node_name, config.identity);
     config.join = contact;
     assert_int_equal(pthread_create(&thread, NULL, one_is_hung_up_on, &listening), 0);
-    enum columba_error error = ring_join_plan(&config, said);
+    enum columba_error error = ring_join_plan(&config, false, said);
     pthread_join(thread, NULL);
     close(listening);
     if (!error_is_retryable(error)) {

@@ -53,6 +53,7 @@ static void telling_fan_out(struct core *core, struct op *op)
         member_count = order->subject_count == 0 ? 1 : 0;
     }
     order->is_channel = load->is_channel;
+    order->newest_act = load->version;
     struct id *users =
         arena_allocate_array(&op->arena, member_count + order->subject_count + 1, sizeof(*users));
     if (users == NULL) {

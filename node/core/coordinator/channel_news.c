@@ -13,6 +13,9 @@
  */
 #define ID_NEAR_MS (2u * CLOCK_WRONG_MS)
 
+/* Of the newest, to find one that still has its stamp. */
+#define PROBES_MAX 16u
+
 static struct channel_news *news_of(const struct op *op)
 {
     return op->channel_news;
@@ -253,7 +256,7 @@ static void near_read(struct core *core, struct op *op)
 /* The newest one tells whether ids can be held against the act by which the user came. */
 static bool is_probe(const struct channel_news *news, const struct id *message, bool is_newest)
 {
-    return (is_newest || news->probes_all) && is_older(news, message);
+    return (is_newest || (news->probes_all && news->is_in_doubt)) && is_older(news, message);
 }
 
 /* The next ones, newest first, as messages are stored. */
@@ -265,12 +268,14 @@ static struct slice near_keys(struct core *core, const struct channel_news *news
     size_t ids = has_ids ? cell.value.size / ID_BYTES : 0;
     uint8_t *buffer = effects_allocate(&core->effects, ids * (1 + ID_BYTES) + 1);
     struct writer keys = writer_of(buffer, buffer == NULL ? 0 : ids * (1 + ID_BYTES));
+    uint32_t probes = 0;
     *out_count = 0;
     for (size_t i = ids; i > 0; i--) {
         struct id id = id_at(cell.value, i - 1);
         uint8_t clustering[ID_BYTES];
         bool is_next = id_is_zero(&news->looked_up) || id_compare(&id, &news->looked_up) < 0;
-        if (is_next && (needs_look(news, &id) || is_probe(news, &id, i == ids))) {
+        const bool is_needed = needs_look(news, &id);
+        if (is_next && (is_needed || (is_probe(news, &id, i == ids) && probes++ < PROBES_MAX))) {
             clustering_of_id(TABLE_MESSAGE, &id, clustering);
             writer_sized(&keys, slice_of(clustering, ID_BYTES));
             ++*out_count;

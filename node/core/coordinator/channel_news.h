@@ -25,7 +25,7 @@ struct channel_news {
     struct id looked_up; /* the oldest message that was; zero: none yet */
     bool act_is_ahead;   /* the coming's version is of a clock that was: all ids look older */
     bool is_in_doubt;    /* the message that was to tell that has no stamp any more, or is gone */
-    bool probes_all;     /* … so all that look older are asked */
+    bool probes_all;     /* … so more of those that look older are asked */
     bool begins_anew;    /* that was just seen */
     struct slice row;    /* the result, in the operation's arena; empty: nothing */
 };

@@ -24,7 +24,6 @@ struct target {
 
 struct fanout {
     struct fanout_order order;
-    uint64_t members_version; /* the newest that is known of */
     const struct id *users;
     uint8_t *missing; /* for each user, how many replicas more a quorum needs */
     uint32_t user_count;
@@ -170,7 +169,7 @@ static struct message *target_message(struct core *core, const struct fanout *fa
         .subject_count = fanout->order.subject_count,
         .subject_kind = fanout->order.subject_kind,
         .is_channel = fanout->order.is_channel,
-        .members_version = fanout->order.is_channel ? fanout->members_version : 0};
+        .members_version = fanout->order.is_channel ? fanout->order.newest_act : 0};
     return message;
 }
 
@@ -607,7 +606,7 @@ static void members_loaded(struct core *core, struct op *op)
         return;
     }
     op->fanout->order.is_channel = true;
-    op->fanout->members_version = load->version;
+    op->fanout->order.newest_act = load->version;
 #ifdef COLUMBA_BUG_channel_gets_nothing
     fanout_finish(core, op, true);
     return;
@@ -634,10 +633,6 @@ static bool fanout_make(const struct core *core, struct op *op, const struct fan
         return false;
     }
     op->fanout->order = *order;
-    /* A message is stamped above the version by which its sender was admitted. */
-    const uint64_t version =
-        order->membership_version == MEMBERSHIP_VERSION_UNREAD ? 0 : order->membership_version;
-    op->fanout->members_version = version > order->stamp ? version : order->stamp;
     op->fanout->done = at_end;
     op->fanout->is_local = is_local(core, &order->conversation);
     return true;

@@ -30,6 +30,7 @@ struct fanout_order {
     /* Members that were loaded at an older version are read anew; MEMBERSHIP_VERSION_UNREAD: in any
      * case. */
     uint64_t membership_version;
+    uint64_t newest_act; /* the version that it was judged by: for a channel's log */
     /* Of a message, what its members' inboxes have to know of it (fanout_order_of_message). */
     struct slice mentions;
     bool mentions_everybody;

@@ -123,6 +123,7 @@ static void change_written(struct core *core, struct op *op)
                                  .mentions = change->mentions,
                                  .stamp = change->stamp,
                                  .is_channel = is_of_channel,
+                                 .newest_act = op->admission->membership_version,
                                  .membership_version = write_membership_version(core, op)};
     struct change_record record = record_of(change);
     fanout_order_of_change(&order, &record, &change->id);

@@ -114,6 +114,7 @@ static void send_written(struct core *core, struct op *op)
     COLUMBA_ASSERT(op->connection == 0); /* answered, once */
     core->counters.sends_acknowledged++;
     send->order.is_channel = op->admission->channel_since != 0;
+    send->order.newest_act = op->admission->membership_version;
     send->order.membership_version = write_membership_version(core, op);
     if (may_be_older(&send->order.message, op->admission->channel_since)) {
         stamp_read(core, op);

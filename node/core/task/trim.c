@@ -24,7 +24,8 @@ struct trim_row {
 /* A user's first rows behind trim.after. */
 struct trimming {
     struct id user;
-    bool is_channel; /* whose followers' places nobody knows all of: its rows go by age */
+    bool is_channel;       /* whose followers' places nobody knows all of: its rows go by age */
+    uint64_t newest_id_ms; /* of the events in rows without a time */
     uint32_t count;
     struct trim_row rows[TRIM_ROWS];
 };
@@ -117,10 +118,27 @@ static void devices_read(struct core *core, struct op *op)
 
 /* ---- which rows there are ---- */
 
-/* One of which the time is not known is at least as old as the one behind it. */
-static void times_complete(struct trimming *trimming)
+static void ids_note(struct trimming *trimming, struct slice row)
+{
+    struct slice events;
+    const size_t size = log_row_events(row, &events) ? events.size : 0;
+    for (size_t end = LOG_EVENT_BYTES; end <= size; end += LOG_EVENT_BYTES) {
+        struct id id;
+        memcpy(id.bytes, events.data + end - ID_BYTES, ID_BYTES);
+        const uint64_t its_ms = message_id_unix_ms(&id);
+        trimming->newest_id_ms = its_ms > trimming->newest_id_ms ? its_ms : trimming->newest_id_ms;
+    }
+}
+
+/* One of which the time is not known is at least as old as the one behind it. A channel's log may
+ * have a whole page of them, which no device's word takes away: that is as old as its newest id. */
+static void times_complete(struct trimming *trimming, bool is_cut)
 {
     COLUMBA_ASSERT(trimming->count > 0 && trimming->count <= TRIM_ROWS);
+    struct trim_row *last = &trimming->rows[trimming->count - 1];
+    if (trimming->is_channel && is_cut && last->unix_ms == 0) {
+        last->unix_ms = trimming->newest_id_ms;
+    }
     for (uint32_t i = trimming->count; i > 1; i--) {
         if (trimming->rows[i - 2].unix_ms == 0) {
             trimming->rows[i - 2].unix_ms = trimming->rows[i - 1].unix_ms;
@@ -147,6 +165,9 @@ static void rows_take(struct trimming *trimming, struct slice packed)
         } else if (!id_equal(&user, &trimming->user)) {
             return;
         }
+        if (row.unix_ms == 0) {
+            ids_note(trimming, value);
+        }
         trimming->rows[trimming->count++] = row;
     }
 }
@@ -166,7 +187,8 @@ static void rows_scanned(struct core *core, struct op *op, const struct event *e
         trim_end(core, op, core->config.trim_round_ms);
         return;
     }
-    times_complete(trimming);
+    times_complete(trimming,
+                   event->read_done.more && trimming->count == event->read_done.row_count);
     struct partition user = partition_user(&core->cluster, &trimming->user);
     core->trim.token = user.token;
     core->trim.user = trimming->user;
