@@ -9,7 +9,6 @@
 #include "node/shell/node.h"
 #include "ring/document.h"
 #include "ring/placement.h"
-#include "ring/token.h"
 
 #define ARENA_BYTES (32u * MIB)
 /* Where no quorum is there the core says so at once: the node would do nothing but ask. */
@@ -108,8 +107,7 @@ static void outcome_unknown(struct node *node)
 /* Of the register's replicas: ". Missing: node2, node3"; empty: all are there. */
 static void missing_name(const struct node *node, char out_text[NAMES_BYTES])
 {
-    const struct replica_set *replicas =
-        placement_replicas(node->topology, token_of_partition(PARTITION_REGISTER, &register_id));
+    const struct replica_set *replicas = ring_document_replicas(node->topology);
     size_t used = 0;
     *out_text = '\0';
     for (unsigned i = 0; i < replicas->count && used < NAMES_BYTES; i++) {

@@ -24,12 +24,16 @@ void ring_views(const struct node *node, struct member_view *out_views)
     out_views[node->self] = keeper_view(&node->ring.keeper);
 }
 
-/* A quorum of those who keep the ring's document is there. */
-static bool can_agree(const struct topology *topology, const struct member_view *views)
+const struct replica_set *ring_document_replicas(const struct topology *topology)
 {
     static const struct id document = DOCUMENT_REGISTER;
-    const struct replica_set *replicas =
-        placement_replicas(topology, token_of_partition(PARTITION_REGISTER, &document));
+    return placement_replicas(topology, token_of_partition(PARTITION_REGISTER, &document));
+}
+
+/* A quorum of them is there. */
+static bool can_agree(const struct topology *topology, const struct member_view *views)
+{
+    const struct replica_set *replicas = ring_document_replicas(topology);
     unsigned there = 0;
     for (unsigned i = 0; i < replicas->settled; i++) {
         there += views[replicas->node[i]].is_there ? 1 : 0;

@@ -46,6 +46,8 @@ bool ring_welcomed(struct node *node, const struct message_welcome *welcome);
 /* It is what the nodes have agreed on. True: it is newer than what was known. */
 bool ring_learn(struct node *node, struct slice document, bool is_first);
 
+/* Those who keep the ring's document. */
+const struct replica_set *ring_document_replicas(const struct topology *topology);
 /* `views`: NODES_MAX. */
 void ring_views(const struct node *node, struct member_view *out_views);
 /* What a change waits for, as a sentence; false: for nothing. */

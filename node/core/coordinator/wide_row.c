@@ -233,15 +233,37 @@ static bool cell_show(const struct cell *cell, uint64_t unix_ms, struct wide_col
     return true;
 }
 
+/* The columns of a stored row that are to be seen, one after the other. */
+struct shown {
+    struct row_reader reader;
+    uint64_t unix_ms;
+    bool has_column;
+    struct wide_column column;
+};
+
+static void shown_next(struct shown *shown)
+{
+    struct cell cell;
+    shown->has_column = false;
+    while (!shown->has_column && row_reader_next(&shown->reader, &cell)) {
+        shown->has_column = cell_show(&cell, shown->unix_ms, &shown->column);
+    }
+}
+
+static struct shown shown_first(struct slice row, uint64_t unix_ms)
+{
+    struct shown shown = {.unix_ms = unix_ms};
+    if (row_reader_init(&shown.reader, row)) {
+        shown_next(&shown);
+    }
+    return shown;
+}
+
 void wide_row_show(struct slice row, uint64_t unix_ms, struct slice names, struct writer *columns)
 {
-    struct row_reader reader;
-    struct cell cell;
-    struct wide_column column;
-    bool is_read = row_reader_init(&reader, row);
-    while (is_read && row_reader_next(&reader, &cell)) {
-        if (cell_show(&cell, unix_ms, &column) && name_is_wanted(names, column.name)) {
-            wide_column_write(columns, &column);
+    for (struct shown shown = shown_first(row, unix_ms); shown.has_column; shown_next(&shown)) {
+        if (name_is_wanted(names, shown.column.name)) {
+            wide_column_write(columns, &shown.column);
         }
     }
 }
@@ -275,32 +297,6 @@ const char *wide_change_problem(const struct message_wide_change *change)
     const char *problem = wide_write_problem(&write);
     problem = problem != NULL ? problem : conditions_problem(change->has);
     return problem != NULL ? problem : conditions_problem(change->lacks);
-}
-
-/* The columns of a stored row that are to be seen, one after the other. */
-struct shown {
-    struct row_reader reader;
-    uint64_t unix_ms;
-    bool has_column;
-    struct wide_column column;
-};
-
-static void shown_next(struct shown *shown)
-{
-    struct cell cell;
-    shown->has_column = false;
-    while (!shown->has_column && row_reader_next(&shown->reader, &cell)) {
-        shown->has_column = cell_show(&cell, shown->unix_ms, &shown->column);
-    }
-}
-
-static struct shown shown_first(struct slice row, uint64_t unix_ms)
-{
-    struct shown shown = {.unix_ms = unix_ms};
-    if (row_reader_init(&shown.reader, row)) {
-        shown_next(&shown);
-    }
-    return shown;
 }
 
 /* Each of the conditions is there with its value, or none of them is there. Both are in order. */
