@@ -16,7 +16,8 @@ endif()
 
 option(COLUMBA_ROCKSDB "Build the RocksDB engine (off: in-memory engine only)" ON)
 option(COLUMBA_TESTS "Build the tests" ON)
-option(COLUMBA_FUZZ "Build the fuzz targets (needs clang)" OFF)
+set(COLUMBA_FUZZ "" CACHE STRING
+    "Build the fuzz targets (needs clang), guided by \"edges\", or by \"comparisons\" too")
 set(COLUMBA_SANITIZE "" CACHE STRING "Sanitizers, as for -fsanitize= (address,undefined or thread)")
 set(COLUMBA_BUG "" CACHE STRING "A historical bug to switch on, to check the simulator's checker")
 

@@ -5,6 +5,23 @@
 
 #include "base/limits.h"
 
+/*
+ * To AddressSanitizer a chunk is one block, in which anything may be read. So it is told what is
+ * handed out; there is a gap behind each block, and what nobody has written is not zero by luck.
+ */
+#ifdef COLUMBA_SANITIZED_ADDRESSES
+#include <sanitizer/asan_interface.h>
+#define GAP_BYTES 16u
+#define BYTES_FORBID(bytes, size) __asan_poison_memory_region(bytes, size)
+#define BYTES_ALLOW(bytes, size) __asan_unpoison_memory_region(bytes, size)
+#define BYTES_SPOIL(bytes, size) memset(bytes, 0xa5, size)
+#else
+#define GAP_BYTES 0u
+#define BYTES_FORBID(bytes, size) ((void)(size))
+#define BYTES_ALLOW(bytes, size) ((void)(size))
+#define BYTES_SPOIL(bytes, size) ((void)(size))
+#endif
+
 struct arena_chunk {
     struct arena_chunk *older;
     size_t size;
@@ -27,13 +44,20 @@ static void chunk_enter(struct arena *arena, struct arena_chunk *chunk)
     arena->newest = chunk;
     arena->free_begin = chunk->bytes;
     arena->free_end = chunk->bytes + chunk->size;
+    BYTES_FORBID(chunk->bytes, chunk->size);
+}
+
+static void chunk_release(struct arena *arena, struct arena_chunk *chunk)
+{
+    BYTES_ALLOW(chunk->bytes, chunk->size); /* its source may give it to somebody else */
+    memory_release(arena->memory, chunk);
 }
 
 static void chunks_release(struct arena *arena, struct arena_chunk *chunk)
 {
     while (chunk != NULL) {
         struct arena_chunk *older = chunk->older;
-        memory_release(arena->memory, chunk);
+        chunk_release(arena, chunk);
         chunk = older;
     }
 }
@@ -49,7 +73,7 @@ void arena_reset(struct arena *arena)
     struct arena_chunk *kept = arena->newest;
     while (kept != NULL && kept->size != ARENA_CHUNK_BYTES) {
         struct arena_chunk *older = kept->older;
-        memory_release(arena->memory, kept);
+        chunk_release(arena, kept);
         kept = older;
     }
     if (kept == NULL) {
@@ -75,18 +99,21 @@ static int chunk_add(struct arena *arena, size_t need)
     return 0;
 }
 
-static void *block_take(struct arena *arena, size_t need)
+static void *block_take(struct arena *arena, size_t size, size_t need)
 {
     void *block = arena->free_begin;
     arena->free_begin += need;
+    arena->free_begin += arena->free_begin != arena->free_end ? GAP_BYTES : 0;
     arena->used_bytes += need;
+    BYTES_ALLOW(block, size);
+    BYTES_SPOIL(block, size);
     return block;
 }
 
 /* Rare, and apart: so the rest needs no registers of its own. */
-__attribute__((noinline)) static void *block_take_new(struct arena *arena, size_t need)
+__attribute__((noinline)) static void *block_take_new(struct arena *arena, size_t size, size_t need)
 {
-    return chunk_add(arena, need) == 0 ? block_take(arena, need) : NULL;
+    return chunk_add(arena, need) == 0 ? block_take(arena, size, need) : NULL;
 }
 
 void *arena_allocate(struct arena *arena, size_t size)
@@ -96,7 +123,7 @@ void *arena_allocate(struct arena *arena, size_t size)
         return NULL;
     }
     bool is_there = (size_t)(arena->free_end - arena->free_begin) >= need;
-    return is_there ? block_take(arena, need) : block_take_new(arena, need);
+    return is_there ? block_take(arena, size, need) : block_take_new(arena, size, need);
 }
 
 void *arena_allocate_zero(struct arena *arena, size_t size)

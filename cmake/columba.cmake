@@ -12,9 +12,22 @@ if(COLUMBA_SANITIZE)
     target_link_options(columba_options INTERFACE -fsanitize=${COLUMBA_SANITIZE})
     target_compile_definitions(columba_options INTERFACE COLUMBA_SANITIZED)
 endif()
+if(COLUMBA_SANITIZE MATCHES address)
+    target_compile_definitions(columba_options INTERFACE COLUMBA_SANITIZED_ADDRESSES)
+    # A variable that nobody has set is not zero by luck.
+    target_compile_options(columba_options INTERFACE -ftrivial-auto-var-init=pattern)
+endif()
+# To tell the fuzzer of each comparison is a call, which every other test of that build pays for too.
+# It helps where it has minutes.
+if(COLUMBA_FUZZ STREQUAL comparisons)
+    target_compile_options(columba_options INTERFACE -fsanitize=fuzzer-no-link)
+elseif(COLUMBA_FUZZ)
+    target_compile_options(columba_options INTERFACE
+        -fsanitize-coverage=inline-8bit-counters,pc-table)
+endif()
 if(CMAKE_C_COMPILER_ID MATCHES Clang)
     # Debian 12's valgrind cannot read the DWARF 5 of its clang.
-    target_compile_options(columba_options INTERFACE $<$<NOT:$<CONFIG:Release>>:-gdwarf-4>)
+    target_compile_options(columba_options INTERFACE -fdebug-default-version=4)
 endif()
 
 # Only the files that know the bug are compiled anew.
@@ -67,6 +80,8 @@ function(columba_unit_test noun)
     add_executable(test_${noun} ${CMAKE_SOURCE_DIR}/tests/unit/test_${noun}.c ${ARG_SOURCES})
     target_link_libraries(test_${noun} PRIVATE columba_options ${ARG_LIBS} PkgConfig::CMOCKA)
     target_link_options(test_${noun} PRIVATE ${COLUMBA_TEST_LINKER})
+    # Most of a test's own lines run once: to optimise them takes longer than all their runs.
+    target_compile_options(test_${noun} PRIVATE -O0)
     add_test(NAME ${noun} COMMAND test_${noun})
     set_tests_properties(${noun} PROPERTIES LABELS "${ARG_LABELS}" TIMEOUT ${ARG_TIMEOUT}
         SKIP_RETURN_CODE 77)
