@@ -10,7 +10,9 @@
  *     woken as well;
  *   - no request is left waiting, no message in an outbox, and all memory is given back.
  *
- *     columba-mishaps [--every N] SCENE…      N: only each Nth place
+ *     columba-mishaps [--every N | --last] SCENE…
+ *
+ * With --every only each Nth place is tried, with --last only those that the last scene adds.
  *
  * It ends at the first one that does not hold; with TRACE in the environment it shows what
  * followed.
@@ -64,6 +66,7 @@ static struct {
 static enum role { PARENT, LUCKY_CHILD, UNLUCKY_CHILD } role;
 static struct outcome *lucky; /* shared by all processes */
 static unsigned every = 1, places;
+static bool is_passed_over;
 
 /* ---- the children ---- */
 
@@ -232,7 +235,7 @@ static bool goes_wrong(const char *what, uint64_t place)
     }
     seen[slot] = key;
     COLUMBA_ASSERT(places < PLACES_MAX / 2);
-    if (++places % every != 0) {
+    if (++places % every != 0 || is_passed_over) {
         return false;
     }
     if (!scene.has_lucky && child_begin(LUCKY_CHILD, "nothing goes wrong")) {
@@ -306,11 +309,13 @@ static void scene_sweep(const char *path)
 
 int main(int argc, char **argv)
 {
-    int first = argc > 2 && strcmp(argv[1], "--every") == 0 ? 3 : 1;
+    bool is_last_only = argc > 1 && strcmp(argv[1], "--last") == 0;
+    int first = argc > 2 && strcmp(argv[1], "--every") == 0 ? 3 : 1 + is_last_only;
     every = first == 3 ? (unsigned)strtoul(argv[2], NULL, 10) : 1;
     lucky = mmap(NULL, sizeof *lucky, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     COLUMBA_ASSERT(lucky != MAP_FAILED && every > 0);
     for (int i = first; i < argc; i++) {
+        is_passed_over = is_last_only && i + 1 < argc;
         scene_sweep(argv[i]);
     }
     printf("%u places\n", places);
