@@ -60,7 +60,7 @@ class Test:
                        "COLUMBA_PROGRAM": str(BUILDS[self.preset] / "bin/columba"),
                        **self.variables, **variables}
         return subprocess.Popen(self.command, cwd=folder, env=environment, stdin=subprocess.DEVNULL,
-                                stdout=output, stderr=output, start_new_session=True)
+                                stdout=output, stderr=output, process_group=0)
 
     def wait(self, process, cores):
         """It has a core for as long as it may be computing. Then it waits, and the next begins."""

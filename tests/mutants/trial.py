@@ -22,6 +22,11 @@ class Trial:
         self.tried, self.noticed = collections.Counter(), collections.Counter()  # by age
         self.chance = random.Random(1)
 
+    def take_as_passed(self, tests):
+        """By an earlier trial."""
+        for test in tests:
+            self.passes.update(test.comes_by & self.left.keys())
+
     def age(self, number):
         return self.passes[number].bit_length()
 
