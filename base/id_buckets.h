@@ -18,9 +18,15 @@ static inline void id_buckets_init(struct list *buckets, uint32_t count)
     }
 }
 
+/* For who chains what stands in a bucket by less than a list's two pointers. */
+static inline uint32_t id_bucket_number(uint32_t count, const struct id *id)
+{
+    return bytes_get_u32_be(id->bytes) & (count - 1);
+}
+
 static inline struct list *id_bucket(struct list *buckets, uint32_t count, const struct id *id)
 {
-    return &buckets[bytes_get_u32_be(id->bytes) & (count - 1)];
+    return &buckets[id_bucket_number(count, id)];
 }
 
 #endif

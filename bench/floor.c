@@ -13,6 +13,7 @@
 #include "base/bytes.h"
 #include "base/histogram.h"
 #include "base/limits.h"
+#include "base/random.h"
 #include "node/store/engine.h"
 #include "node/store/key.h"
 #include "node/store/row.h"
@@ -67,14 +68,6 @@ void bench_floor_defaults(struct bench_floor_options *out_options)
     };
 }
 
-static uint64_t random_next(struct floor *floor)
-{
-    uint64_t z = (floor->random += 0x9e3779b97f4a7c15u);
-    z = (z ^ (z >> 30)) * 0xbf58476d1ce4e5b9u;
-    z = (z ^ (z >> 27)) * 0x94d049bb133111ebu;
-    return z ^ (z >> 31);
-}
-
 static double now_s(clockid_t clock)
 {
     struct timespec now;
@@ -106,7 +99,7 @@ static void message_key_make(struct floor *floor, uint64_t conversation, struct 
     struct row_key key = {.table = TABLE_MESSAGE, .clustering_size = ID_BYTES};
     key.partition = partition_of(conversation, 0, &key.token);
     uint64_t unix_ms = 1700000000000u + floor->ops / 16;
-    struct id id = message_id_make(unix_ms, random_next(floor), &key.partition);
+    struct id id = message_id_make(unix_ms, random_split(&floor->random), &key.partition);
     clustering_of_id(TABLE_MESSAGE, &id, key.clustering);
     send->message = row_key_encode(&key);
     memcpy(send->log_bytes, id.bytes, ID_BYTES);
@@ -115,9 +108,9 @@ static void message_key_make(struct floor *floor, uint64_t conversation, struct 
 
 static void send_make(struct floor *floor, struct send *send)
 {
-    uint64_t conversation = random_next(floor) % floor->options->conversations;
+    uint64_t conversation = random_split(&floor->random) % floor->options->conversations;
     message_key_make(floor, conversation, send);
-    bytes_put_u64_be(floor->content + ENVELOPE_BYTES, random_next(floor));
+    bytes_put_u64_be(floor->content + ENVELOPE_BYTES, random_split(&floor->random));
     const struct cell content = {
         .column = COLUMN_MESSAGE_CONTENT,
         .timestamp = floor->ops,
@@ -305,7 +298,7 @@ int bench_floor(const struct bench_floor_options *options, struct bench_floor_re
     floor->random = options->seed;
     floor->text = out_result->text;
     for (size_t i = 0; i < sizeof(floor->content); i++) {
-        floor->content[i] = (uint8_t)random_next(floor);
+        floor->content[i] = (uint8_t)random_split(&floor->random);
     }
     int result = floor_run(floor, out_result);
     for (unsigned r = 0; r < REPLICAS; r++) {

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/random.h"
 #include "bench/report.h"
 
 #define PARTITIONS_DEFAULT 1000u
@@ -23,21 +24,13 @@ struct rows {
     uint8_t value[VALUE_BYTES];
 };
 
-static uint64_t random_next(struct rows *rows)
-{
-    rows->random ^= rows->random << 13;
-    rows->random ^= rows->random >> 7;
-    rows->random ^= rows->random << 17;
-    return rows->random;
-}
-
 /* Every row in turn, so that all are there soon. */
 static struct columba_future *put(struct load *load, void *context, uint64_t number,
                                   uint32_t *out_kind)
 {
     struct rows *rows = context;
     char partition[KEY_BYTES], row[KEY_BYTES];
-    uint64_t stamp = random_next(rows);
+    uint64_t stamp = random_split(&rows->random);
     memcpy(rows->value, &stamp, sizeof(stamp));
     *out_kind = 0;
     const struct columba_row_column columns[] = {
@@ -65,10 +58,11 @@ static struct columba_future *get(struct load *load, void *context, uint64_t num
     char partition[KEY_BYTES], row[KEY_BYTES];
     (void)number;
     *out_kind = 0;
-    const int partition_bytes = snprintf(partition, sizeof(partition), "%.16s-%" PRIu64,
-                                         rows->prefix, random_next(rows) % rows->partitions);
+    const int partition_bytes =
+        snprintf(partition, sizeof(partition), "%.16s-%" PRIu64, rows->prefix,
+                 random_split(&rows->random) % rows->partitions);
     const int row_bytes =
-        snprintf(row, sizeof(row), "%08" PRIu64, random_next(rows) % PARTITION_ROWS);
+        snprintf(row, sizeof(row), "%08" PRIu64, random_split(&rows->random) % PARTITION_ROWS);
     return columba_row_get(load->client,
                            &(struct columba_row_read){.table = "bench",
                                                       .partition = partition,
@@ -85,8 +79,9 @@ static struct columba_future *scan(struct load *load, void *context, uint64_t nu
     char partition[KEY_BYTES];
     (void)number;
     *out_kind = 0;
-    const int partition_bytes = snprintf(partition, sizeof(partition), "%.16s-%" PRIu64,
-                                         rows->prefix, random_next(rows) % rows->partitions);
+    const int partition_bytes =
+        snprintf(partition, sizeof(partition), "%.16s-%" PRIu64, rows->prefix,
+                 random_split(&rows->random) % rows->partitions);
     return columba_row_scan(load->client,
                             &(struct columba_row_range){.table = "bench",
                                                         .partition = partition,

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/random.h"
 #include "client/tools/flight.h"
 #include "client/tools/progress.h"
 #include "client/tools/printable.h"
@@ -19,25 +20,14 @@
 /* The messages to be read were written from this moment on, a second apart. */
 #define HISTORY_BEGIN_MS UINT64_C(1700000000000)
 
-/* xorshift64* (Vigna, "An experimental exploration of Marsaglia's xorshift generators", 2016). */
-static uint64_t next_random(struct workload *workload)
+static uint32_t any_below(struct workload *workload, uint32_t bound)
 {
-    uint64_t x = workload->random;
-    x ^= x >> 12;
-    x ^= x << 25;
-    x ^= x >> 27;
-    workload->random = x;
-    return x * UINT64_C(0x2545F4914F6CDD1D);
-}
-
-static uint32_t random_below(struct workload *workload, uint32_t bound)
-{
-    return (uint32_t)((next_random(workload) >> 32) * bound >> 32);
+    return (uint32_t)((random_split(&workload->random) >> 32) * bound >> 32);
 }
 
 static const uint8_t *random_body(struct workload *workload)
 {
-    return workload->pool + random_below(workload, POOL_BYTES - workload->body_bytes);
+    return workload->pool + any_below(workload, POOL_BYTES - workload->body_bytes);
 }
 
 static void conversation_name(const struct workload *workload, uint32_t number, char *out_name)
@@ -79,7 +69,7 @@ bool workload_init(struct workload *workload)
         return false;
     }
     for (size_t i = 0; i < POOL_BYTES; i += sizeof(uint64_t)) {
-        uint64_t random = next_random(workload);
+        uint64_t random = random_split(&workload->random);
         memcpy(workload->pool + i, &random, sizeof(random));
     }
     return true;
@@ -225,7 +215,7 @@ struct columba_future *workload_send(struct load *load, void *context, uint64_t 
     struct workload *workload = context;
     (void)load;
     *out_kind = WORKLOAD_SEND;
-    return send_in(workload, random_below(workload, workload->conversations),
+    return send_in(workload, any_below(workload, workload->conversations),
                    (uint32_t)(number % workload->members));
 }
 
@@ -236,7 +226,7 @@ struct columba_future *workload_read(struct load *load, void *context, uint64_t 
     char name[NAME_BYTES];
     (void)load;
     (void)number;
-    conversation_name(workload, random_below(workload, workload->conversations), name);
+    conversation_name(workload, any_below(workload, workload->conversations), name);
     *out_kind = WORKLOAD_READ;
     return columba_history(
         workload->client,
@@ -250,10 +240,9 @@ struct columba_future *workload_around(struct load *load, void *context, uint64_
     char name[NAME_BYTES];
     (void)load;
     (void)number;
-    conversation_name(workload, random_below(workload, workload->conversations), name);
+    conversation_name(workload, any_below(workload, workload->conversations), name);
     *out_kind = WORKLOAD_READ;
-    uint64_t at_ms =
-        HISTORY_BEGIN_MS + 1000u * (uint64_t)random_below(workload, workload->messages);
+    uint64_t at_ms = HISTORY_BEGIN_MS + 1000u * (uint64_t)any_below(workload, workload->messages);
     return columba_history(workload->client,
                            &(struct columba_history_read){
                                .conversation = name, .limit = workload->page_rows, .at_ms = at_ms},
@@ -279,6 +268,6 @@ struct columba_future *workload_mixed(struct load *load, void *context, uint64_t
                                       uint32_t *out_kind)
 {
     struct workload *workload = context;
-    bool is_read = random_below(workload, 100) < workload->read_percent;
+    bool is_read = any_below(workload, 100) < workload->read_percent;
     return (is_read ? workload_read : workload_send)(load, context, number, out_kind);
 }

@@ -3,6 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/random.h"
+#include "base/slots.h"
+
 /* Rows that keep their order among each other stay: the longest increasing subsequence. Every other
  * one is put behind the row that is before it in the new list, from the first to the last, so each
  * is touched once. */
@@ -12,8 +15,7 @@
 struct work {
     uint32_t *places; /* the rows as the changes leave them, by their places in the new list */
     size_t count;
-    uint32_t *slots; /* the new list's rows by key, plus one; 0: free */
-    size_t slot_count;
+    struct slots slots; /* of the new list, by key */
     uint32_t *tails;
     uint32_t *before;
     uint8_t *stays; /* by place in the new list */
@@ -30,23 +32,26 @@ static void change_add(struct work *work, enum columba_list_change_type type, si
 
 /* ---- places of the old rows in the new list ---- */
 
-static size_t slot_of(const struct work *work, const struct changes_row *now, uint64_t key)
+static bool row_has_key(const void *row, const void *key)
 {
-    size_t slot = (size_t)((key * UINT64_C(0x9e3779b97f4a7c15)) >> 17) % work->slot_count;
-    while (work->slots[slot] != 0 && now[work->slots[slot] - 1].key != key) {
-        slot = (slot + 1) % work->slot_count;
-    }
-    return slot;
+    return ((const struct changes_row *)row)->key == *(const uint64_t *)key;
+}
+
+static uint32_t *slot_of(const struct work *work, const struct changes_row *now, uint64_t key)
+{
+    uint64_t position = key;
+    return slots_find(&work->slots, now, sizeof(*now), row_has_key, &key,
+                      (uint32_t)random_split(&position));
 }
 
 static void places_find(struct work *work, const struct changes_row *old,
                         const struct changes_row *now, size_t now_count)
 {
     for (uint32_t i = 0; i < now_count; i++) {
-        work->slots[slot_of(work, now, now[i].key)] = i + 1;
+        *slot_of(work, now, now[i].key) = i + 1;
     }
     for (size_t i = 0; i < work->count; i++) {
-        uint32_t found = work->slots[slot_of(work, now, old[i].key)];
+        uint32_t found = *slot_of(work, now, old[i].key);
         work->places[i] = found == 0 ? NOWHERE : found - 1;
     }
 }
@@ -149,7 +154,7 @@ static void find_updates(struct work *work, const struct changes_row *old, size_
                          const struct changes_row *now)
 {
     for (size_t i = 0; i < old_count; i++) {
-        uint32_t found = work->slots[slot_of(work, now, old[i].key)];
+        uint32_t found = *slot_of(work, now, old[i].key);
         if (found != 0 && now[found - 1].look != old[i].look) {
             change_add(work, COLUMBA_LIST_UPDATE, found - 1, found - 1);
         }
@@ -160,15 +165,15 @@ static bool work_make(struct work *work, size_t old_count, size_t now_count)
 {
     size_t most = old_count + now_count + 1;
     work->count = old_count;
-    work->slot_count = 2 * most;
+    work->slots.count = slots_needed(now_count);
     work->places = calloc(most, sizeof(work->places[0]));
-    work->slots = calloc(work->slot_count, sizeof(work->slots[0]));
+    work->slots.all = calloc(work->slots.count, sizeof(work->slots.all[0]));
     work->tails = calloc(most, sizeof(work->tails[0]));
     work->before = calloc(most, sizeof(work->before[0]));
     work->stays = calloc(most, sizeof(work->stays[0]));
     /* Each old row goes, or moves and is updated; each new one is inserted. */
     work->changes = calloc(2 * most, sizeof(work->changes[0]));
-    return work->places != NULL && work->slots != NULL && work->tails != NULL &&
+    return work->places != NULL && work->slots.all != NULL && work->tails != NULL &&
            work->before != NULL && work->stays != NULL && work->changes != NULL;
 }
 
@@ -189,7 +194,7 @@ bool changes_make(const struct changes_row *old, size_t old_count, const struct 
         free(work.changes);
     }
     free(work.places);
-    free(work.slots);
+    free(work.slots.all);
     free(work.tails);
     free(work.before);
     free(work.stays);

@@ -4,7 +4,7 @@
 #include <string.h>
 #include <xxhash.h>
 
-#define SLOTS_FIRST 1024u
+#define NAMES_FIRST 512u
 
 void name_index_init(struct name_index *index, struct arena *arena)
 {
@@ -14,39 +14,42 @@ void name_index_init(struct name_index *index, struct arena *arena)
 void name_index_clear(struct name_index *index)
 {
     free((void *)index->names);
-    free(index->slots);
+    free(index->slots.all);
     *index = (struct name_index){0};
 }
 
-/* The slot of that name, or the free one where it belongs. */
-static uint32_t slot_of(const struct name_index *index, const char *name)
+static bool is_name(const void *entry, const void *name)
 {
-    uint32_t mask = index->slot_count - 1;
-    uint32_t slot = (uint32_t)XXH3_64bits(name, strlen(name)) & mask;
-    while (index->slots[slot] && strcmp(index->names[index->slots[slot] - 1], name) != 0) {
-        slot = (slot + 1) & mask;
-    }
-    return slot;
+    return strcmp(*(const char *const *)entry, name) == 0;
+}
+
+static uint32_t *slot_of(const struct name_index *index, const char *name)
+{
+    return slots_find(&index->slots, (const void *)index->names, sizeof(*index->names), is_name,
+                      name, (uint32_t)XXH3_64bits(name, strlen(name)));
 }
 
 static bool grow(struct name_index *index)
 {
-    uint32_t slot_count = index->slot_count ? index->slot_count * 2 : SLOTS_FIRST;
-    uint32_t *slots = calloc(slot_count, sizeof(*slots));
-    const char **names = realloc((void *)index->names, (slot_count / 2) * sizeof(*names));
+    uint32_t capacity = index->capacity ? index->capacity * 2 : NAMES_FIRST;
+    if (capacity > SLOTS_ENTRIES_MAX) {
+        return false;
+    }
+    struct slots slots = {.count = slots_needed(capacity)};
+    slots.all = calloc(slots.count, sizeof(*slots.all));
+    const char **names = realloc((void *)index->names, capacity * sizeof(*names));
     if (names) {
         index->names = names;
     }
-    if (!slots || !names) {
-        free(slots);
+    if (!slots.all || !names) {
+        free(slots.all);
         return false;
     }
-    free(index->slots);
+    free(index->slots.all);
     index->slots = slots;
-    index->slot_count = slot_count;
-    index->capacity = slot_count / 2;
+    index->capacity = capacity;
     for (uint32_t i = 0; i < index->count; i++) {
-        index->slots[slot_of(index, index->names[i])] = i + 1;
+        *slot_of(index, index->names[i]) = i + 1;
     }
     return true;
 }
@@ -56,15 +59,15 @@ bool name_index_add(struct name_index *index, const char *name, uint32_t *out_nu
     if (index->count == index->capacity && !grow(index)) {
         return false;
     }
-    uint32_t slot = slot_of(index, name);
-    if (!index->slots[slot]) {
+    uint32_t *slot = slot_of(index, name);
+    if (*slot == 0) {
         struct slice copy;
         if (arena_copy(index->arena, slice_of(name, strlen(name) + 1), &copy) != 0) {
             return false;
         }
         index->names[index->count] = (const char *)copy.data;
-        index->slots[slot] = ++index->count;
+        *slot = ++index->count;
     }
-    *out_number = index->slots[slot] - 1;
+    *out_number = *slot - 1;
     return true;
 }

@@ -1,6 +1,5 @@
 /*
- * Names in the order in which they first came, each once: a name to a number and back. Open
- * addressing over XXH3, at most half full.
+ * Names in the order in which they first came, each once: a name to a number and back.
  */
 #ifndef COLUMBA_CLIENT_TOOLS_NAME_INDEX_H
 #define COLUMBA_CLIENT_TOOLS_NAME_INDEX_H
@@ -10,14 +9,14 @@
 #include <stdint.h>
 
 #include "base/arena.h"
+#include "base/slots.h"
 
 struct name_index {
     struct arena *arena; /* owns the names */
     const char **names;
     uint32_t count;
     uint32_t capacity;
-    uint32_t *slots; /* number + 1; 0 is free */
-    uint32_t slot_count;
+    struct slots slots;
 };
 
 void name_index_init(struct name_index *index, struct arena *arena);

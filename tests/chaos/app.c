@@ -24,7 +24,7 @@ bool app_open(struct app *app, size_t place, const char *contacts, uint64_t seed
     app->user = crowd_users[place / CROWD_DEVICES];
     app->device = crowd_devices[place % CROWD_DEVICES];
     app->notes = notes;
-    random_init(&app->random, seed, STREAM_ACTOR + place);
+    random_stream(&app->random, seed, STREAM_ACTOR + place);
     struct columba_options *options = columba_options_create();
     if (columba_options_set_contacts(options, contacts) != COLUMBA_ERROR_OK ||
         columba_options_set_timeout_ms(options, TIMEOUT_MS) != COLUMBA_ERROR_OK) {

@@ -23,7 +23,7 @@ static size_t any_conversation(struct app *app)
 {
     size_t place;
     do {
-        place = random_below(&app->random, CROWD_CONVERSATIONS);
+        place = random_under(&app->random, CROWD_CONVERSATIONS);
     } while (!crowd_is_member(&crowd_conversations[place], app->user));
     return place;
 }
@@ -102,7 +102,7 @@ static struct columba_future *ask_mark(struct app *app)
 static struct columba_future *ask_edit(struct app *app)
 {
     app->asked = RECORD_EDIT;
-    app->about = app->own[random_below(&app->random, app->own_count)];
+    app->about = app->own[random_under(&app->random, app->own_count)];
     snprintf(app->about.text, sizeof app->about.text, "%s %s %u, edited", app->user, app->device,
              ++app->number);
     return columba_edit(
@@ -117,7 +117,7 @@ static struct columba_future *ask_edit(struct app *app)
 
 static struct columba_future *ask_delete(struct app *app)
 {
-    size_t place = random_below(&app->random, app->own_count);
+    size_t place = random_under(&app->random, app->own_count);
     app->asked = RECORD_DELETE;
     app->about = app->own[place];
     app->about.text[0] = '\0';
@@ -146,7 +146,7 @@ struct columba_future *app_ask(struct app *app)
                    {RECEIPTS, ask_receipts, false}, {MARKS, ask_mark, false},
                    {EDITS, ask_edit, true},         {DELETES, ask_delete, true},
                    {VALUES, app_value_ask, false}};
-    uint64_t drawn = random_below(&app->random, 100);
+    uint64_t drawn = random_under(&app->random, 100);
     for (size_t i = 0; i < sizeof choices / sizeof choices[0]; i++) {
         if (drawn < choices[i].weight && (app->own_count > 0 || !choices[i].is_change)) {
             return choices[i].ask(app);
@@ -215,7 +215,7 @@ static void remember_sent(struct app *app, enum record_outcome outcome)
     }
     if (outcome == RECORD_DONE) {
         uint64_t place = app->own_count < APP_OWN_MAX ? app->own_count++
-                                                      : random_below(&app->random, APP_OWN_MAX);
+                                                      : random_under(&app->random, APP_OWN_MAX);
         app->own[place] = app->about;
     }
 }

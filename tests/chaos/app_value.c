@@ -100,7 +100,7 @@ struct columba_future *app_value_ask(struct app *app)
     if (app->is_outdone) {
         return change(app, app->value.place);
     }
-    const uint32_t place = (uint32_t)random_below(&app->random, CROWD_VALUES);
+    const uint32_t place = (uint32_t)random_under(&app->random, CROWD_VALUES);
     return random_chance(&app->random, READS_PERMILLE) ? app_value_read(app, place)
                                                        : change(app, place);
 }

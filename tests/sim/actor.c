@@ -41,7 +41,7 @@ static enum action action_draw(struct actor *actor)
     for (uint32_t i = 0; i < ACTION_COUNT; i++) {
         total += action_weights[i];
     }
-    uint64_t drawn = random_below(&actor->random, total);
+    uint64_t drawn = random_under(&actor->random, total);
     uint32_t action = 0;
     while (drawn >= action_weights[action]) {
         drawn -= action_weights[action++];
@@ -160,13 +160,13 @@ struct actor *actor_create(struct world *world, uint32_t index, uint32_t user)
     actor->world = world;
     actor->index = index;
     actor->user = user;
-    random_init(&actor->random, world->options.seed, STREAM_ACTOR + index);
-    random_init(&actor->changes, world->options.seed, STREAM_CHANGES + index);
+    random_stream(&actor->random, world->options.seed, STREAM_ACTOR + index);
+    random_stream(&actor->changes, world->options.seed, STREAM_CHANGES + index);
     uint64_t skew_max = world->plan.skew_max_ms;
-    int64_t skew = (int64_t)random_below(&actor->random, 2 * skew_max + 1) - (int64_t)skew_max;
+    int64_t skew = (int64_t)random_under(&actor->random, 2 * skew_max + 1) - (int64_t)skew_max;
     uint32_t endpoint = world_actor_endpoint(world, index);
     caller_init(&actor->caller, world, endpoint, skew);
-    uint64_t seed = random_u64(&actor->random);
+    uint64_t seed = random_next(&actor->random);
     agent_init(&actor->agent, world, endpoint + world->plan.actor_count, device_skew(seed, skew),
                seed);
     actor->uses_library = random_chance(&actor->random, 500);
@@ -185,7 +185,7 @@ void actor_destroy(struct actor *actor)
 void actor_ask_host(struct actor *actor, const struct message *request, caller_done done,
                     void *context)
 {
-    uint16_t host = (uint16_t)random_below(&actor->random, actor->world->plan.node_count);
+    uint16_t host = (uint16_t)random_under(&actor->random, actor->world->plan.node_count);
     caller_call(&actor->caller, host, request, CALL_TIMEOUT_US, done, context);
 }
 
@@ -229,7 +229,7 @@ struct id actor_message_id(struct actor *actor)
     if (actor->uses_library) {
         return agent_message_id(&actor->agent, sender);
     }
-    return message_id_make(caller_unix_ms(&actor->caller), random_u64(&actor->random), sender);
+    return message_id_make(caller_unix_ms(&actor->caller), random_next(&actor->random), sender);
 }
 
 uint32_t actor_level(struct actor *actor)
@@ -239,13 +239,13 @@ uint32_t actor_level(struct actor *actor)
     if (!random_chance(&actor->random, actor->world->plan.weak_calls)) {
         return CONSISTENCY_QUORUM;
     }
-    return rare[random_below(&actor->random, sizeof rare / sizeof rare[0])];
+    return rare[random_under(&actor->random, sizeof rare / sizeof rare[0])];
 }
 
 uint32_t actor_conversation(struct actor *actor)
 {
     struct model *model = actor->world->model;
-    uint32_t start = (uint32_t)random_below(&actor->random, model->conversation_count);
+    uint32_t start = (uint32_t)random_under(&actor->random, model->conversation_count);
     for (uint32_t i = 0; i < model->conversation_count; i++) {
         uint32_t index = (start + i) % model->conversation_count;
         const struct model_member *member = model_member(model, index, actor->user);
@@ -266,7 +266,7 @@ struct model_message *actor_recent_message(const struct actor *actor, struct ran
     if (recent == 0) {
         return NULL;
     }
-    uint32_t place = count - 1 - (uint32_t)random_below(random, recent);
+    uint32_t place = count - 1 - (uint32_t)random_under(random, recent);
     struct model_message *message = conversation->messages[place];
     return message->known_at_us == NEVER ? NULL : message;
 }

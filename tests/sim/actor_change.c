@@ -190,7 +190,7 @@ void actor_change(struct actor *actor, uint32_t conversation)
         .message = message,
         .id = actor_message_id(actor),
         .level = actor_level(actor),
-        .attempts_left = 1 + (uint32_t)random_below(&actor->changes, ATTEMPTS_MAX),
+        .attempts_left = 1 + (uint32_t)random_under(&actor->changes, ATTEMPTS_MAX),
     };
     if (!is_wrong && is_deletion) {
         changing->change = &message->deletion;

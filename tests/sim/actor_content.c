@@ -19,7 +19,7 @@ static struct slice body_write(struct actor *actor, char *buffer)
     int used = snprintf(buffer, BODY_TEXT_MAX_BYTES, "%sfrom %u number %llu ",
                         actor->uses_library ? WORLD_CANARY : "", actor->index,
                         (unsigned long long)actor->bodies++);
-    size_t filler = (size_t)random_below(&actor->random, FILLER_MAX_BYTES);
+    size_t filler = (size_t)random_under(&actor->random, FILLER_MAX_BYTES);
     random_bytes(&actor->random, buffer + used, filler);
     return slice_of(buffer, (size_t)used + filler);
 }

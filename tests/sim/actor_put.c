@@ -42,7 +42,7 @@ static void put_done(void *context, const struct message *answer)
 static uint32_t kind_draw(struct actor *actor)
 {
     static const uint32_t kinds[] = {CHANGE_REACTION, CHANGE_REACTION, CHANGE_PIN, CHANGE_HIDING};
-    return kinds[random_below(&actor->changes, sizeof kinds / sizeof kinds[0])];
+    return kinds[random_under(&actor->changes, sizeof kinds / sizeof kinds[0])];
 }
 
 void actor_put(struct actor *actor, uint32_t conversation)

@@ -112,7 +112,7 @@ void actor_read_history(struct actor *actor, uint32_t conversation)
     asked->reader = actor->world->model->users[actor->user].id;
     /* Short pages often: a page's end is where replicas that differ are hard to tell apart. */
     uint32_t limit_max = random_chance(&actor->random, 400) ? HISTORY_SHORT_MAX : HISTORY_LIMIT_MAX;
-    asked->limit = 1 + (uint32_t)random_below(&actor->random, limit_max);
+    asked->limit = 1 + (uint32_t)random_under(&actor->random, limit_max);
     asked->consistency = level;
     asked->oldest_first = random_chance(&actor->random, 250);
     if (actor->reads % 16 == 7) { /* not drawn, so that what seeds draw stays as it is */

@@ -151,7 +151,7 @@ static void send_at(struct actor *actor, uint32_t conversation, const struct id 
         .message = model_message_add(actor->world->model, conversation, actor->user, id, content,
                                      world_now_us(actor->world)),
         .level = level,
-        .attempts_max = 1 + (uint32_t)random_below(&actor->random, ATTEMPTS_MAX),
+        .attempts_max = 1 + (uint32_t)random_under(&actor->random, ATTEMPTS_MAX),
     };
     if (world_has_rivals(actor->world) && random_chance(&actor->random, RIVAL_PERMILLE)) {
         rival_send(actor, conversation, sending->message);
@@ -188,7 +188,7 @@ static bool id_between(struct actor *actor, uint32_t index, struct id *out_id)
             continue;
         }
         /* By chance, as every device's: no two have the same time and number (base/id.h). */
-        *out_id = message_id_make(message_id_unix_ms(&older->id), random_u64(&actor->changes),
+        *out_id = message_id_make(message_id_unix_ms(&older->id), random_next(&actor->changes),
                                   &model->users[actor->user].id);
         if (id_compare(&older->id, out_id) < 0 && id_compare(out_id, &newer->id) < 0) {
             return true;
@@ -269,7 +269,7 @@ static void send_as_other(struct actor *actor, struct message *request)
 {
     const struct model *model = actor->world->model;
     request->send.message =
-        message_id_make(caller_unix_ms(&actor->caller), random_u64(&actor->random),
+        message_id_make(caller_unix_ms(&actor->caller), random_next(&actor->random),
                         &model->users[model->user_count - 1].id);
     wrong_send(actor, request, "a send under an id made for another sender");
 }
@@ -284,13 +284,13 @@ static void send_from_future(struct actor *actor, struct message *request)
     /* Also for a node whose clock leaps while it is asked. */
     request->send.message =
         message_id_make(caller_unix_ms(&actor->caller) + 1000 * CLOCK_AHEAD_MAX_MS,
-                        random_u64(&actor->random), &actor->world->model->users[actor->user].id);
+                        random_next(&actor->random), &actor->world->model->users[actor->user].id);
     wrong_send(actor, request, "a send from the far future");
 }
 
 static void send_rubbish(struct actor *actor, struct message *request)
 {
-    request->send.content.size = (size_t)random_below(&actor->random, 12);
+    request->send.content.size = (size_t)random_under(&actor->random, 12);
     wrong_send(actor, request, "a send whose content is cut off");
 }
 
@@ -337,7 +337,7 @@ void actor_send_wrongly(struct actor *actor)
     request.send.content =
         actor_content_write(actor, &request.send.conversation, &request.send.message, buffer);
     request.send.consistency = CONSISTENCY_QUORUM;
-    switch (random_below(&actor->random, 7)) {
+    switch (random_under(&actor->random, 7)) {
     case 0:
         send_to_foreign(actor, &request);
         break;

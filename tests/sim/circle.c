@@ -169,7 +169,7 @@ static void calls_look(struct circle *circle)
 
 static struct circle_device *any_below(struct circle *circle, unsigned count)
 {
-    return &circle->devices[random_below(&circle->random, count)];
+    return &circle->devices[random_under(&circle->random, count)];
 }
 
 static struct circle_device *any_guest(struct circle *circle)
@@ -272,7 +272,7 @@ static const struct {
 
 static void weather_step(struct circle *circle)
 {
-    uint32_t drawn = (uint32_t)random_below(&circle->random, 1000);
+    uint32_t drawn = (uint32_t)random_under(&circle->random, 1000);
     size_t i = 0;
     while (drawn >= happenings[i].permille) {
         drawn -= happenings[i++].permille;
@@ -431,8 +431,8 @@ struct circle *circle_create(struct world *world, uint32_t endpoint)
     struct circle *circle = calloc(1, sizeof *circle);
     COLUMBA_ASSERT(circle != NULL);
     circle->world = world;
-    random_init(&circle->random, world->options.seed, STREAM_CIRCLE);
-    random_init(&circle->deceit.random, world->options.seed, STREAM_DECEIT);
+    random_stream(&circle->random, world->options.seed, STREAM_CIRCLE);
+    random_stream(&circle->deceit.random, world->options.seed, STREAM_DECEIT);
     circle->deceit.withholds = world->options.seed % 3 == 0;
     handsets_begin(world);
     folder_make(circle);

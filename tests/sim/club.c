@@ -39,7 +39,7 @@ static void ask(struct errand *errand, const struct message *request, caller_don
     struct club *club = errand->club;
     errand->start_us = world_now_us(club->world);
     caller_call(&errand->caller,
-                (uint16_t)random_below(&club->random, club->world->plan.node_count), request,
+                (uint16_t)random_under(&club->random, club->world->plan.node_count), request,
                 CALL_TIMEOUT_US, done, errand);
 }
 
@@ -151,7 +151,7 @@ static void retention_begin(struct errand *errand)
 {
     struct club *club = errand->club;
     errand->retention_s =
-        retentions_s[random_below(&club->random, sizeof(retentions_s) / sizeof(retentions_s[0]))];
+        retentions_s[random_under(&club->random, sizeof(retentions_s) / sizeof(retentions_s[0]))];
     retention_asked(&club->retention, world_now_us(club->world));
     retention_ask(errand);
 }
@@ -206,7 +206,7 @@ static void send_begin(struct errand *errand, uint32_t person)
     errand->message = club->message_count++;
     struct club_message *message = &club->messages[errand->message];
     *message = (struct club_message){
-        .id = message_id_make(unix_ms, random_u64(&club->random), &sender->id),
+        .id = message_id_make(unix_ms, random_next(&club->random), &sender->id),
         .asked_at_us = world_now_us(club->world),
         .known_at_us = NEVER,
         .ended_at_us = NEVER,
@@ -249,7 +249,7 @@ static void revision_begin(struct errand *errand)
 {
     struct club *club = errand->club;
     uint32_t among = club->message_count < REVISED_AMONG ? club->message_count : REVISED_AMONG;
-    uint32_t index = club->message_count - 1 - (uint32_t)random_below(&club->random, among);
+    uint32_t index = club->message_count - 1 - (uint32_t)random_under(&club->random, among);
     struct club_message *message = &club->messages[index];
     const struct person *sender = &club->people[message->sender];
     if (message->known_at_us == NEVER || club->revision_count == REVISIONS_MAX) {
@@ -260,7 +260,7 @@ static void revision_begin(struct errand *errand)
     errand->revision = club->revision_count++;
     struct revision *revision = &club->revisions[errand->revision];
     *revision =
-        (struct revision){.id = message_id_make(unix_ms, random_u64(&club->random), &sender->id),
+        (struct revision){.id = message_id_make(unix_ms, random_next(&club->random), &sender->id),
                           .message = index,
                           .asked_at_us = world_now_us(club->world),
                           .ended_at_us = NEVER,
@@ -401,7 +401,7 @@ static void step(void *context, uint64_t argument)
     if (club->world->is_calm || club->world->is_over) {
         return;
     }
-    uint32_t guest = (uint32_t)random_below(&club->random, GUESTS);
+    uint32_t guest = (uint32_t)random_under(&club->random, GUESTS);
     errand->is_busy = club->is_made || errand == &club->errands[0];
     if (!club->is_made) {
         if (errand->is_busy) {
@@ -432,7 +432,7 @@ struct club *club_create(struct world *world, uint32_t endpoint)
     COLUMBA_ASSERT(club != NULL);
     club->world = world;
     club->conversation = id_of_name(ID_CONVERSATION, club_name);
-    random_init(&club->random, world->options.seed, STREAM_CLUB);
+    random_stream(&club->random, world->options.seed, STREAM_CLUB);
     retention_init(&club->retention);
     for (uint32_t i = 0; i < PEOPLE; i++) {
         struct person *person = &club->people[i];

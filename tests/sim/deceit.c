@@ -30,7 +30,7 @@ static struct slice falsify(struct deceit *deceit, enum deceit_subject subject, 
         return truth;
     }
     uint8_t *lie = copy_of(arena, truth.data, truth.size);
-    lie[truth.size - 1 - random_below(&deceit->random, TAIL_BYTES)] ^= 1;
+    lie[truth.size - 1 - random_under(&deceit->random, TAIL_BYTES)] ^= 1;
     return slice_of(lie, truth.size);
 }
 
@@ -59,7 +59,7 @@ static bool texts_alter(struct deceit *deceit, struct message_sync_events *event
     struct message_history_row *rows =
         copy_of(arena, events->rows, events->row_count * sizeof rows[0]);
     events->rows = rows;
-    struct slice *content = &rows[random_below(&deceit->random, events->row_count)].content;
+    struct slice *content = &rows[random_under(&deceit->random, events->row_count)].content;
     return content->size > 0 && bytes_alter(deceit, DECEIT_TEXT, content, arena);
 }
 

@@ -15,7 +15,7 @@ void forgery_write(struct world *world, struct random *random, uint32_t conversa
     static const uint8_t last[8] = {0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff};
     const struct model_user *user = &world->model->users[0];
     uint64_t unix_ms = UNIX_EPOCH_MS + world_now_us(world) / MICROSECONDS_PER_MS;
-    uint64_t number = random_u64(random);
+    uint64_t number = random_next(random);
     struct id id = message_id_make(unix_ms, number, &user->id);
     bool is_last = is_theirs && !is_broken && number % 2 == 0;
     uint8_t clustering[ID_BYTES];

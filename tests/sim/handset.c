@@ -30,7 +30,7 @@ static const char *chance_name(void)
 
 static uint32_t chance_number(void)
 {
-    return (uint32_t)random_u64(&chance);
+    return (uint32_t)random_next(&chance);
 }
 
 static void chance_bytes(void *const out, const size_t size)
@@ -47,7 +47,7 @@ void handsets_begin(struct world *world)
     int result = sodium_init();
     COLUMBA_ASSERT(result >= 0);
     randombytes_set_implementation(&seeded);
-    random_init(&chance, world->options.seed, STREAM_KEYS);
+    random_stream(&chance, world->options.seed, STREAM_KEYS);
     current = world;
 }
 

@@ -411,7 +411,7 @@ void host_commit_interrupt(struct host *host, bool is_power_lost)
     uint32_t kept = 0;
     if (host->committing_batch != 0) {
         table->commit(host->engine, host->committing, false);
-        kept = (uint32_t)random_below(&host->random, 2);
+        kept = (uint32_t)random_under(&host->random, 2);
     }
     engine_memory_crash(host->engine, logged + kept);
     if (host->committing_batch != 0 && kept == 0 && is_power_lost &&

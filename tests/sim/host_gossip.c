@@ -62,7 +62,7 @@ void host_gossip_start(struct host *host)
     config.seeds_count = 2;
     config.hosts = hosts;
     config.hosts_count = host->world->plan.node_count;
-    config.random_seed = random_u64(&host->random);
+    config.random_seed = random_next(&host->random);
     config.incarnation = host_unix_ms(host);
     enum columba_error error =
         gossip_create(&host->gossip_memory.memory, &config, host_monotonic_ms(host), &host->gossip);

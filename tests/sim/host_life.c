@@ -16,8 +16,8 @@ struct host *host_create(struct world *world, uint16_t index)
     COLUMBA_ASSERT(host != NULL);
     host->world = world;
     host->index = index;
-    random_init(&host->random, world->options.seed, STREAM_HOST + index);
-    random_init(&host->tears, world->options.seed, STREAM_TEARS + index);
+    random_stream(&host->random, world->options.seed, STREAM_HOST + index);
+    random_stream(&host->tears, world->options.seed, STREAM_TEARS + index);
     counted_memory_init(&host->core_memory);
     counted_memory_init(&host->gossip_memory);
     host_disk_create(host);
@@ -26,7 +26,7 @@ struct host *host_create(struct world *world, uint16_t index)
     list_init(&host->inputs);
     list_init(&host->taken);
     uint64_t skew_max = world->plan.skew_max_ms;
-    host->skew_ms = (int64_t)random_below(&host->random, 2 * skew_max + 1) - (int64_t)skew_max;
+    host->skew_ms = (int64_t)random_under(&host->random, 2 * skew_max + 1) - (int64_t)skew_max;
     host_links_attach(host);
     return host;
 }
@@ -64,7 +64,7 @@ void host_start(struct host *host)
     }
     host->life++;
     host->disk->start_count++;
-    host->monotonic_offset_ms = 1 + random_below(&host->random, BOOT_OFFSET_MAX_MS);
+    host->monotonic_offset_ms = 1 + random_under(&host->random, BOOT_OFFSET_MAX_MS);
     host->core_memory.fail_permille = 0;
     struct core_config config = host->world->plan.core;
     config.self = host->index;
@@ -74,7 +74,7 @@ void host_start(struct host *host)
     enum columba_error error = id_bound_get(host->engine, memory_system(), &config.ids_bound_ms);
     COLUMBA_ASSERT(error == COLUMBA_OK);
     config.log_incarnation = log_incarnation_of(&host->disk->identity);
-    config.seed = random_u64(&host->random);
+    config.seed = random_next(&host->random);
     const struct topology *topology = rings_begin(host, &config);
     config.is_unsettled = host->disk->settled < topology->version;
     host->core = core_create(&host->core_memory.memory, &config, topology);

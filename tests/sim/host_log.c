@@ -106,7 +106,7 @@ static void remains_apply(struct host *host)
 
 void host_log_tear(struct host *host)
 {
-    const size_t begin = random_below(&host->tears, SECTOR_BYTES);
+    const size_t begin = random_under(&host->tears, SECTOR_BYTES);
     const size_t sectors = (begin + host->committing->size) / SECTOR_BYTES + 1;
     bool has_ends = true;
     bool has_hole = false;
@@ -132,7 +132,7 @@ void host_log_lose(struct host *host)
     COLUMBA_ASSERT(host->is_log_doomed && is_mendable(host));
     COLUMBA_ASSERT(disk->log_count == engine_memory_unsynced(host->engine) && disk->log_count > 0);
     const bool is_cut = random_chance(&host->tears, 500);
-    const uint64_t first_lost = random_below(&host->tears, disk->log_count);
+    const uint64_t first_lost = random_under(&host->tears, disk->log_count);
     trace_note(&host->world->trace, "host %u: its log of %u commits is %s from commit %llu on",
                host->index, disk->log_count, is_cut ? "gone" : "damaged",
                (unsigned long long)first_lost + 1);

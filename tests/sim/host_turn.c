@@ -202,7 +202,7 @@ void host_turn_soon(struct host *host)
 {
     if (host->state == HOST_UP && !host->has_turn) {
         host->has_turn = true;
-        uint64_t delay_us = 1 + random_below(&host->random, TURN_DELAY_MAX_US);
+        uint64_t delay_us = 1 + random_under(&host->random, TURN_DELAY_MAX_US);
         schedule_after(&host->world->schedule, delay_us, turn_due, host, host->life);
     }
 }

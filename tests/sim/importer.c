@@ -49,7 +49,7 @@ static void step_later(struct importer *importer)
 
 static uint16_t any_host(struct importer *importer)
 {
-    return (uint16_t)random_below(&importer->random, importer->world->plan.node_count);
+    return (uint16_t)random_under(&importer->random, importer->world->plan.node_count);
 }
 
 /* History. */
@@ -58,9 +58,9 @@ static struct model_message *message_write(struct importer *importer)
 {
     struct world *world = importer->world;
     const struct model_conversation *conversation = conversation_of(importer);
-    uint32_t place = (uint32_t)random_below(&importer->random, conversation->first_count);
+    uint32_t place = (uint32_t)random_under(&importer->random, conversation->first_count);
     const struct model_user *user = &world->model->users[conversation->members[place].user];
-    importer->past_ms += 1 + random_below(&importer->random, 5000);
+    importer->past_ms += 1 + random_under(&importer->random, 5000);
     char body[64];
     int used =
         snprintf(body, sizeof body, "of the past, at %llu", (unsigned long long)importer->past_ms);
@@ -73,7 +73,7 @@ static struct model_message *message_write(struct importer *importer)
     uint8_t bytes[ACTOR_CONTENT_MAX_BYTES];
     COLUMBA_ASSERT(content_size(&content) <= sizeof bytes);
     content_encode(&content, bytes);
-    struct id id = message_id_make(importer->past_ms, random_u64(&importer->random), &user->id);
+    struct id id = message_id_make(importer->past_ms, random_next(&importer->random), &user->id);
     struct model_message *message =
         model_message_add(world->model, importer->conversation, conversation->members[place].user,
                           &id, slice_of(bytes, content_size(&content)), world_now_us(world));
@@ -114,7 +114,7 @@ static void batch_done(void *context, const struct message *answer)
 static void rival_choose(struct importer *importer, uint32_t batch)
 {
     static const uint8_t changed[] = "changed";
-    uint32_t place = (uint32_t)random_below(&importer->random, importer->batch_rows[batch]);
+    uint32_t place = (uint32_t)random_under(&importer->random, importer->batch_rows[batch]);
     struct model_message *message = importer->messages[batch][place];
     struct content content;
     uint8_t bytes[ACTOR_CONTENT_MAX_BYTES];
@@ -220,7 +220,7 @@ static void step(void *context, uint64_t argument)
     if (conversation_of(importer)->known_at_us == NEVER) {
         step_later(importer);
     } else if (importer->next > 0 && random_chance(&importer->random, AGAIN_PERMILLE)) {
-        batch_send(importer, (uint32_t)random_below(&importer->random, importer->next));
+        batch_send(importer, (uint32_t)random_under(&importer->random, importer->next));
     } else if (importer->next < importer->batch_count) {
         batch_send(importer, importer->next);
     } else {
@@ -235,7 +235,7 @@ struct importer *importer_create(struct world *world, uint32_t endpoint, uint32_
     importer->world = world;
     importer->conversation = conversation;
     importer->past_ms = UNIX_EPOCH_MS - PAST_MS;
-    random_init(&importer->random, world->options.seed, STREAM_IMPORTER);
+    random_stream(&importer->random, world->options.seed, STREAM_IMPORTER);
     importer->batch_count = (uint32_t)random_between(&importer->random, 1, BATCHES_MAX);
     for (uint32_t i = 0; i < importer->batch_count; i++) {
         importer->batch_rows[i] = (uint32_t)random_between(&importer->random, 1, BATCH_ROWS_MAX);

@@ -47,7 +47,7 @@ static bool rows_swapped(struct random *random, struct message_rows *rows, struc
     if (pages->count < 2) {
         return false;
     }
-    uint32_t at = (uint32_t)random_below(random, pages->count - 1);
+    uint32_t at = (uint32_t)random_under(random, pages->count - 1);
     struct packed_row row = pages->rows[at];
     pages->rows[at] = pages->rows[at + 1];
     pages->rows[at + 1] = row;
@@ -61,7 +61,7 @@ static bool row_doubled(struct random *random, struct message_rows *rows, struct
     if (pages->count == 0) {
         return false;
     }
-    uint32_t at = (uint32_t)random_below(random, pages->count);
+    uint32_t at = (uint32_t)random_under(random, pages->count);
     memmove(&pages->rows[at + 1], &pages->rows[at], (pages->count - at) * sizeof pages->rows[0]);
     pages->count++;
     rows->row_count++;
@@ -77,8 +77,8 @@ static bool row_broken(struct random *random, struct message_rows *rows, struct 
     if (pages->count == 0) {
         return false;
     }
-    struct packed_row *row = &pages->rows[random_below(random, pages->count)];
-    switch (random_below(random, 3)) {
+    struct packed_row *row = &pages->rows[random_under(random, pages->count)];
+    switch (random_under(random, 3)) {
     case 0:
         row->table = 200;
         break;
@@ -99,16 +99,16 @@ static bool packed_cut(struct random *random, struct message_rows *rows)
     if (rows->packed.size < 2) {
         return false;
     }
-    rows->packed.size = 1 + (size_t)random_below(random, rows->packed.size - 1);
+    rows->packed.size = 1 + (size_t)random_under(random, rows->packed.size - 1);
     return true;
 }
 
 static bool rows_alter(struct random *random, struct message_rows *rows, struct arena *arena)
 {
     static const uint8_t digest[16] = {1, 2, 3};
-    switch (random_below(random, 7)) {
+    switch (random_under(random, 7)) {
     case 0:
-        rows->row_count += 1 + (uint32_t)random_below(random, 2000);
+        rows->row_count += 1 + (uint32_t)random_under(random, 2000);
         return rows->digest.size == 0;
     case 1:
         rows->row_count -= rows->row_count > 0;
@@ -137,7 +137,7 @@ static void type_alter(struct random *random, struct message *answer)
     enum message_type types[] = {MESSAGE_STATUS, MESSAGE_WRITTEN, MESSAGE_ROWS};
     enum message_type type = answer->type;
     while (type == answer->type) {
-        type = types[random_below(random, sizeof types / sizeof types[0])];
+        type = types[random_under(random, sizeof types / sizeof types[0])];
     }
     *answer = (struct message){.type = type};
 }

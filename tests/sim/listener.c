@@ -227,7 +227,7 @@ static void session_open(struct listener *listener)
 {
     /* Sessions of one device are told apart by when they were opened. */
     listener->session = caller_unix_ms(&listener->caller) << 16 | (listener->session + 1) % 65536;
-    listener->host = (uint16_t)random_below(&listener->random, listener->world->plan.node_count);
+    listener->host = (uint16_t)random_under(&listener->random, listener->world->plan.node_count);
     listener->is_complete = false;
     listener->was_placed = !listener->has_cursor;
     listener->is_shut_out = listener->link == LISTENER_UNLINKED;
@@ -308,7 +308,7 @@ static void unlink_ask(void *context, uint64_t argument)
         .device_unlink = {.user = *user_id(listener), .device = listener->device}};
     listener->link = LISTENER_UNLINKING;
     caller_call(&listener->caller,
-                (uint16_t)random_below(&listener->random, world->plan.node_count), &request,
+                (uint16_t)random_under(&listener->random, world->plan.node_count), &request,
                 ASK_TIMEOUT_US, unlink_answered, listener);
 }
 
@@ -419,7 +419,7 @@ static void listener_ask(struct listener *listener)
                                          .has_cursor = listener->has_cursor,
                                          .positions = listener->positions,
                                          .position_count = listener->position_count,
-                                         .limit = 1 + (uint32_t)random_below(&listener->random, 40),
+                                         .limit = 1 + (uint32_t)random_under(&listener->random, 40),
                                          .was_placed = listener->was_placed};
     listener->limit = request.sync.limit;
     uint64_t silent_us = world_now_us(listener->world) - listener->asked_us;
@@ -440,8 +440,8 @@ struct listener *listener_create(struct world *world, uint32_t endpoint, uint32_
     listener->user = user;
     listener->known_since_us = NEVER;
     listener->device.bytes[0] = (uint8_t)(index + 1);
-    random_init(&listener->random, world->options.seed, STREAM_LISTENER + index);
-    random_init(&listener->redraws, world->options.seed, STREAM_REDRAWS + index);
+    random_stream(&listener->random, world->options.seed, STREAM_LISTENER + index);
+    random_stream(&listener->redraws, world->options.seed, STREAM_REDRAWS + index);
     caller_init(&listener->caller, world, endpoint, 0);
     session_open(listener);
     return listener;

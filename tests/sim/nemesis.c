@@ -104,12 +104,12 @@ static void set_climate(struct nemesis *nemesis)
     nemesis->gap_mean_us = random_between(&nemesis->random, 800000, 5000000);
     nemesis->fair = (struct network_weather){
         .delay_mean_us = random_between(&nemesis->random, 100, 2000),
-        .datagram_drop = (uint32_t)random_below(&nemesis->random, 50),
-        .datagram_duplicate = (uint32_t)random_below(&nemesis->random, 30),
-        .datagram_straggle = (uint32_t)random_below(&nemesis->random, 20),
-        .connection_break = (uint32_t)random_below(&nemesis->random, 300),
-        .connection_straggle = (uint32_t)random_below(&nemesis->random, 4000),
-        .frame_corrupt = (uint32_t)random_below(&nemesis->random, 60),
+        .datagram_drop = (uint32_t)random_under(&nemesis->random, 50),
+        .datagram_duplicate = (uint32_t)random_under(&nemesis->random, 30),
+        .datagram_straggle = (uint32_t)random_under(&nemesis->random, 20),
+        .connection_break = (uint32_t)random_under(&nemesis->random, 300),
+        .connection_straggle = (uint32_t)random_under(&nemesis->random, 4000),
+        .frame_corrupt = (uint32_t)random_under(&nemesis->random, 60),
     };
     if (nemesis->world->plan.climate != CLIMATE_FOUL) {
         nemesis->fair = (struct network_weather){.delay_mean_us = nemesis->fair.delay_mean_us};
@@ -121,7 +121,7 @@ struct nemesis *nemesis_create(struct world *world)
     struct nemesis *nemesis = calloc(1, sizeof *nemesis);
     COLUMBA_ASSERT(nemesis != NULL);
     nemesis->world = world;
-    random_init(&nemesis->random, world->options.seed, STREAM_NEMESIS);
+    random_stream(&nemesis->random, world->options.seed, STREAM_NEMESIS);
     set_climate(nemesis);
     return nemesis;
 }
@@ -133,7 +133,7 @@ void nemesis_destroy(struct nemesis *nemesis)
 
 static struct host *random_host(struct nemesis *nemesis)
 {
-    return nemesis->world->hosts[random_below(&nemesis->random, nemesis->world->plan.node_count)];
+    return nemesis->world->hosts[random_under(&nemesis->random, nemesis->world->plan.node_count)];
 }
 
 /* It cannot be opened before there is room. */
@@ -216,7 +216,7 @@ static void split(struct nemesis *nemesis, uint32_t first, uint32_t count, bool 
 {
     struct world *world = nemesis->world;
     uint32_t endpoints = world->plan.node_count + 2 * world->plan.actor_count;
-    uint64_t sides = random_u64(&nemesis->random);
+    uint64_t sides = random_next(&nemesis->random);
     if (world->plan.has_centres && random_chance(&nemesis->random, 500)) {
         trace_note(&world->trace, "… between the data centres");
         sides = UINT64_C(0xaaaaaaaaaaaaaaaa); /* endpoints with an odd number */
@@ -263,12 +263,12 @@ static void fault_storm(struct nemesis *nemesis)
     trace_note(&nemesis->world->trace, "a storm");
     *network_weather(nemesis->world->network) = (struct network_weather){
         .delay_mean_us = random_between(&nemesis->random, 1000, 60000),
-        .datagram_drop = (uint32_t)random_below(&nemesis->random, 500),
-        .datagram_duplicate = (uint32_t)random_below(&nemesis->random, 200),
-        .datagram_straggle = (uint32_t)random_below(&nemesis->random, 200),
-        .connection_break = (uint32_t)random_below(&nemesis->random, 8000),
-        .connection_straggle = (uint32_t)random_below(&nemesis->random, 60000),
-        .frame_corrupt = (uint32_t)random_below(&nemesis->random, 2000),
+        .datagram_drop = (uint32_t)random_under(&nemesis->random, 500),
+        .datagram_duplicate = (uint32_t)random_under(&nemesis->random, 200),
+        .datagram_straggle = (uint32_t)random_under(&nemesis->random, 200),
+        .connection_break = (uint32_t)random_under(&nemesis->random, 8000),
+        .connection_straggle = (uint32_t)random_under(&nemesis->random, 60000),
+        .frame_corrupt = (uint32_t)random_under(&nemesis->random, 2000),
     };
     nemesis->storm++;
     schedule_after(&nemesis->world->schedule, random_exponential(&nemesis->random, STORM_MEAN_US),
@@ -294,7 +294,7 @@ static void fault_commit_fails(struct nemesis *nemesis)
         if (host->state != HOST_DOWN && (is_everywhere || host == chosen)) {
             trace_note(&nemesis->world->trace, "host %u: a commit will fail", host->index);
             host->fail_commit_in =
-                is_everywhere ? 1 : 1 + (uint32_t)random_below(&nemesis->random, 20);
+                is_everywhere ? 1 : 1 + (uint32_t)random_under(&nemesis->random, 20);
             host->is_failure_durable = random_chance(&nemesis->random, 500);
         }
     }
@@ -394,7 +394,7 @@ static void fault_wipe(struct nemesis *nemesis)
 
 static int64_t off_by_up_to(struct nemesis *nemesis, uint64_t most)
 {
-    return (int64_t)random_below(&nemesis->random, 2 * most + 1) - (int64_t)most;
+    return (int64_t)random_under(&nemesis->random, 2 * most + 1) - (int64_t)most;
 }
 
 static void clocks_are_wild(struct nemesis *nemesis)
@@ -434,8 +434,8 @@ static void clocks_correct(struct nemesis *nemesis)
 static void fault_client_clock(struct nemesis *nemesis)
 {
     struct world *world = nemesis->world;
-    struct actor *actor = world->actors[random_below(&nemesis->random, world->plan.actor_count)];
-    int64_t jump_ms = (int64_t)random_below(&nemesis->random, 2 * CLIENT_JUMP_MAX_MS + 1) -
+    struct actor *actor = world->actors[random_under(&nemesis->random, world->plan.actor_count)];
+    int64_t jump_ms = (int64_t)random_under(&nemesis->random, 2 * CLIENT_JUMP_MAX_MS + 1) -
                       (int64_t)CLIENT_JUMP_MAX_MS;
     actor->agent.skew_ms = random_chance(&nemesis->random, 300) ? 0 : jump_ms;
     trace_note(&world->trace, "actor %u: the device's clock jumps to %lld ms off", actor->index,
@@ -455,9 +455,9 @@ static void fault_forgery(struct nemesis *nemesis)
 {
     struct world *world = nemesis->world;
     struct host *host = random_host(nemesis);
-    uint16_t node = (uint16_t)random_below(&nemesis->random, world->plan.node_count);
+    uint16_t node = (uint16_t)random_under(&nemesis->random, world->plan.node_count);
     uint32_t conversation =
-        (uint32_t)random_below(&nemesis->random, world->plan.conversation_count);
+        (uint32_t)random_under(&nemesis->random, world->plan.conversation_count);
     const struct host_link *link = host->state == HOST_UP ? host_link_to_peer(host, node) : NULL;
     if (link == NULL) {
         return;
@@ -500,7 +500,7 @@ static enum fault fault_draw(struct nemesis *nemesis)
     if (total == 0) {
         return FAULT_CRASH;
     }
-    uint64_t drawn = random_below(&nemesis->random, total);
+    uint64_t drawn = random_under(&nemesis->random, total);
     uint32_t fault = 0;
     while (drawn >= nemesis->weights[fault]) {
         drawn -= nemesis->weights[fault++];

@@ -79,7 +79,7 @@ struct network *network_create(struct schedule *schedule, struct trace *trace, u
     network->endpoint_count = endpoint_count;
     list_init(&network->datagrams);
     list_init(&network->there);
-    random_init(&network->random, seed, STREAM_NETWORK);
+    random_stream(&network->random, seed, STREAM_NETWORK);
     return network;
 }
 
@@ -148,7 +148,7 @@ static uint64_t distance_us(const struct network *network, uint32_t from, uint32
 
 static bool happens(struct network *network, uint32_t per_million)
 {
-    return per_million > 0 && random_below(&network->random, MILLION) < per_million;
+    return per_million > 0 && random_under(&network->random, MILLION) < per_million;
 }
 
 static struct connection *connection_find(const struct network *network, uint64_t number)
@@ -326,7 +326,7 @@ static uint64_t frame_delay_us(struct network *network)
 {
     uint64_t delay_us = hop_delay_us(network);
     if (happens(network, network->weather.connection_straggle)) {
-        delay_us += random_below(&network->random, STRAGGLE_MAX_US);
+        delay_us += random_under(&network->random, STRAGGLE_MAX_US);
     }
     return delay_us;
 }
@@ -339,7 +339,7 @@ static struct parcel *parcel_create(struct network *network, struct slice bytes)
     if (bytes.size > 0) {
         memcpy(parcel->bytes, bytes.data, bytes.size);
         if (happens(network, network->weather.frame_corrupt)) {
-            uint64_t bit = random_below(&network->random, 8 * (uint64_t)bytes.size);
+            uint64_t bit = random_under(&network->random, 8 * (uint64_t)bytes.size);
             parcel->bytes[bit / 8] ^= (uint8_t)(1u << bit % 8);
         }
     }
@@ -431,7 +431,7 @@ static void send_one_datagram(struct network *network, uint32_t from, uint32_t t
     memcpy(datagram->bytes, bytes.data, bytes.size);
     uint64_t delay_us = hop_delay_us(network) + distance_us(network, from, to);
     if (random_chance(&network->random, network->weather.datagram_straggle)) {
-        delay_us += random_below(&network->random, STRAGGLE_MAX_US);
+        delay_us += random_under(&network->random, STRAGGLE_MAX_US);
     }
     schedule_after(network->schedule, delay_us, deliver_datagram, network,
                    (uint64_t)(uintptr_t)datagram);

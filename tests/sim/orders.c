@@ -9,11 +9,11 @@ static struct event repair_draw(struct random *random)
 {
     struct event order = {.type = EVENT_REPAIR};
     if (random_chance(random, 500)) {
-        order.repair.after = random_u64(random);
-        order.repair.up_to = random_u64(random);
+        order.repair.after = random_next(random);
+        order.repair.up_to = random_next(random);
     }
     if (random_chance(random, 700)) {
-        order.repair.tables = random_u64(random);
+        order.repair.tables = random_next(random);
     }
     return order;
 }
@@ -45,7 +45,7 @@ static void order_due(void *context, uint64_t end_us)
     if (world_now_us(world) >= end_us) {
         return;
     }
-    struct host *host = world->hosts[random_below(random, world->plan.node_count)];
+    struct host *host = world->hosts[random_under(random, world->plan.node_count)];
     if (host->state == HOST_UP) {
         order_give(host, random);
     }

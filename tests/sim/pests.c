@@ -73,7 +73,7 @@ struct pests *pests_create(struct world *world, uint32_t endpoint)
     COLUMBA_ASSERT(pests != NULL);
     pests->world = world;
     caller_init(&pests->caller, world, endpoint, 0);
-    random_init(&pests->random, world->options.seed, STREAM_PESTS);
+    random_stream(&pests->random, world->options.seed, STREAM_PESTS);
     round_begin(pests);
     return pests;
 }
@@ -227,7 +227,7 @@ static void send_ask(struct pests *pests)
     struct message request = {.type = MESSAGE_SEND};
     request.send.conversation = id_of_name(ID_CONVERSATION, slice_of_text(pests->round.direct));
     request.send.message =
-        message_id_make(content.created_at_ms, random_below(&pests->random, UINT32_MAX), &sender);
+        message_id_make(content.created_at_ms, random_under(&pests->random, UINT32_MAX), &sender);
     request.send.content = slice_of(bytes, content_size(&content));
     ask(pests, &request);
 }
@@ -270,7 +270,7 @@ static void turn(void *context, uint64_t argument)
         return;
     }
     if (round->flooded == 0) {
-        pests->host = (uint16_t)random_below(&pests->random, world->plan.node_count);
+        pests->host = (uint16_t)random_under(&pests->random, world->plan.node_count);
         round->flood_us = world_now_us(world);
         round->crashes = world->hosts[pests->host]->crashes;
     }

@@ -128,7 +128,7 @@ static void plan_cluster(struct world *world)
     struct random *random = &world->random;
     uint32_t drawn = (uint32_t)random_between(random, 3, 6);
     drawn = random_chance(random, 120) ? (uint32_t)random_between(random, 1, 2) : drawn;
-    uint32_t factor = factors[random_below(random, sizeof factors / sizeof factors[0])];
+    uint32_t factor = factors[random_under(random, sizeof factors / sizeof factors[0])];
     plan->node_count = world->options.nodes != 0 ? world->options.nodes : drawn;
     plan->replication_factor = factor < plan->node_count ? factor : plan->node_count;
     plan->rack_count = (uint32_t)random_between(random, 1, 3);
@@ -138,9 +138,9 @@ static void plan_cluster(struct world *world)
 static void plan_climate(struct world *world)
 {
     struct world_plan *plan = &world->plan;
-    uint64_t drawn = random_below(&world->random, 1000);
+    uint64_t drawn = random_under(&world->random, 1000);
     bool may_be_slow = plan->replication_factor >= 3;
-    plan->slow_host = (uint16_t)random_below(&world->random, plan->node_count);
+    plan->slow_host = (uint16_t)random_under(&world->random, plan->node_count);
     if (drawn < FAIR_PERMILLE) {
         plan->climate = CLIMATE_FAIR;
     } else if (drawn < FAIR_PERMILLE + ONE_SLOW_PERMILLE && may_be_slow) {
@@ -199,8 +199,8 @@ static void plan_repair(struct world *world)
     config->records_kept_ms = RECORDS_KEPT_MS;
     config->compare_rows_max = 5 + (uint32_t)(world->options.seed % 60);
     if (heals) {
-        world->plan.rebuild_kind = (enum rebuild_kind)random_below(&world->random, REBUILD_KINDS);
-        world->plan.doubles = (uint32_t)random_below(&world->random, DOUBLES_MAX_PERMILLE);
+        world->plan.rebuild_kind = (enum rebuild_kind)random_under(&world->random, REBUILD_KINDS);
+        world->plan.doubles = (uint32_t)random_under(&world->random, DOUBLES_MAX_PERMILLE);
     }
     /* A backup from before what may have been collected is refused (node/shell/restore.c). */
     if (world->plan.has_rebuild && world->plan.rebuild_kind == REBUILD_RESTORED) {
@@ -269,7 +269,7 @@ void world_plan_draw(struct world *world)
     plan_cluster(world);
     plan->keyspace = world->options.seed % 3 == 1 || world_has(world, EXTRA_OWN_REPLICAS) ? 1 : 0;
     plan->user_count = (uint32_t)random_between(random, 5, 14);
-    plan->actor_count = plan->user_count + (uint32_t)random_below(random, plan->user_count);
+    plan->actor_count = plan->user_count + (uint32_t)random_under(random, plan->user_count);
     plan->conversation_count = (uint32_t)random_between(random, 4, 8);
     plan->crowd_count = (uint32_t)random_between(random, CROWD_MIN, CROWD_MAX);
     plan->faults_us = DEFAULT_FAULTS_US;
@@ -280,12 +280,12 @@ void world_plan_draw(struct world *world)
     plan->commit_mean_us = random_between(random, 100, 4000);
     plan_lone_logs(world);
     plan->inline_reads = (uint32_t)random_between(random, 300, 1000);
-    plan->skew_max_ms = random_below(random, 4) == 0 ? 5000 : random_below(random, 300);
-    plan->buggify = (uint32_t)random_below(random, 8);
+    plan->skew_max_ms = random_under(random, 4) == 0 ? 5000 : random_under(random, 300);
+    plan->buggify = (uint32_t)random_under(random, 8);
     plan->reads_fail =
-        random_chance(random, 400) ? (uint32_t)random_below(random, READS_FAIL_MAX_PERMILLE) : 0;
+        random_chance(random, 400) ? (uint32_t)random_under(random, READS_FAIL_MAX_PERMILLE) : 0;
     plan->weak_calls = random_chance(random, 250) ? 500 : 150;
-    uint32_t lies = (uint32_t)random_below(random, 30);
+    uint32_t lies = (uint32_t)random_under(random, 30);
     plan->lies = world_has(world, EXTRA_LIES) && random_chance(random, 700) ? lies : 0;
     plan_core(world);
     plan_climate(world);
@@ -301,7 +301,7 @@ void world_plan_draw(struct world *world)
     plan->loses_host =
         (random_chance(random, LOSS_PERMILLE) && has_others && world_has(world, EXTRA_LOSS)) ||
         plan->has_rebuild;
-    plan->lost_host = (uint16_t)random_below(random, plan->node_count);
+    plan->lost_host = (uint16_t)random_under(random, plan->node_count);
     /* Nor this. With a host's disk goes what only its logs held of a quorum. */
     bool has_listeners = plan_has_listeners(world);
     plan->listeners = has_listeners && !plan->loses_host ? LISTENERS : 0;

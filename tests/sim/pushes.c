@@ -37,7 +37,7 @@ struct pushes *pushes_create(struct world *world, uint32_t endpoint)
     COLUMBA_ASSERT(pushes != NULL);
     pushes->world = world;
     caller_init(&pushes->caller, world, endpoint, 0);
-    random_init(&pushes->random, world->options.seed, STREAM_PUSHES);
+    random_stream(&pushes->random, world->options.seed, STREAM_PUSHES);
     pushes->known_at_us = malloc(world->model->user_count * sizeof(uint64_t));
     COLUMBA_ASSERT(pushes->known_at_us != NULL);
     for (uint32_t i = 0; i < world->model->user_count; i++) {
@@ -90,7 +90,7 @@ static void device_make(void *context, uint64_t argument)
                        .device = slice_of_text(DEVICE),
                        .push_token = slice_of_text("token"),
                        .consistency = CONSISTENCY_QUORUM}};
-    uint16_t host = (uint16_t)random_below(&pushes->random, world->plan.node_count);
+    uint16_t host = (uint16_t)random_under(&pushes->random, world->plan.node_count);
     caller_call(&pushes->caller, host, &request, TIMEOUT_US, device_made, pushes);
 }
 

@@ -9,6 +9,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/random.h"
+
 /* One for each part that draws; hosts and callers add their index to theirs. */
 enum random_stream {
     STREAM_WORLD = 1,
@@ -34,15 +36,9 @@ enum random_stream {
     STREAM_TEARS = 7000,
 };
 
-/* xoshiro256** (Blackman and Vigna, "Scrambled linear pseudorandom number generators", 2021). */
-struct random {
-    uint64_t state[4];
-};
-
-void random_init(struct random *random, uint64_t seed, uint64_t stream);
-uint64_t random_u64(struct random *random);
-/* 0 … bound - 1; bound must not be 0. */
-uint64_t random_below(struct random *random, uint64_t bound);
+void random_stream(struct random *random, uint64_t seed, uint64_t stream);
+/* 0 … bound - 1; bound must not be 0, and may be beyond 32 bits. */
+uint64_t random_under(struct random *random, uint64_t bound);
 /* low … high, both included. */
 uint64_t random_between(struct random *random, uint64_t low, uint64_t high);
 /* True `permille` times of a thousand. */

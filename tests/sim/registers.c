@@ -51,7 +51,7 @@ struct register_players *registers_create(struct world *world, uint32_t endpoint
     players->world = world;
     caller_init(&players->caller, world, endpoint, 0);
     players->caller.keyspace = keyspace;
-    random_init(&players->random, world->options.seed + keyspace, STREAM_REGISTERS);
+    random_stream(&players->random, world->options.seed + keyspace, STREAM_REGISTERS);
     for (uint32_t i = 0; i < REGISTERS; i++) {
         players->ids[i] = id_of_name(ID_REGISTER, slice_of(&"01"[i], 1));
     }
@@ -159,7 +159,7 @@ static void ask(struct player *player)
     struct register_players *players = player->players;
     const struct message message = register_question_ask(player->history, &player->question);
     player->tries++;
-    player->host = (uint16_t)random_below(&players->random, players->world->plan.node_count);
+    player->host = (uint16_t)random_under(&players->random, players->world->plan.node_count);
     caller_call(&players->caller, player->host, &message, TIMEOUT_US, answered, player);
 }
 
@@ -173,10 +173,10 @@ static void row_ask(struct player *player)
 {
     struct register_players *players = player->players;
     player->row_question = row_question_make(
-        &players->row, random_below(&players->random, UINT32_MAX), world_now_us(players->world));
+        &players->row, random_under(&players->random, UINT32_MAX), world_now_us(players->world));
     const struct message message = row_question_ask(&player->row_question);
     player->is_busy = true;
-    player->host = (uint16_t)random_below(&players->random, players->world->plan.node_count);
+    player->host = (uint16_t)random_under(&players->random, players->world->plan.node_count);
     caller_call(&players->caller, player->host, &message, TIMEOUT_US, row_answered, player);
 }
 
@@ -185,7 +185,7 @@ static void turn(void *context, uint64_t argument)
     struct player *player = context;
     struct register_players *players = player->players;
     struct random *random = &players->random;
-    uint32_t place = (uint32_t)random_below(random, REGISTERS);
+    uint32_t place = (uint32_t)random_under(random, REGISTERS);
     struct register_history *history = &players->histories[place];
     (void)argument;
     if (players->world->is_calm || players->world->is_over ||

@@ -10,7 +10,7 @@
 uint32_t ring_wishes_newcomers(const struct world *world, struct random *random)
 {
     const struct topology *all = world->topology;
-    const uint32_t first = (uint32_t)random_below(random, all->node_count);
+    const uint32_t first = (uint32_t)random_under(random, all->node_count);
     uint32_t wanted = (uint32_t)random_between(random, 2, 3);
     uint32_t taken[DATACENTERS_MAX] = {0}, hosts = 0;
     for (uint32_t i = 0; i < all->node_count && wanted > 0; i++) {
@@ -30,7 +30,7 @@ static struct ring_change *wish_add(struct ring_wishes *wishes, enum ring_change
 {
     COLUMBA_ASSERT(wishes->count < RING_WISHES_MAX);
     struct ring_wish *wish = &wishes->of[wishes->count++];
-    *wish = (struct ring_wish){.change = {.kind = kind, .seed = random_u64(random)}};
+    *wish = (struct ring_wish){.change = {.kind = kind, .seed = random_next(random)}};
     return &wish->change;
 }
 
@@ -64,7 +64,7 @@ static bool is_any_possible(const struct topology *now, struct ring_wishes *wish
 bool ring_wishes_draw(const struct world *world, const struct topology *now, uint32_t joining,
                       uint32_t leaving, struct random *random, struct ring_wishes *out_wishes)
 {
-    const uint32_t first = (uint32_t)random_below(random, now->node_count);
+    const uint32_t first = (uint32_t)random_under(random, now->node_count);
     out_wishes->count = 0;
     for (uint16_t i = 0; i < world->topology->node_count; i++) {
         if ((joining >> i & 1u) != 0) {
@@ -76,7 +76,7 @@ bool ring_wishes_draw(const struct world *world, const struct topology *now, uin
             now->nodes[(first + i) % now->node_count].name;
     }
     if (random_chance(random, MOVE_PERMILLE)) {
-        const struct topology_node *node = &now->nodes[random_below(random, now->node_count)];
+        const struct topology_node *node = &now->nodes[random_under(random, now->node_count)];
         struct ring_change *move = wish_add(out_wishes, RING_MOVE, random);
         move->name = node->name;
         move->token_count =
@@ -105,7 +105,7 @@ struct ring_change ring_wishes_regret(const struct topology *now, struct random 
     if (random_chance(random, REGRET_ALL_PERMILLE)) {
         return change;
     }
-    uint64_t place = random_below(random, ring_wishes_under_way(now));
+    uint64_t place = random_under(random, ring_wishes_under_way(now));
     for (uint16_t i = 0; i < now->node_count; i++) {
         if (is_under_way(&now->nodes[i]) && place-- == 0) {
             change.name = now->nodes[i].name;

@@ -126,8 +126,8 @@ struct rings *rings_create(struct world *world)
     struct rings *rings = calloc(1, sizeof *rings);
     COLUMBA_ASSERT(rings != NULL);
     world->rings = rings;
-    random_init(&rings->random, world->options.seed, STREAM_RINGS);
-    rings->host = (uint16_t)random_below(&rings->random, world->plan.node_count);
+    random_stream(&rings->random, world->options.seed, STREAM_RINGS);
+    rings->host = (uint16_t)random_under(&rings->random, world->plan.node_count);
     rings->gone = NODE_NONE;
     world->out_hosts =
         world->plan.has_several ? ring_wishes_newcomers(world, &rings->random) : 1u << rings->host;
@@ -260,7 +260,7 @@ void rings_answered(struct host *host, const struct message *message)
     ring->is_refused = !is_state;
     if (message->type == MESSAGE_STATUS && message->status.error != ERR_UNAVAILABLE) {
         ring->again_us = world_now_us(host->world) +
-                         random_below(&host->random, KEEPER_READ_AGAIN_MS) * MICROSECONDS_PER_MS;
+                         random_under(&host->random, KEEPER_READ_AGAIN_MS) * MICROSECONDS_PER_MS;
     }
     if (is_state) {
         ring->revision = message->register_state.revision;
@@ -564,7 +564,7 @@ static uint64_t several_begun(struct world *world)
         }
     }
     if (random_chance(&rings->random, FALL_PERMILLE)) {
-        schedule_after(&world->schedule, random_below(&rings->random, UNDER_WAY_US), fall_due,
+        schedule_after(&world->schedule, random_under(&rings->random, UNDER_WAY_US), fall_due,
                        world, 0);
     }
     if (newest->topology->is_changing && random_chance(&rings->random, REGRET_PERMILLE)) {
@@ -572,7 +572,7 @@ static uint64_t several_begun(struct world *world)
         rings->from = rings->newest;
         rings->regret = ring_wishes_regret(newest->topology, &rings->random);
     }
-    return random_below(&rings->random, UNDER_WAY_US);
+    return random_under(&rings->random, UNDER_WAY_US);
 }
 
 static void operator_acts(void *context, uint64_t argument)
@@ -593,7 +593,7 @@ static void operator_acts(void *context, uint64_t argument)
         }
         return;
     }
-    struct host *host = world->hosts[random_below(&rings->random, world->plan.node_count)];
+    struct host *host = world->hosts[random_under(&rings->random, world->plan.node_count)];
     if (host->state == HOST_UP && !host->is_dying && !host->is_stopping) {
         core_now(host->core, host_monotonic_ms(host), host_unix_ms(host));
         host_ask(host);
@@ -610,7 +610,7 @@ static void several_want(struct world *world, uint32_t joining, uint32_t leaving
     if (ring_wishes_draw(world, now, joining, leaving, &rings->random, &rings->wishes)) {
         rings->goal = GOAL_SEVERAL;
         rings->from = rings->newest;
-        schedule_after(&world->schedule, random_below(&rings->random, 30000000u), operator_acts,
+        schedule_after(&world->schedule, random_under(&rings->random, 30000000u), operator_acts,
                        world, 0);
     }
 }
@@ -618,11 +618,11 @@ static void several_want(struct world *world, uint32_t joining, uint32_t leaving
 void rings_join(struct world *world)
 {
     if (world->plan.has_several) {
-        several_want(world, world->out_hosts, (uint32_t)random_below(&world->rings->random, 2));
+        several_want(world, world->out_hosts, (uint32_t)random_under(&world->rings->random, 2));
         return;
     }
     world->rings->goal = GOAL_JOIN;
-    schedule_after(&world->schedule, random_below(&world->rings->random, 30000000u), operator_acts,
+    schedule_after(&world->schedule, random_under(&world->rings->random, 30000000u), operator_acts,
                    world, 0);
 }
 
@@ -634,8 +634,8 @@ void rings_leave(struct world *world)
         return;
     }
     rings->goal = GOAL_LEAVE;
-    rings->host = (uint16_t)random_below(&rings->random, world->plan.node_count);
-    schedule_after(&world->schedule, random_below(&rings->random, 30000000u), operator_acts, world,
+    rings->host = (uint16_t)random_under(&rings->random, world->plan.node_count);
+    schedule_after(&world->schedule, random_under(&rings->random, 30000000u), operator_acts, world,
                    0);
 }
 
@@ -645,14 +645,14 @@ void rings_replace(struct world *world)
 {
     struct rings *rings = world->rings;
     do {
-        rings->gone = (uint16_t)random_below(&rings->random, world->plan.node_count);
+        rings->gone = (uint16_t)random_under(&rings->random, world->plan.node_count);
     } while (rings->gone == rings->host);
     trace_note(&world->trace, "host %u dies for good", rings->gone);
     world->dead_host = rings->gone;
     host_crash(world->hosts[rings->gone], true);
     model_weak_forget(world->model);
     rings->goal = GOAL_REPLACE;
-    schedule_after(&world->schedule, random_below(&rings->random, 30000000u), operator_acts, world,
+    schedule_after(&world->schedule, random_under(&rings->random, 30000000u), operator_acts, world,
                    0);
 }
 
@@ -662,12 +662,12 @@ static void one_moves(struct world *world)
     struct rings *rings = world->rings;
     const struct topology *topology = rings->versions[rings->newest].topology;
     const struct topology_node *node =
-        &topology->nodes[random_below(&rings->random, topology->node_count)];
-    bool grows = node->token_count == 1 || random_below(&rings->random, 2) == 0;
+        &topology->nodes[random_under(&rings->random, topology->node_count)];
+    bool grows = node->token_count == 1 || random_under(&rings->random, 2) == 0;
     rings->goal = GOAL_MOVE;
     rings->host = index_of(world, &node->host_id);
     rings->token_count = grows ? 2 * node->token_count : node->token_count / 2;
-    schedule_after(&world->schedule, random_below(&rings->random, 30000000u), operator_acts, world,
+    schedule_after(&world->schedule, random_under(&rings->random, 30000000u), operator_acts, world,
                    0);
 }
 
@@ -677,7 +677,7 @@ bool rings_alter(struct world *world)
     struct rings *rings = world->rings;
     const struct topology *topology =
         topology_of_keyspace(rings->versions[rings->newest].topology, world->plan.keyspace);
-    uint8_t index = (uint8_t)random_below(&rings->random, topology->datacenter_count);
+    uint8_t index = (uint8_t)random_under(&rings->random, topology->datacenter_count);
     const struct topology_datacenter *datacenter = &topology->datacenters[index];
     uint32_t least = topology->factor_total > datacenter->factor ? 0 : 1;
     uint32_t most = datacenter->node_count - 1u;
@@ -699,7 +699,7 @@ bool rings_alter(struct world *world)
     rings->goal = GOAL_ALTER;
     rings->factor = (struct topology_factor_spec){
         .datacenter = world->topology->datacenters[index].name, .factor = wanted};
-    schedule_after(&world->schedule, random_below(&rings->random, 30000000u), operator_acts, world,
+    schedule_after(&world->schedule, random_under(&rings->random, 30000000u), operator_acts, world,
                    0);
     return true;
 }

@@ -44,7 +44,7 @@ struct wide_players *wide_create(struct world *world, uint32_t endpoint, uint16_
     players->world = world;
     caller_init(&players->caller, world, endpoint, 0);
     players->caller.keyspace = keyspace;
-    random_init(&players->random, world->options.seed + keyspace, STREAM_WIDE);
+    random_stream(&players->random, world->options.seed + keyspace, STREAM_WIDE);
     players->partition = id_of_name(ID_WIDE, slice_of("rows", 4));
     for (uint32_t i = 0; i < PLAYERS; i++) {
         players->players[i].players = players;
@@ -123,17 +123,17 @@ static void ask(struct player *player)
     const struct message message =
         wide_question_ask(&players->history, &player->question, &players->partition);
     player->tries++;
-    player->host = (uint16_t)random_below(&players->random, players->world->plan.node_count);
+    player->host = (uint16_t)random_under(&players->random, players->world->plan.node_count);
     caller_call(&players->caller, player->host, &message, TIMEOUT_US, answered, player);
 }
 
 static struct wide_question question_make(struct wide_players *players)
 {
     struct random *random = &players->random;
-    uint8_t row = (uint8_t)random_below(random, WIDE_ROWS);
-    uint64_t drawn = random_below(random, 10);
+    uint8_t row = (uint8_t)random_under(random, WIDE_ROWS);
+    uint64_t drawn = random_under(random, 10);
     if (drawn < 6) {
-        uint64_t unix_ms = caller_unix_ms(&players->caller) - random_below(random, EARLY_MAX_MS);
+        uint64_t unix_ms = caller_unix_ms(&players->caller) - random_under(random, EARLY_MAX_MS);
         return wide_question_write(&players->history, row, drawn < 2, unix_ms);
     }
     return (struct wide_question){

@@ -57,7 +57,7 @@ static void spec_node(struct world *world, struct spec_text *text, uint32_t inde
     snprintf(text->rack[index], sizeof text->rack[index], "r%u",
              index % world->plan.rack_count + 1);
     for (uint32_t i = 0; i < TOKENS_PER_NODE; i++) {
-        text->tokens[index][i] = random_u64(&world->random);
+        text->tokens[index][i] = random_next(&world->random);
     }
     *out_node = (struct topology_node_spec){
         .host_id = id_of_name(ID_HOST, slice_of_text(text->name[index])),
@@ -143,7 +143,7 @@ static void make_conversations(struct world *world)
     for (uint32_t i = 1; i < plan->conversation_count; i++) {
         uint32_t most = plan->user_count < 10 ? plan->user_count : 10;
         uint32_t count = (uint32_t)random_between(&world->random, 2, most);
-        uint32_t first = (uint32_t)random_below(&world->random, plan->user_count);
+        uint32_t first = (uint32_t)random_under(&world->random, plan->user_count);
         for (uint32_t k = 0; k < count; k++) {
             bool is_first = k < 2 || !random_chance(&world->random, 500);
             model_member_add(world->model, i, (first + k) % plan->user_count, is_first);
@@ -162,8 +162,8 @@ static void world_create(struct world *world, const struct world_options *option
     schedule_init(&world->schedule);
     trace_init(&world->trace, &world->schedule, options->lines);
     findings_init(&world->findings, &world->schedule);
-    random_init(&world->random, options->seed, STREAM_WORLD);
-    random_init(&world->orders, options->seed, STREAM_ORDERS);
+    random_stream(&world->random, options->seed, STREAM_WORLD);
+    random_stream(&world->orders, options->seed, STREAM_ORDERS);
     world_plan_draw(world);
     world->lost_host = world->dead_host = NODE_NONE;
     uint32_t endpoints = world->plan.node_count + 2 * world->plan.actor_count + 4;
@@ -390,7 +390,7 @@ static void backup_due(void *context, uint64_t argument)
 static void backup_plan(struct world *world)
 {
     if (world->plan.has_rebuild && world->plan.rebuild_kind == REBUILD_RESTORED) {
-        schedule_after(&world->schedule, random_below(&world->random, world->plan.faults_us),
+        schedule_after(&world->schedule, random_under(&world->random, world->plan.faults_us),
                        backup_due, world->hosts[world->plan.lost_host], 0);
     }
 }
@@ -433,7 +433,7 @@ static void log_loss_due(void *context, uint64_t argument)
 static void run_log_loss(struct world *world, struct host *host)
 {
     host->is_log_doomed = true;
-    schedule_after(&world->schedule, random_below(&host->tears, world->plan.faults_us / 3),
+    schedule_after(&world->schedule, random_under(&host->tears, world->plan.faults_us / 3),
                    log_loss_due, host, 0);
     run_weather(world, world->plan.faults_us / 2);
 }
@@ -483,12 +483,12 @@ static void run_listeners(struct world *world)
     bool can_spare_one =
         world->plan.replication_factor >= 3 && rings_replicas(world, token).count >= 3;
     struct host *away = world->plan.listeners > 0 && can_spare_one
-                            ? world->hosts[random_below(&world->random, world->plan.node_count)]
+                            ? world->hosts[random_under(&world->random, world->plan.node_count)]
                             : NULL;
     away = away != NULL && world_is_lost(world, away->index) ? NULL : away;
     if (world_has(world, EXTRA_SHORT_LOGS)) {
         uint64_t kept_us = world->plan.core.log_retention_ms * MICROSECONDS_PER_MS;
-        run_until(world, world_now_us(world) + random_below(&world->random, 2 * kept_us));
+        run_until(world, world_now_us(world) + random_under(&world->random, 2 * kept_us));
     }
     const uint64_t timeouts_before = timeouts_of(world);
     if (away != NULL) {
@@ -546,7 +546,7 @@ static void actors_act(struct world *world, uint64_t time_us)
 static void run_absence(struct world *world)
 {
     struct random *random = &world->random;
-    struct host *away = world->hosts[random_below(random, world->plan.node_count)];
+    struct host *away = world->hosts[random_under(random, world->plan.node_count)];
     world->plan.climate = CLIMATE_FOUL; /* calls may fail */
     world->plan.buggify = world->plan.lies = world->plan.reads_fail = 0;
     world->options.extras &= ~(1u << EXTRA_TWO_BODIES);
@@ -554,14 +554,14 @@ static void run_absence(struct world *world)
     host_crash(away, true);
     actors_act(world, ABSENCE_US);
     settle(world);
-    struct host *other = world->hosts[random_below(random, world->plan.node_count)];
+    struct host *other = world->hosts[random_under(random, world->plan.node_count)];
     if (other != away) {
         host_crash(other, false);
         host_start(other);
         settle(world);
     }
     host_start(away);
-    run_until(world, world_now_us(world) + random_below(random, SETTLE_MIN_US));
+    run_until(world, world_now_us(world) + random_under(random, SETTLE_MIN_US));
     host_crash(away, false);
     host_start(away);
     world->lost_host = NODE_NONE;

@@ -73,17 +73,17 @@ static void it_says_what_trying_every_order_says(void **state)
     (void)state;
     struct random random;
     unsigned good = 0;
-    random_init(&random, 1, 0);
+    random_stream(&random, 1, 0);
     for (unsigned n = 0; n < SMALL_HISTORIES; n++) {
         struct linearity history = {0};
         for (unsigned i = 0; i < SMALL_STEPS; i++) {
-            struct linearity_step step = {.begin = random_below(&random, 8)};
+            struct linearity_step step = {.begin = random_under(&random, 8)};
             step.end = random_chance(&random, 150) ? LINEARITY_NEVER
-                                                   : step.begin + random_below(&random, 5);
+                                                   : step.begin + random_under(&random, 5);
             step.mask = random_chance(&random, 600) ? UINT64_MAX : 0;
-            step.found = random_below(&random, 3) & step.mask;
+            step.found = random_under(&random, 3) & step.mask;
             step.writes = step.mask == 0 || random_chance(&random, 400);
-            step.written = random_below(&random, 3);
+            step.written = random_under(&random, 3);
             linearity_add(&history, step);
         }
         const bool fits = some_order_fits(history.steps, (1u << SMALL_STEPS) - 1, 0);

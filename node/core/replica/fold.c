@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "base/slots.h"
 #include "base/sort.h"
 #include "node/core/replica/log_recovery.h"
 #include "node/core/replica/newest.h"
@@ -245,44 +246,40 @@ struct groups {
     struct user_event *events;
     struct group *groups;
     uint32_t count;
-    uint32_t *slots; /* a hash table: a place in `groups`, counted from 1; 0: free */
-    uint32_t slot_mask;
+    struct slots slots; /* of `groups`, by their conversations */
 };
 
 static bool groups_make(struct core *core, struct groups *groups, uint32_t events)
 {
-    COLUMBA_ASSERT(events > 0 && events <= UINT32_MAX / 4);
-    uint32_t slots = 2;
-    while (slots < 2 * events) {
-        slots *= 2;
-    }
+    COLUMBA_ASSERT(events > 0);
+    uint32_t slots = slots_needed(events);
     *groups = (struct groups){
         .events = effects_allocate(&core->effects, events * sizeof(*groups->events)),
         .groups = effects_allocate(&core->effects, events * sizeof(*groups->groups)),
-        .slots = effects_allocate(&core->effects, slots * sizeof(*groups->slots)),
-        .slot_mask = slots - 1};
-    if (groups->events == NULL || groups->groups == NULL || groups->slots == NULL) {
+        .slots = {effects_allocate(&core->effects, slots * sizeof(*groups->slots.all)), slots}};
+    if (groups->events == NULL || groups->groups == NULL || groups->slots.all == NULL) {
         return false;
     }
-    memset(groups->slots, 0, slots * sizeof(*groups->slots));
+    memset(groups->slots.all, 0, slots * sizeof(*groups->slots.all));
     return true;
+}
+
+static bool group_is_of(const void *group, const void *conversation)
+{
+    return id_equal(&((const struct group *)group)->conversation, conversation);
 }
 
 /* The place of the conversation's group; it is made where there is none. */
 static uint32_t group_of(struct groups *groups, const struct id *conversation)
 {
-    uint32_t place = bytes_get_u32_be(conversation->bytes);
-    for (;; place++) {
-        uint32_t *slot = &groups->slots[place & groups->slot_mask];
-        if (*slot == 0) {
-            COLUMBA_ASSERT(groups->count < groups->slot_mask); /* a free slot ends each search */
-            *slot = ++groups->count;
-            groups->groups[*slot - 1] = (struct group){.conversation = *conversation};
-        }
-        if (id_equal(&groups->groups[*slot - 1].conversation, conversation)) {
-            return *slot - 1;
-        }
+    uint32_t *slot = slots_find(&groups->slots, groups->groups, sizeof(*groups->groups),
+                                group_is_of, conversation, bytes_get_u32_be(conversation->bytes));
+    if (*slot == 0) {
+        COLUMBA_ASSERT(groups->count < groups->slots.count / 2);
+        groups->groups[groups->count] = (struct group){.conversation = *conversation};
+        *slot = ++groups->count;
     }
+    return *slot - 1;
 }
 
 /* Almost always they came in the order of their ids. */

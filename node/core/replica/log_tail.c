@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "base/id_buckets.h"
 #include "base/prefetch.h"
 
 static uint32_t power_of_two_from(uint32_t least)
@@ -57,8 +58,7 @@ static struct log_row *row_at(const struct log_tail *tail, uint32_t position)
 
 static uint32_t *bucket_of(const struct log_tail *tail, const struct id *user)
 {
-    /* Ids are hashes already. */
-    return &tail->buckets[bytes_get_u32_be(user->bytes) & (tail->bucket_count - 1)];
+    return &tail->buckets[id_bucket_number(tail->bucket_count, user)];
 }
 
 bool log_tail_has_room(const struct log_tail *tail, uint32_t events)

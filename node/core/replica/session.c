@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "base/id_buckets.h"
 #include "node/core/machine/answer.h"
 #include "node/core/machine/partition.h"
 #include "node/core/state.h"
@@ -54,8 +55,7 @@ void sessions_clear(struct sessions *sessions, struct memory *memory)
 
 static struct session **bucket_of(const struct sessions *sessions, const struct id *user)
 {
-    /* Ids are hashes already. */
-    return &sessions->buckets[bytes_get_u32_be(user->bytes) & (SESSION_BUCKETS - 1)];
+    return &sessions->buckets[id_bucket_number(SESSION_BUCKETS, user)];
 }
 
 struct session *session_find(const struct sessions *sessions, const struct id *user,
