@@ -26,8 +26,10 @@ include(cmake/columba.cmake)
 
 find_program(CCACHE ccache)
 if(CCACHE AND NOT CMAKE_C_COMPILER_LAUNCHER)
-    # One clone's objects serve the next one, wherever it lies.
-    set(CMAKE_C_COMPILER_LAUNCHER env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 ${CCACHE})
+    # One clone's objects serve the next one, wherever it lies; and what is not there yet is not
+    # preprocessed twice.
+    set(CMAKE_C_COMPILER_LAUNCHER
+        env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 CCACHE_DEPEND=1 ${CCACHE})
 endif()
 
 find_package(PkgConfig REQUIRED)

@@ -15,6 +15,7 @@
 
 #include "base/random.h"
 #include "race_world.h"
+#include "rounds.h"
 #include "ring/token.h"
 #include "ring_cluster.h"
 
@@ -28,7 +29,7 @@ enum call { CALL_FINISH, CALL_TAKE_BACK, CALL_BEGIN, CALL_GO_ON, CALL_READ };
 static const char *const values[] = {"finished", "taken back", "begun", "goes on"};
 static const struct ring_change ends[ENDS] = {{.kind = RING_FINISH}, {.kind = RING_ABORT}};
 static uint64_t seed_first = 1;
-static uint64_t races = 1500;
+static uint64_t races = ROUNDS_OF(1500);
 
 struct race {
     struct random random;

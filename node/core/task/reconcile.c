@@ -10,15 +10,21 @@ static struct key_bytes key_of(struct slice bytes)
     return key;
 }
 
-void reconcile_begin(struct reconcile *reconcile, struct slice begin, struct slice end)
+void reconcile_init(struct reconcile *reconcile)
 {
-    COLUMBA_ASSERT(slice_compare(begin, end) < 0);
     reconcile->is_of_some_tables = false;
     reconcile->is_asked = false;
     reconcile->has_first = false;
     reconcile->expects_difference = false;
     reconcile->found_count = 0;
     reconcile->fruitless = 0;
+    reconcile->range_count = 0;
+}
+
+void reconcile_begin(struct reconcile *reconcile, struct slice begin, struct slice end)
+{
+    COLUMBA_ASSERT(slice_compare(begin, end) < 0);
+    reconcile_init(reconcile);
     reconcile->range_count = 1;
     reconcile->ranges[0] = (struct reconcile_range){
         .begin = key_of(begin), .end = key_of(end), .splitter = SPLIT_BY_US};

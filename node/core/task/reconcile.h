@@ -68,6 +68,8 @@ struct reconcile {
     struct key_bytes found[RECONCILE_FOUND_MAX];
 };
 
+/* One that is over. Its arrays, half a megabyte, are not touched before they are needed. */
+void reconcile_init(struct reconcile *reconcile);
 void reconcile_begin(struct reconcile *reconcile, struct slice begin, struct slice end);
 /* The question is valid until its answer. False: all is compared. */
 bool reconcile_next(struct reconcile *reconcile, struct reconcile_question *out_question);

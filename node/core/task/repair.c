@@ -31,9 +31,12 @@
 int repair_init(struct repair *repair, struct memory *memory, const struct cluster *cluster)
 {
     *repair = (struct repair){.due_ms = UINT64_MAX, .stretch.last = UINT64_MAX /* behind it */};
-    repair->reconcile = memory_allocate_zero(memory, sizeof(*repair->reconcile));
-    return repair_map_init(&repair->map, memory, cluster) != 0 || repair->reconcile == NULL ? -1
-                                                                                            : 0;
+    repair->reconcile = memory_allocate(memory, sizeof(*repair->reconcile));
+    if (repair->reconcile == NULL) {
+        return -1;
+    }
+    reconcile_init(repair->reconcile);
+    return repair_map_init(&repair->map, memory, cluster);
 }
 
 void repair_clear(struct repair *repair, struct memory *memory)
