@@ -1,112 +1,5 @@
 /* The terminal chat without a terminal: what is pressed, what comes, and what stands there then. */
-#include <locale.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <time.h>
-
-#include <cmocka.h>
-
-#include "base/utf8.h"
-#include "client/screen/screen.h"
-
-/* Friday, 18 December 2026, 12:00 */
-#define NOON UINT64_C(1797595200000)
-#define MINUTE 60000u
-
-static struct columba_id id_at(uint64_t at_ms)
-{
-    return columba_message_id_make(at_ms, 0, "alice");
-}
-
-static void say_at(struct screen *screen, const char *talk_name, const char *from, uint64_t at_ms,
-                   const char *text)
-{
-    struct talk *talk = screen_talk(screen, talk_name);
-    const struct post post = {.id = id_at(at_ms),
-                              .from = from,
-                              .text = text,
-                              .text_bytes = strlen(text),
-                              .at_ms = at_ms,
-                              .is_own = strcmp(from, screen->user) == 0};
-    assert_true(talk_put(talk, &post));
-    talk->at_ms = at_ms;
-    screen_changed(screen, talk);
-}
-
-static struct screen *screen_of(int rows, int columns)
-{
-    struct screen *screen = screen_create("alice");
-    screen_resize(screen, rows, columns);
-    return screen;
-}
-
-static void forget_actions(struct screen *screen)
-{
-    struct screen_action action;
-    while (screen_next_action(screen, &action)) {
-        free(action.text);
-        free(action.members);
-    }
-}
-
-/* The next thing to be done is of that type. Its text is the caller's. */
-static struct screen_action expect_action(struct screen *screen, enum screen_action_type type)
-{
-    struct screen_action action;
-    do {
-        assert_true(screen_next_action(screen, &action));
-    } while (action.type != type && !action.text);
-    assert_int_equal(action.type, type);
-    return action;
-}
-
-static void open_talk(struct screen *screen, const char *name)
-{
-    struct talk *talk = screen_talk(screen, name);
-    screen_open(screen, talk);
-    talk->is_loading = false;
-    forget_actions(screen);
-}
-
-/* A picture's rows without the blanks at their ends. The caller frees it. */
-static char *text_of(struct screen *screen)
-{
-    const struct picture *picture = screen_draw(screen, NOON);
-    char *text = NULL;
-    size_t size = 0;
-    FILE *out = open_memstream(&text, &size);
-    for (int row = 0; row < picture->rows; row++) {
-        int last = picture->columns;
-        while (last > 0 && strcmp(picture_cell(picture, row, last - 1)->text, " ") == 0) {
-            last--;
-        }
-        for (int column = 0; column < last; column++) {
-            fputs(picture_cell(picture, row, column)->text, out);
-        }
-        fputc('\n', out);
-    }
-    fclose(out);
-    return text;
-}
-
-static void expect_text(struct screen *screen, const char *expected)
-{
-    char *text = text_of(screen);
-    assert_string_equal(text, expected);
-    free(text);
-}
-
-static bool shows(struct screen *screen, const char *part)
-{
-    char *text = text_of(screen);
-    bool has = strstr(text, part) != NULL;
-    free(text);
-    return has;
-}
+#include "screen_world.h"
 
 /* --- what stands there ------------------------------------------------------------------------ */
 
@@ -789,5 +682,6 @@ int main(void)
         cmocka_unit_test(whoever_looks_away_is_rung_but_not_by_what_is_muted),
         cmocka_unit_test(any_size_and_any_keys_leave_a_screen),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    return failed + test_screen_texts() + test_screen_talk() + test_screen_list();
 }
