@@ -123,7 +123,7 @@ static void find_further(struct screen *screen)
     if (find_here(screen)) {
         screen->pages_to_search = 0;
         screen_notice(screen, false, "F3 the one before · Esc ends the search");
-    } else if ((talk->has_older || talk->is_loading) && screen->pages_to_search > 0) {
+    } else if ((talk->has_older || talk->is_loading) && screen->pages_to_search > 1) {
         screen->pages_to_search--;
         screen_notice(screen, false, "searching…");
         if (!talk->is_loading) {
@@ -141,7 +141,7 @@ static void find_further(struct screen *screen)
 void screen_find(struct screen *screen)
 {
     if (screen->open && screen->wanted) {
-        screen->pages_to_search = SEARCH_PAGES_MAX;
+        screen->pages_to_search = 1 + SEARCH_PAGES_MAX; /* what is here is the first */
         screen->searched = (struct columba_id){0};
         find_further(screen);
     }

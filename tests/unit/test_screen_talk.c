@@ -402,6 +402,7 @@ static void a_search_goes_back_a_hundred_pages_at_a_time(void **state)
     SHOWS("searching…");
     screen_loaded(screen, screen->open, true);
     ASKS("");
+    SHOWS("no such message here");
 }
 
 static void a_search_that_is_ended_asks_for_nothing_more(void **state)
