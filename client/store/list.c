@@ -305,7 +305,7 @@ static void view_read(struct columba_list *list, struct view *view, struct want 
         found_read(list, view);
     } else if (array_grow((void **)&view->conversations, 1, sizeof(view->conversations[0]))) {
         conversation_of(store, view->page, &list->conversation, view->conversations);
-        if (view->conversations[0].name[0] == '\0') {
+        if (store->database.error == COLUMBA_OK && view->conversations[0].name[0] == '\0') {
             view->conversations[0].name = list->name;
             view->conversations[0].title = list->name;
         }
