@@ -7,7 +7,8 @@
 
 static void titles_go(struct titles *titles);
 
-static void title_keep(struct titles *titles, const struct message_conversation *found)
+/* False: the file fails. */
+static bool title_keep(struct titles *titles, const struct message_conversation *found)
 {
     struct columba_store *store = titles->retry.store;
     const struct value title = {.type = VALUE_TEXT, .bytes = found->title};
@@ -16,17 +17,23 @@ static void title_keep(struct titles *titles, const struct message_conversation 
                               "UPDATE conversation SET title = ?2, version = version + 1"
                               " WHERE id = ?1 AND title != ?2",
                               VALUES(of_id(&titles->conversation), title));
-    if (database_end(&store->database) == COLUMBA_OK && changed > 0) {
+    bool is_kept = database_end(&store->database) == COLUMBA_OK;
+    if (is_kept && changed > 0) {
         store_changed(store);
     }
+    return is_kept;
 }
 
 /* Inside the answer: its bytes go when this returns. */
 static void title_read(struct part *part, const struct message *answer)
 {
-    if (call_part_ok(part)) {
-        title_keep(part->future->state, &answer->conversation);
+    if (!call_part_ok(part)) {
+        return;
+    }
+    if (title_keep(part->future->state, &answer->conversation)) {
         future_done(part->future);
+    } else { /* whatever is wrong with the file, it is no refusal for good */
+        future_refuse(part->future, ERR_UNAVAILABLE, "the file has not taken it");
     }
 }
 
