@@ -290,7 +290,9 @@ static void page_ask(struct columba_store *store)
     struct follower *follower = &store->follower;
     follower->asking = columba_session_next(follower->session, NULL);
     if (follower->asking == NULL) {
-        retry_later(&follower->retry);
+        struct columba_error_info error;
+        error_fill(&error, ERR_NO_MEMORY, "%s", error_text(ERR_NO_MEMORY));
+        follower_fail(store, &error);
         return;
     }
     columba_future_set_callback(follower->asking, page_came, store);
