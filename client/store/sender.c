@@ -71,7 +71,6 @@ static void post_seal(struct sender *sender, struct post *post, enum way way,
                         : send_seal(desk, &post->conversation, &id, row->content, &content);
     if (is_ready && arena_copy(&sender->arena, content, &row->content) == 0) {
         post_rewrite(store, post, &id, row->content);
-        conversation_touch(&store->database, &post->conversation);
         post->id = id;
     } else {
         database_fail(&store->database, ERR_NO_MEMORY, desk->error.text);
@@ -97,6 +96,7 @@ static bool message_take(struct sender *sender, struct leaving *out)
         }
         if (post->state != COLUMBA_MESSAGE_SENDING) {
             post_state(store, post->number, COLUMBA_MESSAGE_SENDING, NULL);
+            conversation_touch(&store->database, &post->conversation);
             store_changed(store);
         }
         out->content = row.content;
@@ -259,6 +259,7 @@ static bool change_take(struct sender *sender)
     if (is_found && id_is_zero(&change->id)) {
         change->id = client_message_id(store->client->core, &store->user_id);
         change_leaves(&store->database, change);
+        conversation_touch(&store->database, &sender->conversation);
         store_changed(store);
     }
     return database_end(&store->database) == COLUMBA_OK && is_found;
