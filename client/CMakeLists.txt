@@ -124,7 +124,19 @@ columba_unit_test(vault LIBS columba_client)
 columba_unit_test(rollback LIBS columba_client)
 columba_unit_test(setback LIBS columba_client)
 columba_unit_test(places LIBS columba_client)
-columba_unit_test(store_changes LIBS columba_client)
+columba_unit_test(store_changes LIBS columba_client
+    SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/test_store_rows.c)
+columba_unit_test(store_timed LIBS columba_client
+    SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/store_ground.c
+        ${CMAKE_SOURCE_DIR}/tests/unit/test_store_timed_news.c
+        ${CMAKE_SOURCE_DIR}/tests/unit/test_store_timed_calls.c
+        ${CMAKE_SOURCE_DIR}/tests/unit/test_store_timed_archive.c)
+if(COLUMBA_TESTS)
+    foreach(name clock_gettime connect malloc calloc realloc strdup arena_allocate arena_copy
+            future_create sqlite3_step)
+        target_link_options(test_store_timed PRIVATE -Wl,--wrap=${name})
+    endforeach()
+endif()
 columba_unit_test(roster LIBS columba_client)
 columba_unit_test(secure LIBS columba_client
     SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/test_secure_rosters.c

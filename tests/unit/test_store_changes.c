@@ -12,6 +12,8 @@
 
 #define ROWS_MAX 40u
 
+int test_store_rows(void);
+
 struct rows {
     struct changes_row rows[2 * ROWS_MAX];
     size_t count;
@@ -103,6 +105,8 @@ static void what_happens_in_a_chat_is_one_change(void **state)
     assert_int_equal(changes_between("abcd", "xabc"), 2); /* and the last one leaves the window */
     assert_int_equal(changes_between("abcd", "dcba"), 3);
     assert_int_equal(changes_between("abc", "xyz"), 6);
+    assert_int_equal(changes_between("abcdef", "cdxbeayf"), 4);
+    assert_int_equal(changes_between("abcdef", "xdeyfcba"), 5);
 }
 
 static struct rows some_rows(void)
@@ -139,5 +143,6 @@ int main(void)
         cmocka_unit_test(what_happens_in_a_chat_is_one_change),
         cmocka_unit_test(any_list_becomes_any_other),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    return failed + test_store_rows();
 }

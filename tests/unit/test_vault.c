@@ -1,9 +1,11 @@
 /* Sealed files of a device: what they hide, what they refuse, and what a crash leaves of them. */
+#include <errno.h>
 #include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -13,6 +15,8 @@
 
 #include "client/include/columba_store.h"
 #include "client/store/database.h"
+#include "client/store/replacement.h"
+#include "client/store/vault.h"
 
 #define BLOCK_BYTES (FILE_PAGE_BYTES + FILE_SEAL_BYTES)
 
@@ -246,6 +250,160 @@ static void a_reader_reads_along_and_keeps_the_key_from_changing(void **state)
     database_close(&reader);
 }
 
+static void no_two_files_share_a_key_and_no_two_blocks_a_nonce(void **state)
+{
+    (void)state;
+    struct file_key *keys[2];
+    const char *text;
+    uint8_t blocks[2][FILE_SEAL_BYTES] = {{0}}, nothing[1];
+    for (unsigned i = 0; i < 2; i++) {
+        assert_int_equal(file_key_create(&key, &keys[i], &text), COLUMBA_OK);
+        file_block_seal(keys[0], FILE_PAGES, 0, slice_of("", 0), blocks[i]);
+    }
+    assert_memory_not_equal(blocks[0], blocks[1], FILE_SEAL_BYTES);
+    assert_true(
+        file_block_open(keys[0], FILE_PAGES, 0, slice_of(blocks[0], FILE_SEAL_BYTES), nothing));
+    assert_false(
+        file_block_open(keys[1], FILE_PAGES, 0, slice_of(blocks[0], FILE_SEAL_BYTES), nothing));
+    sodium_free(keys[1]);
+    const struct slice header = slice_of(keys[0]->header, FILE_HEADER_BYTES);
+    assert_true(file_is_sealed(slice_of_text("Columba sealed")));
+    assert_int_equal(file_key_derive(&phrase, header, &keys[1], &text), ERR_WRONG_KEY);
+    assert_string_equal(text, "it is sealed: give its store key");
+    assert_int_equal(file_key_derive(&key, header, &keys[1], &text), COLUMBA_OK);
+    sodium_free(keys[0]);
+    sodium_free(keys[1]);
+}
+
+static void two_files_are_open_at_once_and_read_from_any_byte(void **state)
+{
+    (void)state;
+    static uint8_t pages[2 * FILE_PAGE_BYTES], across[FILE_PAGE_BYTES];
+    struct database other;
+    sqlite3_file *file;
+    char name[96];
+    file_make(&key);
+    snprintf(name, sizeof(name), "%s/other", folder);
+    close(creat(name, 0600));
+    assert_true(database_open(&other, name, false, &other_key));
+    assert_int_equal(reopen(&key), COLUMBA_OK);
+    assert_ptr_equal(sqlite3_vfs_find(other.vault->name), &other.vault->vfs);
+    database_close(&other);
+    sqlite3_file_control(database.handle, "main", SQLITE_FCNTL_FILE_POINTER, &file);
+    assert_int_equal(file->pMethods->xRead(file, pages, sizeof(pages), 0), SQLITE_OK);
+    assert_int_equal(file->pMethods->xRead(file, across, sizeof(across), 100), SQLITE_OK);
+    assert_memory_equal(across, pages + 100, sizeof(across));
+
+    /* What a crash has torn of the log is read as not written. */
+    row_add();
+    sqlite3_file_control(database.handle, "main", SQLITE_FCNTL_JOURNAL_POINTER, &file);
+    snprintf(name, sizeof(name), "%s-wal", path);
+    assert_int_equal(truncate(name, 10), 0);
+    assert_int_equal(file->pMethods->xRead(file, pages, 32, 0), SQLITE_OK);
+    assert_true(sodium_is_zero(pages, 32));
+}
+
+static void what_is_temporary_stays_in_memory_and_a_reader_writes_nothing(void **state)
+{
+    (void)state;
+    file_make(&key);
+    reopen(&key);
+    run("CREATE TEMP TABLE copy (text); PRAGMA temp.cache_size = 1;"
+        "INSERT INTO copy VALUES (zeroblob(200000))");
+    database_close(&database);
+    assert_true(database_open(&database, path, true, &key));
+    database_begin(&database, DATABASE_READ);
+    database_do_once(&database, "DELETE FROM owner");
+    assert_int_not_equal(database_end(&database), COLUMBA_OK);
+    assert_int_equal(rows_of(&database), 2);
+    assert_string_equal(database.text, "");
+}
+
+static void reseal_fails(struct columba_file_reseal given, enum columba_error_code code,
+                         const char *part)
+{
+    struct columba_error_info error = {.code = COLUMBA_ERROR_OK};
+    assert_int_equal(columba_reseal(&given, &error), code);
+    assert_string_equal(strstr(error.text, part) != NULL ? part : error.text, part);
+}
+
+static void a_file_that_is_not_sealed_anew_says_why(void **state)
+{
+    (void)state;
+    char lock[96];
+    struct columba_file_reseal given = {.size = 1, .path = path, .store_key = one};
+    reseal_fails(given, COLUMBA_ERROR_INVALID, "does not know");
+    given.size = 0;
+    reseal_fails(given, COLUMBA_ERROR_INVALID, "a new store key or passphrase");
+    given.new_store_key = two;
+    reopen(&key);
+    database_close(&database);
+    reseal_fails(given, COLUMBA_ERROR_WRONG_STORE, "no file of a device");
+    file_make(&key);
+    given.new_passphrase = "both";
+    reseal_fails(given, COLUMBA_ERROR_INVALID, "either a store key or a passphrase");
+    given.new_passphrase = NULL;
+
+    snprintf(lock, sizeof(lock), "%s-lock", path);
+    int file = open(lock, O_RDWR);
+    assert_int_equal(flock(file, LOCK_EX), 0);
+    reseal_fails(given, COLUMBA_ERROR_IN_USE, "close it first");
+    close(file);
+    assert_int_equal(unlink(lock) + mkdir(lock, 0700), 0);
+    reseal_fails(given, COLUMBA_ERROR_IO, lock);
+    assert_int_equal(rmdir(lock), 0);
+
+    file = open(path, O_WRONLY);
+    assert_int_equal(pwrite(file, "altered", 7, lseek(file, 0, SEEK_END) - 7), 7);
+    close(file);
+    reseal_fails(given, COLUMBA_ERROR_CORRUPT, "a page cannot be read");
+    unlink(path);
+    reseal_fails(given, COLUMBA_ERROR_NOT_FOUND, path);
+}
+
+static void a_file_is_sealed_anew_once_also_by_a_program_without_input(void **state)
+{
+    (void)state;
+    struct columba_error_info error = {.code = COLUMBA_ERROR_IO};
+    const struct columba_file_reseal given = {.path = path, .store_key = one, .new_store_key = two};
+    file_make(&key);
+    const int input = dup(0);
+    close(0);
+    for (unsigned i = 0; i < 2; i++, error.code = COLUMBA_ERROR_IO) {
+        assert_int_equal(columba_reseal(&given, &error), COLUMBA_ERROR_OK);
+    }
+    assert_int_equal(reopen(&other_key), COLUMBA_OK);
+    database_close(&database);
+
+    /* Descriptor 0 as the new file, then as its folder. */
+    for (unsigned is_folder = 0; is_folder < 2; is_folder++) {
+        struct replacement replacement;
+        close(0);
+        const int taken = is_folder ? dup(input) : -1;
+        assert_true(replacement_init(&replacement, path));
+        close(taken);
+        assert_true(replacement_commit(&replacement));
+        replacement_clear(&replacement);
+        assert_int_equal(fcntl(0, F_GETFD), -1);
+    }
+    dup2(input, 0);
+    close(input);
+}
+
+static void a_name_that_is_too_long_is_not_cut_to_another_files(void **state)
+{
+    (void)state;
+    static char name[PATH_MAX];
+    struct replacement replacement = {.file = 0};
+    memset(name, '/', PATH_MAX - strlen("-new") - strlen(path));
+    strcat(name, path);
+    errno = 0;
+    assert_false(replacement_init(&replacement, name));
+    assert_int_equal(errno, ENAMETOOLONG);
+    assert_int_equal(replacement.file, -1);
+    replacement_clear(&replacement);
+}
+
 int main(void)
 {
     sqlite3_vfs *files = sqlite3_vfs_find(NULL);
@@ -259,6 +417,13 @@ int main(void)
         TEST(a_write_torn_anywhere_loses_nothing_acknowledged),
         TEST(a_file_is_sealed_later_and_gets_another_key),
         TEST(a_reader_reads_along_and_keeps_the_key_from_changing),
+        TEST(no_two_files_share_a_key_and_no_two_blocks_a_nonce),
+        TEST(two_files_are_open_at_once_and_read_from_any_byte),
+        TEST(what_is_temporary_stays_in_memory_and_a_reader_writes_nothing),
+        TEST(a_file_that_is_not_sealed_anew_says_why),
+        TEST(a_file_is_sealed_anew_once_also_by_a_program_without_input),
+        TEST(a_name_that_is_too_long_is_not_cut_to_another_files),
+
     };
     return sodium_init() < 0 ? 1 : cmocka_run_group_tests(tests, NULL, NULL);
 }

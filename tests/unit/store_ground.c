@@ -1,0 +1,143 @@
+#include "store_ground.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sqlite3.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "client/library.h"
+
+/* Declares the original, and begins the definition of what is called in its place. */
+#define IN_PLACE_OF(type, name, ...)                                                               \
+    type __real_##name(__VA_ARGS__);                                                               \
+    type __wrap_##name(__VA_ARGS__);                                                               \
+    type __wrap_##name(__VA_ARGS__)
+
+struct ground ground;
+
+static bool runs_out(unsigned *left)
+{
+    return !ground.is_spared && *left > 0 && --*left == 0;
+}
+
+IN_PLACE_OF(int, clock_gettime, clockid_t which, struct timespec *out)
+{
+    (void)which;
+    *out =
+        (struct timespec){(time_t)(ground.now_ms / 1000), (long)(ground.now_ms % 1000) * 1000000};
+    return 0;
+}
+
+/* What is written to a pair of sockets can be read at once: nothing has to be waited for. */
+IN_PLACE_OF(int, connect, int fd, const struct sockaddr *address, socklen_t size)
+{
+    int pair[2];
+    (void)address;
+    (void)size;
+    for (unsigned i = 0; i < GROUND_LINKS_MAX && !ground.is_offline; i++) {
+        if (ground.links[i] == 0 &&
+            socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, pair) == 0) {
+            ground.links[i] = pair[1];
+            dup2(pair[0], fd);
+            return close(pair[0]);
+        }
+    }
+    errno = ECONNREFUSED;
+    return -1;
+}
+
+/* ---- memory ---- */
+
+#define UNLESS_SCARCE(failure, call) return runs_out(&ground.allocations_left) ? (failure) : (call)
+
+IN_PLACE_OF(void *, malloc, size_t size)
+{
+    UNLESS_SCARCE(NULL, __real_malloc(size));
+}
+
+IN_PLACE_OF(void *, calloc, size_t count, size_t size)
+{
+    UNLESS_SCARCE(NULL, __real_calloc(count, size));
+}
+
+IN_PLACE_OF(void *, realloc, void *old, size_t size)
+{
+    UNLESS_SCARCE(NULL, __real_realloc(old, size));
+}
+
+IN_PLACE_OF(char *, strdup, const char *text)
+{
+    UNLESS_SCARCE(NULL, __real_strdup(text));
+}
+
+/* Arenas and futures mostly have their memory already. */
+IN_PLACE_OF(void *, arena_allocate, struct arena *arena, size_t size)
+{
+    UNLESS_SCARCE(NULL, __real_arena_allocate(arena, size));
+}
+
+IN_PLACE_OF(int, arena_copy, struct arena *arena, struct slice bytes, struct slice *out_copy)
+{
+    UNLESS_SCARCE(-1, __real_arena_copy(arena, bytes, out_copy));
+}
+
+IN_PLACE_OF(struct columba_future *, future_create, struct columba_client *client)
+{
+    UNLESS_SCARCE(NULL, __real_future_create(client));
+}
+
+/* ---- disk ---- */
+
+/* SQLite calls one of them. */
+__attribute__((visibility("default"))) int fdatasync(int fd)
+{
+    ground.syncs++;
+    return fd < 0 ? -1 : 0;
+}
+
+__attribute__((visibility("default"))) int fsync(int fd)
+{
+    return fdatasync(fd);
+}
+
+static void stray(sqlite3_stmt *statement)
+{
+    if (ground.stray[0] == '\0') {
+        snprintf(ground.stray, sizeof(ground.stray), "%s", sqlite3_sql(statement));
+    }
+}
+
+IN_PLACE_OF(int, sqlite3_step, sqlite3_stmt *statement)
+{
+    static int changes_before;
+    sqlite3 *file = sqlite3_db_handle(statement);
+    const char *sql = sqlite3_sql(statement), *name = sqlite3_db_filename(file, "main");
+    if (ground.is_spared || name == NULL || name[0] == '\0') {
+        return __real_sqlite3_step(statement);
+    }
+    ground.statements++;
+    if (strncmp(sql, "BEGIN", 5) == 0) {
+        changes_before = sqlite3_total_changes(file);
+    } else if (sqlite3_get_autocommit(file) != 0) {
+        stray(statement);
+    } else if (ground.is_damaged) {
+        return SQLITE_CORRUPT;
+    } else if (strcmp(sql, "COMMIT") == 0) {
+        for (sqlite3_stmt *other = NULL; (other = sqlite3_next_stmt(file, other)) != NULL;) {
+            if (sqlite3_stmt_busy(other) && sqlite3_sql(other) != NULL) { /* not the index's own */
+                stray(other);
+            }
+        }
+        bool writes = sqlite3_total_changes(file) != changes_before;
+        if (writes && (ground.is_full || runs_out(&ground.commits_left))) {
+            return SQLITE_FULL;
+        }
+        ground.commits += writes;
+    }
+    return __real_sqlite3_step(statement);
+}

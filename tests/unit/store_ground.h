@@ -1,0 +1,32 @@
+/*
+ * What a store stands on, in the test's hands: the clocks, the network, the memory and the disk.
+ * The linker puts store_ground.c in their places (client/CMakeLists.txt).
+ */
+#ifndef COLUMBA_TESTS_UNIT_STORE_GROUND_H
+#define COLUMBA_TESTS_UNIT_STORE_GROUND_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#define GROUND_LINKS_MAX 4
+
+struct ground {
+    uint64_t now_ms; /* of every clock */
+    bool is_offline;
+    int links[GROUND_LINKS_MAX]; /* the far ends of connections; 0: none */
+    /* The one that counts it down to 0 fails. */
+    unsigned allocations_left;
+    unsigned commits_left; /* of those that have something to write */
+    bool is_full;          /* all of those fail */
+    bool is_damaged;       /* so does every reading */
+    bool is_spared;        /* for now nothing fails or is counted: it is the test that acts */
+    unsigned statements;
+    unsigned commits;
+    unsigned syncs;
+    /* The first statement that ran outside of a transaction, or was left running at its end. */
+    char stray[120];
+};
+
+extern struct ground ground;
+
+#endif

@@ -1,0 +1,210 @@
+/* Two versions of a message become one (row.h), and one becomes an entry of an archive. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+#include <sodium.h>
+
+#include "client/store/archive_entry.h"
+#include "proto/change.h"
+#include "proto/content.h"
+
+#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
+
+int test_store_rows(void);
+
+static struct arena arena;
+
+static int begin(void **state)
+{
+    (void)state;
+    arena_init(&arena, memory_system(), MIB);
+    return sodium_init() < 0;
+}
+
+static int end(void **state)
+{
+    (void)state;
+    arena_clear(&arena);
+    return 0;
+}
+
+#define TEST(test) cmocka_unit_test_setup_teardown(test, begin, end)
+
+/* A version, in short. A text that begins with "*" is sealed for devices; edits are later the
+ * further their first letter is. Marks are "kind key value" in three letters: reactions "r", sealed
+ * ones "s", columns "c". */
+struct version {
+    const char *text, *edit;
+    uint64_t edit_number;
+    const char *marks;
+    uint32_t lifetime_s;
+    bool is_deleted;
+};
+
+static struct slice content_of(const char *text)
+{
+    if (text == NULL) {
+        return slice_of(NULL, 0);
+    }
+    const struct content content = {.type =
+                                        text[0] == '*' ? COLUMBA_TYPE_SECURE : CONTENT_TYPE_TEXT,
+                                    .created_at_ms = (uint8_t)text[0],
+                                    .sender = slice_of_text("bob"),
+                                    .body = slice_of_text(text)};
+    uint8_t *bytes = arena_allocate(&arena, content_size(&content));
+    content_encode(&content, bytes);
+    return slice_of(bytes, content_size(&content));
+}
+
+static struct message_history_row row_of(struct version version)
+{
+    struct writer marks = writer_of(arena_allocate(&arena, 400), 400);
+    for (const char *at = version.marks; at != NULL && *at != '\0'; at += 3) {
+        uint8_t key[ID_BYTES];
+        memset(key, at[1], sizeof(key));
+        mark_write(&(struct mark){.kind = at[0] == 'c' ? MARK_COLUMN : MARK_REACTION,
+                                  .is_sealed = at[0] == 's',
+                                  .key = slice_of(key, sizeof(key)),
+                                  .value = slice_of(at + 2, 1)},
+                   &marks);
+    }
+    return (struct message_history_row){.message = {{1}},
+                                        .content = content_of(version.text),
+                                        .edited = content_of(version.edit),
+                                        .edit_number = version.edit_number,
+                                        .marks = writer_done(&marks),
+                                        .lifetime_s = version.lifetime_s,
+                                        .is_deleted = version.is_deleted};
+}
+
+static void expect_row(struct message_history_row row, struct version expected)
+{
+    const struct message_history_row other = row_of(expected);
+    const struct slice is = row_encode(&row, &arena), should = row_encode(&other, &arena);
+    assert_int_equal(is.size, should.size);
+    assert_memory_equal(is.data, should.data, is.size);
+}
+
+static void of_what_the_nodes_tell_the_furthest_counts_in_either_order(void **state)
+{
+    (void)state;
+    static const struct version ascending[] = {
+        {.text = NULL},
+        {.text = "hi"},
+        {.text = "hi", .edit = "b", .edit_number = 1},
+        {.text = "hi", .edit = "c, which raced it", .edit_number = 1},
+        {.text = "hi", .edit = "a, by a slow clock", .edit_number = 2},
+        {.is_deleted = true},
+    };
+    for (size_t i = 0; i < COUNT(ascending); i++) {
+        for (size_t k = 0; k < COUNT(ascending); k++) {
+            const struct message_history_row one = row_of(ascending[i]),
+                                             other = row_of(ascending[k]);
+            expect_row(row_merge_told(&one, &other), ascending[i > k ? i : k]);
+        }
+    }
+}
+
+static void what_was_opened_stays_until_something_later_is(void **state)
+{
+    (void)state;
+    static const struct {
+        struct version older, newer;
+        bool is_opened;
+        struct version merged;
+    } cases[] = {
+        {{"hi", "b", 1, "rAx", 60, false},
+         {"*", "z", 7, "sAyrBycAy", 5, false},
+         false,
+         {"hi", "b", 1, "rAxcAy", 60, false}},
+        {{"hi", "b", 1, NULL, 0, false},
+         {"*", "a", 2, NULL, 0, false},
+         true,
+         {"hi", "b", 1, NULL, 0, false}},
+        {{"hi", "b", 2, NULL, 0, false},
+         {"*", "c", 1, NULL, 0, false},
+         true,
+         {"hi", "c", 1, NULL, 0, false}},
+        {{"*", "*", 1, NULL, 60, false},
+         {"hi", NULL, 0, NULL, 5, false},
+         true,
+         {"hi", NULL, 0, NULL, 5, false}},
+        {{"hi", NULL, 0, "rAxrBxcAx", 0, false},
+         {"*", NULL, 0, "rBycAy", 0, false},
+         true,
+         {"hi", NULL, 0, "rAxrBycAx", 0, false}},
+        {{.text = "hi"}, {.is_deleted = true}, false, {.text = "hi"}},
+        {{.text = "hi"}, {.is_deleted = true}, true, {.is_deleted = true}},
+        {{.is_deleted = true}, {.text = "hi"}, true, {.is_deleted = true}},
+    };
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        const struct message_history_row older = row_of(cases[i].older),
+                                         newer = row_of(cases[i].newer);
+        expect_row(row_merge_opened(&older, &newer, cases[i].is_opened, &arena), cases[i].merged);
+    }
+}
+
+static void an_entry_tells_the_nodes_nothing_and_opens_in_its_place_alone(void **state)
+{
+    (void)state;
+    struct recovery_key key = {{0}}, other = {{0}};
+    struct archive_entry entry = {.row = row_of((struct version){.text = "hi"})}, opened;
+    recovery_key_make(1, &key);
+    recovery_key_make(1, &other);
+    assert_memory_not_equal(&key, &other, sizeof(key));
+    const struct slice first = archive_entry_seal(&key, &entry, &arena);
+    assert_memory_not_equal(archive_entry_seal(&key, &entry, &arena).data, first.data, first.size);
+    entry.row = row_of((struct version){.text = "a text that is a good deal longer"});
+    assert_int_equal(archive_entry_seal(&key, &entry, &arena).size, first.size);
+
+    memset(entry.name, 'a', COLUMBA_NAME_MAX_BYTES);
+    entry.conversation = id_of_name(ID_CONVERSATION, slice_of_text(entry.name));
+    const struct id id = archive_entry_place(&key, &entry);
+    const struct slice place = slice_of(id.bytes, ID_BYTES),
+                       sealed = archive_entry_seal(&key, &entry, &arena);
+    assert_true(archive_entry_open(&key, place, sealed, &arena, &opened));
+    assert_string_equal(opened.name, entry.name);
+    assert_false(archive_entry_open(&other, place, sealed, &arena, &opened));
+    assert_false(archive_entry_open(&key, place, first, &arena, &opened));
+}
+
+static void an_entry_with_more_than_a_name_is_none(void **state)
+{
+    (void)state;
+    uint8_t plain[1024], name[COLUMBA_NAME_MAX_BYTES + 1] = {0};
+    struct archive_entry entry = {.row = row_of((struct version){.text = "hi"})};
+    struct writer writer = writer_of(plain, sizeof(plain));
+    writer_id(&writer, &entry.conversation);
+    writer_sized(&writer, slice_of(name, sizeof(name)));
+    writer_sized(&writer, row_encode(&entry.row, &arena));
+    assert_false(archive_entry_decode(writer_done(&writer), &arena, &entry));
+}
+
+static void a_recovery_key_is_written_in_eight_groups(void **state)
+{
+    (void)state;
+    struct recovery_key key;
+    char text[2 * COLUMBA_RECOVERY_KEY_TEXT_BYTES] = "";
+    memset(&key, 0xab, sizeof(key));
+    recovery_key_to_text(&key, text);
+    assert_string_equal(text,
+                        "abababab-abababab-abababab-abababab-abababab-abababab-abababab-abababab");
+    assert_int_equal(text[COLUMBA_RECOVERY_KEY_TEXT_BYTES], '\0');
+}
+
+int test_store_rows(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(of_what_the_nodes_tell_the_furthest_counts_in_either_order),
+        TEST(what_was_opened_stays_until_something_later_is),
+        TEST(an_entry_tells_the_nodes_nothing_and_opens_in_its_place_alone),
+        TEST(an_entry_with_more_than_a_name_is_none),
+        TEST(a_recovery_key_is_written_in_eight_groups),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

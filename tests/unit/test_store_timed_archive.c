@@ -1,0 +1,390 @@
+/* A store with its device's keys: what it keeps for how long, and its archive. */
+#include "store_timed_world.h"
+
+#include "client/store/archive_entry.h"
+#include "columba_secure.h"
+
+#define ENDS(future, code) assert_int_equal(end_of(future), COLUMBA_ERROR_##code)
+#define RETENTION_S 86400u /* of fake_node.h */
+
+static struct columba_secure *bob;
+static char key[COLUMBA_RECOVERY_KEY_TEXT_BYTES];
+
+static enum columba_error_code end_of(struct columba_future *future)
+{
+    if (future == NULL) {
+        return COLUMBA_ERROR_NO_MEMORY;
+    }
+    const uint64_t end_ms = ground.now_ms + MINUTE;
+    for (settle(); !columba_future_is_done(future); pass(next_due_ms() - ground.now_ms)) {
+        assert_true(ground.now_ms < end_ms);
+    }
+    return finish(future);
+}
+
+static struct columba_secure *keys_of(const char *user)
+{
+    char name[128];
+    snprintf(name, sizeof(name), "%s/%s.keys", folder, user);
+    struct columba_secure *secure = columba_secure_open(
+        client, &(struct columba_secure_new){.path = name, .user = user, .device = "phone"}, NULL);
+    ENDS(columba_secure_person(secure, NULL, NULL), OK);
+    return secure;
+}
+
+static void files_remove(const char *name)
+{
+    static const char *const endings[] = {"", "-wal", "-shm", "-lock"};
+    char whole[128];
+    for (size_t i = 0; i < COUNT(endings); i++) {
+        snprintf(whole, sizeof(whole), "%s/%s%s", folder, name, endings[i]);
+        unlink(whole);
+    }
+}
+
+static int keys_begin(void **state)
+{
+    world_begin(state);
+    world.open.secure = keys_of("alice");
+    bob = NULL;
+    device_opens();
+    return 0;
+}
+
+static int keys_end(void **state)
+{
+    device_closes();
+    columba_secure_close(world.open.secure);
+    columba_secure_close(bob);
+    world.open.secure = NULL;
+    files_remove("alice.keys");
+    files_remove("bob.keys");
+    return world_end(state);
+}
+
+#define ARCHIVE_TEST(test) cmocka_unit_test_setup_teardown(test, keys_begin, keys_end)
+
+static uint64_t alice_says(const char *text)
+{
+    uint64_t number;
+    bob = bob != NULL ? bob : keys_of("bob");
+    OK(queue(text, &number));
+    settle();
+    return number;
+}
+
+static struct columba_archive_status archive_now(void)
+{
+    struct columba_archive_status status;
+    columba_archive_status_get(store, &status);
+    return status;
+}
+
+static void archive_begins(void)
+{
+    ENDS(columba_archive_create(store, NULL), OK);
+    OK(columba_archive_key(store, key));
+}
+
+/* ---- messages ---- */
+
+static void nothing_is_shown_of_a_text_that_the_device_cannot_open(void **state)
+{
+    (void)state;
+    struct content noise = text_by("bob", "noise");
+    noise.type = COLUMBA_TYPE_SECURE;
+    written("garden", noise);
+    happens(HAPPENED_CHANNEL, "bob", NULL);
+    settle();
+    assert_int_equal(message_at(0)->message.problem, COLUMBA_ERROR_WRONG_KEY);
+    assert_string_equal(message_at(0)->message.body, "");
+    assert_int_equal(message_at(0)->message.body_bytes, 0);
+    assert_int_equal(columba_store_react(store, message_at(1)->number, "x"),
+                     COLUMBA_ERROR_NOT_ALLOWED);
+    assert_non_null(strstr(columba_store_error(store), "write a new one"));
+}
+
+static void who_reads_along_sees_what_was_encrypted(void **state)
+{
+    (void)state;
+    alice_says("secret");
+    assert_true(columba_list_message(world.messages.in_file, 0)->message.is_encrypted);
+    assert_true(columba_list_conversation(world.messages.in_file, 0)->is_encrypted);
+}
+
+static void a_text_of_ones_own_goes_by_the_retention_whichever_way_that_is_learnt(void **state)
+{
+    (void)state;
+    alice_says("first");
+    world.is_mute = true;
+    alice_says("answered");
+    group_event_count--;
+    world.is_mute = false;
+    world.script = takes_it_and_times_out;
+    alice_says("came back");
+    pass(20);
+    assert_int_equal(message_at(0)->state, COLUMBA_MESSAGE_STORED);
+    device_closes();
+    ground.now_ms += RETENTION_S * SECOND + MINUTE;
+    device_opens_unseen();
+    assert_int_equal(found("answered") + found("came back"), 0);
+}
+
+static size_t undecided_bytes;
+
+static bool leaves_it_undecided(struct fake_node *whose, const struct message *request,
+                                struct message *answer)
+{
+    if (request->type != MESSAGE_SEND) {
+        return false;
+    }
+    *answer = fake_answer(whose, request);
+    undecided_bytes = request->send.content.size;
+    row_at_node(&request->send.message)->size = 0;
+    return true;
+}
+
+static void an_encrypted_text_is_opened_when_it_is_decided(void **state)
+{
+    (void)state;
+    const struct columba_message_send send = {.to = "garden", .body = "late", .body_bytes = 4};
+    bob = keys_of("bob");
+    ENDS(columba_secure_send(
+             bob, &(struct columba_message_send){.to = "garden", .body = "1", .body_bytes = 1},
+             NULL),
+         OK);
+    pass(10);
+    world.script = leaves_it_undecided;
+    ENDS(columba_secure_send(bob, &send, NULL), OK);
+    pass(SECOND);
+    assert_int_not_equal(message_at(0)->message.problem, COLUMBA_ERROR_OK);
+    node->rows[node->row_count - 1].size = undecided_bytes;
+    pass(5 * SECOND);
+    assert_string_equal(message_at(0)->message.body, "late");
+    device_closes();
+    ground.now_ms += RETENTION_S * SECOND;
+    device_opens_unseen();
+    assert_int_equal(found("late"), 0);
+}
+
+/* ---- saving ---- */
+
+static void it_saves_by_itself_soon_after_it_begins_and_then_every_ten_seconds(void **state)
+{
+    (void)state;
+    pass(2 * SECOND);
+    alice_says("one");
+    archive_begins();
+    assert_int_equal(archive_now().unsaved, 1);
+    pass(SECOND);
+    assert_int_equal(archive_now().unsaved, 0);
+    alice_says("two");
+    pass(9 * SECOND);
+    assert_int_equal(archive_now().unsaved, 1);
+    pass(SECOND);
+    assert_int_equal(archive_now().unsaved, 0);
+    alice_says("three");
+    device_closes();
+    device_opens();
+    pass(SECOND);
+    assert_int_equal(archive_now().unsaved, 0);
+}
+
+/* The last write of a row, and the limits of the scans. */
+static struct message_wide_write write_seen;
+static struct wide_column column_seen;
+static unsigned columns_seen;
+static uint32_t limits_seen[2];
+
+static bool gives_a_row_a_page(struct fake_node *whose, const struct message *request,
+                               struct message *answer)
+{
+    (void)whose;
+    if (request->type == MESSAGE_WIDE_WRITE) {
+        struct reader columns = reader_of(request->wide_write.columns);
+        write_seen = request->wide_write;
+
+        for (columns_seen = 0; wide_column_next(&columns, &column_seen); columns_seen++) {
+        }
+    }
+    if (request->type != MESSAGE_WIDE_READ) {
+        return false;
+    }
+    struct message_wide_read read = request->wide_read;
+    limits_seen[limits_seen[0] != 0] = read.limit;
+    read.limit = 1;
+    *answer = group_rows(&read);
+    return true;
+}
+
+static void an_entry_replaces_its_row_and_lives_as_long_as_its_message(void **state)
+{
+    (void)state;
+    archive_begins();
+    const uint64_t number = alice_says("one");
+    world.script = gives_a_row_a_page;
+    ENDS(columba_archive_sync(store, NULL), OK);
+    assert_int_equal(columns_seen, 1);
+    assert_int_equal(write_seen.removal, WIDE_REMOVES_ROW);
+    assert_in_range(column_seen.expires_ms / SECOND, RETENTION_S - 1, RETENTION_S + 1);
+    OK(columba_store_delete(store, number, true));
+    settle();
+    ENDS(columba_archive_join(store, key, NULL), OK); /* brings nothing back meanwhile */
+    assert_int_equal(found("one"), 0);
+    ENDS(columba_archive_sync(store, NULL), OK);
+    assert_int_equal(columns_seen, 0);
+}
+
+static void a_message_that_fits_into_no_row_holds_up_no_other(void **state)
+{
+    (void)state;
+    archive_begins();
+    alice_says("one");
+    world.refusals[MESSAGE_WIDE_WRITE].error = ERR_TOO_LARGE;
+    ENDS(columba_archive_sync(store, NULL), TOO_LARGE);
+    assert_int_equal(archive_now().unsaved, 0);
+    world.refusals[MESSAGE_WIDE_WRITE].error = COLUMBA_OK;
+    ENDS(columba_archive_sync(store, NULL), OK);
+    /* The key for another device is no message. */
+    alice_says("two");
+    ENDS(columba_archive_sync(store, NULL), OK);
+    ENDS(columba_archive_share(store, "phone", NULL), OK);
+    ENDS(columba_archive_join(store, NULL, NULL), OK);
+}
+
+/* ---- loading ---- */
+
+/* As another device would, where archive_entry.h says. Returns the message. */
+static struct id laptop_saves(const char *name, const char *text)
+{
+    struct recovery_key parsed;
+    struct arena arena;
+    uint8_t partition[sizeof("alice") + ID_BYTES] = "alice";
+    const struct id message = written("nowhere", text_by("bob", text));
+    struct archive_entry entry = {.conversation = conversation_named(name),
+                                  .row = fake_history_row(row_at_node(&message))};
+    strcpy(entry.name, name);
+    assert_true(recovery_key_from_text(key, &parsed));
+    const struct id own = recovery_key_partition(&parsed),
+                    place = archive_entry_place(&parsed, &entry);
+    memcpy(partition + sizeof("alice"), own.bytes, ID_BYTES);
+    arena_init(&arena, memory_system(), MIB);
+    const struct slice sealed = archive_entry_seal(&parsed, &entry, &arena);
+    const struct columba_row_column column = {
+        .name = "1", .value = sealed.data, .value_bytes = sealed.size};
+    ENDS(columba_row_put(client,
+                         &(struct columba_row_write){.table = "mls history",
+                                                     .partition = partition,
+                                                     .partition_bytes = sizeof(partition),
+                                                     .row = place.bytes,
+                                                     .row_bytes = ID_BYTES,
+                                                     .columns = &column,
+                                                     .column_count = 1},
+                         NULL),
+         OK);
+    arena_clear(&arena);
+    return message;
+}
+
+static void what_is_loaded_is_counted_and_listed_and_saved_with_its_name(void **state)
+{
+    (void)state;
+    archive_begins();
+    laptop_saves("yard", "one");
+    laptop_saves("yard", "two");
+    world.script = gives_a_row_a_page;
+    limits_seen[0] = 0;
+    ENDS(columba_archive_join(store, key, NULL), OK);
+    assert_int_equal(limits_seen[0], 1); /* the head */
+    assert_in_range(limits_seen[1], 2, PAGE_MAX_ROWS - 1);
+    assert_int_equal(archive_now().loaded, 2);
+    world.script = NULL;
+    archive_begins();
+    ENDS(columba_archive_sync(store, NULL), OK);
+    device_closes();
+    files_remove("alice");
+    device_opens();
+    ENDS(columba_archive_join(store, key, NULL), OK);
+    const struct columba_stored_conversation *yard =
+        columba_list_conversation(world.conversations.list, 0);
+    assert_string_equal(yard->name, "yard");
+    assert_string_equal(yard->newest->message.body, "two");
+}
+
+/* ---- calls ---- */
+
+static void an_archive_is_deleted_by_its_key_also_where_its_head_is_gone(void **state)
+{
+    (void)state;
+    archive_begins();
+    const size_t head = group_value_count - 1;
+    laptop_saves("yard", "one");
+    group_values[head].size = 0;
+    ENDS(columba_archive_sync(store, NULL), WRONG_KEY);
+    ENDS(columba_archive_delete(store, key, NULL), OK);
+    assert_false(archive_now().has_archive);
+    ENDS(columba_archive_delete(store, key, NULL), WRONG_KEY);
+    ENDS(columba_archive_join(store, key, NULL), WRONG_KEY);
+}
+
+static void calls_go_one_at_a_time_and_say_what_is_wrong(void **state)
+{
+    (void)state;
+    assert_int_equal(columba_archive_key(store, key), COLUMBA_ERROR_NOT_FOUND);
+    ENDS(columba_archive_sync(store, NULL), NOT_FOUND);
+    assert_int_equal(archive_now().error.code, COLUMBA_ERROR_NOT_FOUND);
+    ENDS(columba_archive_join(store, "12", NULL), INVALID);
+    archive_begins();
+    ENDS(columba_archive_share(store, "", NULL), INVALID);
+    world.refusals[MESSAGE_WIDE_READ].error = ERR_FORBIDDEN;
+    ENDS(columba_archive_sync(store, NULL), FORBIDDEN);
+    world.refusals[MESSAGE_WIDE_READ].error = COLUMBA_OK;
+    ground.is_damaged = true;
+    assert_int_equal(archive_now().error.code, COLUMBA_ERROR_CORRUPT);
+    assert_int_equal(finish(columba_archive_sync(store, NULL)), COLUMBA_ERROR_CORRUPT);
+    ground.is_damaged = false;
+
+    struct columba_future *first = columba_archive_sync(store, NULL);
+    assert_int_equal(finish(columba_archive_sync(store, NULL)), COLUMBA_ERROR_IN_USE);
+    columba_future_destroy(first); /* then it is in nobody's way */
+    ENDS(columba_archive_sync(store, &(struct columba_call){.size = sizeof(struct columba_call)}),
+         OK);
+    struct columba_future *last = columba_archive_sync(store, NULL);
+    device_closes();
+    assert_true(columba_future_is_done(last));
+    assert_int_equal(finish(last), COLUMBA_ERROR_CANCELLED);
+}
+
+static void a_call_without_memory_says_so_and_can_be_repeated(void **state)
+{
+    (void)state;
+    archive_begins();
+    laptop_saves("yard", "one");
+    ENDS(columba_archive_join(store, key, NULL), OK);
+    for (unsigned nth = 1; ground.allocations_left == 0; nth++) {
+        archive_begins();
+        ground.allocations_left = nth;
+        const enum columba_error_code code = end_of(columba_archive_sync(store, NULL));
+        assert_true(code == COLUMBA_ERROR_OK || ground.allocations_left == 0);
+        assert_true(code != COLUMBA_ERROR_OK || archive_now().unsaved == 0);
+    }
+    ground.allocations_left = 0;
+}
+
+int test_store_timed_archive(void)
+{
+    const struct CMUnitTest tests[] = {
+        ARCHIVE_TEST(nothing_is_shown_of_a_text_that_the_device_cannot_open),
+        ARCHIVE_TEST(who_reads_along_sees_what_was_encrypted),
+        ARCHIVE_TEST(a_text_of_ones_own_goes_by_the_retention_whichever_way_that_is_learnt),
+        ARCHIVE_TEST(an_encrypted_text_is_opened_when_it_is_decided),
+        ARCHIVE_TEST(it_saves_by_itself_soon_after_it_begins_and_then_every_ten_seconds),
+        ARCHIVE_TEST(an_entry_replaces_its_row_and_lives_as_long_as_its_message),
+        ARCHIVE_TEST(a_message_that_fits_into_no_row_holds_up_no_other),
+        ARCHIVE_TEST(what_is_loaded_is_counted_and_listed_and_saved_with_its_name),
+        ARCHIVE_TEST(an_archive_is_deleted_by_its_key_also_where_its_head_is_gone),
+        ARCHIVE_TEST(calls_go_one_at_a_time_and_say_what_is_wrong),
+        ARCHIVE_TEST(a_call_without_memory_says_so_and_can_be_repeated),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
