@@ -240,12 +240,14 @@ static void a_menu_is_of_what_is_chosen_and_goes_as_it_came(void **state)
     choose(screen, "a");
     ASKS("choose t2.; ");
     SHOWS("▌t3.");
-    press(screen, SCREEN_DOWN, 2);
     choose(screen, "a");
+    SHOWS("▌t4.");
+    screen_press(screen, SCREEN_DOWN);
+    choose(screen, "a"); /* back from among the archived ones */
     SHOWS("▌t2.");
     screen_press(screen, SCREEN_ESCAPE);
     choose(screen, "p");
-    ASKS("choose t2.; choose t1.; ");
+    ASKS("choose t3.; choose t2.; choose t1.; ");
 }
 
 static void a_conversation_is_muted_for_a_week_or_for_ever(void **state)

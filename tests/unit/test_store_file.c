@@ -98,6 +98,7 @@ static void after_a_fork_the_store_is_the_parents(void **state)
     pid_t child = fork();
     if (child == 0) {
         bool is_refused = queue("from the child", NULL) == COLUMBA_ERROR_INVALID &&
+                          strstr(columba_store_error(store), "fork") != NULL &&
                           columba_store_messages(store, "garden", 0) == NULL &&
                           columba_list_update(garden, NULL) == 0;
         columba_list_destroy(garden);

@@ -173,6 +173,22 @@ static void an_entry_tells_the_nodes_nothing_and_opens_in_its_place_alone(void *
     assert_false(archive_entry_open(&key, place, first, &arena, &opened));
 }
 
+static void an_entry_is_sealed_whole_or_not_at_all(void **state)
+{
+    (void)state;
+    const struct recovery_key key = {{1}};
+    struct archive_entry entry = {.row = row_of((struct version){.text = "hi"})};
+    const size_t whole = archive_entry_seal(&key, &entry, &arena).size;
+    size_t size = 0;
+    for (size_t room = 16; size == 0; room += 16) {
+        struct arena small;
+        arena_init(&small, memory_system(), room);
+        size = archive_entry_seal(&key, &entry, &small).size;
+        arena_clear(&small);
+    }
+    assert_int_equal(size, whole);
+}
+
 static void an_entry_with_more_than_a_name_is_none(void **state)
 {
     (void)state;
@@ -203,6 +219,7 @@ int test_store_rows(void)
         TEST(of_what_the_nodes_tell_the_furthest_counts_in_either_order),
         TEST(what_was_opened_stays_until_something_later_is),
         TEST(an_entry_tells_the_nodes_nothing_and_opens_in_its_place_alone),
+        TEST(an_entry_is_sealed_whole_or_not_at_all),
         TEST(an_entry_with_more_than_a_name_is_none),
         TEST(a_recovery_key_is_written_in_eight_groups),
     };

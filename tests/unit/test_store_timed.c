@@ -267,7 +267,9 @@ static void waits_for_room_on_the_disk(const struct errand *errand)
     errand_begin(errand);
     until_asked(errand->request);
     ground.is_full = true;
+    world.rings = 0;
     arrive();
+    EXPECT(!errand->tells_of_disk || world.rings > 0);
     EXPECT(!errand->tells_of_disk || status_now().error.code == COLUMBA_ERROR_DISK_FULL);
     ground.is_full = false;
     pass(6 * SECOND);

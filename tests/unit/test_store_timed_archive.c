@@ -130,6 +130,19 @@ static void a_text_of_ones_own_goes_by_the_retention_whichever_way_that_is_learn
     assert_int_equal(found("answered") + found("came back"), 0);
 }
 
+static void what_the_device_sent_without_its_store_is_shown_with_its_text(void **state)
+{
+    (void)state;
+    const struct columba_message_send send = {.to = "garden", .body = "beside", .body_bytes = 6};
+    alice_says("first");
+    device_closes();
+    ENDS(columba_secure_send(world.open.secure, &send, NULL), OK);
+    group_event_count--;
+    happens(HAPPENED_CHANNEL, "bob", NULL);
+    device_opens();
+    assert_string_equal(message_at(0)->message.body, "beside");
+}
+
 static size_t undecided_bytes;
 
 static bool leaves_it_undecided(struct fake_node *whose, const struct message *request,
@@ -235,6 +248,14 @@ static void an_entry_replaces_its_row_and_lives_as_long_as_its_message(void **st
     assert_int_equal(columns_seen, 0);
 }
 
+static bool takes_only_entries(struct fake_node *whose, const struct message *request,
+                               struct message *answer)
+{
+    (void)whose;
+    *answer = (struct message){.type = MESSAGE_STATUS, .status = {.error = ERR_TOO_LARGE}};
+    return request->type == MESSAGE_WIDE_WRITE && request->wide_write.key.size != ID_BYTES;
+}
+
 static void a_message_that_fits_into_no_row_holds_up_no_other(void **state)
 {
     (void)state;
@@ -247,7 +268,9 @@ static void a_message_that_fits_into_no_row_holds_up_no_other(void **state)
     ENDS(columba_archive_sync(store, NULL), OK);
     /* The key for another device is no message. */
     alice_says("two");
-    ENDS(columba_archive_sync(store, NULL), OK);
+    world.script = takes_only_entries;
+    ENDS(columba_archive_share(store, "phone", NULL), TOO_LARGE);
+    world.script = NULL;
     ENDS(columba_archive_share(store, "phone", NULL), OK);
     ENDS(columba_archive_join(store, NULL, NULL), OK);
 }
@@ -311,6 +334,44 @@ static void what_is_loaded_is_counted_and_listed_and_saved_with_its_name(void **
     assert_string_equal(yard->newest->message.body, "two");
 }
 
+static bool takes_no_entry_and_says_it_has(struct fake_node *whose, const struct message *request,
+                                           struct message *answer)
+{
+    (void)whose;
+    *answer = (struct message){.type = MESSAGE_STATUS};
+    return request->type == MESSAGE_WIDE_WRITE;
+}
+
+static void an_entry_that_is_older_than_the_message_is_saved_anew(void **state)
+{
+    (void)state;
+    archive_begins();
+    const uint64_t number = alice_says("old");
+    ENDS(columba_archive_sync(store, NULL), OK);
+    OK(columba_store_edit(store, number, "new", 3));
+    settle();
+    world.script = takes_no_entry_and_says_it_has;
+    ENDS(columba_archive_sync(store, NULL), OK);
+    ENDS(columba_archive_join(store, key, NULL), OK);
+    assert_string_equal(message_at(0)->message.body, "new");
+    assert_int_equal(archive_now().unsaved, 1);
+}
+
+static void a_place_in_the_archive_is_as_long_as_a_cursor_may_be(void **state)
+{
+    (void)state;
+    char sql[64];
+    archive_begins();
+    for (unsigned more = 0; more < 2; more++) {
+        snprintf(sql, sizeof(sql), "UPDATE archive SET cursor = zeroblob(%u)",
+                 2 * COLUMBA_ROW_KEY_MAX_BYTES + more);
+        ground.is_spared = true;
+        file_do(sql);
+        ground.is_spared = false;
+        assert_int_equal(archive_now().error.code, more ? COLUMBA_ERROR_CORRUPT : COLUMBA_ERROR_OK);
+    }
+}
+
 /* ---- calls ---- */
 
 static void an_archive_is_deleted_by_its_key_also_where_its_head_is_gone(void **state)
@@ -347,8 +408,8 @@ static void calls_go_one_at_a_time_and_say_what_is_wrong(void **state)
     struct columba_future *first = columba_archive_sync(store, NULL);
     assert_int_equal(finish(columba_archive_sync(store, NULL)), COLUMBA_ERROR_IN_USE);
     columba_future_destroy(first); /* then it is in nobody's way */
-    ENDS(columba_archive_sync(store, &(struct columba_call){.size = sizeof(struct columba_call)}),
-         OK);
+    const struct columba_call of_a_later_version[8] = {{.size = sizeof(of_a_later_version)}};
+    ENDS(columba_archive_sync(store, of_a_later_version), OK);
     struct columba_future *last = columba_archive_sync(store, NULL);
     device_closes();
     assert_true(columba_future_is_done(last));
@@ -377,11 +438,14 @@ int test_store_timed_archive(void)
         ARCHIVE_TEST(nothing_is_shown_of_a_text_that_the_device_cannot_open),
         ARCHIVE_TEST(who_reads_along_sees_what_was_encrypted),
         ARCHIVE_TEST(a_text_of_ones_own_goes_by_the_retention_whichever_way_that_is_learnt),
+        ARCHIVE_TEST(what_the_device_sent_without_its_store_is_shown_with_its_text),
         ARCHIVE_TEST(an_encrypted_text_is_opened_when_it_is_decided),
         ARCHIVE_TEST(it_saves_by_itself_soon_after_it_begins_and_then_every_ten_seconds),
         ARCHIVE_TEST(an_entry_replaces_its_row_and_lives_as_long_as_its_message),
         ARCHIVE_TEST(a_message_that_fits_into_no_row_holds_up_no_other),
         ARCHIVE_TEST(what_is_loaded_is_counted_and_listed_and_saved_with_its_name),
+        ARCHIVE_TEST(an_entry_that_is_older_than_the_message_is_saved_anew),
+        ARCHIVE_TEST(a_place_in_the_archive_is_as_long_as_a_cursor_may_be),
         ARCHIVE_TEST(an_archive_is_deleted_by_its_key_also_where_its_head_is_gone),
         ARCHIVE_TEST(calls_go_one_at_a_time_and_say_what_is_wrong),
         ARCHIVE_TEST(a_call_without_memory_says_so_and_can_be_repeated),

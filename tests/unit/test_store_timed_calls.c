@@ -186,6 +186,7 @@ static void a_change_is_shown_as_it_will_be(void **state)
     assert_int_equal(message->edit_number, 2);
     assert_int_equal(message->edited_at_ms, ground.now_ms);
     OK(columba_store_delete(store, number, false));
+    OK(columba_store_delete(store, number, false));
     settle();
     message = &message_at(0)->message;
     assert_true(message->is_deleted);
@@ -246,6 +247,31 @@ static void the_users_reaction_stands_among_the_others_by_id(void **state)
     }
 }
 
+static void markers_of_several_conversations_leave_one_after_the_other(void **state)
+{
+    (void)state;
+    device_opens();
+    const struct id weeds = written("yard", text_by("bob", "weeds"));
+    const struct columba_id up_to = id_out(&weeds);
+    OK(columba_store_mark_read(store, "garden", NULL));
+    OK(columba_store_mark_read(store, "yard", &up_to));
+    settle();
+    assert_int_equal(asked(MESSAGE_MARK_READ), 2);
+}
+
+static void a_long_message_is_read_as_often_as_it_is_shown(void **state)
+{
+    (void)state;
+    static char text[60000];
+    memset(text, ' ', sizeof(text) - 1);
+    ground.is_offline = true;
+    device_opens();
+    alice_says(text);
+    for (size_t read = 0; read < STORE_ARENA_MAX_BYTES; read += sizeof(text)) {
+        settle();
+    }
+}
+
 /* ---- refusals ---- */
 
 static void a_call_that_is_refused_says_why(void **state)
@@ -254,6 +280,9 @@ static void a_call_that_is_refused_says_why(void **state)
     char name[COLUMBA_NAME_MAX_BYTES + 2] = "";
     device_opens();
     const uint64_t his = message_at(0)->number, own = alice_says("mine");
+    const unsigned commits = ground.commits;
+    REFUSED(columba_store_cancel(store, own), NOT_QUEUED, "");
+    assert_int_equal(ground.commits, commits);
     REFUSED(columba_store_edit(store, his, "x", 1), NOT_THE_SENDER, path);
     REFUSED(columba_store_delete(store, his, false), NOT_THE_SENDER, path);
     REFUSED(columba_store_edit(store, own, NULL, 1), TOO_LARGE, "there is none");
@@ -381,6 +410,9 @@ static void a_list_is_whole_or_as_it_was(void **state)
                 columba_list_update(list, NULL);
             }
             assert_int_equal(columba_list_count(list), list == NULL ? 0 : kind == 0 ? 1 : 2);
+            if (list != NULL && kind > 0) {
+                assert_string_equal(columba_list_message(list, 1)->message.reactions[0].text, "x");
+            }
             columba_list_destroy(list);
         }
     }
@@ -400,6 +432,8 @@ int test_store_timed_calls(void)
         TIMED_TEST(a_change_is_shown_as_it_will_be),
         TIMED_TEST(a_change_counts_once_whichever_way_it_comes_back),
         TIMED_TEST(the_users_reaction_stands_among_the_others_by_id),
+        TIMED_TEST(markers_of_several_conversations_leave_one_after_the_other),
+        TIMED_TEST(a_long_message_is_read_as_often_as_it_is_shown),
         TIMED_TEST(a_call_that_is_refused_says_why),
         TIMED_TEST(a_store_that_does_not_open_says_why),
         TIMED_TEST(descriptor_0_is_one_like_any_other),

@@ -255,6 +255,11 @@ static void a_direct_conversation_is_called_by_the_other_user_however_long_that_
     settle();
     assert_string_equal(columba_list_conversation(world.conversations.list, 0)->title, "garden");
     assert_string_equal(columba_list_conversation(world.conversations.list, 1)->title, name);
+    assert_true(columba_direct_name("alice", "dan", direct));
+    said_in(direct, text_by("dan", "a short name stands in that of the conversation"));
+    settle();
+    assert_string_equal(columba_list_conversation(world.conversations.list, 0)->title, "dan");
+    pass(10);
     const struct columba_message_send send = {.to_user = "carol", .body = "hi", .body_bytes = 2};
     OK(columba_store_send(store, &send, NULL));
     settle();
@@ -331,6 +336,11 @@ static void a_message_is_as_far_as_the_last_of_the_others_is(void **state)
     SHOWS("hello< hid ");
     pass(100);
     SHOWS("hello< hir ");
+    says("alice", "more");
+    pass(SECOND);
+    asked(MESSAGE_MEMBERS_READ);
+    pass(SECOND); /* nobody has said anything since */
+    assert_int_equal(asked(MESSAGE_MEMBERS_READ), 0);
 }
 
 /* ---- whom the user has blocked ---- */
@@ -384,6 +394,21 @@ static void who_is_blocked_elsewhere_is_found_out_every_five_minutes(void **stat
 }
 
 /* ---- what the file lacks ---- */
+
+static void without_keys_a_message_that_turns_out_encrypted_is_shown_as_that(void **state)
+{
+    (void)state;
+    struct content sealed = text_by("bob", "noise");
+    sealed.type = COLUMBA_TYPE_SECURE;
+    device_is_at_rest();
+    const struct id id = said_in("garden", sealed);
+    const size_t bytes = row_at_node(&id)->size;
+    row_at_node(&id)->size = 0;
+    settle();
+    row_at_node(&id)->size = bytes;
+    pass(SECOND);
+    assert_int_equal(message_at(0)->message.problem, COLUMBA_ERROR_WRONG_KEY);
+}
 
 static void messages_without_a_body_are_asked_for_in_turn_once_all_has_come(void **state)
 {
@@ -495,6 +520,31 @@ static void a_message_whose_time_is_over_is_found_and_counted_no_more(void **sta
     SHOWS("hello< ");
 }
 
+static void what_is_over_leaves_as_the_store_opens_a_hundred_at_a_time(void **state)
+{
+    (void)state;
+    struct content brief = text_by("bob", "brief");
+    brief.lifetime_s = 5;
+    for (unsigned i = 0; i < 101; i++) {
+        said_in("garden", brief);
+    }
+    device_opens_unseen();
+    device_closes();
+    ground.now_ms += MINUTE;
+    store = opened(client);
+    OK(columba_store_set_draft(store, "garden", "this does not put it off"));
+    for (uint64_t left = 2; left-- > 0; ground.now_ms += 10) {
+        settle();
+        database_begin(&store->database, DATABASE_READ);
+        sqlite3_stmt *count =
+            database_ask(&store->database, "SELECT count(*) FROM message", NO_VALUES);
+        assert_true(database_row(&store->database, count));
+        assert_int_equal(column_number(count, 0), left);
+        database_enough(count);
+        OK(database_end(&store->database));
+    }
+}
+
 static bool files_have(const char *text)
 {
     static char bytes[4 * MIB];
@@ -537,11 +587,12 @@ static void bob_has_written(const char *conversation, unsigned count, const char
 static void the_oldest_go_where_there_are_too_many_and_stay_unread(void **state)
 {
     (void)state;
+    struct content first = text_by("bob", "first");
+    first.created_at_ms = ground.now_ms - UINT64_C(300) * DAY;
     world.open.keep_messages = 2;
-
-    listed("yard", (struct id){{0}}, 0);
+    listed("yard", written("yard", first), 0);
     device_opens();
-    bob_has_written("yard", 110, "weeds");
+    bob_has_written("yard", 210, "weeds");
     bob_has_written("garden", 4, "roses");
     pass(9 * SECOND);
     assert_int_equal(found("weeds"), 50); /* it is not looked after at each change */
@@ -554,7 +605,7 @@ static void the_oldest_go_where_there_are_too_many_and_stay_unread(void **state)
     assert_int_equal(found("roses"), 4); /* they are shown */
     struct columba_list *yard = columba_store_messages(store, "yard", 0);
     columba_list_update(yard, NULL);
-    assert_int_equal(columba_list_conversation(yard, 0)->unread, 110);
+    assert_int_equal(columba_list_conversation(yard, 0)->unread, 210);
     assert_true(columba_list_message(yard, 1)->is_hole_before);
     columba_list_destroy(yard);
 }
@@ -598,11 +649,13 @@ int test_store_timed_news(void)
         TIMED_TEST(each_who_writes_is_shown_for_ten_seconds_or_until_their_message),
         TIMED_TEST(a_message_is_as_far_as_the_last_of_the_others_is),
         TIMED_TEST(who_is_blocked_elsewhere_is_found_out_every_five_minutes),
+        TIMED_TEST(without_keys_a_message_that_turns_out_encrypted_is_shown_as_that),
         TIMED_TEST(messages_without_a_body_are_asked_for_in_turn_once_all_has_come),
         TIMED_TEST(a_list_that_lacks_many_asks_for_them_at_once),
         TIMED_TEST(stretches_without_holes_grow_together),
         TIMED_TEST(channels_that_are_too_many_are_read_anew_each_half_minute_while_they_are),
         TIMED_TEST(a_message_whose_time_is_over_is_found_and_counted_no_more),
+        TIMED_TEST(what_is_over_leaves_as_the_store_opens_a_hundred_at_a_time),
         TIMED_TEST(words_that_are_gone_are_overwritten_once_a_minute),
         TIMED_TEST(the_oldest_go_where_there_are_too_many_and_stay_unread),
         TIMED_TEST(the_oldest_go_where_they_are_too_old_or_the_file_too_large),

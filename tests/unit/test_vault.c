@@ -347,7 +347,11 @@ static void a_file_that_is_not_sealed_anew_says_why(void **state)
     snprintf(lock, sizeof(lock), "%s-lock", path);
     int file = open(lock, O_RDWR);
     assert_int_equal(flock(file, LOCK_EX), 0);
+    const int input = dup(0);
+    close(0); /* whichever descriptor its lock gets */
     reseal_fails(given, COLUMBA_ERROR_IN_USE, "close it first");
+    dup2(input, 0);
+    close(input);
     close(file);
     assert_int_equal(unlink(lock) + mkdir(lock, 0700), 0);
     reseal_fails(given, COLUMBA_ERROR_IO, lock);
