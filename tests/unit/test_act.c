@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "base/limits.h"
 #include "base/name.h"
 #include "proto/act.h"
 #include "proto/pair.h"
@@ -110,6 +111,27 @@ static void no_two_pairs_have_one_name(void **state)
     assert_false(pair_is_named(slice_of_text("picnic")));
 }
 
+static void an_act_names_no_more_users_than_a_write_has_rows(void **state)
+{
+    (void)state;
+    static uint8_t users[(WRITE_MAX_ROWS + 1) * ID_BYTES], bytes[sizeof users + 16];
+    for (uint32_t count = WRITE_MAX_ROWS; count <= WRITE_MAX_ROWS + 1; count++) {
+        struct act_record act = {.kind = ACT_REMOVE, .users = users, .user_count = count};
+        act_record_encode(&act, bytes);
+        assert_int_equal(act_record_decode(slice_of(bytes, act_record_size(&act)), &act),
+                         count == WRITE_MAX_ROWS ? COLUMBA_OK : ERR_MALFORMED);
+    }
+}
+
+static void what_begins_like_a_pairs_name_is_one(void **state)
+{
+    (void)state;
+    uint8_t buffer[NAME_MAX_BYTES];
+    assert_true(pair_is_named(slice_of_text("direct:")));
+    assert_false(pair_is_named(slice_of_text("direct")));
+    assert_int_equal(named("", "bob", buffer).data[strlen("direct:")], '#');
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -118,6 +140,8 @@ int main(void)
         cmocka_unit_test(most_names_tell_who_the_other_one_is),
         cmocka_unit_test(a_pair_keeps_its_name_for_ever),
         cmocka_unit_test(no_two_pairs_have_one_name),
+        cmocka_unit_test(an_act_names_no_more_users_than_a_write_has_rows),
+        cmocka_unit_test(what_begins_like_a_pairs_name_is_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -140,6 +140,20 @@ static void a_copy_is_ones_own(void **state)
     arena_clear(&arena);
 }
 
+static void all_of_the_cap_is_there_again_after_a_reset(void **state)
+{
+    (void)state;
+    struct arena arena;
+    arena_init(&arena, memory_system(), 63);
+    for (int round = 0; round < 2; round++) {
+        assert_null(arena_allocate(&arena, 64));
+        assert_non_null(arena_allocate(&arena, 48));
+        assert_null(arena_allocate(&arena, 16));
+        arena_reset(&arena);
+    }
+    arena_clear(&arena);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -150,6 +164,7 @@ int main(void)
         cmocka_unit_test(what_was_cleared_can_be_used_again),
         cmocka_unit_test(an_empty_memory_source_is_an_answer),
         cmocka_unit_test(a_copy_is_ones_own),
+        cmocka_unit_test(all_of_the_cap_is_there_again_after_a_reset),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -143,6 +143,17 @@ static void an_assertion_that_fails_ends_the_process(void **state)
     assert_true(WIFSIGNALED(status) && WTERMSIG(status) == SIGABRT);
 }
 
+static void the_sentence_is_the_tables(void **state)
+{
+    (void)state;
+#define X(name, number, retryable, text)                                                           \
+    assert_string_equal(error_text((enum columba_error)(number)), text);
+    COLUMBA_ERROR_TABLE(X)
+#undef X
+    assert_string_equal(error_text((enum columba_error)9999),
+                        "an error this version does not know");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -154,6 +165,7 @@ int main(void)
         cmocka_unit_test(lists_keep_their_order),
         cmocka_unit_test(items_may_leave_while_walking),
         cmocka_unit_test(an_assertion_that_fails_ends_the_process),
+        cmocka_unit_test(the_sentence_is_the_tables),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -265,6 +265,72 @@ static void who_may_not_sign_is_told(void **state)
     assert_false(certify(&service, &user, seed, &made));
 }
 
+static void what_has_another_form_kind_or_length_is_malformed(void **state)
+{
+    (void)state;
+    const struct identity node = trust_somebody(&cluster, CERTIFICATE_NODE, "node1", 0);
+    static const uint8_t changes[][2] = {{0, 2}, {1, CERTIFICATE_NONE}, {1, CERTIFICATE_TOKEN + 1}};
+    struct identity changed;
+    struct certificate shown;
+    for (unsigned i = 0; i < 3; i++) {
+        changed = node;
+        changed.credentials[changes[i][0]] = changes[i][1];
+        assert_int_equal(check(&changed, NOW_MS, &shown), CERTIFICATE_MALFORMED);
+    }
+    changed = node;
+    changed.credentials_bytes++;
+    assert_int_equal(check(&changed, NOW_MS, &shown), CERTIFICATE_MALFORMED);
+}
+
+static void a_certificate_ends_with_its_issuers_at_the_latest(void **state)
+{
+    (void)state;
+    static const struct {
+        uint64_t own_ms, issuers_ms, ends_ms;
+    } cases[] = {
+        {0, 0, 0}, {0, 8000, 8000}, {7000, 0, 7000}, {7000, 8000, 7000}, {9000, 8000, 8000}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        const struct identity by =
+            trust_somebody(&cluster, CERTIFICATE_ISSUER, "by", cases[i].issuers_ms);
+        const struct identity ada = trust_somebody(&by, CERTIFICATE_USER, "ada", cases[i].own_ms);
+        struct certificate shown;
+        assert_int_equal(check(&ada, NOW_MS, &shown), CERTIFICATE_FLAWLESS);
+        assert_int_equal(shown.expires_ms, cases[i].ends_ms);
+        assert_int_equal(shown.issuer_issued_ms, TRUST_ISSUED_MS);
+    }
+}
+
+/* Connections that follow from the old key are closed when it counts no more. */
+static void a_certificate_tells_from_which_known_key_it_follows(void **state)
+{
+    (void)state;
+    const struct identity next = trust_next(&cluster, UNTIL_MS);
+    const struct identity old = trust_somebody(&cluster, CERTIFICATE_NODE, "node1", 0);
+    const struct identity new = trust_somebody(&next, CERTIFICATE_NODE, "node1", 0);
+    const struct credentials_judge judge = {.cluster = &next.cluster};
+    struct certificate shown;
+    assert_int_equal(credentials_check(identity_credentials(&old), &judge, &shown),
+                     CERTIFICATE_FLAWLESS);
+    assert_memory_equal(shown.authority, cluster.cluster.key, sizeof shown.authority);
+    assert_int_equal(check(&new, NOW_MS, &shown), CERTIFICATE_FLAWLESS);
+    assert_memory_equal(shown.authority, cluster.cluster.key, sizeof shown.authority);
+    assert_true(authority_knows(&next.cluster, cluster.cluster.key));
+    assert_false(authority_knows(&next.cluster, other.cluster.key));
+}
+
+static void a_node_that_is_certified_again_is_as_a_new_one_and_hears_the_old(void **state)
+{
+    (void)state;
+    const struct identity next = trust_next(&cluster, UNTIL_MS);
+    const struct identity old = trust_somebody(&cluster, CERTIFICATE_NODE, "node1", 0);
+    const struct identity new = trust_somebody(&next, CERTIFICATE_NODE, "node1", 0);
+    struct identity again = old;
+    assert_true(certify_again(&next, &cluster.cluster, &again));
+    assert_memory_equal(&again, &new, sizeof new);
+    assert_memory_equal(new.gossiped, old.gossip, sizeof old.gossip);
+    assert_memory_not_equal(new.gossip, old.gossip, sizeof old.gossip);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -281,6 +347,10 @@ int main(void)
         cmocka_unit_test(a_stolen_key_counts_at_once_no_more),
         cmocka_unit_test(another_clusters_next_key_is_foreign),
         cmocka_unit_test(certified_again_one_stays_who_he_was),
+        cmocka_unit_test(what_has_another_form_kind_or_length_is_malformed),
+        cmocka_unit_test(a_certificate_ends_with_its_issuers_at_the_latest),
+        cmocka_unit_test(a_certificate_tells_from_which_known_key_it_follows),
+        cmocka_unit_test(a_node_that_is_certified_again_is_as_a_new_one_and_hears_the_old),
     };
     return cmocka_run_group_tests(tests, setup, NULL);
 }

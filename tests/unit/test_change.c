@@ -114,6 +114,29 @@ static void marks_are_read_one_after_the_other(void **state)
     assert_true(mark_reader_failed(&reader));
 }
 
+static void marks_come_back_as_they_were_written(void **state)
+{
+    (void)state;
+    const struct mark marks[] = {
+        {MARK_REACTION, false, slice_of(message.bytes, ID_BYTES), slice_of_text("!")},
+        {MARK_COLUMN, false, slice_of_text("taken back"), slice_of_text("")},
+        {MARK_COLUMN, true, slice_of_text("x.a"), slice_of_text("xy")}};
+    uint8_t bytes[128];
+    struct writer writer = writer_of(bytes, sizeof(bytes));
+    struct mark_reader reader;
+    struct mark read;
+    for (unsigned i = 0; i < 3; i++) {
+        mark_write(&marks[i], &writer);
+    }
+    mark_reader_init(&reader, writer_done(&writer));
+    for (unsigned i = 0; i < 3; i++) {
+        assert_true(mark_next(&reader, &read));
+        assert_true(read.kind == marks[i].kind && read.is_sealed == marks[i].is_sealed);
+        assert_true(slice_equal(read.key, marks[i].key) && slice_equal(read.value, marks[i].value));
+    }
+    assert_false(mark_next(&reader, &read) || mark_reader_failed(&reader));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -121,6 +144,7 @@ int main(void)
         cmocka_unit_test(a_record_names_its_kind_and_somebody),
         cmocka_unit_test(an_edit_comes_back_as_it_was),
         cmocka_unit_test(marks_are_read_one_after_the_other),
+        cmocka_unit_test(marks_come_back_as_they_were_written),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

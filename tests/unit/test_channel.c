@@ -328,6 +328,117 @@ static void keys_change_on_the_way(void **state)
     assert_memory_not_equal(first, line.client.channel.sending.key, sizeof first);
 }
 
+/* A responder that is made after the words of the header alone. */
+static void the_prologue_is_the_one_described(void **state)
+{
+    (void)state;
+    for (unsigned falls_back = 0; falls_back < 2; falls_back++) {
+        uint8_t prologue[9 + 2 * NOISE_KEY_BYTES] = "COLUMBA\2", payload[1];
+        struct noise_handshake responder;
+        struct noise_pair fresh;
+        struct line line;
+        size_t size;
+        line_prepare(&line, falls_back ? LINE_IK : LINE_XX);
+        line_begin(&line);
+        prologue[8] = falls_back ? 4 : 1;
+        memcpy(prologue + 9, line.server.identity.cluster.name, NOISE_KEY_BYTES);
+        crypto_generichash(prologue + 9 + NOISE_KEY_BYTES, NOISE_KEY_BYTES, line.bytes, line.size,
+                           NULL, 0);
+        noise_pair_init(&fresh, line.server.fresh);
+        const struct slice first = slice_of(line.bytes + PATTERN_AT + 1, NOISE_KEY_BYTES);
+        const struct noise_setup described = {
+            .pattern = falls_back ? NOISE_XX_FALLBACK : NOISE_XX,
+            .prologue = slice_of(prologue, sizeof prologue - (falls_back ? 0 : NOISE_KEY_BYTES)),
+            .own = &line.server.identity.pair,
+            .fresh = &fresh,
+            .remote = falls_back ? first.data : NULL};
+        noise_begin(&responder, &described);
+        assert_true(falls_back || noise_read(&responder, first, payload, &size));
+        line.size = 3 + noise_write_size(&responder, 2);
+        memcpy(line.bytes, (const uint8_t[]){0x80, (uint8_t)(line.size - 2), prologue[8]}, 3);
+        assert_true(
+            noise_write(&responder, slice_of("\0", 2), line.bytes + 3)); /* no credentials */
+        line.passed = 1;
+        assert_int_equal(line_pass(&line), CHANNEL_FINE);
+        assert_non_null(strstr(channel_node_flaw(&line.client.channel), "is no node"));
+    }
+}
+
+static enum channel_result first_of_size(enum line_way way, size_t size)
+{
+    uint8_t record[CHANNEL_GREETING_MAX_BYTES + 1] = {0}, answer[CHANNEL_GREETING_MAX_BYTES];
+    struct line line;
+    line_prepare(&line, way);
+    line_begin(&line);
+    memcpy(record, line.bytes, line.size);
+    record[0] = (uint8_t)(0x80 | (size - CHANNEL_HEADER_BYTES) >> 8);
+    record[1] = (uint8_t)(size - CHANNEL_HEADER_BYTES);
+    line.heard.size = 9;
+    enum channel_result result =
+        channel_greet(&line.server.channel, slice_of(record, size), answer, &size, &line.heard);
+    assert_int_equal(line.heard.size, 0);
+    return result;
+}
+
+static void a_first_message_is_bounded_and_in_an_xx_says_nothing(void **state)
+{
+    (void)state;
+    assert_int_equal(first_of_size(LINE_IK, CHANNEL_GREETING_MAX_BYTES), CHANNEL_FINE);
+    assert_int_equal(first_of_size(LINE_IK, CHANNEL_GREETING_MAX_BYTES + 1), CHANNEL_UNKNOWN);
+    assert_int_equal(first_of_size(LINE_XX, PATTERN_AT + 1 + NOISE_KEY_BYTES + 1), CHANNEL_UNKNOWN);
+}
+
+static void a_responder_need_not_hear_what_is_said_early(void **state)
+{
+    (void)state;
+    struct line line;
+    line_prepare(&line, LINE_IK);
+    line_begin(&line);
+    line.passed = 2; /* so it is given no room for that */
+    assert_int_equal(line_pass(&line), CHANNEL_FINE);
+    assert_int_equal(line_pass(&line), CHANNEL_FINE);
+    assert_null(channel_node_flaw(&line.client.channel));
+}
+
+/* In an XX the third message is made here, with the initiator's own handshake. */
+static void credentials_are_whole_and_nothing_stands_behind_them(void **state)
+{
+    (void)state;
+    const struct slice payloads[] = {slice_of("\0\0", 2), slice_of("\0\1", 2),
+                                     slice_of("\0\0x", 3)};
+    for (unsigned i = 0; i < 3; i++) {
+        uint8_t second[CHANNEL_GREETING_MAX_BYTES];
+        struct line line;
+        size_t size;
+        line_prepare(&line, LINE_XX);
+        line_begin(&line);
+        assert_int_equal(line_pass(&line), CHANNEL_FINE);
+        struct noise_handshake *initiator = &line.client.channel.opening.handshake;
+        assert_true(noise_read(initiator, slice_of(line.bytes + 3, line.size - 3), second, &size));
+        size = noise_write_size(initiator, payloads[i].size);
+        memcpy(line.bytes, (const uint8_t[]){0x80, (uint8_t)size}, CHANNEL_HEADER_BYTES);
+        assert_true(noise_write(initiator, payloads[i], line.bytes + CHANNEL_HEADER_BYTES));
+        line.size = CHANNEL_HEADER_BYTES + size;
+        line.passed = 2;
+        assert_int_equal(line_pass(&line), i == 0 ? CHANNEL_FINE : CHANNEL_NOT_GENUINE);
+    }
+}
+
+static void a_key_serves_its_number_of_records_and_no_other(void **state)
+{
+    (void)state;
+    uint8_t first[NOISE_KEY_BYTES];
+    struct line line;
+    line_open(&line, LINE_XX);
+    struct noise_cipher *sending = &line.client.channel.sending;
+    sending->counter = line.server.channel.receiving.counter = CHANNEL_KEY_RECORDS - 2;
+    memcpy(first, sending->key, sizeof first);
+    for (unsigned i = 0; i < 3; i++) {
+        assert_int_equal(memcmp(first, sending->key, sizeof first) == 0, i < 2);
+        assert_true(is_heard(&line.client.channel, &line.server.channel));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -346,6 +457,11 @@ int main(void)
         cmocka_unit_test(plain_speech_is_recognised),
         cmocka_unit_test(long_and_short_speech_passes_both_ways),
         cmocka_unit_test(keys_change_on_the_way),
+        cmocka_unit_test(the_prologue_is_the_one_described),
+        cmocka_unit_test(a_first_message_is_bounded_and_in_an_xx_says_nothing),
+        cmocka_unit_test(a_responder_need_not_hear_what_is_said_early),
+        cmocka_unit_test(credentials_are_whole_and_nothing_stands_behind_them),
+        cmocka_unit_test(a_key_serves_its_number_of_records_and_no_other),
     };
     return cmocka_run_group_tests(tests, setup, NULL);
 }

@@ -434,6 +434,80 @@ static void what_is_too_large_is_not_encoded(void **state)
     assert_int_equal(codec_prepare(&page, &encoding), ERR_TOO_LARGE);
 }
 
+static void the_largest_payload_passes_both_ways(void **state)
+{
+    (void)state;
+    static uint8_t body[FRAME_PAYLOAD_MAX_BYTES - 4]; /* behind a tag and three bytes of length */
+    const struct message send = {.type = MESSAGE_SEND,
+                                 .send = {.content = slice_of(body, sizeof(body))}};
+    size_t size;
+    uint8_t *frame = frame_of(&send, &size);
+    assert_int_equal(size, FRAME_PAYLOAD_MAX_BYTES);
+    assert_int_equal(decode(MESSAGE_SEND, slice_of(frame + FRAME_HEADER_BYTES, size)), COLUMBA_OK);
+    free(frame);
+}
+
+static void numbers_are_as_long_as_protobuf_has_them(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *payload;
+        enum columba_error error;
+    } cases[] = {
+        {"\xf8\xff\xff\xff\x0f\x01", COLUMBA_OK}, /* the highest number of a field */
+        {"\x80\x80\x80\x80\x10\x01", ERR_MALFORMED},
+        {"\x08\xff\xff\xff\xff\xff\xff\xff\xff\xff\x01", COLUMBA_OK},
+        {"\x08\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x01", ERR_MALFORMED},
+    };
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        assert_int_equal(decode(MESSAGE_PING, slice_of_text(cases[i].payload)), cases[i].error);
+    }
+}
+
+static void fields_are_bounded_even_if_unknown(void **state)
+{
+    (void)state;
+    static uint8_t buffer[2 * (FRAME_ELEMENTS_MAX + 1)];
+    const uint8_t unknown[] = {0x78, 1};
+    assert_int_equal(decode(MESSAGE_PING, repeated(unknown, FRAME_ELEMENTS_MAX, buffer)),
+                     COLUMBA_OK);
+    assert_int_equal(decode(MESSAGE_PING, repeated(unknown, FRAME_ELEMENTS_MAX + 1, buffer)),
+                     ERR_TOO_LARGE);
+}
+
+static void tokens_are_aligned_wherever_they_came(void **state)
+{
+    (void)state;
+    const uint8_t welcome[] = {0x42, 10, 0x3a, 8, 7, 0, 0, 0, 0, 0, 0, 0};
+    uint8_t buffer[sizeof(welcome) + 8];
+    for (size_t at = 0; at < 8; at++) {
+        struct arena arena = arena_fresh();
+        struct message message;
+        memcpy(buffer + at, welcome, sizeof(welcome));
+        assert_int_equal(
+            codec_decode(MESSAGE_WELCOME, slice_of(buffer + at, sizeof(welcome)), &arena, &message),
+            COLUMBA_OK);
+        assert_int_equal((uintptr_t)message.welcome.nodes[0].tokens % sizeof(uint64_t), 0);
+        assert_int_equal(message.welcome.nodes[0].tokens[0], 7);
+        arena_clear(&arena);
+    }
+}
+
+static void a_sender_has_no_say_in_the_keyspace_of_a_name(void **state)
+{
+    (void)state;
+    uint8_t payload[2 + ID_BYTES] = {0x0a, ID_BYTES};
+    struct arena arena = arena_fresh();
+    struct message message;
+    memset(payload + 2, 0xff, ID_BYTES);
+    assert_int_equal(codec_decode(MESSAGE_CONVERSATION_GET, slice_of(payload, sizeof(payload)),
+                                  &arena, &message),
+                     COLUMBA_OK);
+    assert_int_equal(message.conversation_get.conversation.bytes[0], 0xff);
+    assert_int_equal(id_keyspace(&message.conversation_get.conversation), 0);
+    arena_clear(&arena);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -457,6 +531,11 @@ int main(void)
         cmocka_unit_test(a_field_given_twice_is_refused),
         cmocka_unit_test(decoding_stays_under_the_arenas_cap),
         cmocka_unit_test(what_is_too_large_is_not_encoded),
+        cmocka_unit_test(the_largest_payload_passes_both_ways),
+        cmocka_unit_test(numbers_are_as_long_as_protobuf_has_them),
+        cmocka_unit_test(fields_are_bounded_even_if_unknown),
+        cmocka_unit_test(tokens_are_aligned_wherever_they_came),
+        cmocka_unit_test(a_sender_has_no_say_in_the_keyspace_of_a_name),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -70,6 +70,17 @@ static void keys_are_bounded(void **state)
     assert_non_null(strstr(problem, "too long"));
 }
 
+static void the_text_is_bounded(void **state)
+{
+    (void)state;
+    static char text[DATA_KEYS_TEXT_MAX_BYTES + 2] = ONE "\n";
+    memset(text + strlen(text), '#', DATA_KEYS_TEXT_MAX_BYTES - strlen(text));
+    assert_true(parses(text));
+    strcat(text, "#");
+    assert_false(parses(text));
+    assert_string_equal(problem, "it is too long for a list of keys");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -77,6 +88,7 @@ int main(void)
         cmocka_unit_test(the_last_key_writes_and_all_are_found),
         cmocka_unit_test(what_is_no_list_of_keys_is_refused_by_its_line),
         cmocka_unit_test(keys_are_bounded),
+        cmocka_unit_test(the_text_is_bounded),
     };
     return sodium_init() < 0 ? 1 : cmocka_run_group_tests(tests, NULL, NULL);
 }

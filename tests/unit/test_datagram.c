@@ -143,6 +143,53 @@ static void both_keys_are_taken_while_it_is_changed(void **state)
     assert_false(open_at(0, old[2]));
 }
 
+static void a_start_is_silent_from_its_last_packet_on(void **state)
+{
+    (void)state;
+    uint8_t old[SEALED_BYTES], fresh[SEALED_BYTES];
+    seal(old);
+    start(&sender, 1, START_MS + 1);
+    seal(fresh);
+    assert_true(open_at(10 * DATAGRAM_FORGET_MS, fresh));
+    assert_false(open_at(11 * DATAGRAM_FORGET_MS - 1, old));
+    assert_memory_equal(fresh + 4, "\0\0\0\x0f\x42\x41", 6);
+}
+
+static void the_window_moves_whole(void **state)
+{
+    (void)state;
+    uint8_t sealed[DATAGRAM_WINDOW + 2][SEALED_BYTES];
+    for (unsigned i = 0; i < DATAGRAM_WINDOW + 2; i++) {
+        seal(sealed[i]);
+    }
+    assert_true(open_at(0, sealed[0]) && open_at(0, sealed[1]) &&
+                open_at(0, sealed[DATAGRAM_WINDOW + 1]));
+    assert_true(open_at(0, sealed[DATAGRAM_WINDOW]));
+    assert_false(open_at(0, sealed[1]));
+}
+
+static void an_empty_packet_is_one(void **state)
+{
+    (void)state;
+    uint8_t sealed[DATAGRAM_OVERHEAD_BYTES], packet[1];
+    datagram_seal(&sender, slice_of_text(""), sealed);
+    assert_true(datagram_open(&receiver, 0, slice_of(sealed, sizeof sealed), packet));
+}
+
+static void one_sender_too_many_takes_the_place_of_who_is_silent_longest(void **state)
+{
+    (void)state;
+    static uint8_t sealed[NODES_MAX + 1][SEALED_BYTES];
+    for (unsigned i = 0; i <= NODES_MAX; i++) {
+        const struct id host = {{1, (uint8_t)(i >> 8), (uint8_t)i}};
+        datagrams_init(&sender, key, &host, START_MS, random_bytes);
+        seal(sealed[i]);
+        assert_true(open_at(i == 5 ? 1 : 2, sealed[i]));
+    }
+    assert_false(open_at(3, sealed[0]) || open_at(3, sealed[NODES_MAX]));
+    assert_true(open_at(3, sealed[5]));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -153,6 +200,10 @@ int main(void)
         cmocka_unit_test_setup(a_silent_start_is_forgotten, setup),
         cmocka_unit_test_setup(senders_do_not_mix, setup),
         cmocka_unit_test_setup(both_keys_are_taken_while_it_is_changed, setup),
+        cmocka_unit_test_setup(a_start_is_silent_from_its_last_packet_on, setup),
+        cmocka_unit_test_setup(the_window_moves_whole, setup),
+        cmocka_unit_test_setup(an_empty_packet_is_one, setup),
+        cmocka_unit_test_setup(one_sender_too_many_takes_the_place_of_who_is_silent_longest, setup),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -88,6 +88,17 @@ static void what_lies_ready_is_for_one(void **state)
     assert_false(enrolment_open(&token, slice_of(sealed, sizeof sealed), opened));
 }
 
+static void what_begins_like_a_token_is_meant_as_one(void **state)
+{
+    (void)state;
+    assert_true(enrolment_is_meant(slice_of_text(ENROLMENT_BEGIN)));
+    assert_false(enrolment_is_meant(slice_of("\0" ENROLMENT_BEGIN, sizeof ENROLMENT_BEGIN)));
+    assert_false(enrolment_is_meant(slice_of("  " ENROLMENT_BEGIN, 1)));
+    struct identity emptied = token;
+    emptied.credentials_bytes = 0;
+    assert_false(identity_is_token(&emptied));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -95,6 +106,7 @@ int main(void)
         cmocka_unit_test(a_damaged_one_is_none),
         cmocka_unit_test(nobody_else_is_one),
         cmocka_unit_test(what_lies_ready_is_for_one),
+        cmocka_unit_test(what_begins_like_a_token_is_meant_as_one),
     };
     return cmocka_run_group_tests(tests, setup, NULL);
 }

@@ -5,6 +5,7 @@
 
 #include <cmocka.h>
 
+#include "tests/unit/scarce_memory.h"
 #include "base/heap.h"
 #include "base/list.h"
 #include "base/random.h"
@@ -156,6 +157,17 @@ static void any_may_leave_at_any_time(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, make_heap, clear_heap)
 
+static void room_that_is_there_takes_no_memory(void **state)
+{
+    (void)state;
+    struct scarce_memory scarce = scarce_memory(1);
+    struct heap small;
+    heap_init(&small, &scarce.memory);
+    assert_true(heap_reserve(&small, 4) && heap_reserve(&small, 4));
+    assert_false(heap_reserve(&small, 5));
+    heap_clear(&small);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -165,6 +177,7 @@ int main(void)
         TEST(room_that_is_made_keeps_what_is_there),
         TEST(without_memory_nothing_changes),
         TEST(any_may_leave_at_any_time),
+        TEST(room_that_is_there_takes_no_memory),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -85,6 +85,28 @@ static void merging_gives_the_histogram_of_all(void **state)
     assert_memory_equal(&one, &all, sizeof all);
 }
 
+static void a_step_ends_before_the_next_begins(void **state)
+{
+    (void)state;
+    histogram_add(&one, 7);
+    histogram_clear(&one);
+    histogram_add(&one, 1023);
+    histogram_add(&one, 1024);
+    assert_int_equal(histogram_quantile(&one, 0.5), 1023);
+    assert_int_equal(histogram_count_up_to(&one, 1023), 1);
+}
+
+static void the_largest_of_both_is_the_largest_after_a_merge(void **state)
+{
+    (void)state;
+    histogram_clear(&one);
+    histogram_clear(&two);
+    histogram_add(&one, 5);
+    histogram_add(&two, 9);
+    histogram_merge(&one, &two);
+    assert_int_equal(histogram_quantile(&one, 1.0), 9);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -94,6 +116,8 @@ int main(void)
         cmocka_unit_test(those_up_to_a_value_are_counted),
         cmocka_unit_test(what_is_too_large_counts_as_the_largest),
         cmocka_unit_test(merging_gives_the_histogram_of_all),
+        cmocka_unit_test(a_step_ends_before_the_next_begins),
+        cmocka_unit_test(the_largest_of_both_is_the_largest_after_a_merge),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -78,6 +78,14 @@ static void more_than_a_counter_of_stamps_in_a_millisecond_go_on(void **state)
     assert_int_equal(hlc_unix_ms(before), 1001);
 }
 
+static void a_stamp_just_as_far_ahead_as_is_believed_is_gone_on_with(void **state)
+{
+    (void)state;
+    struct hlc clock = {.last = hlc_of_unix_ms(1500)};
+    hlc_settle(&clock, 1000, 500);
+    assert_true(hlc_next(&clock, 1000) > hlc_of_unix_ms(1500));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -86,6 +94,7 @@ int main(void)
         cmocka_unit_test(a_stamp_is_followed_as_far_as_its_sender_is_believed),
         cmocka_unit_test(stamps_of_a_clock_that_was_wrong_are_not_gone_on_with),
         cmocka_unit_test(more_than_a_counter_of_stamps_in_a_millisecond_go_on),
+        cmocka_unit_test(a_stamp_just_as_far_ahead_as_is_believed_is_gone_on_with),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

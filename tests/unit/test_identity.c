@@ -1,4 +1,5 @@
 /* Identity files: what is written is read again, and what is wrong with one is said. */
+#include <unistd.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -81,12 +82,37 @@ static void what_is_wrong_is_said(void **state)
     problem_is(text, "for another key");
 }
 
+static void a_file_that_is_no_identity_is_named(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *path, *problem;
+        enum columba_error error;
+    } cases[] = {
+        {"/dev/null/x", "/dev/null/x: Not a directory", ERR_IO},
+        {"/", "/: Is a directory", ERR_IO},
+        {"/dev/null", "/dev/null: the line `cluster` is missing: is it an identity of Columba?",
+         ERR_INVALID},
+    };
+    const int input = dup(STDIN_FILENO);
+    close(STDIN_FILENO); /* as in a daemon: the file's descriptor is 0 */
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        char problem[IDENTITY_PROBLEM_BYTES] = "";
+        struct identity read;
+        assert_int_equal(identity_load(cases[i].path, &read, problem), cases[i].error);
+        assert_string_equal(problem, cases[i].problem);
+    }
+    dup2(input, STDIN_FILENO);
+    close(input);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(what_is_written_is_read),
         cmocka_unit_test(the_clusters_key_is_enough),
         cmocka_unit_test(what_is_wrong_is_said),
+        cmocka_unit_test(a_file_that_is_no_identity_is_named),
     };
     return cmocka_run_group_tests(tests, setup, NULL);
 }

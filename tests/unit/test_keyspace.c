@@ -126,6 +126,16 @@ static void what_a_user_owns_is_owned_in_one(void **state)
     assert_true(sharing_may_write(&owned, &user));
 }
 
+static void an_id_stays_what_it_was_but_for_its_keyspace(void **state)
+{
+    (void)state;
+    struct id garden = id_of_name(ID_CONVERSATION, slice_of_text("garden"));
+    struct message get = {.type = MESSAGE_CONVERSATION_GET, .conversation_get = {garden}};
+    keyspace_enter(&get, 7);
+    id_keyspace_set(&garden, 7);
+    assert_true(id_equal(&get.conversation_get.conversation, &garden));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -134,6 +144,7 @@ int main(void)
         cmocka_unit_test(a_name_is_another_id_in_each),
         cmocka_unit_test(a_message_is_of_its_sender_in_each),
         cmocka_unit_test(what_a_user_owns_is_owned_in_one),
+        cmocka_unit_test(an_id_stays_what_it_was_but_for_its_keyspace),
     };
     arena_init(&arena, memory_system(), 64u * MIB);
     int failed = cmocka_run_group_tests(tests, NULL, NULL);

@@ -102,6 +102,26 @@ static void a_long_message_is_cut_and_still_ends_its_line(void **state)
     assert_string_equal(last_line + size - 3, "\"}\n");
 }
 
+static void check_size(struct log *log, const char *line, size_t size)
+{
+    assert_in_range(size, 1, LOG_LINE_MAX_BYTES - 1);
+    assert_null(memchr(line, '\0', size));
+    keep_line(log, line, size);
+}
+
+static void no_line_is_longer_than_the_limit_whatever_its_event(void **state)
+{
+    (void)state;
+    char event[LOG_LINE_MAX_BYTES + 1] = "";
+    struct log log = log_of(LOG_TEXT);
+    log.write = check_size;
+    for (size_t size = LOG_LINE_MAX_BYTES - 64; size <= LOG_LINE_MAX_BYTES; size++) {
+        memset(event, 'e', size);
+        log_info(&log, event, "y");
+    }
+    assert_int_equal(line_count, 65);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -110,6 +130,7 @@ int main(void)
         cmocka_unit_test(less_severe_lines_are_not_made),
         cmocka_unit_test(hostile_bytes_cannot_forge_a_line),
         cmocka_unit_test(a_long_message_is_cut_and_still_ends_its_line),
+        cmocka_unit_test(no_line_is_longer_than_the_limit_whatever_its_event),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

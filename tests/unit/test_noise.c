@@ -379,6 +379,69 @@ static void a_memo_forgets_one_for_each_that_has_no_room(void **state)
     assert_true(sodium_is_zero((const uint8_t *)rows, sizeof rows));
 }
 
+static void the_secret_of_two_static_keys_is_agreed_on_once(void **state)
+{
+    (void)state;
+    struct memo_row rows[MEMO_WAYS] = {0};
+    struct memo memo = {.rows = rows, .count = MEMO_WAYS};
+    struct cast alice, bob;
+    cast_init(&alice, 1);
+    cast_init(&bob, 2);
+    const struct noise_setup known = {.pattern = NOISE_IK,
+                                      .is_initiator = true,
+                                      .own = &alice.own,
+                                      .fresh = &alice.fresh,
+                                      .remote = bob.own.public,
+                                      .memo = &memo};
+    for (unsigned i = 0; i < 2; i++) {
+        struct noise_handshake one, other;
+        noise_begin(&one, &known);
+        begin(&other, NOISE_IK, false, &bob, "", NULL);
+        /* The second time it is the memo's, which is spoilt here. */
+        assert_int_equal(shake_hands(&one, &other), i == 0);
+        rows[0].value[0] ^= 1;
+    }
+}
+
+static void a_message_of_the_handshake_is_bounded(void **state)
+{
+    (void)state;
+    static uint8_t message[NOISE_MESSAGE_MAX_BYTES + 1], payload[sizeof message];
+    struct cast bob;
+    cast_init(&bob, 2);
+    for (size_t size = NOISE_MESSAGE_MAX_BYTES; size <= sizeof message; size++) {
+        struct noise_handshake side;
+        size_t got;
+        begin(&side, NOISE_XX, false, &bob, "", NULL);
+        assert_int_equal(noise_read(&side, slice_of(message, size), payload, &got),
+                         size < sizeof message);
+    }
+}
+
+/* Sections 5.1 and 5.2 of the framework. */
+static void the_last_nonce_is_no_messages(void **state)
+{
+    (void)state;
+    const uint8_t key[NOISE_KEY_BYTES] = {1};
+    uint8_t nonce[12] = {0}, sealed[1 + NOISE_TAG_BYTES], opened[1];
+    struct noise_cipher cipher;
+    memset(nonce + 4, 0xff, 8);
+    crypto_aead_chacha20poly1305_ietf_encrypt(sealed, NULL, key, 1, NULL, 0, NULL, nonce, key);
+    noise_cipher_init(&cipher, key);
+    cipher.counter = UINT64_MAX;
+    assert_false(noise_open(&cipher, slice_of(NULL, 0), slice_of(sealed, sizeof sealed), opened));
+}
+
+static void a_protocols_name_that_fits_is_not_hashed(void **state)
+{
+    (void)state;
+    uint8_t name[NOISE_HASH_BYTES];
+    struct noise_symmetric symmetric;
+    memset(name, 'n', sizeof name);
+    noise_symmetric_init(&symmetric, slice_of(name, sizeof name));
+    assert_memory_equal(symmetric.hash, name, sizeof name);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -392,6 +455,10 @@ int main(void)
         cmocka_unit_test(the_longest_message_passes_in_place),
         cmocka_unit_test(both_sides_change_the_key_together),
         cmocka_unit_test(a_memo_forgets_one_for_each_that_has_no_room),
+        cmocka_unit_test(the_secret_of_two_static_keys_is_agreed_on_once),
+        cmocka_unit_test(a_message_of_the_handshake_is_bounded),
+        cmocka_unit_test(the_last_nonce_is_no_messages),
+        cmocka_unit_test(a_protocols_name_that_fits_is_not_hashed),
     };
     return cmocka_run_group_tests(tests, setup, NULL);
 }

@@ -125,6 +125,17 @@ static void more_lines_than_there_may_be_are_refused(void **state)
     free(text);
 }
 
+static void empty_lines_and_short_names_are_taken_but_no_time_that_wraps(void **state)
+{
+    (void)state;
+    char problem[REVOKED_PROBLEM_BYTES];
+    const struct identity user = trust_somebody(&cluster, CERTIFICATE_USER, "a", 0);
+    list_is("\nuser a 2000\n\n");
+    assert_true(is_revoked(&user));
+    assert_int_equal(revoked_parse(slice_of_text("user a 18446744073709551616"), &revoked, problem),
+                     ERR_INVALID);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -133,6 +144,7 @@ int main(void)
         cmocka_unit_test(a_key_is_revoked_for_whom_the_line_names),
         cmocka_unit_test(a_wrong_line_changes_nothing),
         cmocka_unit_test(more_lines_than_there_may_be_are_refused),
+        cmocka_unit_test(empty_lines_and_short_names_are_taken_but_no_time_that_wraps),
     };
     return cmocka_run_group_tests(tests, setup, NULL);
 }

@@ -5,6 +5,7 @@
 
 #include <cmocka.h>
 
+#include "proto/request.h"
 #include "proto/sharing.h"
 
 #define NAME(text) slice_of(text, sizeof(text) - 1)
@@ -90,6 +91,90 @@ static void a_name_counts_whole_and_for_its_own_id_only(void **state)
     }
 }
 
+static void is_no_users_and_not(struct id id, struct id other, uint16_t keyspace)
+{
+    assert_false(sharing_may_read(&id) || sharing_may_write(&id, &ada) || sharing_needs_name(&id));
+    assert_false(id_equal(&id, &other));
+    assert_int_equal(id_keyspace(&id), keyspace);
+}
+
+static void tokens_makers_and_rows_have_a_register_each(void **state)
+{
+    (void)state;
+    const uint8_t key[32] = {1}, other_key[32] = {[31] = 1};
+    struct id one = ada, other = bob;
+    id_keyspace_set(&one, 7);
+    id_keyspace_set(&other, 7);
+    is_no_users_and_not(sharing_token_id(key), sharing_token_id(other_key), 0);
+    is_no_users_and_not(sharing_maker_id(&one), sharing_maker_id(&other), 7);
+    is_no_users_and_not(sharing_row_id(&one, NAME("a")), sharing_row_id(&other, NAME("a")), 7);
+    is_no_users_and_not(sharing_row_id(&one, NAME("a")), sharing_row_id(&one, NAME("b")), 7);
+    /* Nor does an application's register meet a row's by its name. */
+    struct id partition;
+    memcpy(partition.bytes, "sixteen letters.", ID_BYTES);
+    is_no_users_and_not(sharing_row_id(&partition, NAME("a")),
+                        sharing_id(ID_REGISTER, NAME("sixteen letters.a")),
+                        id_keyspace(&partition));
+}
+
+static struct sharing_place table(struct slice name, struct slice row)
+{
+    return (struct sharing_place){ID_WIDE, sharing_id(ID_WIDE, name), name, row};
+}
+
+static void welcomes_and_hidings_are_read_by_their_user(void **state)
+{
+    (void)state;
+    const struct sharing_place places[] = {table(NAME("mls welcomes\0ada\0phone"), NAME("")),
+                                           table(NAME("mls hidings\0ada"), NAME(""))};
+    struct id found;
+    for (unsigned i = 0; i < 2; i++) {
+        assert_true(sharing_needs_name(&places[i].id));
+        assert_int_equal(sharing_readers_of(&places[i], &ada, &found), READERS_THIS_USER);
+        assert_int_equal(sharing_readers_of(&places[i], &bob, &found), READERS_NOT_THIS_USER);
+        assert_int_equal(sharing_is_private(&places[i], &ada), i == 1);
+        assert_false(sharing_is_private(&places[i], &bob));
+    }
+}
+
+static void a_groups_rows_begin_with_its_whole_id(void **state)
+{
+    (void)state;
+    const struct slice id = NAME("sixteen letters.");
+    struct sharing_place place = table(NAME("mls welcomes\0ada"), id);
+    struct id found;
+    assert_int_equal(sharing_writers_of(&place, &found), WRITERS_MEMBERS);
+    assert_memory_equal(found.bytes, id.data, ID_KEYSPACE_OFFSET);
+    place.row.size--;
+    assert_int_equal(sharing_writers_of(&place, &found), WRITERS_NONE);
+    const struct id shortest = sharing_id(ID_REGISTER, NAME("mls "));
+    assert_true(sharing_needs_name(&shortest));
+}
+
+static void a_user_asks_in_nobody_elses_name(void **state)
+{
+    (void)state;
+    const struct id adas = sharing_id(ID_WIDE, NAME("mls devices\0ada")), nobody = {{0}};
+    const struct {
+        struct message request;
+        bool may_bob;
+    } cases[] = {
+        {{.type = MESSAGE_INBOX_READ, .inbox_read = {.user = ada}}, false},
+        {{.type = MESSAGE_TYPING, .typing = {.from = NAME("ada")}}, false},
+        {{.type = MESSAGE_HISTORY_READ, .history_read = {.reader = ada}}, false},
+        {{.type = MESSAGE_HISTORY_READ}, true},
+        {{.type = MESSAGE_WIDE_READ, .wide_read = {.partition = adas}}, true},
+        {{.type = MESSAGE_WIDE_WRITE, .wide_write = {.partition = adas}}, false},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        assert_true(request_may(&cases[i].request, &ada));
+        assert_int_equal(request_may(&cases[i].request, &bob), cases[i].may_bob);
+    }
+    const struct id nameless = id_of_name(ID_USER, NAME(""));
+    assert_false(request_may(&(struct message){.type = MESSAGE_TYPING}, &nameless));
+    assert_false(request_may(&(struct message){.type = MESSAGE_TYPING}, &nobody));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -98,6 +183,10 @@ int main(void)
         cmocka_unit_test(a_name_counts_whole_and_for_its_own_id_only),
         cmocka_unit_test(keys_are_published_by_whose_they_are),
         cmocka_unit_test(a_roster_is_written_by_whose_it_is),
+        cmocka_unit_test(tokens_makers_and_rows_have_a_register_each),
+        cmocka_unit_test(welcomes_and_hidings_are_read_by_their_user),
+        cmocka_unit_test(a_groups_rows_begin_with_its_whole_id),
+        cmocka_unit_test(a_user_asks_in_nobody_elses_name),
     };
     return cmocka_run_group_tests(tests, setup, NULL);
 }

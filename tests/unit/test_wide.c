@@ -107,12 +107,26 @@ static void half_a_column_is_refused(void **state)
     }
 }
 
+static void only_elements_are_told_apart_by_their_values(void **state)
+{
+    (void)state;
+    struct wide_column one = {
+        .kind = WIDE_LAST, .name = slice_of_text("a"), .value = slice_of_text("2")};
+    struct wide_column other = {.kind = WIDE_LAST, .name = one.name, .value = slice_of_text("1")};
+    assert_int_equal(wide_column_compare(&one, &other), 0);
+    one.kind = other.kind = WIDE_ELEMENT;
+    assert_true(wide_column_compare(&one, &other) > 0);
+    other.name = slice_of_text("b");
+    assert_true(wide_column_compare(&one, &other) < 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(columns_come_back_in_their_order),
         cmocka_unit_test(what_no_column_can_be_is_refused),
         cmocka_unit_test(half_a_column_is_refused),
+        cmocka_unit_test(only_elements_are_told_apart_by_their_values),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

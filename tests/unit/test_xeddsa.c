@@ -77,12 +77,35 @@ static void one_message_has_many_signatures(void **state)
     assert_memory_not_equal(one + 32, other + 32, 64);
 }
 
+/* Section 3: r = hash1(a || M || Z), and R = rB. */
+static void the_nonce_is_the_one_of_the_specification(void **state)
+{
+    (void)state;
+    uint8_t secret[32], input[32 + 32 + 4 + XEDDSA_RANDOM_BYTES] = {0},
+                                            random[XEDDSA_RANDOM_BYTES] = {0};
+    uint8_t wide[64] = {0}, nonce[32], point[32], made[XEDDSA_BYTES];
+    memset(secret, 0xff, sizeof secret);
+    memset(wide, 0xff, 32);
+    wide[0] = 0xf8; /* as X25519 clamps it */
+    wide[31] = 0x7f;
+    memset(input, 0xff, 32);
+    input[0] = 0xfe;
+    crypto_core_ed25519_scalar_reduce(input + 32, wide);
+    memcpy(input + 64, "text", 4);
+    crypto_hash_sha512(wide, input, sizeof input);
+    crypto_core_ed25519_scalar_reduce(nonce, wide);
+    assert_int_equal(crypto_scalarmult_ed25519_base_noclamp(point, nonce), 0);
+    xeddsa_sign(secret, slice_of_text("text"), random, made);
+    assert_memory_equal(made + 32, point, sizeof point);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_published_signature_is_taken),
         cmocka_unit_test(no_bit_of_it_can_be_changed),
         cmocka_unit_test(one_message_has_many_signatures),
+        cmocka_unit_test(the_nonce_is_the_one_of_the_specification),
     };
     return cmocka_run_group_tests(tests, setup, NULL);
 }
