@@ -37,6 +37,7 @@ static void future_reset(struct columba_future *future, struct columba_client *c
     future->session = NULL;
     future->left = NULL;
     future->secret = NULL;
+    future->public_key = NULL;
     future->message = (struct columba_id){{0}};
     future->stamp = 0;
     future->result_kind = RESULT_NONE;

@@ -133,7 +133,12 @@ static void a_token_gives_its_users_identity_once(void **state)
     ends(columba_token_use(service, NULL, &patient), COLUMBA_ERROR_INVALID, "has no token");
     struct columba_client *device = client_with(token);
     ends(columba_token_use(device, "eve", &patient), COLUMBA_ERROR_INVALID, "another user");
-    identity_take(columba_token_use(device, "ada", &patient), identity);
+    /* It has the future of a call that has made a key. */
+    ends(columba_token(device, &wish, &patient), COLUMBA_ERROR_FORBIDDEN, "");
+    struct columba_future *used = columba_token_use(device, "ada", &patient);
+    columba_future_wait(used);
+    assert_null(columba_future_public_key(used));
+    identity_take(used, identity);
     assert_int_equal(valid_minutes(identity), 2 * 24 * 60);
     ends(columba_token_use(device, NULL, &patient), COLUMBA_ERROR_NOT_FOUND, "used before");
     columba_client_destroy(device);
