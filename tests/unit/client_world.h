@@ -23,6 +23,7 @@ typedef bool (*world_answer)(struct world *world, unsigned node, const struct me
 
 struct world_node {
     bool refuses; /* connections */
+    bool hangs;   /* neither accepts nor refuses them */
     bool is_mute; /* accepts, and says nothing any more */
     bool is_mute_greeting;
     int64_t clock_ms;        /* how far its clock is off */
@@ -43,7 +44,8 @@ struct world {
     uint64_t now_ms;
     int64_t device_clock_ms; /* how far the device's wall clock is off */
     unsigned node_count;
-    bool has_centres; /* the first two nodes are in dc1, the others in dc2 */
+    bool has_centres;  /* the first two nodes are in dc1, the others in dc2 */
+    uint16_t keyspace; /* its number */
     struct world_node nodes[WORLD_NODES_MAX];
     int node_of_connection[WORLD_CONNECTIONS_MAX]; /* -1: closed */
     bool opened[WORLD_CONNECTIONS_MAX];            /* CONNECT seen, not yet told */
@@ -111,6 +113,7 @@ static inline struct message world_welcome(const struct world *world, unsigned n
                     .nodes = listed,
                     .node_count = world->node_count,
                     .keyspace = world_text("chat"),
+                    .keyspace_number = world->keyspace,
                     .factors = factors,
                     .factor_count = world->has_centres ? 2 : 1,
                     .read_consistency = 4,
@@ -169,6 +172,12 @@ static inline void world_init(struct world *world, unsigned node_count)
     }
 }
 
+static inline void world_create(struct world *world, const struct client_config *config)
+{
+    world->client = client_create(memory_system(), config);
+    world_tell_time(world);
+}
+
 /* With the first `contact_count` nodes as contacts. */
 static inline void world_start(struct world *world, unsigned node_count, unsigned contact_count)
 {
@@ -178,8 +187,7 @@ static inline void world_start(struct world *world, unsigned node_count, unsigne
         contacts[i] = (struct client_contact){world_text(world_address(i)), CLIENT_PORT_DEFAULT};
     }
     struct client_config config = world_config(contacts, contact_count);
-    world->client = client_create(memory_system(), &config);
-    world_tell_time(world);
+    world_create(world, &config);
 }
 
 static inline void world_end(struct world *world)
@@ -209,7 +217,7 @@ static inline void world_connect(struct world *world, const struct client_effect
         return;
     }
     world->node_of_connection[effect->connection] = node;
-    world->opened[effect->connection] = true;
+    world->opened[effect->connection] = !world->nodes[node].hangs;
 }
 
 static inline void world_greet(struct world *world, uint32_t connection, unsigned node)
@@ -355,6 +363,24 @@ static inline struct client_request world_read_request(const struct id *conversa
     struct client_request request = world_send_request(conversation);
     request.message = (struct message){.type = MESSAGE_HISTORY_READ, .history_read = {.limit = 50}};
     return request;
+}
+
+/* Until it is complete. */
+static inline enum columba_error world_do(struct world *world, struct client_request *request)
+{
+    client_submit(world->client, request);
+    world_run_until(world, world->completed + 1);
+    return request->error.code;
+}
+
+/* Connects to the node of this name or address; NULL: to any. */
+static inline enum columba_error world_reach(struct world *world, const char *name)
+{
+    struct client_request request = {.node = CLIENT_NODE_ANY, .wait_for_connection = true};
+    if (name != NULL && !client_node_find(world->client, world_text(name), &request.node)) {
+        return ERR_NOT_FOUND;
+    }
+    return world_do(world, &request);
 }
 
 /* All nodes connected. */

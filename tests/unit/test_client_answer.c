@@ -5,6 +5,7 @@
 
 #include <cmocka.h>
 
+#include "proto/wide.h"
 #include "base/limits.h"
 #include "client/core/answer.h"
 
@@ -211,6 +212,111 @@ static void contacts_have_known_rules_and_lead_on(void **state)
     assert_wrong("a contact that is none");
 }
 
+static void a_preview_is_the_newest_message_or_none(void **state)
+{
+    (void)state;
+    const struct message_inbox_row row = {.conversation = number(3), .last = number(9)};
+    struct message_history_row preview = {0};
+    question = (struct message){.type = MESSAGE_INBOX_READ, .inbox_read = {.with_previews = true}};
+    answer = (struct message){
+        .type = MESSAGE_INBOX,
+        .inbox = {.rows = &row, .row_count = 1, .previews = &preview, .preview_count = 1}};
+    assert_believed();
+    preview.message = row.last;
+    assert_believed();
+    preview.message = number(8);
+    assert_wrong("another message");
+}
+
+static void events_and_values_have_their_limits(void **state)
+{
+    (void)state;
+    static const uint8_t value[REGISTER_VALUE_MAX_BYTES + 1];
+    static const struct message_sync_event events[2];
+    question = (struct message){.type = MESSAGE_SYNC, .sync = {.limit = 1, .is_last = true}};
+    answer = (struct message){.type = MESSAGE_SYNC_EVENTS,
+                              .sync_events = {.events = events, .event_count = 1}};
+    assert_believed();
+    answer.sync_events.event_count++;
+    assert_wrong("more rows");
+    question = (struct message){.type = MESSAGE_REGISTER_READ};
+    answer = (struct message){
+        .type = MESSAGE_REGISTER_STATE,
+        .register_state = {.is_set = true, .value = slice_of(value, sizeof(value))}};
+    assert_wrong("a value that is none");
+    answer.register_state.value.size--;
+    assert_believed();
+}
+
+static struct message_wide_row wide_rows[2];
+
+/* A row for each letter of `keys`, with a column for each of `columns`; '-' is a removal. */
+static void wide_page(const char *keys, const char *columns, const char *next, bool backwards)
+{
+    static uint8_t bytes[128];
+    struct writer writer = writer_of(bytes, sizeof(bytes));
+    for (; *columns != '\0'; columns++) {
+        wide_column_write(&writer, &(struct wide_column){.kind = WIDE_LAST,
+                                                         .name = slice_of(columns, 1),
+                                                         .is_removed = *columns == '-'});
+    }
+    for (size_t i = 0; keys[i] != '\0'; i++) {
+        wide_rows[i] = (struct message_wide_row){.key = slice_of(keys + i, 1),
+                                                 .columns = writer_done(&writer)};
+    }
+    question = (struct message){.type = MESSAGE_WIDE_READ, .wide_read = {.backwards = backwards}};
+    answer = (struct message){.type = MESSAGE_WIDE_PAGE,
+                              .wide_page = {.rows = wide_rows,
+                                            .row_count = (uint32_t)strlen(keys),
+                                            .more = *next != '\0',
+                                            .next = slice_of_text(next)}};
+}
+
+static void rows_and_their_columns_come_in_order_and_lead_on(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *keys, *columns, *next;
+        bool backwards;
+        const char *problem;
+    } cases[] = {
+        {"ab", "xy", "b", false, NULL},
+        {"ba", "xy", "a", true, NULL},
+        {"", "", "a", true, NULL},
+        {"aa", "x", "", false, "out of order"},
+        {"aa", "x", "", true, "out of order"},
+        {"ba", "x", "", false, "out of order"},
+        {"ab", "x", "", true, "out of order"},
+        {"ab", "x", "a", false, "next one"},
+        {"ba", "x", "b", true, "next one"},
+        {"a", "xx", "", false, "columns"},
+        {"a", "yx", "", false, "columns"},
+        {"a", "-", "", false, "columns"},
+        {"a", "", "", false, "columns"},
+    };
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        wide_page(cases[i].keys, cases[i].columns, cases[i].next, cases[i].backwards);
+        if (cases[i].problem == NULL) {
+            assert_believed();
+        } else {
+            assert_wrong(cases[i].problem);
+        }
+    }
+}
+
+static void a_rows_key_is_neither_empty_nor_too_long(void **state)
+{
+    (void)state;
+    static const uint8_t key[WIDE_KEY_MAX_BYTES + 1];
+    wide_page("a", "x", "", false);
+    wide_rows[0].key = slice_of(key, sizeof(key));
+    assert_wrong("not asked for");
+    wide_rows[0].key.size--;
+    assert_believed();
+    wide_rows[0].key.size = 0;
+    assert_wrong("not asked for");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -223,6 +329,10 @@ int main(void)
         cmocka_unit_test(a_conversation_is_the_one_asked_for),
         cmocka_unit_test(contacts_have_known_rules_and_lead_on),
         cmocka_unit_test(an_answer_is_of_the_kind_of_its_question),
+        cmocka_unit_test(a_preview_is_the_newest_message_or_none),
+        cmocka_unit_test(events_and_values_have_their_limits),
+        cmocka_unit_test(rows_and_their_columns_come_in_order_and_lead_on),
+        cmocka_unit_test(a_rows_key_is_neither_empty_nor_too_long),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

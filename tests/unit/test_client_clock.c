@@ -5,6 +5,7 @@
 
 #include <cmocka.h>
 
+#include "client/core/nodes_clock.h"
 #include "base/hlc.h"
 #include "client_world.h"
 
@@ -248,6 +249,56 @@ static void stamps_follow_what_is_heard(void **state)
     world_end(&world);
 }
 
+static void clients_with_other_seeds_make_other_ids(void **state)
+{
+    (void)state;
+    const struct client_contact contact = {world_text("10.0.0.1"), CLIENT_PORT_DEFAULT};
+    struct client_config config = world_config(&contact, 1);
+    struct id ids[2];
+    for (config.seed = 0; config.seed < 2; config.seed++) {
+        world_init(&world, 1);
+        world_create(&world, &config);
+        assert_int_equal(client_unix_ms(world.client), WORLD_UNIX_MS); /* the device's so far */
+        assert_int_equal(world_reach(&world, NULL), COLUMBA_OK);
+        ids[config.seed] = client_message_id(world.client, &conversation);
+        world_end(&world);
+    }
+    assert_false(id_equal(&ids[0], &ids[1]));
+}
+
+static void the_median_counts_and_the_device_breaks_a_tie(void **state)
+{
+    (void)state;
+    struct nodes_clock clock;
+    struct clock_vote vote = {.is_cast = true};
+    nodes_clock_init(&clock);
+    nodes_clock_device(&clock, 0, 2000);
+    nodes_clock_device(&clock, 0, 0); /* is no time */
+    nodes_clock_count(&clock, 0, (const int64_t[]){3000, 1000}, 2);
+    assert_int_equal(nodes_clock_unix_ms(&clock, 0), 2000);
+    nodes_clock_count(&clock, 0, (const int64_t[]){5000, 4000, 3000}, 3);
+    nodes_clock_device(&clock, 0, 9000);
+    assert_int_equal(nodes_clock_unix_ms(&clock, 0), 4000);
+    /* Not at every reply anew. */
+    nodes_clock_vote(&clock, &vote, 1, 4001);
+    assert_false(nodes_clock_is_due(&clock));
+    nodes_clock_vote(&clock, &vote, 1000, 5000);
+    assert_true(nodes_clock_is_due(&clock));
+}
+
+static void the_stamp_of_a_node_that_says_its_clock_is_wrong_is_no_vote(void **state)
+{
+    (void)state;
+    struct client_request request = world_send_request(&conversation);
+    world_warm(&world, 1);
+    world_run(&world, 1000);
+    world.nodes[0].answer = answer_clock_wrong;
+    request.not_idempotent = true;
+    assert_int_equal(world_do(&world, &request), ERR_CLOCK_WRONG);
+    assert_int_equal(client_unix_ms(world.client), WORLD_UNIX_MS + world.now_ms);
+    world_end(&world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -262,6 +313,9 @@ int main(void)
         cmocka_unit_test(an_id_found_too_far_ahead_is_taken_to_other_nodes),
         cmocka_unit_test(a_node_that_knows_its_clock_to_be_wrong_moves_no_id),
         cmocka_unit_test(stamps_follow_what_is_heard),
+        cmocka_unit_test(clients_with_other_seeds_make_other_ids),
+        cmocka_unit_test(the_median_counts_and_the_device_breaks_a_tie),
+        cmocka_unit_test(the_stamp_of_a_node_that_says_its_clock_is_wrong_is_no_vote),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

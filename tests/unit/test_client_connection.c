@@ -5,6 +5,7 @@
 
 #include <cmocka.h>
 
+#include "client/core/internal.h"
 #include "client_world.h"
 
 static struct world world;
@@ -306,6 +307,250 @@ static void an_answer_that_does_not_belong_closes_the_connection(void **state)
     world_end(&world);
 }
 
+static void is_refused_for(const char *reason)
+{
+    char expected[256];
+    assert_int_not_equal(world_reach(&world, NULL), COLUMBA_OK);
+    snprintf(expected, sizeof(expected), "down 10.0.0.1:7411: %s\n", reason);
+    assert_string_equal(world.news, expected); /* once, however often it is tried */
+    world_end(&world);
+}
+
+static struct message *greeting_anew(void)
+{
+    world_start(&world, 1, 1);
+    world.nodes[0].greeting = world_welcome(&world, 0);
+    return &world.nodes[0].greeting;
+}
+
+static void what_is_wrong_with_a_greeting_is_told(void **state)
+{
+    (void)state;
+    char reason[200];
+    greeting_anew()->welcome.protocol = 99;
+    is_refused_for("it chose protocol version 99, which was not offered");
+    greeting_anew()->welcome.unix_ms = 0;
+    is_refused_for("the time it told is none");
+    greeting_anew()->welcome.write_consistency = 99;
+    is_refused_for("it has default consistency levels that are not known here");
+    *greeting_anew() = (struct message){.type = MESSAGE_PING};
+    is_refused_for("it did not answer the greeting");
+    struct message refusal = {.type = MESSAGE_STATUS, .status = {.error = ERR_FORBIDDEN}};
+    *greeting_anew() = refusal;
+    is_refused_for(error_text(ERR_FORBIDDEN));
+    refusal.status.text = world_text("go away");
+    *greeting_anew() = refusal;
+    snprintf(reason, sizeof(reason), "%s: go away", error_text(ERR_FORBIDDEN));
+    is_refused_for(reason);
+}
+
+static void is_told_at(uint64_t at_ms, const char *news)
+{
+    world_run(&world, at_ms - 1 - world.now_ms);
+    assert_null(strstr(world.news, news));
+    world_run(&world, 1);
+    assert_non_null(strstr(world.news, news));
+}
+
+static void contacts_that_hang_are_asked_one_by_one_and_given_up_in_time(void **state)
+{
+    (void)state;
+    struct client_request request = world_send_request(&conversation);
+    world_start(&world, 3, 3);
+    assert_int_equal(client_next_deadline_ms(world.client), UINT64_MAX);
+    world.nodes[0].hangs = world.nodes[1].hangs = world.nodes[2].hangs = true;
+    world.nodes[2].is_mute = true;
+    client_submit(world.client, &request);
+    world_run(&world, 1000);
+    assert_int_equal(world.connect_at_ms[1], BOOTSTRAP_STEP_MS);
+    assert_int_equal(world.connect_at_ms[2], 2 * BOOTSTRAP_STEP_MS);
+    client_connected(world.client, 2);
+    is_told_at(CONNECT_TIMEOUT_MS, "10.0.0.1:7411: no connection in time");
+    is_told_at(BOOTSTRAP_STEP_MS + CONNECT_TIMEOUT_MS, "10.0.0.2:7411: no connection in time");
+    is_told_at(1000 + CONNECT_TIMEOUT_MS, "10.0.0.3:7411: no answer to the greeting in time");
+    world_end(&world);
+}
+
+static void silence_is_counted_from_when_it_was_noticed(void **state)
+{
+    (void)state;
+    struct client_request request = world_send_request(&conversation);
+    world_warm(&world, 1);
+    world.now_ms = 60000;
+    world_tell_time(&world);
+    world.nodes[0].is_mute = true;
+    request.attempt_timeout_ms = 100;
+    client_submit(world.client, &request);
+    world_run(&world, SILENT_CLOSE_MS);
+    assert_true(client_is_connected(world.client));
+    world_run(&world, 100 + SILENT_PING_MS);
+    assert_non_null(strstr(world.news, "down 10.0.0.1:7411: connected, but silent"));
+    world_end(&world);
+}
+
+static void a_connection_is_greeted_with_the_names_given_unless_it_has_closed(void **state)
+{
+    (void)state;
+    const struct client_contact contact = {world_text("10.0.0.1"), CLIENT_PORT_DEFAULT};
+    char cluster[] = "test", keyspace[] = "other";
+    struct client_config config = world_config(&contact, 1);
+    config.cluster_name = world_text(cluster);
+    config.keyspace = world_text(keyspace);
+    for (unsigned has_closed = 0; has_closed < 2; has_closed++) {
+        struct client_request request = world_send_request(&conversation);
+        struct client_effect effect = {0};
+        world_init(&world, 1);
+        world_create(&world, &config);
+        cluster[0] = keyspace[0] = '?'; /* they were copied */
+        client_submit(world.client, &request);
+        assert_true(client_effect_next(world.client, &effect));
+        client_connected(world.client, effect.connection);
+        if (has_closed) {
+            world_close(&world, effect.connection, "reset");
+        }
+        assert_true(client_effect_next(world.client, &effect));
+        assert_int_equal(effect.type, has_closed ? CLIENT_EFFECT_NODE_DOWN : CLIENT_EFFECT_SEND);
+        if (!has_closed) {
+            assert_int_equal(effect.send.request_id, CONTROL_REQUEST_ID);
+            assert_true(slice_equal(effect.send.message->hello.cluster_name, world_text("test")));
+            assert_true(slice_equal(effect.send.message->hello.keyspace, world_text("other")));
+        }
+        world_end(&world);
+    }
+}
+
+static void a_node_that_is_reached_gets_all_its_connections(void **state)
+{
+    (void)state;
+    const struct client_contact contact = {world_text("10.0.0.1"), CLIENT_PORT_DEFAULT};
+    struct client_config config = world_config(&contact, 1);
+    config.connections_per_node = 3;
+    world_init(&world, 1);
+    world_create(&world, &config);
+    assert_int_equal(world_reach(&world, NULL), COLUMBA_OK);
+    assert_int_equal(world.nodes[0].connects, 3);
+    assert_false(client_node_is_connected(world.client, CLIENT_NODE_ANY));
+    world_end(&world);
+}
+
+static void contacts_are_many_long_or_of_version_six(void **state)
+{
+    (void)state;
+    static char longest[CLIENT_HOST_MAX_BYTES + 1];
+    struct client_contact contacts[CLIENT_CONTACTS_MAX] = {0};
+    const struct client_config config = world_config(contacts, CLIENT_CONTACTS_MAX);
+    uint32_t found;
+    for (uint16_t i = 0; i < CLIENT_CONTACTS_MAX; i++) {
+        contacts[i] = (struct client_contact){world_text("::1"), i};
+    }
+    memset(longest, 'h', sizeof(longest));
+    contacts[0].host = slice_of(longest, sizeof(longest));
+    assert_null(client_create(memory_system(), &config));
+    contacts[0].host.size--;
+    world_init(&world, 1);
+    world_create(&world, &config);
+    for (unsigned i = 1; i < CLIENT_CONTACTS_MAX; i++) {
+        char name[16];
+        snprintf(name, sizeof(name), "[::1]:%u", i);
+        assert_true(client_node_find(world.client, world_text(name), &found) && found == i);
+    }
+    world_end(&world);
+}
+
+static unsigned connects_within(unsigned node, uint64_t ms)
+{
+    const unsigned before = world.nodes[node].connects;
+    world_run(&world, ms);
+    return world.nodes[node].connects - before;
+}
+
+static void whom_the_cluster_does_not_list_is_tried_only_while_nobody_else_is_there(void **state)
+{
+    (void)state;
+    struct client_request request = world_send_request(&conversation);
+    world_start(&world, 3, 1);
+    world.nodes[1].greeting = world_welcome(&world, 1);
+    world.nodes[1].greeting.welcome.topology_version++;
+    world.nodes[1].greeting.welcome.node_count--;
+    world.nodes[2].refuses = true;
+    assert_int_equal(world_reach(&world, NULL), COLUMBA_OK);
+    assert_int_equal(world_reach(&world, "node3"), ERR_NO_NODE);
+    assert_true(connects_within(2, RECONNECT_MAX_MS) > 0);
+    assert_int_equal(world_reach(&world, "node2"),
+                     COLUMBA_OK); /* who knows that the third has left */
+    assert_int_equal(connects_within(2, RECONNECT_MAX_MS), 0);
+    assert_int_equal(client_next_deadline_ms(world.client), UINT64_MAX);
+    world_cut(&world, 0);
+    world_cut(&world, 1);
+    client_submit(world.client, &request);
+    assert_int_equal(connects_within(2, 1), 1);
+    world_end(&world);
+}
+
+static void a_second_name_of_a_node_is_connected_only_when_it_is_asked_for(void **state)
+{
+    (void)state;
+    const struct client_contact contacts[] = {{world_text("10.0.0.1"), CLIENT_PORT_DEFAULT},
+                                              {world_text("first.example"), CLIENT_PORT_DEFAULT}};
+    const struct client_config config = world_config(contacts, 2);
+    world_init(&world, 1);
+    world_create(&world, &config);
+    assert_int_equal(world_reach(&world, NULL), COLUMBA_OK);
+    assert_int_equal(world_reach(&world, "first.example"), COLUMBA_OK);
+    world_cut(&world, 0);
+    assert_int_equal(connects_within(0, 2 * RECONNECT_MIN_MS), 1);
+    assert_int_equal(world_reach(&world, "first.example"), COLUMBA_OK);
+    world_end(&world);
+}
+
+static void the_cluster_that_was_reached_first_is_the_only_one(void **state)
+{
+    (void)state;
+    world_start(&world, 2, 1);
+    world.nodes[1].greeting = world_welcome(&world, 1);
+    world.nodes[1].greeting.welcome.cluster_name = world_text("other");
+    assert_int_equal(world_reach(&world, NULL), COLUMBA_OK);
+    assert_int_equal(world_reach(&world, "node2"), ERR_WRONG_CLUSTER);
+    world_end(&world);
+}
+
+static void a_cluster_that_has_gone_is_not_waited_for(void **state)
+{
+    (void)state;
+    world_start(&world, 2, 2);
+    assert_int_equal(world_reach(&world, NULL), COLUMBA_OK);
+    world.nodes[0].refuses = world.nodes[1].refuses = true;
+    world_cut(&world, 0);
+    assert_false(client_is_connected(world.client));
+    assert_int_equal(world_reach(&world, NULL), ERR_NO_NODE);
+    assert_true(world.now_ms < 1000);
+    world_end(&world);
+}
+
+static void a_wrong_answer_is_named(void **state)
+{
+    (void)state;
+    struct client_request request = world_send_request(&conversation);
+    world_warm(&world, 1);
+    request.message.type = MESSAGE_MEMBERS_READ;
+    request.not_idempotent = true;
+    assert_int_equal(world_do(&world, &request), ERR_DISCONNECTED);
+    assert_non_null(strstr(request.error.text, ": it answered with a message that does not"));
+    world_end(&world);
+}
+
+static void a_pause_is_between_half_of_its_time_and_all_of_it(void **state)
+{
+    (void)state;
+    unsigned seen = 0;
+    world_start(&world, 1, 1);
+    for (unsigned i = 0; i < 100; i++) {
+        seen |= 1u << client_jitter(world.client, 4);
+    }
+    assert_int_equal(seen, 1u << 2 | 1u << 3 | 1u << 4);
+    world_end(&world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -324,6 +569,18 @@ int main(void)
         cmocka_unit_test(a_senseless_cluster_is_refused),
         cmocka_unit_test(the_replica_at_home_is_found_behind_those_elsewhere),
         cmocka_unit_test(an_answer_that_does_not_belong_closes_the_connection),
+        cmocka_unit_test(what_is_wrong_with_a_greeting_is_told),
+        cmocka_unit_test(contacts_that_hang_are_asked_one_by_one_and_given_up_in_time),
+        cmocka_unit_test(silence_is_counted_from_when_it_was_noticed),
+        cmocka_unit_test(a_connection_is_greeted_with_the_names_given_unless_it_has_closed),
+        cmocka_unit_test(a_node_that_is_reached_gets_all_its_connections),
+        cmocka_unit_test(contacts_are_many_long_or_of_version_six),
+        cmocka_unit_test(whom_the_cluster_does_not_list_is_tried_only_while_nobody_else_is_there),
+        cmocka_unit_test(a_second_name_of_a_node_is_connected_only_when_it_is_asked_for),
+        cmocka_unit_test(the_cluster_that_was_reached_first_is_the_only_one),
+        cmocka_unit_test(a_cluster_that_has_gone_is_not_waited_for),
+        cmocka_unit_test(a_wrong_answer_is_named),
+        cmocka_unit_test(a_pause_is_between_half_of_its_time_and_all_of_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
