@@ -95,6 +95,18 @@ foreach(noun messages members envelope history futures nodes arguments rows sess
     columba_unit_test(library_${noun} LIBS libcolumba columba_proto PkgConfig::UV PkgConfig::CARES
         LABELS threads)
 endforeach()
+# These stand between the library's files, or between it and the system.
+columba_unit_test(library_calls LIBS columba_client LABELS threads)
+columba_unit_test(library_sockets LIBS columba_client LABELS threads)
+if(COLUMBA_TESTS)
+    target_link_options(test_library_calls PRIVATE
+        -Wl,--wrap=client_submit,--wrap=client_received,--wrap=library_monotonic_ms,--wrap=seen_rest
+        -Wl,--wrap=arena_allocate,--wrap=arena_allocate_zero,--wrap=arena_allocate_array)
+    target_link_options(test_library_sockets PRIVATE
+        -Wl,--wrap=client_create,--wrap=resolver_ask,--wrap=send,--wrap=calloc,--wrap=strdup
+        -Wl,--wrap=sodium_init,--wrap=sodium_malloc,--wrap=free)
+endif()
+columba_unit_test(http LIBS columba_client LABELS threads)
 columba_unit_test(library_identity LIBS libcolumba columba_trust)
 if(TARGET columba_shell)
     columba_unit_test(library_sealed LIBS libcolumba columba_shell LABELS threads

@@ -133,9 +133,12 @@ bool call_may_be_plain(struct columba_future *future, struct slice user,
     return true;
 }
 
+/* Callers may ask for several blocks before they look at any. */
 static void refuse_no_memory(struct columba_future *future)
 {
-    future_refuse(future, ERR_NO_MEMORY, "%s", error_text(ERR_NO_MEMORY));
+    if (!future->is_done) {
+        future_refuse(future, ERR_NO_MEMORY, "%s", error_text(ERR_NO_MEMORY));
+    }
 }
 
 void *call_copy(struct columba_future *future, struct slice bytes)

@@ -1,0 +1,198 @@
+/* Requests to an endpoint: what is sent, and what each answer of the server means. */
+#include <sys/resource.h>
+
+#include "client/http.h"
+
+#include "library_canned.h"
+
+/* --- a server that says one thing to each request --------------------------------------------- */
+
+static struct fake_node *listening; /* for its socket */
+static char request[16384];
+static char url[HTTP_URL_MAX_BYTES + 2];
+static struct http *http;
+static struct columba_error_info told;
+static size_t told_bytes;
+static bool is_told;
+static uint8_t body[8];
+
+static void tell(void *user, const struct columba_error_info *error, size_t bytes)
+{
+    assert_ptr_equal(user, &told);
+    told = *error;
+    told_bytes = bytes;
+    is_told = true;
+}
+
+static void server_begin(void)
+{
+    setenv("no_proxy", "*", 1);
+    listening = fake_prepare(FAKE_WELL);
+    client = client_to(1, NULL);
+    snprintf(url, sizeof(url), "http://127.0.0.1:%u/files/", listening->port);
+    http = http_create(client, &(struct columba_endpoint){.url = url, .authorization = "Bearer me"},
+                       &told, &told);
+    if (http == NULL && told.code == COLUMBA_ERROR_NOT_SUPPORTED) {
+        exit(77);
+    }
+    assert_non_null(http);
+}
+
+static void server_end(void)
+{
+    http_destroy(http);
+    columba_client_destroy(client);
+    fake_begin(listening);
+    fake_stop(listening);
+}
+
+static void dispatch_until_readable(int fd)
+{
+    struct pollfd ready[] = {{.fd = fd, .events = POLLIN},
+                             {.fd = columba_fd(client), .events = POLLIN}};
+    while (poll(ready, 2, 10000) > 0 && ready[0].revents == 0) {
+        columba_dispatch(client, 0);
+    }
+    assert_true(ready[0].revents != 0 && !is_told);
+}
+
+/* The server has the whole request, and has said nothing yet. */
+static int asked(enum http_method method)
+{
+    size_t size = 0;
+    is_told = false;
+    memcpy(body, "uploaded", sizeof(body));
+    http_ask(http, method, "piece.0", body, sizeof(body), tell);
+    dispatch_until_readable(listening->listener);
+    const int fd = accept(listening->listener, NULL, NULL);
+    do {
+        dispatch_until_readable(fd);
+        size += (size_t)read(fd, request + size, sizeof(request) - 1 - size);
+        request[size] = '\0';
+    } while (strstr(request, method == HTTP_PUT ? "\r\n\r\nuploaded" : "\r\n\r\n") == NULL);
+    /* Nothing keeps the program busy meanwhile. */
+    for (unsigned turns = 0;
+         poll(&(struct pollfd){.fd = columba_fd(client), .events = POLLIN}, 1, 0) > 0; turns++) {
+        assert_in_range(turns, 0, 1000);
+        columba_dispatch(client, 0);
+    }
+    return fd;
+}
+
+/* Status 0: it closes the connection without a word. */
+static enum columba_error_code answered(enum http_method method, int status, const char *content)
+{
+    const int fd = asked(method);
+    if (status != 0) {
+        dprintf(fd, "HTTP/1.1 %d So\r\nConnection: close\r\nContent-Length: %zu\r\n\r\n%s", status,
+                strlen(content), method == HTTP_HEAD ? "" : content);
+    }
+    close(fd);
+    /* It is heard as soon as it has come. */
+    assert_int_equal(poll(&(struct pollfd){.fd = columba_fd(client), .events = POLLIN}, 1, 10000),
+                     1);
+    for (unsigned turns = 0; !is_told; turns++) {
+        assert_in_range(turns, 0, 100);
+        columba_dispatch(client, -1);
+    }
+    return told.code;
+}
+
+static void what_is_put_asked_for_and_got_lies_below_the_url(void **state)
+{
+    (void)state;
+    server_begin();
+    assert_int_equal(answered(HTTP_PUT, 201, ""), COLUMBA_ERROR_OK);
+    assert_ptr_equal(strstr(request, "PUT /files/piece.0 HTTP"), request);
+    assert_non_null(strstr(request, "\r\nAuthorization: Bearer me\r\n"));
+    assert_int_equal(answered(HTTP_HEAD, 200, "more than there is room for"), COLUMBA_ERROR_OK);
+    assert_true(strstr(request, "HEAD /files/piece.0 ") == request && told_bytes == 27);
+    for (unsigned i = 0; i < 2; i++) {
+        assert_int_equal(answered(HTTP_GET, 200, "12345678"), COLUMBA_ERROR_OK);
+        assert_true(strstr(request, "GET /files/piece.0 ") == request && told_bytes == 8);
+        assert_memory_equal(body, "12345678", 8);
+    }
+    assert_int_equal(answered(HTTP_GET, 200, "123456789"), COLUMBA_ERROR_BAD_ANSWER);
+    assert_non_null(strstr(told.text, "longer than it can be"));
+    assert_true(told_bytes <= sizeof(body));
+    assert_int_equal(answered(HTTP_GET, 0, ""), COLUMBA_ERROR_UNAVAILABLE);
+    server_end();
+}
+
+static void each_status_has_its_error_and_advice(void **state)
+{
+    (void)state;
+    static const struct {
+        enum http_method method;
+        int status;
+        enum columba_error_code code;
+        const char *words;
+    } cases[] = {
+        {HTTP_PUT, 204, COLUMBA_ERROR_OK, ""},
+        {HTTP_GET, 201, COLUMBA_ERROR_BAD_ANSWER, "HTTP 201 for http://127.0.0.1:"},
+        {HTTP_PUT, 302, COLUMBA_ERROR_BAD_ANSWER, "without redirects"},
+        {HTTP_GET, 401, COLUMBA_ERROR_FORBIDDEN, "another authorization"},
+        {HTTP_GET, 403, COLUMBA_ERROR_FORBIDDEN, "another authorization"},
+        {HTTP_GET, 404, COLUMBA_ERROR_NOT_FOUND, "not there"},
+        {HTTP_HEAD, 410, COLUMBA_ERROR_NOT_FOUND, "not there"},
+        {HTTP_PUT, 413, COLUMBA_ERROR_TOO_LARGE, "bodies of 1 MiB"},
+        {HTTP_PUT, 429, COLUMBA_ERROR_UNAVAILABLE, "again later"},
+        {HTTP_GET, 500, COLUMBA_ERROR_UNAVAILABLE, "again later"},
+    };
+    server_begin();
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        assert_int_equal(answered(cases[i].method, cases[i].status,
+                                  cases[i].status == 204 ? "" : "a page about it"),
+                         cases[i].code);
+        assert_non_null(strstr(told.text, cases[i].words));
+        assert_memory_equal(body, "uploaded", sizeof(body));
+    }
+    server_end();
+}
+
+static enum columba_error_code made_for(const char *where, const char *authorization)
+{
+    told.code = COLUMBA_ERROR_INTERNAL;
+    struct http *made = http_create(
+        client, &(struct columba_endpoint){.url = where, .authorization = authorization}, NULL,
+        &told);
+    http_destroy(made);
+    return made != NULL ? COLUMBA_ERROR_OK : told.code;
+}
+
+static void an_endpoint_is_a_host_a_path_and_a_line(void **state)
+{
+    (void)state;
+    struct rlimit limit;
+    server_begin();
+    assert_int_equal(made_for("ftp://example.org", NULL), COLUMBA_ERROR_INVALID);
+    assert_int_equal(made_for("https://me@example.org", NULL), COLUMBA_ERROR_INVALID);
+    for (size_t over = 0; over < 2; over++) {
+        const enum columba_error_code code = over > 0 ? COLUMBA_ERROR_INVALID : COLUMBA_ERROR_OK;
+        snprintf(url, sizeof(url), "https://%s", letters(HTTP_URL_MAX_BYTES - 8 + over));
+        assert_int_equal(made_for(url, NULL), code);
+        assert_int_equal(made_for("https://a", letters(8192 + over)), code);
+    }
+    const int input = dup(STDIN_FILENO);
+    close(STDIN_FILENO); /* as in a daemon: its descriptor is 0 */
+    assert_int_equal(made_for("https://a", NULL), COLUMBA_ERROR_OK);
+    assert_int_equal(dup(input), STDIN_FILENO);
+    close(input);
+    getrlimit(RLIMIT_NOFILE, &limit);
+    setrlimit(RLIMIT_NOFILE, &(struct rlimit){0, limit.rlim_max});
+    const enum columba_error_code without_descriptors = made_for("https://a", NULL);
+    setrlimit(RLIMIT_NOFILE, &limit);
+    assert_int_equal(without_descriptors, COLUMBA_ERROR_IO);
+    server_end();
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(what_is_put_asked_for_and_got_lies_below_the_url),
+        cmocka_unit_test(each_status_has_its_error_and_advice),
+        cmocka_unit_test(an_endpoint_is_a_host_a_path_and_a_line),
+
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
