@@ -94,6 +94,8 @@ static void a_step_ends_before_the_next_begins(void **state)
     histogram_add(&one, 1024);
     assert_int_equal(histogram_quantile(&one, 0.5), 1023);
     assert_int_equal(histogram_count_up_to(&one, 1023), 1);
+    histogram_add(&one, 2 * HISTOGRAM_STEPS + 1); /* in the first step of two */
+    assert_int_equal(histogram_quantile(&one, 0.1), 2 * HISTOGRAM_STEPS + 1);
 }
 
 static void the_largest_of_both_is_the_largest_after_a_merge(void **state)

@@ -1,5 +1,6 @@
 /* What programs get wrong is refused with a reason, and never a crash. */
-#include "library_world.h"
+
+#include "library_canned.h"
 
 #include "columba_store.h"
 
@@ -395,6 +396,166 @@ static void the_version_is_a_number_too(void **state)
     assert_int_equal(number, COLUMBA_VERSION_NUMBER);
 }
 
+static void is_the_limit(size_t over, struct columba_future *future, enum columba_error_code code)
+{
+    ends(future, over > 0 ? code : COLUMBA_ERROR_OK, "");
+}
+
+static void what_is_at_its_limit_is_taken_and_one_more_is_not(void **state)
+{
+    (void)state;
+    static struct columba_id users[COLUMBA_MENTIONS_MAX + 1];
+    const struct columba_id id = columba_message_id_make(5, 5, "alice");
+    const enum columba_error_code large = COLUMBA_ERROR_TOO_LARGE, invalid = COLUMBA_ERROR_INVALID;
+    const char *arguments[17];
+    begin(FAKE_WELL, NULL);
+    answer_with(MESSAGE_CHANGE, (struct message){.type = MESSAGE_STATUS});
+    answer_with(MESSAGE_REGISTER_CHANGE, (struct message){.type = MESSAGE_REGISTER_STATE});
+    for (uint8_t i = 0; i <= COLUMBA_MENTIONS_MAX; i++) {
+        users[i].bytes[0] = (uint8_t)(i + 1);
+        arguments[i % 17] = "x";
+    }
+    for (uint32_t over = 0; over < 2; over++) {
+        struct columba_message_send send = {.from = "alice",
+                                            .to = "garden",
+                                            .media_url =
+                                                letters(COLUMBA_MEDIA_URL_MAX_BYTES + over)};
+        is_the_limit(over, columba_send(client, &send, NULL), large);
+        send.media_url = NULL;
+        send.envelope = &(struct columba_envelope){.mentions = users,
+                                                   .mention_count = COLUMBA_MENTIONS_MAX + over};
+        is_the_limit(over, columba_send(client, &send, NULL), large);
+        send.envelope = &(struct columba_envelope){.lifetime_s = COLUMBA_LIFETIME_MAX_S + over};
+        is_the_limit(over, columba_send(client, &send, NULL), invalid);
+
+        struct columba_message_column column = {.from = "alice",
+                                                .conversation = "garden",
+                                                .message = id,
+                                                .name =
+                                                    letters(COLUMBA_COLUMN_NAME_MAX_BYTES + over)};
+        is_the_limit(over, columba_set_column(client, &column, NULL), large);
+        column.name = "seen";
+        column.value = letters(column.value_bytes = COLUMBA_COLUMN_MAX_BYTES + over);
+        is_the_limit(over, columba_set_column(client, &column, NULL), large);
+
+        struct columba_cas_change change = {.name = "leader"};
+        change.value = letters(change.value_bytes = COLUMBA_CAS_VALUE_MAX_BYTES + over);
+        is_the_limit(over, columba_cas(client, &change, NULL), large);
+
+        struct columba_inbox_choice choice = {.user = "alice",
+                                              .conversation = "garden",
+                                              .set = 2 * COLUMBA_INBOX_SET_ACCEPTED - 1,
+                                              .draft = letters(COLUMBA_DRAFT_MAX_BYTES + over)};
+        is_the_limit(over, columba_inbox_set(client, &choice, NULL), large);
+        choice.set += over;
+        choice.draft = NULL;
+        is_the_limit(over, columba_inbox_set(client, &choice, NULL), invalid);
+        const struct columba_inbox_read inbox = {.user = "alice",
+                                                 .list = COLUMBA_INBOX_REQUESTS + over};
+        is_the_limit(over, columba_inbox(client, &inbox, NULL), invalid);
+
+        const struct columba_conversation_new create = {.name = "garden",
+                                                        .kind = COLUMBA_KIND_BROADCAST + over};
+        is_the_limit(over, columba_conversation_create(client, &create, NULL), invalid);
+        const struct columba_members_read members = {.conversation = "garden",
+                                                     .limit = COLUMBA_PAGE_MAX_ROWS + over};
+        is_the_limit(over, columba_members(client, &members, NULL), large);
+
+        is_the_limit(over, columba_admin(client, NULL, "info", arguments, 16 + over, NULL),
+                     invalid);
+        const char *longest = letters(4096 - strlen("info") + over);
+        is_the_limit(over, columba_admin(client, NULL, "info", &longest, 1, NULL), large);
+
+        struct columba_error_info error;
+        struct columba_session *session = columba_session_open(
+            client,
+            &(struct columba_session_new){.user = "alice",
+                                          .device = letters(COLUMBA_NAME_MAX_BYTES + over)},
+            &error);
+        assert_string_equal(error.text, over > 0 ? "the name of the device is too long" : "");
+        columba_session_destroy(session);
+    }
+    end();
+}
+
+static void what_is_missing_is_refused_unless_there_is_none_of_it(void **state)
+{
+    (void)state;
+    const struct columba_id id = columba_message_id_make(5, 5, "alice"), none = {{1}};
+    const enum columba_error_code invalid = COLUMBA_ERROR_INVALID;
+    begin(FAKE_WELL, NULL);
+    answer_with(MESSAGE_CHANGE, (struct message){.type = MESSAGE_STATUS});
+    answer_with(MESSAGE_REGISTER_CHANGE, (struct message){.type = MESSAGE_REGISTER_STATE});
+    for (size_t count = 0; count < 2; count++) {
+        const struct columba_message_column column = {.from = "alice",
+                                                      .conversation = "garden",
+                                                      .message = id,
+                                                      .name = "seen",
+                                                      .value_bytes = count};
+        is_the_limit(count, columba_set_column(client, &column, NULL), invalid);
+        is_the_limit(
+            count,
+            columba_cas(client,
+                        &(struct columba_cas_change){.name = "leader", .value_bytes = count}, NULL),
+            invalid);
+        is_the_limit(count, columba_admin(client, NULL, "info", NULL, count, NULL), invalid);
+    }
+    const struct columba_message_delete delete_ = {
+        .from = "alice", .conversation = "garden", .message = id, .change = &none};
+    ends(columba_delete(client, &delete_, NULL), invalid, "the change's id is no UUID");
+    ends(columba_history_import(client, "garden",
+                                &(struct columba_import_message){.id = none, .from = "alice"}, 1,
+                                NULL),
+         invalid, "no UUID");
+    ends(columba_inbox_set(
+             client, &(struct columba_inbox_choice){.user = "alice", .conversation = "garden"},
+             NULL),
+         invalid, "nothing is to be set");
+    ends(columba_inbox_import(client,
+                              &(struct columba_import_inbox){
+                                  .user = "alice", .conversation = "garden", .reserved = {0, 1}},
+                              1, NULL),
+         invalid, "reserved");
+    assert_false(columba_event_next(client, NULL));
+    columba_id_to_text(&id, NULL);
+    end();
+}
+
+static void options_have_their_limits(void **state)
+{
+    (void)state;
+    char contacts[300];
+    struct columba_options *options = columba_options_create();
+    for (uint32_t over = 0; over < 2; over++) {
+        const enum columba_error_code code = over > 0 ? COLUMBA_ERROR_INVALID : COLUMBA_ERROR_OK;
+        assert_int_equal(
+            columba_options_set_cluster_name(options, letters(COLUMBA_NAME_MAX_BYTES + over)),
+            code);
+        assert_int_equal(
+            columba_options_set_keyspace(options, letters(COLUMBA_KEYSPACE_MAX_BYTES + over)),
+            code);
+        assert_int_equal(columba_options_set_connections_per_node(options, 8 + over), code);
+        assert_int_equal(columba_options_set_requests_max(options, (1u << 20) + over), code);
+        snprintf(contacts, sizeof(contacts), " %s:1  , b", letters(255 + over));
+        assert_int_equal(columba_options_set_contacts(options, contacts), code);
+    }
+    assert_int_equal(columba_options_set_identity(options, NULL), COLUMBA_ERROR_INVALID);
+    columba_options_destroy(options);
+}
+
+static void a_key_file_that_cannot_be_read_is_named_with_the_reason(void **state)
+{
+    (void)state;
+    struct columba_options *options = columba_options_create();
+    const int input = dup(STDIN_FILENO);
+    close(STDIN_FILENO); /* as in a daemon: the file's descriptor is 0 */
+    assert_int_equal(columba_options_set_key_file(options, "/"), COLUMBA_ERROR_IO);
+    assert_string_equal(columba_options_error(options), "key file /: Is a directory");
+    dup2(input, STDIN_FILENO);
+    close(input);
+    columba_options_destroy(options);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -410,6 +571,10 @@ int main(void)
         cmocka_unit_test(arguments_of_a_later_version_are_taken_or_refused),
         cmocka_unit_test(a_program_of_another_version_opens_what_it_did),
         cmocka_unit_test(the_version_is_a_number_too),
+        cmocka_unit_test(what_is_at_its_limit_is_taken_and_one_more_is_not),
+        cmocka_unit_test(what_is_missing_is_refused_unless_there_is_none_of_it),
+        cmocka_unit_test(options_have_their_limits),
+        cmocka_unit_test(a_key_file_that_cannot_be_read_is_named_with_the_reason),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

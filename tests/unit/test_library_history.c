@@ -1,5 +1,6 @@
 /* Pages around a message or a time, and what cannot be asked together. */
-#include "library_world.h"
+#include "proto/change.h"
+#include "library_canned.h"
 
 #define COUNT 7u
 
@@ -97,12 +98,252 @@ static void what_contradicts_itself_is_refused(void **state)
     end();
 }
 
+static struct message_history_row stored;
+static uint8_t stored_content[128];
+
+/* The only message there is. */
+static void store(struct content content)
+{
+    content.sender = slice_of_text("alice");
+    content.type = COLUMBA_TYPE_IMAGE;
+    content_encode(&content, stored_content);
+    stored =
+        (struct message_history_row){.message = id_from(columba_message_id_make(5000, 0, "alice")),
+                                     .content = slice_of(stored_content, content_size(&content))};
+}
+
+static const struct columba_message *shown(struct columba_future **out_future)
+{
+    answer_with(
+        MESSAGE_HISTORY_READ,
+        (struct message){.type = MESSAGE_HISTORY, .history = {.rows = &stored, .row_count = 1}});
+    *out_future = done(read_garden());
+    return columba_future_history(*out_future)->messages;
+}
+
+/* The next call has the memory of this one, which is full of letters. */
+static void memory_soil(void)
+{
+    const struct columba_cas_change change = {
+        .name = "any", .value = letters(4000), .value_bytes = 4000};
+    answer_with(MESSAGE_REGISTER_CHANGE, (struct message){.type = MESSAGE_REGISTER_STATE});
+    assert_int_equal(finish(columba_cas(client, &change, NULL)), COLUMBA_ERROR_OK);
+}
+
+static void what_cannot_be_shown_of_a_message_is_said_beside_the_rest(void **state)
+{
+    (void)state;
+    struct columba_future *future;
+    begin(FAKE_WELL, key_one);
+    store((struct content){
+        .epoch = 3, .is_encrypted = true, .body = slice_of_text("short"), .lifetime_s = 9});
+    stored.pinned_by = id_from(columba_user_id("bob"));
+    const struct columba_message *message = shown(&future);
+    assert_int_equal(message->problem, COLUMBA_ERROR_WRONG_KEY);
+    assert_int_equal(message->expires_at_ms, 14000);
+    assert_memory_equal(&message->pinned_by, &stored.pinned_by, ID_BYTES);
+    columba_future_destroy(future);
+
+    stored.message = id_from(columba_message_id_make(5000, 0, "eve"));
+    message = shown(&future);
+    assert_int_equal(message->problem, COLUMBA_ERROR_MALFORMED);
+    assert_true(message->type == COLUMBA_TYPE_IMAGE && message->epoch == 3 &&
+                message->is_encrypted);
+    columba_future_destroy(future);
+
+    store((struct content){.body = slice_of_text("hello"), .lifetime_s = 9});
+    stored.edited = slice_of_text("no content");
+    message = shown(&future);
+    assert_non_null(strstr(message->problem_text, "no edit by the message's sender"));
+    assert_int_equal(message->body_bytes, 0);
+    columba_future_destroy(future);
+    end();
+}
+
+static void an_edit_brings_its_own_epoch_seal_and_mentions(void **state)
+{
+    (void)state;
+    const struct content edit = {.type = COLUMBA_TYPE_TEXT,
+                                 .sender = slice_of_text("alice"),
+                                 .epoch = 4,
+                                 .is_encrypted = true,
+                                 .body = slice_of_text("?"),
+                                 .mentions_everybody = true};
+    uint8_t bytes[128];
+    struct columba_future *future;
+    begin(FAKE_WELL, NULL);
+    store((struct content){.epoch = 3});
+    content_encode(&edit, bytes);
+    stored.edited = slice_of(bytes, content_size(&edit));
+    const struct columba_message *message = shown(&future);
+    assert_true(message->epoch == 4 && message->is_encrypted &&
+                message->envelope->mentions_everybody);
+    columba_future_destroy(future);
+    end();
+}
+
+static void an_empty_body_and_the_longest_column_are_opened(void **state)
+{
+    (void)state;
+    const struct columba_message_send send = {.from = "alice", .to = "garden"};
+    begin(FAKE_WELL, key_one);
+    struct columba_future *future = done(columba_send(client, &send, NULL));
+    const struct columba_message_column column = {.from = "alice",
+                                                  .conversation = "garden",
+                                                  .message = columba_future_message(future),
+                                                  .name = letters(COLUMBA_COLUMN_NAME_MAX_BYTES),
+                                                  .value = "v",
+                                                  .value_bytes = 1};
+    columba_future_destroy(future);
+    assert_int_equal(finish(columba_set_column(client, &column, NULL)), COLUMBA_ERROR_OK);
+    memory_soil();
+    future = done(read_garden());
+    const struct columba_message *message = columba_future_history(future)->messages;
+    assert_int_equal(message->problem, COLUMBA_ERROR_OK);
+    assert_string_equal(message->columns[0].value, "v");
+    columba_future_destroy(future);
+    end();
+}
+
+static void a_page_is_asked_for_with_its_sender_reader_and_bounds(void **state)
+{
+    (void)state;
+    const struct columba_id after = columba_message_id_make(5000, 0, "alice"),
+                            bob = columba_user_id("bob"), eve = columba_user_id("eve");
+    begin(FAKE_WELL, NULL);
+    struct columba_history_read read = {
+        .conversation = "garden", .from = "bob", .reader = "eve", .after = &after};
+    assert_int_equal(finish(columba_history(client, &read, NULL)), COLUMBA_ERROR_OK);
+    struct message_history_read asked = last_asked(MESSAGE_HISTORY_READ).history_read;
+    assert_memory_equal(&asked.sender, &bob, ID_BYTES);
+    assert_memory_equal(&asked.reader, &eve, ID_BYTES);
+    assert_memory_equal(&asked.after, &after, ID_BYTES);
+    /* Before a time: the last id of the millisecond before, and none of this one. */
+    read = (struct columba_history_read){.conversation = "garden", .at_ms = 0x0101};
+    assert_int_equal(finish(columba_history(client, &read, NULL)), COLUMBA_ERROR_OK);
+    static const uint8_t last[] = "\0\0\0\0\1\0\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff";
+    pthread_mutex_lock(&node->lock);
+    const bool was_asked = memmem(node->heard, node->heard_bytes, last, ID_BYTES) != NULL;
+    pthread_mutex_unlock(&node->lock);
+    assert_true(was_asked);
+    end();
+}
+
+static void one_message_is_fetched_by_its_id(void **state)
+{
+    (void)state;
+    const struct columba_id garden = columba_conversation_id("garden");
+    const struct id conversation = id_from(garden);
+    struct columba_id id = columba_message_id_make(5000, 0, "alice");
+    id.bytes[14] = 1;
+    id.bytes[15] = 0;
+    begin(FAKE_WELL, NULL);
+    ends(columba_fetch_one(client, &garden, &id, NULL), COLUMBA_ERROR_UNKNOWN_MESSAGE, "no such");
+    struct id other = id_from(id);
+    other.bytes[15] = 1;
+    fake_tell(node, &conversation, &other, slice_of_text("the next"));
+    ends(columba_fetch_one(client, &garden, &id, NULL), COLUMBA_ERROR_UNKNOWN_MESSAGE, "no such");
+    other.bytes[14] = 0;
+    other.bytes[15] = 0xff;
+    fake_tell(node, &conversation, &other, slice_of_text("the one before"));
+    other = id_from(id);
+    fake_tell(node, &conversation, &other, slice_of_text("this one"));
+    struct columba_future *future = done(columba_fetch_one(client, &garden, &id, NULL));
+    assert_int_equal(columba_future_history(future)->count, 1);
+    assert_memory_equal(&columba_future_history(future)->messages[0].id, &id, ID_BYTES);
+    columba_future_destroy(future);
+    end();
+}
+
+static void an_inbox_has_drafts_and_previews(void **state)
+{
+    (void)state;
+    const struct columba_inbox_read read = {
+        .user = "alice", .conversation = "garden", .with_previews = true};
+    const struct id garden = id_from(columba_conversation_id("garden"));
+    const struct columba_inbox_choice choice = {
+        .user = "alice", .conversation = "garden", .set = COLUMBA_INBOX_SET_DRAFT, .draft = "dear"};
+    begin(FAKE_WELL, key_one);
+    assert_int_equal(finish(columba_inbox_set(client, &choice, NULL)), COLUMBA_ERROR_OK);
+    const struct slice sealed = last_asked(MESSAGE_INBOX_SET).inbox_set.draft;
+    const struct {
+        struct slice draft;
+        const char *shown; /* NULL: it cannot be read */
+    } cases[] = {{sealed, "dear"},
+                 {{0}, ""},
+                 {slice_of("\0x", 2), "x"},
+                 {slice_of(sealed.data, 5), NULL},
+                 {sealed, NULL}};
+    store((struct content){.body = slice_of_text("hello")});
+    for (size_t i = 0; i < 5; i++) {
+        const struct message_inbox_row row = {
+            .conversation = garden, .last = stored.message, .draft = cases[i].draft};
+        if (i == 4) {
+            columba_client_destroy(client);
+            client = client_to(node->port, NULL);
+        }
+        memory_soil();
+        answer_with(
+            MESSAGE_INBOX_READ,
+            (struct message){
+                .type = MESSAGE_INBOX,
+                .inbox = {.rows = &row, .row_count = 1, .previews = &stored, .preview_count = 1}});
+        answer_with(MESSAGE_CONVERSATION_GET,
+                    (struct message){.type = MESSAGE_CONVERSATION,
+                                     .conversation = {.conversation = garden}});
+        struct columba_future *future = done(columba_inbox(client, &read, NULL));
+        const struct columba_inbox_entry *entry = columba_future_inbox(future)->entries;
+        assert_string_equal(entry->draft, cases[i].shown != NULL ? cases[i].shown : "");
+        assert_int_equal(entry->draft_bytes, strlen(entry->draft));
+        assert_int_equal(entry->draft_problem,
+                         cases[i].shown != NULL ? COLUMBA_ERROR_OK : COLUMBA_ERROR_WRONG_KEY);
+        assert_string_equal(entry->preview->body, "hello");
+        columba_future_destroy(future);
+    }
+    const struct message asked = last_asked(MESSAGE_INBOX_READ);
+    assert_true(id_equal(&asked.inbox_read.conversation, &garden));
+    end();
+}
+
+static void every_reaction_has_its_place(void **state)
+{
+    (void)state;
+    uint8_t marks[256];
+    struct writer writer = writer_of(marks, sizeof(marks));
+    struct columba_future *future;
+    begin(FAKE_WELL, NULL);
+    store((struct content){0});
+    for (uint8_t i = 0; i < 6; i++) {
+        const struct id user = {{i}};
+        mark_write(&(struct mark){MARK_REACTION, false, slice_of(user.bytes, ID_BYTES),
+                                  slice_of_text(letters(i))},
+                   &writer);
+    }
+    stored.marks = writer_done(&writer);
+    const struct columba_message *message = shown(&future);
+    assert_int_equal(message->reaction_count, 5); /* the first was taken back */
+    for (uint8_t i = 0; i < 5; i++) {
+        assert_memory_equal(&message->reactions[i].user, &(struct id){{(uint8_t)(i + 1)}},
+                            ID_BYTES);
+        assert_string_equal(message->reactions[i].text, letters(i + 1u));
+    }
+    columba_future_destroy(future);
+    end();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_page_lies_around_a_message_or_a_time),
         cmocka_unit_test(from_a_page_in_the_middle_it_goes_on_in_both_directions),
         cmocka_unit_test(what_contradicts_itself_is_refused),
+        cmocka_unit_test(what_cannot_be_shown_of_a_message_is_said_beside_the_rest),
+        cmocka_unit_test(an_edit_brings_its_own_epoch_seal_and_mentions),
+        cmocka_unit_test(an_empty_body_and_the_longest_column_are_opened),
+        cmocka_unit_test(a_page_is_asked_for_with_its_sender_reader_and_bounds),
+        cmocka_unit_test(one_message_is_fetched_by_its_id),
+        cmocka_unit_test(an_inbox_has_drafts_and_previews),
+        cmocka_unit_test(every_reaction_has_its_place),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -81,11 +81,33 @@ static void what_cannot_be_certified_is_said(void **state)
             "the issuer is none");
 }
 
+static void each_key_is_new_and_is_certified_for_its_days(void **state)
+{
+    (void)state;
+    char secret[COLUMBA_IDENTITY_SECRET_BYTES], public[2][COLUMBA_IDENTITY_PUBLIC_BYTES];
+    char text[2 * COLUMBA_IDENTITY_TEXT_BYTES], problem[IDENTITY_PROBLEM_BYTES];
+    for (uint32_t days = 0; days < 2; days++) {
+        struct identity ada;
+        struct certificate shown;
+        assert_int_equal(columba_identity_key(secret, public[days]), COLUMBA_ERROR_OK);
+        const struct columba_identity_wish wish = {
+            .issuer = issuer, .user = "ada", .public_key = public[days], .days = days};
+        assert_int_equal(columba_identity_certify(&wish, text), COLUMBA_ERROR_OK);
+        assert_int_equal(identity_parse(slice_of_text(strcat(text, secret)), &ada, problem),
+                         COLUMBA_OK);
+        assert_true(certificate_view(ada.credentials, &shown));
+        assert_int_equal(shown.expires_ms == 0 ? 0 : (shown.expires_ms - shown.issued_ms) / 3600000,
+                         24 * days);
+    }
+    assert_string_not_equal(public[0], public[1]);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_device_and_its_server_make_an_identity),
         cmocka_unit_test(what_cannot_be_certified_is_said),
+        cmocka_unit_test(each_key_is_new_and_is_certified_for_its_days),
     };
     return cmocka_run_group_tests(tests, setup, NULL);
 }

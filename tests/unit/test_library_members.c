@@ -1,5 +1,10 @@
 /* Members, settings and contacts: a node is asked what the caller has said, all of it and once. */
-#include "library_world.h"
+#include "library_canned.h"
+
+#include <ctype.h>
+
+#include "base/bytes.h"
+#include "proto/act.h"
 #include "proto/act.h"
 
 #define NAMES_MAX 2500u
@@ -220,6 +225,194 @@ static void contacts_come_in_pages(void **state)
     comes_to(future, COLUMBA_ERROR_INVALID, "");
 }
 
+static void a_conversation_is_made_as_it_was_given_even_before_a_node_was_reached(void **state)
+{
+    (void)state;
+    const struct columba_conversation_new create = {
+        .name = "garden", .kind = COLUMBA_KIND_GROUP, .created_at_ms = 77};
+    begin_unconnected(FAKE_WELL, NULL);
+    assert_int_equal(finish(columba_conversation_create(client, &create, NULL)), COLUMBA_ERROR_OK);
+    const struct message_conversation_create made =
+        last_asked(MESSAGE_CONVERSATION_CREATE).conversation_create;
+    assert_true(slice_equal(made.name, slice_of_text("garden")));
+    assert_true(made.kind == COLUMBA_KIND_GROUP && made.created_at_ms == 77);
+    assert_int_equal(node->asked[MESSAGE_CONVERSATION_CREATE], 1);
+    end();
+}
+
+static void members_come_in_as_many_requests_as_their_number_and_names_take(void **state)
+{
+    (void)state;
+    static const char *names[COLUMBA_MEMBERS_MAX + 1];
+    const size_t fitting = WRITE_MAX_BYTES / 2 / COLUMBA_NAME_MAX_BYTES;
+    const struct {
+        size_t count, name_bytes, requests;
+        enum columba_kind kind; /* it is the node's to judge where it sees them all */
+    } cases[] = {{fitting, COLUMBA_NAME_MAX_BYTES, 1, COLUMBA_KIND_BY_MEMBERS},
+                 {ACT_SUBJECTS_MAX - 1, 1, 1, COLUMBA_KIND_BY_MEMBERS},
+                 {ACT_SUBJECTS_MAX, 1, 2, COLUMBA_KIND_DIRECT}};
+    struct columba_conversation_new create = {.name = "garden", .members = names};
+    begin(FAKE_WELL, NULL);
+    for (size_t i = 0; i < 3; i++) {
+        const char *name = letters(cases[i].name_bytes);
+        for (size_t k = 0; k <= COLUMBA_MEMBERS_MAX; k++) {
+            names[k] = name;
+        }
+        create.member_count = cases[i].count;
+        node->asked[MESSAGE_CONVERSATION_CREATE] = 0;
+        assert_int_equal(finish(columba_conversation_create(client, &create, NULL)),
+                         COLUMBA_ERROR_OK);
+        assert_int_equal(node->asked[MESSAGE_CONVERSATION_CREATE], cases[i].requests);
+        assert_int_equal(last_asked(MESSAGE_CONVERSATION_CREATE).conversation_create.kind,
+                         cases[i].kind);
+    }
+    letters(COLUMBA_NAME_MAX_BYTES);
+    create.member_count = fitting + 1;
+    assert_int_equal(finish(columba_conversation_create(client, &create, NULL)), COLUMBA_ERROR_OK);
+    assert_int_equal(last_asked(MESSAGE_CONVERSATION_CREATE).conversation_create.member_count, 1);
+    /* The most there may be get as far as their names. */
+    names[0] = "";
+    create.member_count = COLUMBA_MEMBERS_MAX;
+    ends(columba_conversation_create(client, &create, NULL), COLUMBA_ERROR_INVALID, "is missing");
+    create.member_count++;
+    ends(columba_conversation_create(client, &create, NULL), COLUMBA_ERROR_TOO_LARGE, "at a time");
+    end();
+}
+
+/* A letter for each member: nothing has come to them, it was delivered, they have read it; or, in
+ * capitals, the page ends behind that one. Members beyond the letters are like the last one. */
+static const char *readers;
+static _Atomic uint32_t reader_count;
+static struct id receipted;
+
+static bool readers_script(struct fake_node *its, const struct message *request,
+                           struct message *answer)
+{
+    static struct message_member_row rows[PAGE_MAX_ROWS];
+    (void)its;
+    if (request->type != MESSAGE_MEMBERS_READ) {
+        return false;
+    }
+    uint32_t at = bytes_get_u32_be(request->members_read.after.bytes), count = 0;
+    for (bool goes_on = true; goes_on && at < reader_count && count < PAGE_MAX_ROWS; count++) {
+        const char letter = readers[at < strlen(readers) ? at : strlen(readers) - 1];
+        rows[count] = (struct message_member_row){
+            .delivered_up_to = tolower(letter) != 'n' ? receipted : (struct id){{0}},
+            .read_up_to = tolower(letter) == 'r' ? receipted : (struct id){{0}}};
+        bytes_put_u32_be(rows[count].user.bytes, ++at);
+        goes_on = islower(letter);
+    }
+    *answer =
+        (struct message){.type = MESSAGE_MEMBERS,
+                         .members = {.rows = rows, .row_count = count, .more = at < reader_count}};
+    return true;
+}
+
+static struct columba_future *receipts_of(const char *whose, uint32_t count,
+                                          const struct columba_id *message)
+{
+    pthread_mutex_lock(&node->lock);
+    strcpy(node->inbox_names[0], "garden");
+    node->inbox_count = 1;
+    readers = whose;
+    reader_count = count;
+    node->script = readers_script;
+    pthread_mutex_unlock(&node->lock);
+    return columba_receipts(client, "garden", message, NULL);
+}
+
+static void receipts_count_the_members_of_all_pages(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *readers;
+        size_t delivered, read;
+        enum columba_receipt_status status;
+    } cases[] = {{"", 0, 0, COLUMBA_RECEIPT_SENT},
+                 {"rDn", 2, 1, COLUMBA_RECEIPT_SENT},
+                 {"Rd", 2, 1, COLUMBA_RECEIPT_DELIVERED},
+                 {"rr", 2, 2, COLUMBA_RECEIPT_READ}};
+    const struct columba_id id = columba_message_id_make(5000, 0, "alice");
+    const struct id garden = id_from(columba_conversation_id("garden")),
+                    later = id_from(columba_message_id_make(6000, 0, "alice"));
+    receipted = id_from(id);
+    begin(FAKE_WELL, NULL);
+    assert_int_equal(finish(receipts_of("", 0, NULL)), COLUMBA_ERROR_UNKNOWN_MESSAGE);
+    for (size_t i = 0; i < 4; i++) {
+        if (i < 2) { /* the first is about the newest */
+            fake_tell(node, &garden, i == 0 ? &receipted : &later, slice_of_text("hello"));
+        }
+        const uint32_t count = (uint32_t)strlen(cases[i].readers);
+        struct columba_future *future =
+            done(receipts_of(cases[i].readers, count, i > 0 ? &id : NULL));
+        const struct columba_receipt_list *list = columba_future_receipts(future);
+        assert_memory_equal(&list->message, &id, ID_BYTES);
+        assert_int_equal(list->status, cases[i].status);
+        assert_true(list->count == count && list->delivered == cases[i].delivered &&
+                    list->read == cases[i].read);
+        assert_true(count == 0 || list->receipts[0].status == COLUMBA_RECEIPT_READ);
+        columba_future_destroy(future);
+    }
+    end();
+}
+
+static void a_channel_has_no_receipts_whatever_its_row_says(void **state)
+{
+    (void)state;
+    static char pages[FANOUT_MEMBERS_MAX + 2];
+    const struct id garden = id_from(columba_conversation_id("garden"));
+    receipted = id_from(columba_message_id_make(5000, 0, "alice"));
+    begin(FAKE_WELL, NULL);
+    fake_tell(node, &garden, &receipted, slice_of_text("hello"));
+    memset(pages, 'n', FANOUT_MEMBERS_MAX - 1);
+    strcat(pages, "N");
+    assert_int_equal(finish(receipts_of(pages, FANOUT_MEMBERS_MAX + 1, NULL)), COLUMBA_ERROR_OK);
+    ends(receipts_of(pages, FANOUT_MEMBERS_MAX + 2, NULL), COLUMBA_ERROR_TOO_LARGE, "a channel");
+    answer_with(MESSAGE_CONVERSATION_GET,
+                (struct message){.type = MESSAGE_CONVERSATION,
+                                 .conversation = {.conversation = garden, .is_channel = true}});
+    ends(columba_receipts(client, "garden", NULL, NULL), COLUMBA_ERROR_TOO_LARGE, "a channel");
+    end();
+}
+
+static void members_are_read_from_behind_one(void **state)
+{
+    (void)state;
+    const struct columba_id after = {{0, 0, 0, 1}};
+    begin(FAKE_WELL, NULL);
+    readers = "n";
+    reader_count = 3;
+    node->script = readers_script;
+    struct columba_future *future = done(columba_members(
+        client, &(struct columba_members_read){.conversation = "garden", .after = &after}, NULL));
+    assert_int_equal(columba_future_members(future)->count, 2);
+    columba_future_destroy(future);
+    end();
+}
+
+static void devices_and_presence_are_told_as_the_node_has_them(void **state)
+{
+    (void)state;
+    const struct message_device rows[] = {{.name = slice_of_text("phone"), .is_online = true},
+                                          {.name = slice_of_text("pad"), .seen_ms = 7}};
+    begin(FAKE_WELL, NULL);
+    answer_with(MESSAGE_DEVICES_READ, (struct message){.type = MESSAGE_DEVICES,
+                                                       .devices = {.rows = rows, .row_count = 2}});
+    answer_with(MESSAGE_PRESENCE_READ,
+                (struct message){.type = MESSAGE_PRESENCE, .presence = {true, 9}});
+    struct columba_future *future = done(columba_devices(client, "alice", NULL));
+    const struct columba_device_list *list = columba_future_devices(future);
+    assert_true(list->count == 2 && list->devices[0].is_online &&
+                list->devices[1].last_seen_ms == 7);
+    assert_string_equal(list->devices[1].name, "pad");
+    columba_future_destroy(future);
+    future = done(columba_presence_get(client, "alice", NULL));
+    assert_true(columba_future_presence(future)->is_online &&
+                columba_future_presence(future)->last_seen_ms == 9);
+    columba_future_destroy(future);
+    end();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -229,6 +422,12 @@ int main(void)
         cmocka_unit_test_setup_teardown(what_is_not_set_stays_as_it_is, make, destroy),
         cmocka_unit_test_setup_teardown(a_rule_is_for_one_user_or_for_strangers, make, destroy),
         cmocka_unit_test_setup_teardown(contacts_come_in_pages, make, destroy),
+        cmocka_unit_test(a_conversation_is_made_as_it_was_given_even_before_a_node_was_reached),
+        cmocka_unit_test(members_come_in_as_many_requests_as_their_number_and_names_take),
+        cmocka_unit_test(receipts_count_the_members_of_all_pages),
+        cmocka_unit_test(a_channel_has_no_receipts_whatever_its_row_says),
+        cmocka_unit_test(members_are_read_from_behind_one),
+        cmocka_unit_test(devices_and_presence_are_told_as_the_node_has_them),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,7 +2,7 @@
 #include <ares.h>
 #include <dlfcn.h>
 
-#include "library_world.h"
+#include "library_canned.h"
 
 /* --- when nodes misbehave -------------------------------------------------------------------- */
 
@@ -88,6 +88,8 @@ static void a_refusal_comes_with_all_the_node_said(void **state)
 /* A name server of our own: the library's c-ares asks it, because this function stands before the
  * real one. */
 static char name_server[32];
+static unsigned resolvers_made;
+static int resolver_failure, resolver_timeout_ms;
 
 __attribute__((visibility("default"))) int ares_init_options(ares_channel *out_channel,
                                                              struct ares_options *options,
@@ -97,7 +99,9 @@ int ares_init_options(ares_channel *out_channel, struct ares_options *options, i
 {
     int (*real)(ares_channel *, struct ares_options *, int);
     *(void **)&real = dlsym(RTLD_NEXT, "ares_init_options");
-    int failed = real(out_channel, options, mask);
+    resolvers_made++;
+    options->timeout = resolver_timeout_ms > 0 ? resolver_timeout_ms : options->timeout;
+    int failed = resolver_failure ? resolver_failure : real(out_channel, options, mask);
     return failed ? failed : ares_set_servers_ports_csv(*out_channel, name_server);
 }
 
@@ -106,6 +110,8 @@ struct name_server {
     pthread_t thread;
     bool is_mute;
     _Atomic unsigned asked;
+    _Atomic unsigned lost; /* so many of the first questions */
+    _Atomic bool refuses;
 };
 
 /* Every name has two addresses of version 4, and none of version 6: nobody listens at the first. */
@@ -143,8 +149,12 @@ static void *name_serve(void *argument)
             return NULL;
         }
         server->asked++;
-        if (!server->is_mute) {
+        if (!server->is_mute && server->asked > server->lost) {
             size_t size = name_answer(bytes, (size_t)got);
+            if (server->refuses) {
+                bytes[3] = 3; /* no such name */
+                bytes[7] = 0;
+            }
             sendto(server->fd, bytes, size, 0, (struct sockaddr *)&from, from_size);
         }
     }
@@ -178,12 +188,25 @@ static uint64_t monotonic_ms(void)
     return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
 }
 
+static char warnings[4096];
+
+static void warning_keep(enum columba_log_level level, const char *text, void *user)
+{
+    (void)user;
+    if (level == COLUMBA_LOG_WARNING) {
+        snprintf(warnings + strlen(warnings), sizeof(warnings) - strlen(warnings), "%s\n", text);
+    }
+}
+
 static struct columba_client *client_to_name(uint16_t port)
 {
     char contact[64];
     struct columba_options *options = columba_options_create();
     snprintf(contact, sizeof(contact), "nodes.example.org:%u", port);
     columba_options_set_contacts(options, contact);
+    columba_options_set_log(options, warning_keep, NULL);
+    warnings[0] = '\0';
+    resolvers_made = 0;
     struct columba_client *made = columba_client_create(options, NULL);
     columba_options_destroy(options);
     return made;
@@ -224,6 +247,56 @@ static void a_name_server_that_is_silent_blocks_nothing(void **state)
     names_end(&server, at);
 }
 
+static void a_name_that_is_none_is_said_and_looked_up_afresh(void **state)
+{
+    (void)state;
+    struct name_server server;
+    struct sockaddr_in at = names_begin(&server, false);
+    server.refuses = true;
+    node = fake_start(FAKE_WELL);
+    client = client_to_name(node->port);
+    resolver_failure = ARES_EFILE;
+    ends(columba_connect(client, NULL), COLUMBA_ERROR_NO_NODE, ares_strerror(ARES_EFILE));
+    resolver_failure = 0;
+    columba_client_destroy(client);
+
+    client = client_to_name(node->port);
+    ends(columba_connect(client, NULL), COLUMBA_ERROR_NO_NODE, ares_strerror(ARES_ENOTFOUND));
+    assert_ptr_equal(strstr(warnings, "its name cannot be looked up: "), warnings);
+    assert_non_null(strstr(warnings, "\nnodes.example.org:"));
+    /* The device may be in another network by now, with other name servers. */
+    server.refuses = false;
+    const unsigned failed = resolvers_made;
+    while (finish(columba_connect(client, NULL)) != COLUMBA_ERROR_OK) {
+        /* a look-up may have been under way */
+    }
+    assert_true(failed > 1 && resolvers_made > failed);
+    const unsigned made = resolvers_made;
+    node->fault = FAKE_CLOSES_ONCE;
+    assert_int_equal(finish(send_text("hello")), COLUMBA_ERROR_OK);
+    assert_int_equal(resolvers_made, made);
+    end();
+    names_end(&server, at);
+}
+
+static void an_answer_is_heard_at_once_and_a_lost_question_is_asked_again(void **state)
+{
+    (void)state;
+    for (unsigned lost = 0; lost <= 2; lost += 2) {
+        struct name_server server;
+        struct sockaddr_in at = names_begin(&server, false);
+        server.lost = lost;
+        resolver_timeout_ms = lost > 0 ? 250 : 60000;
+        node = fake_start(FAKE_WELL);
+        client = client_to_name(node->port);
+        assert_int_equal(finish(columba_connect(client, NULL)), COLUMBA_ERROR_OK);
+        assert_string_equal(warnings, "");
+        end();
+        names_end(&server, at);
+    }
+    resolver_timeout_ms = 0;
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -234,6 +307,8 @@ int main(void)
         cmocka_unit_test(a_refusal_comes_with_all_the_node_said),
         cmocka_unit_test(every_address_of_a_name_is_tried),
         cmocka_unit_test(a_name_server_that_is_silent_blocks_nothing),
+        cmocka_unit_test(a_name_that_is_none_is_said_and_looked_up_afresh),
+        cmocka_unit_test(an_answer_is_heard_at_once_and_a_lost_question_is_asked_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,7 @@
 /* Rows of the application's own: what is asked for wrongly is refused before a node hears of it. */
-#include "library_world.h"
+#include "ring/consistency.h"
+#include "proto/wide.h"
+#include "library_canned.h"
 
 static const struct columba_row_column column = {.name = "city", .value = "Lima", .value_bytes = 4};
 
@@ -339,10 +341,13 @@ static struct columba_future *put_if_absent(const struct message *answers)
 static void a_change_is_repeated_only_if_it_was_not_done(void **state)
 {
     (void)state;
-    static const struct message done = {.type = MESSAGE_WIDE_PAGE, .wide_page.was_changed = true};
-    const struct message refused[] = {{.type = MESSAGE_STATUS, .status.error = ERR_TIMEOUT}, done};
+    static const struct message changed = {.type = MESSAGE_WIDE_PAGE,
+                                           .wide_page.was_changed = true};
+    const struct message refused[] = {{.type = MESSAGE_STATUS, .status.error = ERR_TIMEOUT},
+                                      changed};
     const struct message unknown[] = {
-        {.type = MESSAGE_STATUS, .status = {.error = ERR_TIMEOUT, .outcome_unknown = true}}, done};
+        {.type = MESSAGE_STATUS, .status = {.error = ERR_TIMEOUT, .outcome_unknown = true}},
+        changed};
     begin(FAKE_WELL, NULL);
     node->script = changes;
     struct columba_future *future = put_if_absent(refused);
@@ -373,6 +378,102 @@ static void a_condition_is_one(void **state)
     end();
 }
 
+static void reads_and_writes_say_what_was_given(void **state)
+{
+    (void)state;
+    const struct columba_call all = {.consistency = COLUMBA_CONSISTENCY_ALL};
+    const char *const names[] = {"city"};
+    const struct columba_row_column brief = {
+        .name = "city", .lifetime_s = COLUMBA_LIFETIME_MAX_S, .rule = COLUMBA_RULE_SET};
+    struct columba_row_write write = a_write();
+    struct wide_column sent;
+    begin(FAKE_WELL, NULL);
+    answer_with(MESSAGE_WIDE_READ, (struct message){.type = MESSAGE_WIDE_PAGE});
+    write.columns = &brief;
+    write.replaces = true;
+    assert_int_equal(finish(columba_row_put(client, &write, &all)), COLUMBA_ERROR_OK);
+    const struct message_wide_write written = last_asked(MESSAGE_WIDE_WRITE).wide_write;
+    struct reader columns = reader_of(written.columns);
+    assert_true(written.removal == WIDE_REMOVES_ROW && written.consistency == CONSISTENCY_ALL);
+    assert_true(wide_column_next(&columns, &sent) &&
+                sent.expires_ms == COLUMBA_LIFETIME_MAX_S * UINT64_C(1000));
+
+    struct columba_row_read read = {.table = "t",
+                                    .partition = "p",
+                                    .partition_bytes = 1,
+                                    .row = "r",
+                                    .row_bytes = 1,
+                                    .columns = names,
+                                    .column_count = 1,
+                                    .is_serial = true};
+    assert_int_equal(finish(columba_row_get(client, &read, &all)), COLUMBA_ERROR_OK);
+    struct message_wide_read asked = last_asked(MESSAGE_WIDE_READ).wide_read;
+    assert_true(asked.limit == 1 && asked.consistency == CONSISTENCY_SERIAL &&
+                slice_equal(asked.names, slice_of_text("\4city")));
+    read.columns = NULL;
+    ends(columba_row_get(client, &read, NULL), COLUMBA_ERROR_INVALID, "at NULL");
+
+    const struct columba_row_range range = {
+        .table = "t", .partition = "p", .partition_bytes = 1, .limit = COLUMBA_PAGE_MAX_ROWS};
+    assert_int_equal(finish(columba_row_scan(client, &range, &all)), COLUMBA_ERROR_OK);
+    asked = last_asked(MESSAGE_WIDE_READ).wide_read;
+    assert_true(asked.limit == COLUMBA_PAGE_MAX_ROWS && asked.consistency == CONSISTENCY_ALL);
+    end();
+}
+
+static void bounds_cursors_names_and_rows_may_be_as_long_as_is_said(void **state)
+{
+    (void)state;
+    const struct columba_row_range all = {.table = "t", .partition = "p", .partition_bytes = 1};
+    begin(FAKE_WELL, NULL);
+    answer_with(MESSAGE_WIDE_READ, (struct message){.type = MESSAGE_WIDE_PAGE});
+    answer_with(MESSAGE_WIDE_CHANGE, (struct message){.type = MESSAGE_WIDE_PAGE});
+    for (size_t over = 0; over < 2; over++) {
+        const enum columba_error_code code = over > 0 ? COLUMBA_ERROR_TOO_LARGE : COLUMBA_ERROR_OK;
+        struct columba_row_range range = all;
+        range.from = letters(range.from_bytes = COLUMBA_ROW_KEY_MAX_BYTES + over);
+        assert_int_equal(scan(&range), code);
+        range = all;
+        range.cursor = letters(range.cursor_bytes = COLUMBA_ROW_KEY_MAX_BYTES + over);
+        assert_int_equal(scan(&range), over > 0 ? COLUMBA_ERROR_INVALID : COLUMBA_ERROR_OK);
+        range = all;
+        range.columns = &(const char *){letters(COLUMBA_ROW_COLUMN_NAME_MAX_BYTES + over)};
+        range.column_count = 1;
+        assert_int_equal(scan(&range), code);
+
+        const struct wide_column head = {.name = slice_of_text("a"),
+                                         .value.size = COLUMBA_ROW_VALUE_MAX_BYTES};
+        const size_t rest =
+            COLUMBA_ROW_MAX_BYTES - 2 * wide_column_size(&head) + COLUMBA_ROW_VALUE_MAX_BYTES;
+        const char *value = letters(COLUMBA_ROW_VALUE_MAX_BYTES);
+        const struct columba_row_column two[] = {
+            {.name = "a", .value = value, .value_bytes = COLUMBA_ROW_VALUE_MAX_BYTES},
+            {.name = "b", .value = value, .value_bytes = rest + over}};
+        struct columba_row_write write = a_write();
+        write.columns = two;
+        write.column_count = 2;
+        assert_int_equal(put(&write), code);
+    }
+    const struct columba_row_write write = a_write();
+    assert_int_equal(
+        finish(columba_row_put_if(client, &write, &(struct columba_row_condition){0}, NULL)),
+        COLUMBA_ERROR_OK);
+    end();
+}
+
+static void a_value_is_unsure_only_where_an_answer_was_lost(void **state)
+{
+    (void)state;
+    const struct columba_cas_change change = {.name = "leader"};
+    begin(FAKE_WELL, NULL);
+    answer_with(MESSAGE_REGISTER_CHANGE, (struct message){.type = MESSAGE_REGISTER_STATE,
+                                                          .register_state = {.is_unsure = true}});
+    assert_int_equal(finish(columba_cas(client, &change, NULL)), COLUMBA_ERROR_OK);
+    node->fault = FAKE_CLOSES_ONCE;
+    assert_int_equal(finish(columba_cas(client, &change, NULL)), COLUMBA_ERROR_OUTCOME_UNKNOWN);
+    end();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -386,6 +487,9 @@ int main(void)
         cmocka_unit_test(a_range_is_removed_page_by_page_with_one_stamp),
         cmocka_unit_test(a_change_is_repeated_only_if_it_was_not_done),
         cmocka_unit_test(a_condition_is_one),
+        cmocka_unit_test(reads_and_writes_say_what_was_given),
+        cmocka_unit_test(bounds_cursors_names_and_rows_may_be_as_long_as_is_said),
+        cmocka_unit_test(a_value_is_unsure_only_where_an_answer_was_lost),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

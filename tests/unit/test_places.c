@@ -84,12 +84,23 @@ static void a_cursor_is_read_back_and_a_part_of_one_is_none(void **state)
     assert_int_equal(back.count, POSITIONS_MAX); /* untouched */
 }
 
+static void a_cursor_of_the_first_format_is_read(void **state)
+{
+    (void)state;
+    const uint8_t cursor[1 + ID_BYTES + 8 + 8 + 4] = {1, 9, [ID_BYTES + 16] = 7};
+    const struct message_position expected = position(9, 0, 7);
+    struct places places;
+    assert_true(places_decode(slice_of(cursor, sizeof(cursor)), expected.host, &places));
+    expect(&places, &expected, 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_answer_moves_what_it_tells_of_and_leaves_the_other_channels),
         cmocka_unit_test(the_channels_that_were_not_told_of_for_longest_are_left_out),
         cmocka_unit_test(a_cursor_is_read_back_and_a_part_of_one_is_none),
+        cmocka_unit_test(a_cursor_of_the_first_format_is_read),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -79,12 +79,22 @@ static void without_a_rest_the_newest_are_known(void **state)
     assert_int_equal(told(0, 1), 1);
 }
 
+static void each_has_a_key_of_its_own(void **state)
+{
+    (void)state;
+    struct seen other;
+    assert_true(seen_init(&other));
+    assert_memory_not_equal(seen.key, other.key, sizeof(seen.key));
+    seen_clear(&other);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_long_backlog_is_told_once, begin, end),
         cmocka_unit_test_setup_teardown(its_memory_is_given_back, begin, end),
         cmocka_unit_test_setup_teardown(without_a_rest_the_newest_are_known, begin, end),
+        cmocka_unit_test_setup_teardown(each_has_a_key_of_its_own, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -112,9 +112,9 @@ static void tokens_makers_and_rows_have_a_register_each(void **state)
     /* Nor does an application's register meet a row's by its name. */
     struct id partition;
     memcpy(partition.bytes, "sixteen letters.", ID_BYTES);
-    is_no_users_and_not(sharing_row_id(&partition, NAME("a")),
-                        sharing_id(ID_REGISTER, NAME("sixteen letters.a")),
-                        id_keyspace(&partition));
+    struct id named = sharing_id(ID_REGISTER, NAME("sixteen letters.a"));
+    id_keyspace_set(&named, id_keyspace(&partition));
+    is_no_users_and_not(sharing_row_id(&partition, NAME("a")), named, id_keyspace(&partition));
 }
 
 static struct sharing_place table(struct slice name, struct slice row)
