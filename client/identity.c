@@ -18,6 +18,9 @@ enum columba_error_code columba_identity_key(char out_secret[COLUMBA_IDENTITY_SE
     uint8_t secret[NOISE_KEY_BYTES];
     char digits[2 * NOISE_KEY_BYTES + 1];
     struct noise_pair pair;
+    if (out_secret == NULL || out_public == NULL) {
+        return COLUMBA_ERROR_INVALID;
+    }
     if (sodium_init() < 0) {
         return COLUMBA_ERROR_INTERNAL;
     }
@@ -54,6 +57,9 @@ enum columba_error_code columba_identity_certify(const struct columba_identity_w
     uint8_t key[NOISE_KEY_BYTES];
     struct identity issuer, made;
     struct columba_identity_wish wish;
+    if (out_text == NULL) {
+        return COLUMBA_ERROR_INVALID;
+    }
     const char *refusal = arguments_take(given, &wish, sizeof(wish));
     if (refusal != NULL) {
         return refuse(out_text, refusal);

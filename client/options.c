@@ -143,6 +143,9 @@ enum columba_error_code columba_options_set_requests_max(struct columba_options 
 
 enum columba_error_code columba_options_set_administrator(struct columba_options *options)
 {
+    if (options == NULL) {
+        return COLUMBA_ERROR_INVALID;
+    }
     options->is_administrator = true;
     return COLUMBA_ERROR_OK;
 }

@@ -291,6 +291,7 @@ static void options_take_no_null(void **state)
     assert_int_equal(columba_options_set_cluster_name(options, NULL), COLUMBA_ERROR_INVALID);
     assert_int_equal(columba_options_set_contacts(NULL, "a"), COLUMBA_ERROR_INVALID);
     assert_int_equal(columba_options_set_timeout_ms(NULL, 1), COLUMBA_ERROR_INVALID);
+    assert_int_equal(columba_options_set_administrator(NULL), COLUMBA_ERROR_INVALID);
     assert_non_null(columba_options_error(NULL));
     columba_options_destroy(options);
     assert_null(columba_client_create(NULL, &error));

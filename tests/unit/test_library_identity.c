@@ -70,6 +70,9 @@ static void what_cannot_be_certified_is_said(void **state)
     certify_public(&cluster, &anybody);
     identity_format(&anybody, "", nobody);
     assert_int_equal(columba_identity_key(secret, public), COLUMBA_ERROR_OK);
+    assert_int_equal(columba_identity_key(NULL, public), COLUMBA_ERROR_INVALID);
+    assert_int_equal(columba_identity_key(secret, NULL), COLUMBA_ERROR_INVALID);
+    assert_int_equal(columba_identity_certify(NULL, NULL), COLUMBA_ERROR_INVALID);
     refused(NULL, "missing");
     refused(&(struct columba_identity_wish){.user = "ada"}, "are needed");
     refused(&(struct columba_identity_wish){.issuer = issuer, .user = "ada"}, "public key");
