@@ -130,7 +130,8 @@ static void an_id_stays_what_it_was_but_for_its_keyspace(void **state)
 {
     (void)state;
     struct id garden = id_of_name(ID_CONVERSATION, slice_of_text("garden"));
-    struct message get = {.type = MESSAGE_CONVERSATION_GET, .conversation_get = {garden}};
+    struct message get = {.type = MESSAGE_CONVERSATION_GET,
+                          .conversation_get.conversation = garden};
     keyspace_enter(&get, 7);
     id_keyspace_set(&garden, 7);
     assert_true(id_equal(&get.conversation_get.conversation, &garden));

@@ -444,7 +444,7 @@ static void arguments_of_an_earlier_version_are_filled_up_and_ids_carry_over(voi
 static void what_was_kept_of_a_message_is_plain_and_gets_the_time_of_its_id(void **state)
 {
     (void)state;
-    struct slice plain, timed;
+    struct slice plain, timed = {0};
     struct content content;
     garden_begin(key_one);
     const struct id id = id_from(message);

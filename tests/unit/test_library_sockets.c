@@ -211,7 +211,7 @@ static void without_descriptors_or_memory_nothing_is_opened(void **state)
 static void dispatch_again(struct columba_future *future, void *user)
 {
     struct columba_future *ping = columba_ping(client, NULL, NULL);
-    *(int *)user = columba_future_wait(ping);
+    *(int *)user = (int)columba_future_wait(ping);
     columba_future_destroy(ping);
     columba_future_destroy(future);
 }
