@@ -21,7 +21,6 @@ struct create_state {
     size_t member_count;
     size_t people; /* that are named, who makes it among them: each once */
     size_t member_next;
-    bool is_started;
 };
 
 static int user_compare(const void *a, const void *b)
@@ -91,7 +90,6 @@ static void create_next(struct columba_future *future)
                                                  .consistency = future->consistency,
                                                  .by = state->by}};
     state->member_next += count;
-    state->is_started = true;
     call_route(part, PARTITION_CONVERSATION, &state->id);
     call_submit(future, part);
 }

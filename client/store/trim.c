@@ -222,12 +222,16 @@ static uint64_t messages_trim(struct columba_store *store)
     struct trim *trim = &store->trim;
     database_begin(&store->database, DATABASE_WRITE);
     unsigned count = expired_remove(store);
-    if (is_due(store, trim->bounded_ms, BOUNDS_MS)) {
+    bool is_bounded = is_due(store, trim->bounded_ms, BOUNDS_MS);
+    if (is_bounded) {
         unsigned above = bounds_keep(store);
         trim->bounded_ms = above > 0 ? 0 : library_now(store->client);
         count += above;
     }
     uint64_t after_ms = count > 0 ? STEP_MS : next_expiry_ms(store);
+    if (!is_bounded && after_ms > BOUNDS_MS) {
+        after_ms = BOUNDS_MS; /* this change may have been the last one */
+    }
     bool has_words = store->is_searchable && old_words(&store->database) > 0;
     if (database_end(&store->database) != COLUMBA_OK) {
         return BOUNDS_MS;

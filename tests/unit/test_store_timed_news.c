@@ -610,6 +610,21 @@ static void the_oldest_go_where_there_are_too_many_and_stay_unread(void **state)
     columba_list_destroy(yard);
 }
 
+static void the_oldest_go_also_when_nothing_follows_a_burst(void **state)
+{
+    (void)state;
+    world.open.keep_messages = 2;
+    listed("yard", written("yard", text_by("bob", "first")), 0);
+    device_opens();
+    for (unsigned i = 0; i < 5; i++) {
+        said_in("yard", text_by("bob", "weeds"));
+    }
+    pass(SECOND);
+    assert_int_equal(found("weeds"), 5);
+    pass(20 * SECOND);
+    assert_int_equal(found("weeds"), 2);
+}
+
 static void the_oldest_go_where_they_are_too_old_or_the_file_too_large(void **state)
 {
     (void)state;
@@ -658,6 +673,7 @@ int test_store_timed_news(void)
         TIMED_TEST(what_is_over_leaves_as_the_store_opens_a_hundred_at_a_time),
         TIMED_TEST(words_that_are_gone_are_overwritten_once_a_minute),
         TIMED_TEST(the_oldest_go_where_there_are_too_many_and_stay_unread),
+        TIMED_TEST(the_oldest_go_also_when_nothing_follows_a_burst),
         TIMED_TEST(the_oldest_go_where_they_are_too_old_or_the_file_too_large),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
