@@ -211,9 +211,11 @@ static uint64_t next_expiry_ms(struct columba_store *store)
     return left_ms < EXPIRY_MAX_MS ? left_ms : EXPIRY_MAX_MS;
 }
 
-static bool is_due(const struct columba_store *store, uint64_t last_ms, uint64_t every_ms)
+/* 0: now. */
+static uint64_t due_in_ms(const struct columba_store *store, uint64_t last_ms, uint64_t every_ms)
 {
-    return last_ms == 0 || library_now(store->client) >= last_ms + every_ms;
+    uint64_t since_ms = library_now(store->client) - last_ms;
+    return last_ms == 0 || since_ms >= every_ms ? 0 : every_ms - since_ms;
 }
 
 /* What has to go; how soon the next is due. */
@@ -222,15 +224,16 @@ static uint64_t messages_trim(struct columba_store *store)
     struct trim *trim = &store->trim;
     database_begin(&store->database, DATABASE_WRITE);
     unsigned count = expired_remove(store);
-    bool is_bounded = is_due(store, trim->bounded_ms, BOUNDS_MS);
-    if (is_bounded) {
+    uint64_t bounds_ms = due_in_ms(store, trim->bounded_ms, BOUNDS_MS);
+    uint64_t merge_ms = trim->merging > 0 ? 0 : due_in_ms(store, trim->merged_ms, MERGE_MS);
+    if (bounds_ms == 0) {
         unsigned above = bounds_keep(store);
         trim->bounded_ms = above > 0 ? 0 : library_now(store->client);
         count += above;
     }
     uint64_t after_ms = count > 0 ? STEP_MS : next_expiry_ms(store);
-    if (!is_bounded && after_ms > BOUNDS_MS) {
-        after_ms = BOUNDS_MS; /* this change may have been the last one */
+    if (bounds_ms > 0 && after_ms > bounds_ms) {
+        after_ms = bounds_ms; /* this change may have been the last one */
     }
     bool has_words = store->is_searchable && old_words(&store->database) > 0;
     if (database_end(&store->database) != COLUMBA_OK) {
@@ -238,12 +241,12 @@ static uint64_t messages_trim(struct columba_store *store)
     }
     if (count > 0) {
         store_changed(store);
-    } else if (has_words && (trim->merging > 0 || is_due(store, trim->merged_ms, MERGE_MS))) {
+    } else if (has_words && merge_ms == 0) {
         words_merge(store);
         trim->merged_ms = library_now(store->client);
         after_ms = trim->merging > 0 ? STEP_MS : after_ms;
     } else if (has_words) {
-        after_ms = after_ms < MERGE_MS ? after_ms : MERGE_MS;
+        after_ms = after_ms < merge_ms ? after_ms : merge_ms;
     }
     return after_ms;
 }
