@@ -56,7 +56,7 @@ static void connection_ended(struct client *client, struct connection *connectio
 {
     struct client_node *node = connection->node;
     bool was_ready = connection->state == CONNECTION_READY;
-    connection->state = CONNECTION_IDLE;
+    connection_move(connection, CONNECTION_IDLE);
     connection->silent = false;
     connection->marks &= MARK_CLOSE;
     connection->failures++;
@@ -100,7 +100,7 @@ void client_connected(struct client *client, uint32_t number)
     if (connection->state != CONNECTION_CONNECTING) {
         return;
     }
-    connection->state = CONNECTION_HANDSHAKE;
+    connection_move(connection, CONNECTION_HANDSHAKE);
     connection->heard_ms = client->now_ms;
     link_due(client, connection, client->now_ms + CONNECT_TIMEOUT_MS);
     connection_mark(client, connection, MARK_HELLO);
@@ -153,7 +153,7 @@ static void connection_welcome(struct client *client, struct connection *connect
         connection_break(client, connection, error, reason);
         return;
     }
-    connection->state = CONNECTION_READY;
+    connection_move(connection, CONNECTION_READY);
     connection->node->vote = (struct clock_vote){.is_cast = false};
     time_heard(client, connection->node, welcome->unix_ms);
     connection->failures = 0;
@@ -234,7 +234,7 @@ static bool is_spare_contact(const struct client *client, const struct client_no
 
 static void connection_due(struct client *client, struct connection *connection)
 {
-    switch (connection->state) {
+    switch ((enum connection_state)connection->state) {
     case CONNECTION_IDLE:
         if (connection->node->is_alias || is_spare_contact(client, connection->node)) {
             connection->wanted = false;

@@ -19,6 +19,7 @@
 #ifndef COLUMBA_CLIENT_CORE_INTERNAL_H
 #define COLUMBA_CLIENT_CORE_INTERNAL_H
 
+#include "base/sm.h"
 #include "client/core/client.h"
 #include "client/core/nodes_clock.h"
 #include "client/core/text.h"
@@ -89,7 +90,7 @@ struct connection {
     uint64_t silent_since_ms;
     uint32_t number;
     uint32_t failures; /* in a row */
-    enum connection_state state;
+    uint8_t state;     /* enum connection_state */
     uint8_t marks;
     bool wanted;
     bool silent;
@@ -118,6 +119,16 @@ struct client_node {
     char news_text[CLIENT_TEXT_BYTES];
     struct connection connections[];
 };
+
+static inline void connection_move(struct connection *connection, enum connection_state to)
+{
+    static const uint16_t moves[] = {
+        [CONNECTION_IDLE] = SM_TO(CONNECTION_IDLE) | SM_TO(CONNECTION_CONNECTING),
+        [CONNECTION_CONNECTING] = SM_TO(CONNECTION_IDLE) | SM_TO(CONNECTION_HANDSHAKE),
+        [CONNECTION_HANDSHAKE] = SM_TO(CONNECTION_IDLE) | SM_TO(CONNECTION_READY),
+        [CONNECTION_READY] = SM_TO(CONNECTION_IDLE)};
+    sm_move(&connection->state, moves, to);
+}
 
 enum request_state {
     REQUEST_IDLE,    /* the caller's */

@@ -36,7 +36,7 @@ void connection_mark(struct client *client, struct connection *connection, uint8
 
 void connection_start(struct client *client, struct connection *connection)
 {
-    connection->state = CONNECTION_CONNECTING;
+    connection_move(connection, CONNECTION_CONNECTING);
     link_due(client, connection, client->now_ms + CONNECT_TIMEOUT_MS);
     connection_mark(client, connection, MARK_CONNECT);
 }

@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "base/id_buckets.h"
+#include "base/sm.h"
 #include "node/shell/node.h"
 #include "proto/codec.h"
 #include "proto/keyspace.h"
@@ -514,14 +515,17 @@ static void user_connection_add(struct connection *added, const struct id *user)
 
 bool connection_settle(struct connection *connection, enum connection_state state, uint16_t peer)
 {
+    /* What it has become, it stays. */
+    static const uint16_t moves[CONNECTION_STATES] = {
+        [CONNECTION_HANDSHAKE] =
+            SM_TO(CONNECTION_CLIENT) | SM_TO(CONNECTION_NODE) | SM_TO(CONNECTION_ADMINISTRATOR)};
     struct intake *intake = &connection->node->intake;
     const struct id *user = passport_holder(&connection->stream);
-    COLUMBA_ASSERT(connection->state == CONNECTION_HANDSHAKE && state != CONNECTION_HANDSHAKE);
     if (!intake_place_take(intake, side_of(state))) {
         return false;
     }
     place_give_back(connection);
-    connection->state = state;
+    sm_move(&connection->state, moves, state);
     connection->peer = peer;
     if (state == CONNECTION_NODE) {
         list_append(&connection->node->connections.nodes, &connection->kin);

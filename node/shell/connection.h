@@ -44,8 +44,8 @@ struct connection {
     uint16_t peer;      /* the node's index, or NODE_NONE */
     uint16_t keyspace;  /* a client's, by number */
     struct id newcomer; /* as an administrator it may have this node taken in, and nothing else */
-    enum connection_state state;
-    bool is_welcomed; /* ahead of its HELLO */
+    uint8_t state;      /* enum connection_state */
+    bool is_welcomed;   /* ahead of its HELLO */
 };
 
 #define CONNECTION_USER_BUCKETS 1024u

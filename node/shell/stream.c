@@ -160,7 +160,7 @@ void stream_finish(struct stream *stream)
     if (stream->state != STREAM_OPEN) {
         return;
     }
-    stream->state = STREAM_FLUSHING;
+    stream_move(stream, STREAM_FLUSHING);
     stream_reading_stop(stream);
     stream->has_handshake_deadline = false;
     stream_deadline_set(stream, stream_now_ms(stream) + STREAM_LINGER_MS);

@@ -96,7 +96,7 @@ struct stream {
     struct buffer output;       /* is being filled */
     struct buffer writing;      /* is with the system, while is_writing */
     size_t written;             /* of `writing` */
-    enum stream_state state;
+    uint8_t state;              /* enum stream_state */
     bool is_writing;
     bool is_paused;
     bool is_reading;

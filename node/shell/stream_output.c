@@ -66,7 +66,7 @@ static void output_end(struct stream *stream)
         stream_close(stream);
         return;
     }
-    stream->state = STREAM_LINGERING;
+    stream_move(stream, STREAM_LINGERING);
     stream_deadline_set(stream, stream_now_ms(stream) + STREAM_LINGER_MS);
     stream_reading_start(stream);
 }

@@ -28,6 +28,7 @@ static inline void stream_begin(const struct stream *stream)
 
 /* ---- stream_state.c ---- */
 
+void stream_move(struct stream *stream, enum stream_state to);
 /* 0: none. */
 void stream_deadline_set(struct stream *stream, uint64_t deadline_ms);
 /* After input was looked at: a frame that is still partial has to be whole in time. */

@@ -1,7 +1,18 @@
 /* What a stream holds, its deadline, and its end: what input and output both need. */
 #include <stdlib.h>
 
+#include "base/sm.h"
 #include "node/shell/stream_parts.h"
+
+void stream_move(struct stream *stream, enum stream_state to)
+{
+    static const uint16_t moves[] = {[STREAM_OPEN] = SM_TO(STREAM_FLUSHING) | SM_TO(STREAM_CLOSED),
+                                     [STREAM_FLUSHING] =
+                                         SM_TO(STREAM_LINGERING) | SM_TO(STREAM_CLOSED),
+                                     [STREAM_LINGERING] = SM_TO(STREAM_CLOSED),
+                                     [STREAM_CLOSED] = 0};
+    sm_move(&stream->state, moves, to);
+}
 
 /* ---- what it holds ---- */
 
@@ -122,7 +133,7 @@ void stream_close(struct stream *stream)
     if (stream->state == STREAM_CLOSED) {
         return;
     }
-    stream->state = STREAM_CLOSED;
+    stream_move(stream, STREAM_CLOSED);
     held_set(stream, 0);
     list_remove(&stream->dirty);
     list_remove(&stream->watched);
