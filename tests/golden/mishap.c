@@ -8,7 +8,6 @@
 
 /* Who allocates is mostly a helper, or the helper of one. */
 #define CALLERS_MAX 5
-#define TABLE_ROWS 1024u
 
 /* What the linker calls in place of a function, and the function itself. */
 #define WRAPPED(type, name, ...)                                                                   \
@@ -65,12 +64,8 @@ WRAPPED(struct core *, core_create, struct memory *memory, const struct core_con
     static struct memory counted = {block_allocate, block_release};
     mishap_choice *choice = chooses;
     (void)memory;
-    chooses = NULL;                     /* the stage cannot do without a core */
-    struct core_config small = *config; /* to fork takes as long as the tables are large */
-    small.operations_max = small.sessions_max = small.conversations_cached_max = TABLE_ROWS;
-    small.versions_cached = small.recent_messages = small.outbox_entries_max = TABLE_ROWS;
-    small.log_events_max = small.log_events_max < TABLE_ROWS ? small.log_events_max : TABLE_ROWS;
-    struct core *core = __real_core_create(&counted, &small, topology);
+    chooses = NULL; /* the stage cannot do without a core */
+    struct core *core = __real_core_create(&counted, config, topology);
     chooses = choice;
     cores[config->self] = core;
     return core;

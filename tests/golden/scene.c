@@ -784,7 +784,9 @@ static void counters_print(FILE *out, const struct core_counters *before)
 
 int scene_play(const char *name, const char *script, FILE *out)
 {
-    struct scene scene = {.out = out, .limits.group_max = FANOUT_MEMBERS_DEFAULT};
+    struct scene scene = {
+        .out = out,
+        .limits = {.group_max = FANOUT_MEMBERS_DEFAULT, .configure = stage_tables_shrink}};
     char *lines = strdup(script);
     COLUMBA_ASSERT(lines != NULL);
     int result = 0;

@@ -62,37 +62,38 @@ static void tell_peers(struct stage *stage, uint16_t about, bool is_alive)
     }
 }
 
+struct core *stage_core(const struct stage *stage, uint16_t node)
+{
+    return stage->players[node].core;
+}
+
+void stage_tell(struct stage *stage, uint16_t node, const struct event *event)
+{
+    core_now(stage_core(stage, node), 1 + stage->now_ms, stage_unix_ms(stage));
+    core_step(stage_core(stage, node), event);
+    stage_drain(stage, node);
+    stage_play(stage);
+}
+
 void stage_clock_judged(struct stage *stage, uint16_t node, bool is_trusted)
 {
-    struct player *player = &stage->players[node];
     struct event event = {.type = EVENT_CLOCK};
     event.clock_judged.is_trusted = is_trusted;
     event.clock_judged.text = slice_of_text("the clock is wrong");
-    core_now(player->core, 1 + stage->now_ms, stage_unix_ms(stage));
-    core_step(player->core, &event);
-    stage_drain(stage, node);
-    stage_play(stage);
+    stage_tell(stage, node, &event);
 }
 
 void stage_hints(struct stage *stage, uint16_t node, bool are_paused, bool gives_up)
 {
-    struct player *player = &stage->players[node];
     struct event event = {.type = EVENT_HINTS};
     event.hints.are_paused = are_paused;
     event.hints.gives_up = gives_up;
-    core_now(player->core, 1 + stage->now_ms, stage_unix_ms(stage));
-    core_step(player->core, &event);
-    stage_drain(stage, node);
-    stage_play(stage);
+    stage_tell(stage, node, &event);
 }
 
 void stage_repair(struct stage *stage, uint16_t node)
 {
-    struct player *player = &stage->players[node];
-    core_now(player->core, 1 + stage->now_ms, stage_unix_ms(stage));
-    core_step(player->core, &(struct event){.type = EVENT_REPAIR});
-    stage_drain(stage, node);
-    stage_play(stage);
+    stage_tell(stage, node, &(struct event){.type = EVENT_REPAIR});
 }
 
 void stage_node_dies(struct stage *stage, uint16_t node)
@@ -251,6 +252,14 @@ static void make_topology(struct stage *stage)
     COLUMBA_ASSERT(error == COLUMBA_OK);
 }
 
+void stage_tables_shrink(struct core_config *config)
+{
+    const uint32_t rows = 1024;
+    config->operations_max = config->sessions_max = config->conversations_cached_max = rows;
+    config->versions_cached = config->recent_messages = config->outbox_entries_max = rows;
+    config->log_events_max = config->log_events_max < rows ? config->log_events_max : rows;
+}
+
 static void core_begin(struct stage *stage, uint16_t node)
 {
     struct player *player = &stage->players[node];
@@ -279,6 +288,9 @@ static void core_begin(struct stage *stage, uint16_t node)
     }
     if (stage->limits.hint_bytes_max != 0) {
         config.hint_bytes_max = stage->limits.hint_bytes_max;
+    }
+    if (stage->limits.configure != NULL) {
+        stage->limits.configure(&config);
     }
     player->core = core_create(&player->memory, &config, stage->topology);
     COLUMBA_ASSERT(player->core != NULL);

@@ -27,7 +27,12 @@ struct stage_limits {
     uint64_t hint_bytes_max;
     bool compares; /* replicas are compared in the background */
     bool hurries;  /* the loss of a node brings take-overs forward; else a scene has time before */
+    void (*configure)(struct core_config *config); /* has the last word; may be NULL, as the next */
+    void (*watch)(uint16_t node, const struct effect *effect); /* before it is carried out */
 };
+
+/* As `configure`: to make and clear the tables of a real node takes longer than a scene. */
+void stage_tables_shrink(struct core_config *config);
 
 /* `out`: NULL: no transcript. */
 struct stage *stage_create(FILE *out, const struct stage_limits *limits);
@@ -81,6 +86,9 @@ void stage_reads_fail(struct stage *stage, uint16_t node, bool do_fail);
 void stage_commits_fail(struct stage *stage, uint16_t node);
 /* Lets so much time pass, with the ticks the cores want. */
 void stage_wait(struct stage *stage, uint64_t ms);
+/* Whatever else a shell tells its core; then rounds follow. */
+void stage_tell(struct stage *stage, uint16_t node, const struct event *event);
+struct core *stage_core(const struct stage *stage, uint16_t node);
 /* Messages acknowledged since the nodes' starts. */
 uint64_t stage_acknowledged(const struct stage *stage);
 /* What all cores have counted whose lives have ended. */

@@ -212,6 +212,9 @@ void stage_drain(struct stage *stage, uint16_t node)
 {
     struct effect effect;
     while (core_effect_next(stage->players[node].core, &effect)) {
+        if (stage->limits.watch != NULL) {
+            stage->limits.watch(node, &effect);
+        }
         carry_out(stage, node, &effect);
     }
 }
