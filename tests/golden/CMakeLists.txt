@@ -15,6 +15,9 @@ columba_unit_test(inbox_import LIBS columba_stage)
 columba_unit_test(signals LIBS columba_stage)
 columba_unit_test(any_request LIBS columba_stage)
 columba_unit_test(channels LIBS columba_stage)
+file(GLOB parts CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/tests/unit/test_coordinator_*.c)
+columba_unit_test(coordinator LIBS columba_stage
+    SOURCES mishap.c ${CMAKE_SOURCE_DIR}/tests/unit/coordinator_world.c ${parts})
 columba_unit_test(outsiders LIBS columba_stage)
 file(GLOB scenes CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/scenes/*.txt)
 add_test(NAME golden_counters COMMAND columba-golden --counters ${scenes})
@@ -27,9 +30,11 @@ columba_program(columba-mishaps
     SOURCES abuse.c mishap.c scene.c sweep.c
     LIBS columba_stage)
 foreach(name arena_allocate arena_allocate_array arena_allocate_zero arena_copy core_batch_close
-        core_create core_step stage_ask stage_destroy)
+        core_create core_step)
     target_link_options(columba-mishaps PRIVATE -Wl,--wrap=${name})
+    target_link_options(test_coordinator PRIVATE -Wl,--wrap=${name})
 endforeach()
+target_link_options(columba-mishaps PRIVATE -Wl,--wrap=stage_ask -Wl,--wrap=stage_destroy)
 # To fork takes long with a sanitizer's memory.
 if(COLUMBA_SANITIZE)
     set(some --every 40)

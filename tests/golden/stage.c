@@ -45,6 +45,13 @@ void stage_peer_asks(struct stage *stage, uint16_t from, uint16_t to, const stru
     stage_play(stage);
 }
 
+void stage_peer_answers(struct stage *stage, uint16_t from, uint16_t to, uint64_t request_id,
+                        const struct message *answer)
+{
+    stage_print(stage, from, to, answer);
+    stage_deliver(stage, from, to, DELIVERY_ANSWER, request_id, 0, answer);
+}
+
 static void tell_peers(struct stage *stage, uint16_t about, bool is_alive)
 {
     for (uint16_t node = 0; node < STAGE_NODES; node++) {

@@ -14,6 +14,8 @@
 #include "proto/message.h"
 
 #define STAGE_NODES 3u
+/* Connections: a peer's is its index plus one. */
+#define CLIENT_CONNECTION 1000u
 
 struct stage;
 
@@ -28,7 +30,8 @@ struct stage_limits {
     bool compares; /* replicas are compared in the background */
     bool hurries;  /* the loss of a node brings take-overs forward; else a scene has time before */
     void (*configure)(struct core_config *config); /* has the last word; may be NULL, as the next */
-    void (*watch)(uint16_t node, const struct effect *effect); /* before it is carried out */
+    /* Sees each effect before it is carried out, and may change it. False: it is lost. */
+    bool (*watch)(uint16_t node, struct effect *effect);
 };
 
 /* As `configure`: to make and clear the tables of a real node takes longer than a scene. */
@@ -53,6 +56,9 @@ bool stage_has_answered_all(const struct stage *stage);
 /* A node may say anything to its peers. Nobody waits for the answer. */
 void stage_peer_asks(struct stage *stage, uint16_t from, uint16_t to,
                      const struct message *request);
+/* … and answer anything: it arrives in the next round. */
+void stage_peer_answers(struct stage *stage, uint16_t from, uint16_t to, uint64_t request_id,
+                        const struct message *answer);
 /* The others are told by gossip; what is sent to the node from now on is lost. */
 void stage_node_dies(struct stage *stage, uint16_t node);
 void stage_node_returns(struct stage *stage, uint16_t node);

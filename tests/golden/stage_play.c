@@ -10,8 +10,6 @@
 #include "tests/sim/transcript.h"
 
 #define START_UNIX_MS 1767225600000u
-/* Connections: a peer's is its index plus one. */
-#define CLIENT_CONNECTION 1000u
 #define ROUNDS_MAX 10000u
 
 static const char *player_name(const struct stage *stage, uint16_t node)
@@ -212,10 +210,9 @@ void stage_drain(struct stage *stage, uint16_t node)
 {
     struct effect effect;
     while (core_effect_next(stage->players[node].core, &effect)) {
-        if (stage->limits.watch != NULL) {
-            stage->limits.watch(node, &effect);
+        if (stage->limits.watch == NULL || stage->limits.watch(node, &effect)) {
+            carry_out(stage, node, &effect);
         }
-        carry_out(stage, node, &effect);
     }
 }
 

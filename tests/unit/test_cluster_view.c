@@ -233,6 +233,9 @@ static void who_has_heard_of_nobody_calls_nobody_dead(void **state)
     core_now(core, 1000, 1767225600000u);
     core_step(core, &(struct event){.type = EVENT_STARTED});
     assert_int_equal(error_of(core, &request), ERR_STARTING);
+    message.conversation_get.consistency = UINT8_MAX;
+    assert_int_equal(error_of(core, &request), ERR_INVALID); /* whoever is there */
+    message.conversation_get.consistency = CONSISTENCY_ALL;
     /* It has had time to hear of them … */
     core_now(core, 3000, 1767225602000u);
     assert_int_equal(error_of(core, &request), ERR_UNAVAILABLE);

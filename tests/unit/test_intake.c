@@ -189,8 +189,9 @@ static void memory_for_answers_is_for_those_who_take_them(void **state)
     assert_true(intake_is_full(&intake, &client, 1, true));
     assert_false(intake_is_full(&intake, &client, 1, false));
     assert_false(intake_is_full(&intake, &node, 1, true));
+    intake_unsent_change(&intake, INTAKE_CLIENTS, 24999);
     assert_false(intake_is_short(&intake, INTAKE_CLIENTS));
-    intake_unsent_change(&intake, INTAKE_CLIENTS, 25000);
+    intake_unsent_change(&intake, INTAKE_CLIENTS, 1);
     assert_true(intake_is_short(&intake, INTAKE_CLIENTS));
     assert_false(intake_is_short(&intake, INTAKE_NODES));
 }
@@ -200,9 +201,11 @@ static void beyond_the_memory_for_answers_only_small_ones_leave(void **state)
     (void)state;
     assert_true(intake_answer_fits(&intake, INTAKE_CLIENTS, 100000));
     assert_false(intake_answer_fits(&intake, INTAKE_CLIENTS, 100001));
-    intake_unsent_change(&intake, INTAKE_CLIENTS, 100001);
-    assert_false(intake_answer_fits(&intake, INTAKE_CLIENTS, 5000));
-    assert_true(intake_answer_fits(&intake, INTAKE_CLIENTS, 100));
+    intake_unsent_change(&intake, INTAKE_CLIENTS, 100000);
+    takes(&client, MESSAGE_HISTORY_READ, 1);
+    intake_unsent_change(&intake, INTAKE_CLIENTS, 1);
+    assert_false(intake_answer_fits(&intake, INTAKE_CLIENTS, INTAKE_SMALL_ANSWER_BYTES + 1));
+    assert_true(intake_answer_fits(&intake, INTAKE_CLIENTS, INTAKE_SMALL_ANSWER_BYTES));
     assert_true(intake_answer_fits(&intake, INTAKE_NODES, 5000));
     refuses(&client, MESSAGE_HISTORY_READ, 1, "limits.output_max");
     takes(&client, MESSAGE_SEND, 1);

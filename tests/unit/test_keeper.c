@@ -91,7 +91,7 @@ static void learn_of(unsigned out, bool is_first, uint64_t now_ms)
         cluster->nodes[i].state = i == out ? MEMBER_LEFT : MEMBER_NORMAL;
     }
     ring_cluster_factor(cluster, "dc1", 3);
-    cluster->spec.version = 3;
+    cluster->spec.version = keeper.newer == 0 ? 3 : keeper.newer + 1;
     struct topology *newer = ring_cluster_topology(cluster);
     ring_cluster_destroy(cluster);
     keeper_learn(&keeper, &(struct keeper_news){newer, is_first}, views, now_ms);
@@ -258,7 +258,9 @@ static void who_has_long_been_away_is_not_waited_for_again(void **state)
     keeper_make(0, NODES);
     assert_true(keeper_is_quiet(&keeper));
     assert_int_equal(look(3, 0, 100 * SECOND), KEEPER_REST);
+    keeper_absences_get(&keeper, 104 * SECOND, &absences);
     keeper_absences_get(&keeper, 108 * SECOND, &absences);
+    assert_int_equal(absences.count, 1);
     keeper_init(&keeper, core, topology, 0, 1, 1);
     keeper_absences_set(&keeper, &absences, 108 * SECOND);
     assert_int_equal(look_among(1, 1, 3, 109 * SECOND), KEEPER_REST);
@@ -287,6 +289,7 @@ static void the_end_is_proposed_when_all_have_settled(void **state)
     keeper_make(0, 2);
     assert_int_equal(look_among(2, 1, NODES, SECOND), KEEPER_REST);
     assert_int_equal(look_among(2, 2, NODES, SECOND), KEEPER_PROPOSE);
+    assert_int_equal(keeper_change(&keeper, KEEPER_PROPOSE).kind, RING_FINISH);
 }
 
 static void who_is_out_stays_until_nobody_counts_on_it(void **state)
@@ -360,6 +363,66 @@ static void who_has_proposed_it_goes_first(void **state)
     assert_int_equal(look(NODES, 0, 3 * SECOND), KEEPER_TAKE_UP);
 }
 
+static void requests_are_taken_up_to_the_newest_version_that_was_heard_of(void **state)
+{
+    (void)state;
+    keeper_make(0, NODES);
+    assert_false(cluster_takes(&core->cluster, 3));
+    learn(SECOND);
+    assert_true(cluster_takes(&core->cluster, 3));
+    keeper_heard(&keeper, 5);
+    keeper_heard(&keeper, 4);
+    assert_true(cluster_takes(&core->cluster, 5));
+    assert_false(cluster_takes(&core->cluster, 6));
+}
+
+/* Gossip tells it all the time, and there is always a batch under way. */
+static void to_hear_of_a_version_again_puts_off_no_refusal(void **state)
+{
+    (void)state;
+    keeper_make(0, 2);
+    keeper_init(&keeper, core, topology, 0, 1, 1);
+    core->batch.has_writes = true;
+    assert_int_equal(look_among(1, 1, NODES, SECOND), KEEPER_REST);
+    core->batch.durable = core->batch.open++;
+    keeper_heard(&keeper, 2);
+    assert_int_equal(look_among(1, 1, NODES, SECOND), KEEPER_KEEP);
+}
+
+static void who_does_not_take_its_turn_holds_up_the_next_for_a_while(void **state)
+{
+    (void)state;
+    keeper_make(1, NODES);
+    learn(1000 * SECOND);
+    assert_int_equal(look(NODES, 0, 1000 * SECOND + KEEPER_TURN_MS), KEEPER_REST);
+    assert_int_equal(look(NODES, 0, 1001 * SECOND + 2 * KEEPER_TURN_MS), KEEPER_TAKE_UP);
+}
+
+static void a_turn_that_was_interrupted_begins_anew(void **state)
+{
+    (void)state;
+    keeper_make(1, NODES);
+    learn(SECOND);
+    assert_int_equal(look(NODES, 1, 2 * SECOND), KEEPER_REST);
+    assert_int_equal(look(0, 1, 3 * SECOND), KEEPER_REST);
+    assert_int_equal(look(NODES, 1, 4 * SECOND), KEEPER_REST);
+    assert_int_equal(look(NODES, 1, 4 * SECOND + KEEPER_QUIET_MS), KEEPER_TAKE_UP);
+}
+
+static void who_is_part_of_a_still_newer_version_is_waited_for_again(void **state)
+{
+    (void)state;
+    struct member_view views[NODES] = {[0] = {.is_there = true}, [1] = {.is_there = true}};
+    keeper_make(1, NODES);
+    learn_of(0, false, SECOND);
+    learn(SECOND);
+    assert_int_equal(look(NODES, 0, 2 * SECOND), KEEPER_REST);
+    assert_int_equal(look(NODES, 0, 3 * SECOND), KEEPER_REST);
+    learn_of(1, false, 4 * SECOND);
+    assert_int_equal(keeper_look(&keeper, views, 5 * SECOND), KEEPER_REST);
+    assert_int_equal(keeper_look(&keeper, views, 6 * SECOND), KEEPER_REST);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -387,6 +450,14 @@ int main(void)
         cmocka_unit_test_teardown(those_that_are_out_together_do_not_wait_for_each_other,
                                   keeper_clear),
         cmocka_unit_test_teardown(who_parts_and_is_away_is_given_a_minute, keeper_clear),
+        cmocka_unit_test_teardown(requests_are_taken_up_to_the_newest_version_that_was_heard_of,
+                                  keeper_clear),
+        cmocka_unit_test_teardown(to_hear_of_a_version_again_puts_off_no_refusal, keeper_clear),
+        cmocka_unit_test_teardown(who_does_not_take_its_turn_holds_up_the_next_for_a_while,
+                                  keeper_clear),
+        cmocka_unit_test_teardown(a_turn_that_was_interrupted_begins_anew, keeper_clear),
+        cmocka_unit_test_teardown(who_is_part_of_a_still_newer_version_is_waited_for_again,
+                                  keeper_clear),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

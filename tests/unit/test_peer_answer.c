@@ -214,6 +214,75 @@ static void a_page_is_in_order_and_of_rows_that_its_table_has(void **state)
     assert_int_equal(checked(), ERR_BAD_ANSWER);
 }
 
+static void backwards_too_each_row_comes_once(void **state)
+{
+    for (uint64_t second = 1; second <= 3; second++) {
+        fresh(state);
+        query.table = TABLE_MEMBER;
+        query.flags = READ_BACKWARDS;
+        table_row_add(TABLE_MEMBER, 2);
+        table_row_add(TABLE_MEMBER, second);
+        assert_int_equal(checked(), second < 2 ? COLUMBA_OK : ERR_BAD_ANSWER);
+    }
+}
+
+static void rows_that_are_asked_for_by_their_keys_have_these(void **state)
+{
+    (void)state;
+    const uint8_t key[1 + ID_BYTES] = {ID_BYTES, [ID_BYTES] = 2};
+    query.table = TABLE_MEMBER;
+    query.flags = 0;
+    query.keys = slice_of(key, sizeof key);
+    assert_int_equal(checked_alone(TABLE_MEMBER, 2), COLUMBA_OK);
+    assert_int_equal(checked_alone(TABLE_MEMBER, 3), ERR_BAD_ANSWER);
+}
+
+static void a_listed_row_is_one_that_an_inbox_can_have(void **state)
+{
+    (void)state;
+    const struct id id = id_of_number(9);
+    const struct cell cells[] = {{.column = COLUMN_INBOX_LAST, .value = slice_of(&id, ID_BYTES)},
+                                 {.column = 77, .value = slice_of_text("x")}};
+    uint8_t buffer[64];
+    struct row_writer row;
+    row_writer_init(&row, buffer, sizeof(buffer));
+    row_writer_cell(&row, &cells[0]);
+    row_writer_cell(&row, &cells[1]);
+    packed_row_write(&writer, &(struct packed_row){.table = TABLE_INBOX,
+                                                   .clustering = cells[0].value,
+                                                   .row = row_writer_done(&row)});
+    answer.rows = (struct message_rows){.packed = writer_done(&writer), .row_count = 1};
+    assert_int_equal(checked(), ERR_BAD_ANSWER);
+}
+
+static void a_digest_is_whole_and_comes_alone(void **state)
+{
+    (void)state;
+    query.flags |= READ_DIGEST;
+    answer.rows.digest = slice_of(packed, 15);
+    assert_int_equal(checked(), ERR_BAD_ANSWER);
+    answer.rows.digest.size++;
+    assert_int_equal(checked(), COLUMBA_OK);
+    row_add(9, 1);
+    assert_int_equal(checked(), ERR_BAD_ANSWER);
+}
+
+/* Two states could be proposed under one ballot. */
+static void nobody_promises_a_ballot_that_it_has_accepted_already(void **state)
+{
+    (void)state;
+    static const uint8_t never_written[10];
+    const struct message_ballot ballot = {.step = BALLOT_PREPARE, .number = 5};
+    struct message vote = {.type = MESSAGE_VOTE,
+                           .vote = {.is_granted = true,
+                                    .promised = 5,
+                                    .accepted = 4,
+                                    .state = slice_of(never_written, sizeof never_written)}};
+    assert_int_equal(peer_vote_check(&vote, &ballot), COLUMBA_OK);
+    vote.vote.accepted = 5;
+    assert_int_equal(peer_vote_check(&vote, &ballot), ERR_BAD_ANSWER);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -225,6 +294,11 @@ int main(void)
         cmocka_unit_test_setup(a_page_has_as_many_rows_as_it_says, fresh),
         cmocka_unit_test_setup(an_empty_page_is_the_last_one, fresh),
         cmocka_unit_test_setup(a_page_is_in_order_and_of_rows_that_its_table_has, fresh),
+        cmocka_unit_test_setup(backwards_too_each_row_comes_once, fresh),
+        cmocka_unit_test_setup(rows_that_are_asked_for_by_their_keys_have_these, fresh),
+        cmocka_unit_test_setup(a_listed_row_is_one_that_an_inbox_can_have, fresh),
+        cmocka_unit_test_setup(a_digest_is_whole_and_comes_alone, fresh),
+        cmocka_unit_test_setup(nobody_promises_a_ballot_that_it_has_accepted_already, fresh),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

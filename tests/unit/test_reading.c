@@ -72,6 +72,17 @@ static void the_oldest_window_goes_when_there_are_too_many(void **state)
     assert_false(reading_includes(windows, 100 * READING_WINDOWS_MAX + 60));
 }
 
+static void a_window_that_reaches_to_the_new_one_becomes_a_part_of_it(void **state)
+{
+    (void)state;
+    for (uint64_t from = 99; from <= 100; from++) {
+        struct slice windows = opened(closed(opened(since_ever, 50), 100), from);
+        assert_int_equal(windows.size, 16);
+        assert_false(reading_includes(windows, 49));
+        assert_true(reading_includes(windows, 50));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -80,6 +91,7 @@ int main(void)
         cmocka_unit_test(who_comes_back_does_not_read_what_came_between),
         cmocka_unit_test(who_comes_back_from_the_start_reads_everything),
         cmocka_unit_test(the_oldest_window_goes_when_there_are_too_many),
+        cmocka_unit_test(a_window_that_reaches_to_the_new_one_becomes_a_part_of_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

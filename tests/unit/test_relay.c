@@ -8,11 +8,14 @@
 
 #include <cmocka.h>
 
+#include "node/core/coordinator/fanout.h"
+#include "node/core/coordinator/read.h"
 #include "node/core/coordinator/write.h"
 #include "node/core/state.h"
 #include "ring_cluster.h"
 #include "node/core/replica/relay.h"
 #include "node/core/machine/mail.h"
+#include "node/core/machine/tail.h"
 
 /* The first three in one data centre, the others in another. */
 #define NODES 6u
@@ -33,6 +36,7 @@ static void make(uint16_t self)
     }
     ring_cluster_factor(cluster, "dc1", 3);
     ring_cluster_factor(cluster, "dc2", 3);
+    cluster->spec.keyspace.read_consistency = CONSISTENCY_LOCAL_QUORUM;
     topology = ring_cluster_topology(cluster);
     ring_cluster_destroy(cluster);
     struct core_config config;
@@ -78,7 +82,13 @@ static unsigned sent_there(enum consistency level, uint32_t *out_relayed)
     while (core_effect_next(core, &effect)) {
         if (effect.type == EFFECT_SEND && effect.send.message->type == MESSAGE_WRITE &&
             effect.send.node >= 3) {
-            *out_relayed = effect.send.message->write.relay_count;
+            const struct message_write *sent = &effect.send.message->write;
+            assert_true(slice_equal(sent->packed, write.packed));
+            for (uint32_t i = 0; i < sent->relay_count; i++) {
+                const uint16_t other = topology_node_by_host(topology, &sent->relay[i]);
+                assert_true(other >= 3 && other < NODES && other != effect.send.node);
+            }
+            *out_relayed = sent->relay_count;
             count++;
         }
     }
@@ -90,8 +100,10 @@ static void it_crosses_once_where_nobody_waits_for_the_others(void **state)
     (void)state;
     uint32_t relayed = 0;
     make(0);
-    assert_int_equal(sent_there(CONSISTENCY_LOCAL_QUORUM, &relayed), 1);
-    assert_int_equal(relayed, 2);
+    for (unsigned turn = 0; turn < 3; turn++) {
+        assert_int_equal(sent_there(CONSISTENCY_LOCAL_QUORUM, &relayed), 1);
+        assert_int_equal(relayed, 2);
+    }
     assert_int_equal(sent_there(CONSISTENCY_EACH_QUORUM, &relayed), 3);
     assert_int_equal(relayed, 0);
     end();
@@ -203,9 +215,61 @@ static void a_node_speaks_for_those_of_its_own_data_centre_alone(void **state)
     replica_relayed(core, &relayed, 3);
     for (uint16_t node = 1; node < NODES; node++) {
         relayed.host = host_ids[node];
-        replica_relayed(core, &relayed, 3);
+        const struct message told = {.type = MESSAGE_RELAYED, .relayed = relayed};
+        core_step(core, &(struct event){.type = EVENT_REQUEST,
+                                        .request = {.connection = 1, .node = 3, .message = &told}});
     }
     assert_int_equal(heard_of, 1u << 3 | 1u << 4 | 1u << 5);
+    end();
+}
+
+static void a_read_asks_those_of_its_own_data_centre_first(void **state)
+{
+    (void)state;
+    const struct message_read query = {.table = TABLE_MEMBER, .limit_rows = 1, .limit_bytes = 1};
+    struct effect effect;
+    make(0);
+    for (uint8_t number = 1; number < 10; number++) {
+        const struct partition partition =
+            partition_conversation(&core->cluster, &(struct id){{number}});
+        unsigned here = 0, there = 0;
+        read_start(core, op_begin(core), &partition, &query, CONSISTENCY_QUORUM, passed_over);
+        while (core_effect_next(core, &effect)) {
+            here += effect.send.node < 3;
+            there += effect.send.node >= 3;
+        }
+        assert_int_equal(here, 2);
+        assert_int_equal(there, 1);
+    }
+    end();
+}
+
+static void fanout_hears(op_ref fanout, uint16_t node)
+{
+    static const struct message written = {.type = MESSAGE_WRITTEN};
+    answer_deliver(core, node, fanout, &written);
+}
+
+/* Its devices are served there. */
+static void a_user_is_reached_when_a_quorum_of_the_own_data_centre_has_the_event(void **state)
+{
+    (void)state;
+    const struct id user = {{1}};
+    const struct fanout_order order = {
+        .kind = HAPPENED_MESSAGE, .conversation = {{2}}, .users = &user, .user_count = 1};
+    make(0);
+    struct op *op = op_begin(core);
+    const op_ref fanout = op_reference(op);
+    fanout_begin(core, op, &order, NULL);
+    for (uint16_t node = NODES - 1; node >= 2; node--) {
+        fanout_hears(fanout, node);
+        fanout_hears(fanout, node); /* each counts once */
+    }
+    assert_int_equal(core->counters.fanouts, 0);
+    fanout_hears(fanout, 1);
+    assert_int_equal(core->counters.fanouts, 1);
+    fanout_hears(fanout, 1);
+    assert_int_equal(core_in_flight(core), 1); /* its own replica is still awaited */
     end();
 }
 
@@ -216,6 +280,8 @@ int main(void)
         cmocka_unit_test(whoever_gets_it_hands_it_on_and_tells_what_came_of_it),
         cmocka_unit_test(handing_on_ends_with_the_last_answer),
         cmocka_unit_test(a_node_speaks_for_those_of_its_own_data_centre_alone),
+        cmocka_unit_test(a_read_asks_those_of_its_own_data_centre_first),
+        cmocka_unit_test(a_user_is_reached_when_a_quorum_of_the_own_data_centre_has_the_event),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,11 +6,14 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 
 #include <cmocka.h>
 
 #include "node/core/machine/tasks.h"
 #include "node/core/core.h"
+#include "node/store/engine.h"
+#include "node/store/key.h"
 #include "race_world.h"
 
 #define NODE 0u
@@ -116,6 +119,100 @@ static void a_repair_that_nobody_carries_out_ends(void **state)
     race_world_destroy(world);
 }
 
+static void what_has_ended_awaits_nobody_and_says_as_much_as_there_is_room_for(void **state)
+{
+    (void)state;
+    char text[TASK_TEXT_BYTES + 1] = {0};
+    struct tasks tasks;
+    tasks_init(&tasks, 1);
+    struct task *task = task_begin(&tasks, TASK_REPAIR, 1000);
+    task->awaited = slice_of_text("n2");
+    task_end(&tasks, task, 2000, ERR_IO, memset(text, 'x', TASK_TEXT_BYTES));
+    assert_string_equal(task->text, text + 1);
+    assert_int_equal(task->awaited.size, 0);
+    assert_true(task_kind_resumes(TASK_REPAIR));
+    assert_false(task_kind_resumes(TASK_FLUSH));
+    assert_false(task_kind_resumes(TASK_NONE));
+}
+
+static void what_goes_on_after_a_start_counts_anew_and_what_is_over_keeps_its_count(void **state)
+{
+    (void)state;
+    struct race_world *world = world_make();
+    struct task *running = task_begin(tasks_of(world), TASK_VERIFY, 1000);
+    struct task *over = task_begin(tasks_of(world), TASK_VERIFY, 1000);
+    struct tasks loaded;
+    task_advance(running, 3, 10);
+    task_advance(over, 10, 10);
+    task_end(tasks_of(world), over, 2000, COLUMBA_OK, NULL);
+    race_settle(world);
+    tasks_init(&loaded, 9);
+    assert_int_equal(tasks_load(&loaded, race_engine(world, NODE), 5000), COLUMBA_OK);
+    assert_int_equal(task_find(&loaded, running->id)->done, 0);
+    assert_int_equal(task_find(&loaded, running->id)->resumed_ms, 5000);
+    assert_int_equal(task_find(&loaded, over->id)->done, 10);
+    race_world_destroy(world);
+}
+
+static bool row_count(void *context, struct slice key, struct slice row)
+{
+    (void)key;
+    (void)row;
+    ++*(unsigned *)context;
+    return true;
+}
+
+static void a_task_that_makes_room_takes_its_row_along(void **state)
+{
+    (void)state;
+    struct race_world *world = world_make();
+    const uint8_t begin = LOCAL_TASK, end = LOCAL_TASK + 1;
+    unsigned rows = 0;
+    for (unsigned i = 0; i < 3 * TASKS_MAX; i++) {
+        task_end(tasks_of(world), task_begin(tasks_of(world), TASK_FLUSH, 1), 2, COLUMBA_OK, NULL);
+        race_settle(world);
+        if (i == 2 * TASKS_MAX) {
+            race_restart(world, NODE, true, 0);
+        }
+    }
+    struct engine *engine = race_engine(world, NODE);
+    const struct engine_scan scan = {.space = SPACE_LOCAL,
+                                     .tier = TIER_ALL,
+                                     .begin = slice_of(&begin, 1),
+                                     .end = slice_of(&end, 1),
+                                     .visit = row_count,
+                                     .context = &rows};
+    assert_int_equal(engine->table->scan(engine, &scan), COLUMBA_OK);
+    assert_int_equal(rows, TASKS_MAX);
+    race_world_destroy(world);
+}
+
+/* Of a newer version, say. */
+static void a_row_that_is_no_task_is_passed_over(void **state)
+{
+    (void)state;
+    static const struct {
+        uint8_t kind;
+        size_t bytes;
+    } rows[] = {{TASK_FLUSH, TASK_ROW_MAX_BYTES - 1}, {TASK_FLUSH, TASK_ROW_MAX_BYTES}, {200, 55}};
+    struct engine *engine = engine_memory_open(memory_system());
+    struct engine_batch *batch = engine->table->batch_create(engine);
+    struct tasks tasks;
+    for (unsigned i = 0; i < 3; i++) {
+        const uint8_t row[TASK_ROW_MAX_BYTES] = {TASK_ROW_FORMAT, rows[i].kind, TASK_DONE};
+        const struct key_bytes key = local_sequence_key(LOCAL_TASK, 1 + i);
+        engine->table->batch_put(batch, key_slice(&key), slice_of(row, rows[i].bytes));
+    }
+    assert_int_equal(engine->table->commit(engine, batch, true), COLUMBA_OK);
+    tasks_init(&tasks, 1);
+    assert_int_equal(tasks_load(&tasks, engine, 1000), COLUMBA_OK);
+    for (unsigned i = 0; i < 3; i++) {
+        assert_int_equal(task_find(&tasks, 1 + i) != NULL, i == 0);
+    }
+    engine->table->batch_destroy(batch);
+    engine->table->close(engine);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -124,6 +221,10 @@ int main(void)
         cmocka_unit_test(a_crash_ends_what_cannot_go_on),
         cmocka_unit_test(a_rebuilding_that_is_over_does_not_go_on_for_ever),
         cmocka_unit_test(a_repair_that_nobody_carries_out_ends),
+        cmocka_unit_test(what_has_ended_awaits_nobody_and_says_as_much_as_there_is_room_for),
+        cmocka_unit_test(what_goes_on_after_a_start_counts_anew_and_what_is_over_keeps_its_count),
+        cmocka_unit_test(a_task_that_makes_room_takes_its_row_along),
+        cmocka_unit_test(a_row_that_is_no_task_is_passed_over),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,149 @@
+/*
+ * Three cores of the stage (tests/golden/stage.h), as their clients see them: requests are made of
+ * names, answers are kept whole, and what goes between the nodes is counted and can be meddled
+ * with.
+ */
+#ifndef COLUMBA_TESTS_UNIT_COORDINATOR_WORLD_H
+#define COLUMBA_TESTS_UNIT_COORDINATOR_WORLD_H
+
+#include "rows.h"
+
+#include "proto/act.h"
+#include "proto/change.h"
+#include "proto/content.h"
+#include "ring/consistency.h"
+#include "tests/golden/script.h"
+
+#define SECOND UINT64_C(1000)
+/* Time-outs, take-overs and hints have had their turn by then. */
+#define CALM_MS (30 * SECOND)
+#define NOTES_MAX 16u
+
+enum { N1, N2, N3 };
+
+struct world {
+    struct stage *stage;
+    struct arena arena; /* of requests and answers */
+    /* Disks end each page after so many rows, as they do where rows are large; 0: they do not. */
+    uint32_t page_rows;
+    bool (*meddle)(uint16_t node, struct effect *effect); /* as stage_limits.watch */
+    /* Requests between nodes: by type, reads by their first table, writes by their partition. */
+    unsigned sent[256], reads_of[256], writes_to[8];
+    struct act_note notes[NOTES_MAX]; /* without what their records point to */
+    unsigned note_count;
+};
+
+extern struct world world;
+/* What the nodes go by when they start next; it is reset when the world ends. */
+extern struct core_config settings;
+
+#define WORLD_TEST(test) cmocka_unit_test_setup_teardown(test, world_prepare, world_end)
+
+int world_prepare(void **state);
+void world_begin(void);
+/* When everything is mended and time has passed, no node has anything left to do. */
+int world_end(void **state);
+/* Ends it, and prepares another. */
+void world_renew(void);
+void world_mend(void);
+void world_restart(void);
+/* The other two hear nothing of the node, nor does it of them. */
+void isolate(uint16_t node, bool is_isolated);
+/* As world.meddle. */
+bool loses_fanouts(uint16_t node, struct effect *effect);
+void counts_reset(void);
+struct core_counters counted(uint16_t node);
+struct slice text_kept(const char *format, ...) __attribute__((format(printf, 1, 2)));
+/* "u0 u1 …" */
+const char *crowd(unsigned count);
+struct slice filler(size_t size);
+
+/* ---- requests; `by` is "" for an administrator, and `members` are apart by spaces ---- */
+
+struct message creating(const char *name, const char *by, const char *members);
+struct message acting(enum act_kind kind, const char *name, const char *by, const char *members);
+struct message giving(enum member_role role, const char *name, const char *members);
+struct message setting(const char *name, const char *by, struct message_conversation_set set);
+struct message sending_content(const char *name, const char *sender, struct content content);
+struct message sending(const char *name, const char *sender, const char *text);
+struct message changing(enum change_kind kind, const struct message *send, const char *actor);
+struct message history_of(const char *name);
+struct message inbox_of(const char *name);
+struct message at_level(enum consistency level, struct message request);
+
+/* It is taken in the node's next turn. */
+uint64_t post(uint16_t node, struct message request);
+/* NULL: there is none yet. */
+const struct message *answer_to(uint64_t request);
+/* Waits as long as a client would. NULL: in vain. */
+const struct message *await(uint64_t request);
+const struct message *ask(uint16_t node, struct message request);
+/* OK for what is no status; TIMEOUT for no answer. */
+enum columba_error error_of(const struct message *answer);
+
+#define assert_answered(expected, node, request)                                                   \
+    assert_string_equal(error_name(error_of(ask(node, request))), error_name(expected))
+#define assert_done(node, request) assert_answered(COLUMBA_OK, node, request)
+#define assert_text(slice, text) assert_bytes_equal(slice, slice_of_text(text))
+
+/* The answer, which is no refusal. */
+const struct message *told(uint16_t node, struct message request);
+/* The request, which was carried out. */
+struct message done(uint16_t node, struct message request);
+/* Written to this node's replica alone. There must be no hints. */
+struct message done_alone(uint16_t node, struct message request);
+/* The conversation's row; NULL: the page has none. */
+const struct message_inbox_row *row_in(const struct message_inbox *inbox, const char *name);
+uint32_t unread_of(const char *user_name, const char *name);
+/* 0: no member. */
+uint32_t role_of(const char *user_name, const char *name);
+
+/* ---- a device, which confirms all that it is told ---- */
+
+#define HEARD_MAX 400u
+
+struct device {
+    const char *user;
+    uint16_t node;
+    uint32_t limit;
+    uint64_t session; /* from 0 */
+    uint64_t asked;   /* not answered yet; 0: nothing */
+    const struct message_sync_events *last;
+    enum columba_error error; /* of the last question */
+    struct heard {
+        struct message_sync_event event;
+        const struct message_history_row *row;
+    } heard[HEARD_MAX];
+    unsigned count;
+};
+
+struct message asking(const struct device *device);
+/* Takes the answer to its question, which it asks if there is none under way. False: none came. */
+bool device_step(struct device *device);
+/* Until it waits for what comes next, or is refused. */
+void device_listen(struct device *device);
+/* NULL: it has not. */
+const struct heard *device_heard(const struct device *device, uint32_t kind,
+                                 const struct id *message);
+
+/* ---- trouble ---- */
+
+/* Plays the story in a new world for each thing that can go wrong between its trouble_begin and
+ * trouble_end: an allocation or a read fails, a frame is lost (tests/golden/mishap.h), or all peers
+ * refuse one step of an operation, or never hear of it. */
+void trouble_sweep(void (*story)(void));
+void trouble_begin(void);
+void trouble_end(void);
+/* Whoever is told of a failure, or nothing, asks again. Trouble ends with the answer … */
+const struct message *told_despite_trouble(uint16_t node, struct message request);
+/* … or when all that follows from the request has had its time. */
+void done_despite_trouble(uint16_t node, struct message request);
+
+/* The other files of the program; each returns how many of its tests have failed. */
+int test_coordinator_channels(void);
+int test_coordinator_devices(void);
+int test_coordinator_node(void);
+int test_coordinator_reads(void);
+int test_coordinator_rows(void);
+
+#endif

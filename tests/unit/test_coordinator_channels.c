@@ -1,0 +1,287 @@
+/* Whom a message reaches, in groups and in channels, and what their inboxes count. */
+#include "coordinator_world.h"
+
+#include "proto/happening.h"
+
+/* With ann, ben and cid in it, a conversation is a channel. */
+static void world_of_channels_begin(void)
+{
+    settings.fanout_members_max = 2;
+    world_begin();
+}
+
+static const char *channel_name(unsigned number)
+{
+    return (const char *)text_kept("channel %u", number).data;
+}
+
+/* The nth has n + 1 messages. */
+static void channels_fill(unsigned count)
+{
+    for (unsigned i = 0; i < count; i++) {
+        done(N1, creating(channel_name(i), "ann", "ann ben cid"));
+        for (unsigned sent = 0; sent <= i; sent++) {
+            done(N1, sending(channel_name(i), "ann", "hear, hear"));
+        }
+    }
+}
+
+static void an_inbox_counts_as_many_channels_as_are_followed_on_whichever_page(void **state)
+{
+    (void)state;
+    world_of_channels_begin();
+    channels_fill(7);
+    for (uint32_t followed = 3; followed <= 7; followed++) {
+        settings.followed_max = followed;
+        world_restart();
+        world.page_rows = 2;
+        counts_reset();
+        const struct message_inbox *inbox = &told(N2, inbox_of("ben"))->inbox;
+        assert_int_equal(world.reads_of[TABLE_FOLLOWED], (followed + 1) / 2);
+        uint32_t counted_rows = 0;
+        for (unsigned i = 0; i < 7; i++) {
+            const struct message_inbox_row *row = row_in(inbox, channel_name(i));
+            assert_non_null(row);
+            assert_true(!row->has_unread || row->unread == i + 1);
+            counted_rows += row->has_unread;
+        }
+        assert_int_equal(counted_rows, followed);
+    }
+}
+
+static void a_device_follows_channels_on_whichever_page(void **state)
+{
+    (void)state;
+    struct device ben = {.user = "ben", .node = N2};
+    world_of_channels_begin();
+    channels_fill(5);
+    world.page_rows = 2;
+    device_listen(&ben);
+    for (unsigned i = 0; i < 5; i++) {
+        const struct message news = done(N1, sending(channel_name(i), "ann", "news"));
+        device_listen(&ben);
+        assert_non_null(device_heard(&ben, HAPPENED_MESSAGE, &news.send.message));
+    }
+    assert_int_equal(ben.count, 5);
+}
+
+static void an_inbox_with_channels_is_read(void)
+{
+    struct message read = inbox_of("ben");
+    read.inbox_read.with_previews = true;
+    world_of_channels_begin();
+    done(N1, creating("club", "ann", "ann ben"));
+    const struct message hello = done(N1, sending("club", "ann", "hello"));
+    done(N1, changing(CHANGE_EDIT, &hello, "ann"));
+    channels_fill(2);
+    const struct message_inbox *inbox = &told_despite_trouble(N2, read)->inbox;
+    assert_int_equal(inbox->row_count, 3);
+    assert_int_equal(row_in(inbox, "club")->unread, 1);
+    for (unsigned i = 0; i < 2; i++) {
+        const struct message_inbox_row *row = row_in(inbox, channel_name(i));
+        assert_true(!row->has_unread || row->unread == i + 1);
+    }
+    for (unsigned i = 0; i < 3; i++) {
+        const struct message_history_row *preview = &inbox->previews[i];
+        assert_true(id_is_zero(&preview->message) || preview->content.size > 0);
+    }
+}
+
+static void what_an_inbox_counts_is_right_whatever_goes_wrong(void **state)
+{
+    (void)state;
+    trouble_sweep(an_inbox_with_channels_is_read);
+}
+
+static void somebody_leaves_a_channel(void)
+{
+    world_of_channels_begin();
+    channels_fill(1);
+    done_despite_trouble(N1, acting(ACT_REMOVE, channel_name(0), "", "ben"));
+    done(N1, sending(channel_name(0), "ann", "too late"));
+    assert_int_equal(unread_of("ben", channel_name(0)), 1);
+}
+
+static void who_leaves_keeps_what_was_unread_whatever_goes_wrong(void **state)
+{
+    (void)state;
+    trouble_sweep(somebody_leaves_a_channel);
+}
+
+static void a_group_becomes_a_channel(void)
+{
+    world_of_channels_begin();
+    done(N1, creating("club", "ann", "ann ben"));
+    done_despite_trouble(N1, acting(ACT_ADD, "club", "", "cid"));
+    done(N1, sending("club", "ann", "to all"));
+    assert_int_equal(unread_of("ben", "club") + unread_of("cid", "club"), 2);
+}
+
+static void all_follow_a_new_channel_whatever_goes_wrong(void **state)
+{
+    (void)state;
+    trouble_sweep(a_group_becomes_a_channel);
+}
+
+static void a_message_is_sent(void)
+{
+    world_begin();
+    done(N1, creating("club", "ann", "ann ben"));
+    done_despite_trouble(N1, sending("club", "ann", "hello"));
+    assert_int_equal(unread_of("ben", "club"), 1);
+}
+
+static void a_message_is_taken_over(void)
+{
+    world_begin();
+    done(N1, creating("club", "ann", "ann ben"));
+    world.meddle = loses_fanouts;
+    done(N1, sending("club", "ann", "hello"));
+    world.meddle = NULL;
+    trouble_begin();
+    stage_node_dies(world.stage, N1);
+    stage_wait(world.stage, 2 * CALM_MS);
+    trouble_end();
+    assert_int_equal(unread_of("ben", "club"), 1);
+}
+
+static void a_message_arrives_whatever_goes_wrong(void **state)
+{
+    (void)state;
+    trouble_sweep(a_message_is_sent);
+    trouble_sweep(a_message_is_taken_over);
+}
+
+static void everybody_can_be_mentioned(void **state)
+{
+    (void)state;
+    const struct content to_all = {.body = filler(5), .mentions_everybody = true};
+    world_begin();
+    done(N1, creating("club", "ann", "ann ben"));
+    done(N1, sending_content("club", "ann", to_all));
+    assert_int_equal(row_in(&told(N2, inbox_of("ben"))->inbox, "club")->mentions, 1);
+}
+
+static void an_old_mention_in_a_channel_counts_until_it_is_deleted_or_over(void **state)
+{
+    (void)state;
+    const struct id ben = user("ben");
+    struct content mention = {.body = filler(5), .mentions = slice_of(ben.bytes, ID_BYTES)};
+    world_of_channels_begin();
+    done(N1, creating("news", "ann", "ann ben cid"));
+    const struct message first = done(N1, sending_content("news", "ann", mention));
+    mention.lifetime_s = 60;
+    done(N1, sending_content("news", "ann", mention));
+    stage_wait(world.stage, CALM_MS);
+    for (unsigned i = 0; i <= RECENT_IDS_MAX; i++) {
+        post(N1, sending("news", "ann", "more"));
+        stage_wait(world.stage, i % 100 == 0);
+    }
+    assert_int_equal(row_in(&told(N2, inbox_of("ben"))->inbox, "news")->mentions, 2);
+    stage_wait(world.stage, CALM_MS);
+    assert_int_equal(row_in(&told(N2, inbox_of("ben"))->inbox, "news")->mentions, 1);
+    done(N1, changing(CHANGE_DELETION, &first, "ann"));
+    assert_int_equal(row_in(&told(N2, inbox_of("ben"))->inbox, "news")->mentions, 0);
+}
+
+static unsigned fanouts_to_ben;
+
+static bool counts_deletions_for_ben(uint16_t node, struct effect *effect)
+{
+    const struct id ben = user("ben");
+    if (!loses_fanouts(node, effect) && effect->send.message->fanout.kind == HAPPENED_DELETION) {
+        const struct message_fanout *fanout = &effect->send.message->fanout;
+        for (uint32_t i = 0; i < fanout->user_count; i++) {
+            fanouts_to_ben += id_equal(&fanout->users[i], &ben);
+        }
+    }
+    return true;
+}
+
+static void a_deletion_that_is_taken_over_reaches_those_who_were_a_group_then(void **state)
+{
+    (void)state;
+    world_of_channels_begin();
+    done(N1, creating("club", "ann", "ann ben"));
+    const struct message hello = done(N1, sending("club", "ann", "hello"));
+    world.meddle = loses_fanouts;
+    done(N1, changing(CHANGE_DELETION, &hello, "ann"));
+    world.meddle = counts_deletions_for_ben;
+    done(N1, acting(ACT_ADD, "club", "", "cid"));
+    stage_wait(world.stage, CALM_MS);
+    assert_true(fanouts_to_ben > 0);
+    assert_int_equal(unread_of("ben", "club"), 0);
+}
+
+static void a_group_that_a_lower_limit_makes_a_channel_gets_what_was_under_way(void **state)
+{
+    (void)state;
+    world_begin();
+    done(N1, creating("club", "ann", "ann ben cid"));
+    world.meddle = loses_fanouts;
+    done(N1, sending("club", "ann", "hello"));
+    settings.fanout_members_max = 2;
+    world_restart();
+    world_mend();
+    assert_int_equal(unread_of("ben", "club") + unread_of("cid", "club"), 2);
+}
+
+static void outboxes_are_emptied_at_once_however_much_is_told_in_one_turn(void **state)
+{
+    (void)state;
+    settings.operations_max = settings.outbox_entries_max = 4096;
+    world_begin();
+    done(N1, creating("club", "ann", "ann ben"));
+    for (unsigned i = 0; i < 600; i++) {
+        post(N1, sending("club", "ann", "hello"));
+    }
+    stage_wait(world.stage, 1);
+    assert_int_equal(counted(N1).fanouts, 1 + 600);
+    assert_int_equal(counted(N1).outbox_entries + counted(N3).outbox_entries, 0);
+}
+
+static bool loses_pushes(uint16_t node, struct effect *effect)
+{
+    (void)node;
+    return effect->type != EFFECT_PUSH;
+}
+
+static void a_message_arrives_though_there_is_no_room_to_wake_anybody(void **state)
+{
+    (void)state;
+    settings.wakes_devices = true;
+    settings.outbox_entries_max = 4;
+    world_begin();
+    done(N1, creating("club", "ann", "ann ben"));
+    done(N1, (struct message){.type = MESSAGE_DEVICE_SET,
+                              .device_set = {.user = slice_of_text("ben"),
+                                             .device = slice_of_text("phone"),
+                                             .push_token = filler(8)}});
+    world.meddle = loses_pushes;
+    for (unsigned i = 0; i < 4; i++) {
+        done(N1, sending("club", "ann", "hello"));
+    }
+    assert_true(counted(N1).pushes_dropped > 0);
+    assert_int_equal(unread_of("ben", "club"), 4);
+    world.meddle = NULL;
+    world_restart();
+}
+
+int test_coordinator_channels(void)
+{
+    const struct CMUnitTest tests[] = {
+        WORLD_TEST(an_inbox_counts_as_many_channels_as_are_followed_on_whichever_page),
+        WORLD_TEST(a_device_follows_channels_on_whichever_page),
+        WORLD_TEST(what_an_inbox_counts_is_right_whatever_goes_wrong),
+        WORLD_TEST(who_leaves_keeps_what_was_unread_whatever_goes_wrong),
+        WORLD_TEST(all_follow_a_new_channel_whatever_goes_wrong),
+        WORLD_TEST(a_message_arrives_whatever_goes_wrong),
+        WORLD_TEST(everybody_can_be_mentioned),
+        WORLD_TEST(an_old_mention_in_a_channel_counts_until_it_is_deleted_or_over),
+        WORLD_TEST(a_deletion_that_is_taken_over_reaches_those_who_were_a_group_then),
+        WORLD_TEST(a_group_that_a_lower_limit_makes_a_channel_gets_what_was_under_way),
+        WORLD_TEST(outboxes_are_emptied_at_once_however_much_is_told_in_one_turn),
+        WORLD_TEST(a_message_arrives_though_there_is_no_room_to_wake_anybody),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

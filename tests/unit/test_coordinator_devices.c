@@ -1,0 +1,354 @@
+/* What a device that listens is told, when, and what that costs. */
+#include "coordinator_world.h"
+
+#include "node/core/replica/session.h"
+#include "node/core/replica/signal.h"
+#include "proto/happening.h"
+#include "ring/token.h"
+
+static struct device ben;
+
+/* He is in a group, "club", and in a channel, "news". */
+static void ben_listens(void)
+{
+    settings.fanout_members_max = 2;
+    world_begin();
+    done(N1, creating("club", "ann", "ann ben"));
+    done(N1, creating("news", "ann", "ann ben cid"));
+    ben = (struct device){.user = "ben", .node = N2};
+    device_listen(&ben);
+    assert_true(ben.last->is_complete);
+}
+
+static bool ben_has(const struct message *send)
+{
+    device_listen(&ben);
+    const struct heard *heard = device_heard(&ben, HAPPENED_MESSAGE, &send->send.message);
+    assert_true(heard == NULL || heard->row == NULL ||
+                slice_equal(heard->row->content, send->send.content));
+    return heard != NULL;
+}
+
+static bool ben_gets(const char *name)
+{
+    const struct message send = done(N1, sending(name, "ann", "hello"));
+    return ben_has(&send);
+}
+
+/* His next question goes to a node that knows nothing of him. */
+static void ben_moves_to(uint16_t node)
+{
+    ben.node = node;
+    ben.asked = 0;
+    stage_node_restarts(world.stage, node);
+}
+
+/* He is told of one more message, and does not ask again. */
+static void ben_pauses(void)
+{
+    done(N1, sending("club", "ann", "hold on"));
+    assert_true(device_step(&ben));
+}
+
+static void time_passes_for_ben(uint64_t ms)
+{
+    for (uint64_t passed = 0; passed < ms; passed += SECOND) {
+        stage_wait(world.stage, SECOND);
+        device_listen(&ben);
+    }
+}
+
+static struct id unheard; /* whose log other replicas do not tell */
+static unsigned unheard_count;
+
+static bool loses_log_reads(uint16_t node, struct effect *effect)
+{
+    (void)node;
+    const bool is_lost = effect->type == EFFECT_SEND &&
+                         effect->send.message->type == MESSAGE_LOG_READ &&
+                         id_equal(&effect->send.message->log_read.user, &unheard);
+    unheard_count += is_lost;
+    return !is_lost;
+}
+
+static void a_question_is_answered_with_nothing_when_its_time_is_over(void **state)
+{
+    (void)state;
+    ben_listens();
+    stage_wait(world.stage, SESSION_WAIT_MS - 1);
+    assert_null(answer_to(ben.asked));
+    stage_wait(world.stage, 1);
+    assert_non_null(answer_to(ben.asked));
+}
+
+static void a_device_is_listed_by_its_name(void **state)
+{
+    (void)state;
+    ben_listens();
+    const struct message read = {.type = MESSAGE_DEVICES_READ, .devices_read.user = user("ben")};
+    assert_text(told(N1, read)->devices.rows[0].name, "phone");
+}
+
+static void a_device_follows_a_channel_from_joining_to_leaving(void **state)
+{
+    (void)state;
+    ben_listens();
+    done(N1, creating("more", "ann", "ann cid dan"));
+    assert_false(ben_gets("more"));
+    done(N1, acting(ACT_ADD, "more", "ann", "ben"));
+    assert_true(ben_gets("more"));
+    done(N1, setting("more", "ann", (struct message_conversation_set){.title = filler(3)}));
+    device_listen(&ben);
+    assert_non_null(device_heard(&ben, HAPPENED_ACT, NULL));
+    done(N1, acting(ACT_REMOVE, "more", "ann", "ben"));
+    done(N1, acting(ACT_REMOVE, "news", "ann", "ben"));
+    time_passes_for_ben(2 * CALM_MS);
+    unheard = conversation("more");
+    unheard_count = 0;
+    world.meddle = loses_log_reads;
+    for (int has_moved = 0; has_moved < 2; has_moved++) {
+        assert_false(ben_gets("more"));
+        time_passes_for_ben(SESSION_WAIT_MS);
+        assert_int_equal(unheard_count, 0);
+        ben_moves_to(N3);
+    }
+}
+
+static void the_record_of_an_act_names_who_did_it_to_whom(void **state)
+{
+    (void)state;
+    struct change_record record;
+    const struct id cid = user("cid"), nobody = {{0}};
+    for (uint16_t keyspace = 0; keyspace < 2; keyspace++) {
+        world_begin();
+        stage_keyspace(world.stage, keyspace);
+        done(N1, creating("club", "ann", "ann ben"));
+        ben = (struct device){.user = "ben", .node = N2};
+        device_listen(&ben);
+        ben_pauses(); /* both acts come in one answer */
+        ben.count = 0;
+        done(N1, acting(ACT_ADD, "club", "ann", "cid"));
+        done(N1, setting("club", "ann", (struct message_conversation_set){.title = filler(3)}));
+        device_listen(&ben);
+        assert_int_equal(ben.count, 2);
+        for (unsigned i = 0; i < 2; i++) {
+            assert_int_equal(change_record_decode(ben.heard[i].event.record, &record), COLUMBA_OK);
+            assert_text(record.actor, "ann");
+            assert_true(id_equal(&record.message, i == 0 ? &cid : &nobody));
+        }
+        world_renew();
+    }
+}
+
+static void a_backlog_comes_once_and_with_its_bodies_in_answers_of_any_size(void **state)
+{
+    (void)state;
+    static const struct {
+        uint32_t limit, count, page_rows;
+    } cases[] = {{1, 10, 0}, {4, 10, 2}, {0, SYNC_EVENTS_MAX + 20, 0}};
+    static struct message sends[SYNC_EVENTS_MAX + 20];
+    for (size_t at = 0; at < 2 * COUNT_OF(cases); at++) {
+        const uint32_t count = cases[at / 2].count;
+        ben_listens();
+        ben_pauses();
+        for (uint32_t i = 0; i < count; i++) {
+            sends[i] = sending(at % 2 == 0 ? "club" : "news", "ann", "hello");
+            post(N1, sends[i]);
+        }
+        stage_wait(world.stage, 1);
+        ben.limit = cases[at / 2].limit;
+        world.page_rows = cases[at / 2].page_rows;
+        for (uint32_t i = 0; i < count; i++) {
+            assert_true(ben_has(&sends[i]));
+            assert_non_null(device_heard(&ben, HAPPENED_MESSAGE, &sends[i].send.message)->row);
+        }
+        assert_true(count > SESSION_RECENT_MAX || ben.count == 1 + count);
+        world_renew();
+    }
+}
+
+static bool loses_fanouts_to_n2(uint16_t node, struct effect *effect)
+{
+    return loses_fanouts(node, effect) || effect->send.node != N2;
+}
+
+static void what_its_own_replica_has_missed_a_device_gets_from_the_others(void **state)
+{
+    (void)state;
+    settings.hint_window_ms = 0;
+    ben_listens();
+    world.meddle = loses_fanouts_to_n2;
+    const struct message sends[] = {done(N1, sending("club", "ann", "hello")),
+                                    done(N1, sending("news", "ann", "hello"))};
+    time_passes_for_ben(SESSION_WAIT_MS + SECOND);
+    assert_true(ben_has(&sends[0]) && ben_has(&sends[1]));
+}
+
+static void a_message_costs_no_look_at_other_logs_and_no_write_of_the_device(void **state)
+{
+    (void)state;
+    static const char *const names[] = {"club", "news"};
+    ben_listens();
+    time_passes_for_ben(SESSION_WAIT_MS);
+    for (size_t i = 0; i < COUNT_OF(names); i++) {
+        assert_true(ben_gets(names[i]));
+        counts_reset();
+        assert_true(ben_gets(names[i]));
+        assert_int_equal(world.sent[MESSAGE_LOG_READ], 0);
+        assert_int_equal(world.reads_of[TABLE_MEMBER], 0);
+        assert_int_equal(world.writes_to[PARTITION_USER], 0);
+    }
+}
+
+static void where_a_device_is_is_written_down_soon_after_it_has_moved(void **state)
+{
+    (void)state;
+    ben_listens();
+    ben_pauses();
+    for (unsigned i = 0; i <= SESSION_QUEUE_MAX; i++) { /* so they come from the logs */
+        done(N1, sending("club", "ann", "hello"));
+        done(N1, sending("news", "ann", "hello"));
+    }
+    time_passes_for_ben(2 * SESSION_WAIT_MS);
+    counts_reset();
+    time_passes_for_ben(SESSION_SEEN_MS / 2 - SECOND);
+    assert_int_equal(world.writes_to[PARTITION_USER], 0);
+    ben = (struct device){.user = "ben", .node = N2, .session = 1}; /* it has lost its cursor */
+    device_listen(&ben);
+    assert_int_equal(ben.count, 0);
+}
+
+static void a_device_of_many_channels_is_written_down_for_each(void **state)
+{
+    (void)state;
+    settings.fanout_members_max = 1;
+    world_begin();
+    for (unsigned i = 0; i < 30; i++) {
+        done(N1, creating((const char *)text_kept("%u", i).data, "", "ann ben"));
+    }
+    ben = (struct device){.user = "ben", .node = N2};
+    device_listen(&ben);
+    const struct message send = done(N1, sending("29", "ann", "hello"));
+    ben = (struct device){.user = "ben"};
+    ben_moves_to(N3);
+    assert_true(ben_has(&send));
+}
+
+static void a_signal_that_comes_in_the_pause_is_told_after_it(void **state)
+{
+    (void)state;
+    const struct message typing = {
+        .type = MESSAGE_TYPING,
+        .typing = {.conversation = conversation("club"), .from = slice_of_text("ann")}};
+    ben_listens();
+    stage_wait(world.stage, SECOND);
+    done(N1, typing);
+    assert_true(device_step(&ben));
+    done(N1, typing);
+    device_listen(&ben);
+    assert_int_equal(ben.count, 1);
+    stage_wait(world.stage, SIGNAL_PAUSE_MS);
+    device_listen(&ben);
+    assert_int_equal(ben.count, 2);
+}
+
+static void a_device_that_cannot_be_served_is_told_why(void **state)
+{
+    (void)state;
+    struct device ann = {.user = "ann", .node = N2};
+    settings.sessions_max = 1;
+    ben_listens();
+    device_listen(&ann);
+    assert_int_equal(ann.error, ERR_OVERLOADED);
+
+    /* It comes with an older cursor, and has to be caught up anew. */
+    const struct message_sync_events *before = ben.last;
+    ben_pauses();
+    ben.last = before;
+    stage_node_dies(world.stage, N1);
+    stage_node_dies(world.stage, N3);
+    assert_answered(ERR_UNAVAILABLE, N2, asking(&ben));
+    stage_reads_fail(world.stage, N2, true);
+    assert_answered(ERR_OVERLOADED, N2, asking(&ben));
+}
+
+static void nobody_is_complete_without_a_quorum_of_each_log(void **state)
+{
+    (void)state;
+    ben_listens();
+    ben_moves_to(N2);
+    unheard = user("ben");
+    world.meddle = loses_log_reads;
+    const struct message_status *status = NULL;
+    while (status == NULL) {
+        const struct message *answer = ask(N2, asking(&ben));
+        status = answer->type == MESSAGE_STATUS ? &answer->status : NULL;
+        ben.last = status == NULL ? &answer->sync_events : ben.last;
+        assert_false(status == NULL && ben.last->is_complete);
+    }
+    assert_int_equal(status->error, ERR_UNAVAILABLE);
+    assert_int_equal(status->needed, 2);
+    assert_int_equal(status->received, 1);
+    unheard = conversation("news");
+    ben_moves_to(N2);
+    time_passes_for_ben(2 * SESSION_WAIT_MS);
+    assert_false(ben.last->is_complete);
+    world.meddle = NULL;
+    time_passes_for_ben(2 * SESSION_WAIT_MS);
+    assert_true(ben.last->is_complete);
+}
+
+static void messages_come_for_ben(void)
+{
+    ben_listens();
+    const struct message hello = done(N1, sending("club", "ann", "hello"));
+    const struct message edit = done(N1, changing(CHANGE_EDIT, &hello, "ann"));
+    const struct message news = done(N1, sending("news", "ann", "hello"));
+    trouble_begin();
+    time_passes_for_ben(8 * SECOND);
+    trouble_end();
+    ben.asked = 0;
+    time_passes_for_ben(SECOND);
+    assert_true(ben_has(&hello) && ben_has(&news));
+    assert_non_null(device_heard(&ben, HAPPENED_CHANGE, &edit.change.change));
+}
+
+static void ben_comes_anew(void)
+{
+    settings.fanout_members_max = 1;
+    world_begin();
+    done(N1, creating("news", "ann", "ann ben"));
+    ben = (struct device){.user = "ben", .node = N2};
+    ben.last = &told_despite_trouble(N2, asking(&ben))->sync_events;
+    const struct message news = done(N1, sending("news", "ann", "hello"));
+    ben = (struct device){.user = "ben"};
+    ben_moves_to(N3);
+    assert_true(ben_has(&news));
+}
+
+static void a_device_misses_nothing_whatever_goes_wrong(void **state)
+{
+    (void)state;
+    trouble_sweep(messages_come_for_ben);
+    trouble_sweep(ben_comes_anew);
+}
+
+int test_coordinator_devices(void)
+{
+    const struct CMUnitTest tests[] = {
+        WORLD_TEST(a_question_is_answered_with_nothing_when_its_time_is_over),
+        WORLD_TEST(a_device_is_listed_by_its_name),
+        WORLD_TEST(a_device_follows_a_channel_from_joining_to_leaving),
+        WORLD_TEST(the_record_of_an_act_names_who_did_it_to_whom),
+        WORLD_TEST(a_backlog_comes_once_and_with_its_bodies_in_answers_of_any_size),
+        WORLD_TEST(what_its_own_replica_has_missed_a_device_gets_from_the_others),
+        WORLD_TEST(a_message_costs_no_look_at_other_logs_and_no_write_of_the_device),
+        WORLD_TEST(where_a_device_is_is_written_down_soon_after_it_has_moved),
+        WORLD_TEST(a_device_of_many_channels_is_written_down_for_each),
+        WORLD_TEST(a_signal_that_comes_in_the_pause_is_told_after_it),
+        WORLD_TEST(a_device_that_cannot_be_served_is_told_why),
+        WORLD_TEST(nobody_is_complete_without_a_quorum_of_each_log),
+        WORLD_TEST(a_device_misses_nothing_whatever_goes_wrong),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,422 @@
+/* Pages: of replicas that differ, of disks that end them early, for many who ask at once. */
+#include "coordinator_world.h"
+
+#include "proto/wide.h"
+
+/* What one replica has been given alone stays with it. */
+static void world_apart_begin(void)
+{
+    settings.hint_window_ms = 0;
+    settings.takeover_delay_ms = 10 * SECOND;
+    world_begin();
+}
+
+/* ---- who is asked, and what ---- */
+
+static struct message_read last_read;
+static uint16_t last_asked;
+
+static bool notes_reads(uint16_t node, struct effect *effect)
+{
+    (void)node;
+    if (effect->type == EFFECT_SEND && effect->send.message->type == MESSAGE_READ) {
+        last_read = effect->send.message->read;
+        last_asked = effect->send.node;
+    }
+    return true;
+}
+
+static void club_begin(void)
+{
+    world_apart_begin();
+    done(N1, creating("club", "ann", "ann ben"));
+}
+
+static void a_replica_to_which_there_is_no_connection_is_asked_last(void **state)
+{
+    (void)state;
+    club_begin();
+    done(N1, sending("club", "ann", "hello"));
+    world.meddle = notes_reads;
+    for (uint16_t away = N2; away <= N3; away++) {
+        struct event event = {.type = EVENT_PEER, .peer = {.node = away, .alive = true}};
+        stage_tell(world.stage, N1, &event);
+        done(N1, history_of("club"));
+        assert_int_equal(last_asked, N2 + N3 - away);
+        event.peer.connected = true;
+        stage_tell(world.stage, N1, &event);
+    }
+}
+
+static void no_two_digests_are_asked_for_under_one_key(void **state)
+{
+    (void)state;
+    club_begin();
+    world.meddle = notes_reads;
+    done(N1, history_of("club"));
+    const uint64_t key = last_read.digest_key;
+    done(N1, history_of("club"));
+    assert_int_not_equal(last_read.digest_key, key);
+}
+
+/* One may have forgotten what has been over for long, and another not yet. */
+static void replicas_are_told_by_which_time_messages_are_over(void **state)
+{
+    (void)state;
+    struct message read = history_of("club");
+    club_begin();
+    done(N1, sending("club", "ann", "hello"));
+    world.meddle = notes_reads;
+    done(N1, read);
+    assert_in_range(stage_unix_ms(world.stage) - last_read.unix_ms, SECOND,
+                    settings.forget_after_ms);
+    read.history_read.without_deleted = true;
+    done(N1, read);
+    assert_in_range(stage_unix_ms(world.stage) - last_read.unix_ms, 0, SECOND);
+}
+
+/* ---- replicas that differ ---- */
+
+static struct message row_putting(const struct id *partition, struct slice key)
+{
+    const struct wide_column column = {.kind = WIDE_LAST, .name = key};
+    struct writer columns = writer_of(arena_allocate(&world.arena, 64), 64);
+    wide_column_write(&columns, &column);
+    return (struct message){
+        .type = MESSAGE_WIDE_WRITE,
+        .wide_write = {.partition = *partition, .key = key, .columns = writer_done(&columns)}};
+}
+
+static void pages_of_rows_have_all_that_any_replica_has(void **state)
+{
+    (void)state;
+    world_apart_begin();
+    for (unsigned round = 0; round < 16 * 3; round++) {
+        const struct id partition = id_of_name(ID_WIDE, text_kept("%u", round));
+        struct message read = {.type = MESSAGE_WIDE_READ,
+                               .wide_read = {.partition = partition, .limit = 1 + round / 16}};
+        for (unsigned row = 0; row < 4; row++) {
+            done_alone(round >> row & 1, row_putting(&partition, text_kept("%u", row)));
+        }
+        unsigned seen = 0;
+        for (bool more = true; more;) {
+            const struct message_wide_page *page =
+                &told(N3, at_level(CONSISTENCY_ALL, read))->wide_page;
+            assert_true(page->row_count <= read.wide_read.limit);
+            for (uint32_t i = 0; i < page->row_count; i++) {
+                assert_bytes_equal(page->rows[i].key, text_kept("%u", seen++));
+            }
+            read.wide_read.from = text_kept("%u", seen);
+            more = page->more;
+        }
+        assert_int_equal(seen, 4);
+    }
+}
+
+/* `ids`: oldest first. */
+static void assert_history_is(struct message read, const struct id *ids, unsigned count)
+{
+    struct message_history_read *asked = &read.history_read;
+    unsigned seen = 0;
+    for (bool more = true; more;) {
+        const struct message_history *page = &told_despite_trouble(N3, read)->history;
+        for (uint32_t i = 0; i < page->row_count; i++, seen++) {
+            assert_true(seen < count);
+            assert_true(id_equal(&page->rows[i].message,
+                                 &ids[asked->oldest_first ? seen : count - 1 - seen]));
+        }
+        *(asked->oldest_first ? &asked->after : &asked->before) = page->next;
+        more = page->more;
+    }
+    assert_int_equal(seen, count);
+}
+
+/* Each message is on one replica, or on all, of which one may have deleted it. */
+static void living_messages_are_scattered(uint64_t seed)
+{
+    struct random random = {seed};
+    struct message read = at_level(CONSISTENCY_ALL, history_of("club"));
+    struct id living[8];
+    unsigned count = 0;
+    club_begin();
+    for (unsigned i = 0; i < COUNT_OF(living); i++) {
+        const uint16_t node = (uint16_t)random_below(&random, STAGE_NODES);
+        const struct message send = sending("club", "ann", "hello");
+        const uint32_t fate = random_below(&random, 3);
+        (fate == 0 ? done_alone : done)(node, send);
+        if (fate == 1) {
+            done_alone(node, changing(CHANGE_DELETION, &send, "ann"));
+        } else {
+            living[count++] = send.send.message;
+        }
+    }
+    read.history_read.without_deleted = true;
+    read.history_read.oldest_first = seed % 2 == 1;
+    read.history_read.limit = 1 + (uint32_t)(seed / 2 % 4);
+    assert_history_is(read, living, count);
+}
+
+static void pages_of_living_messages_have_all_that_no_replica_has_deleted(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 0; seed < 24; seed++) {
+        living_messages_are_scattered(seed);
+        world_renew();
+    }
+}
+
+static void living_messages_are_read(void)
+{
+    struct message read = at_level(CONSISTENCY_ALL, history_of("club"));
+    read.history_read.without_deleted = true;
+    club_begin();
+    const struct id ids[] = {done(N1, sending("club", "ann", "one")).send.message,
+                             done_alone(N3, sending("club", "ann", "two")).send.message};
+    assert_history_is(read, ids, COUNT_OF(ids));
+}
+
+static void a_page_of_living_messages_is_whole_whatever_goes_wrong(void **state)
+{
+    (void)state;
+    trouble_sweep(living_messages_are_read);
+}
+
+/* The nth conversation's newest message; the higher `age`, the older. */
+static struct message_inbox_import_row activity(unsigned number, unsigned age)
+{
+    const struct id ann = user("ann");
+    return (struct message_inbox_import_row){
+        .user = user("ben"),
+        .conversation = id_of_name(ID_CONVERSATION, text_kept("%u", number)),
+        .last = message_id_make(UINT64_C(1700000000000) - age, number, &ann)};
+}
+
+static struct message importing(const struct message_inbox_import_row *rows, uint32_t count)
+{
+    return (struct message){.type = MESSAGE_INBOX_IMPORT,
+                            .inbox_import = {.rows = rows, .row_count = count}};
+}
+
+/* Each once, in their order, behind a channel with one message. */
+static void assert_inbox_is(uint32_t limit, unsigned count)
+{
+    struct message read = at_level(CONSISTENCY_ALL, inbox_of("ben"));
+    read.inbox_read.limit = limit;
+    unsigned seen = 0;
+    for (bool more = true; more;) {
+        const struct message_inbox *page = &told_despite_trouble(N3, read)->inbox;
+        assert_in_range(page->row_count, page->more ? 1 : 0, limit);
+        for (uint32_t i = 0; i < page->row_count; i++, seen++) {
+            const struct message_inbox_row *row = &page->rows[i];
+            const struct message_inbox_import_row expected = activity(seen - 1, seen - 1);
+            assert_true(seen > 0 ? id_equal(&row->last, &expected.last) : row->unread == 1);
+            read.inbox_read.after = row->conversation;
+            read.inbox_read.after_last = row->last;
+        }
+        more = page->more;
+    }
+    assert_int_equal(seen, 1 + count);
+}
+
+static void inbox_begin(void)
+{
+    settings.fanout_members_max = 1;
+    club_begin();
+    done(N1, sending("club", "ann", "hello"));
+}
+
+/* One replica knows a conversation's newest message, another one an older one. */
+static void an_inbox_is_in_the_order_of_the_newest_that_any_replica_knows(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 0; seed < 24; seed++) {
+        struct random random = {seed};
+        inbox_begin();
+        for (unsigned i = 0; i < 7; i++) {
+            const struct message_inbox_import_row rows[] = {
+                activity(i, i + random_below(&random, 10)), activity(i, i)};
+            for (unsigned row = 0; row < COUNT_OF(rows); row++) {
+                done_alone((uint16_t)random_below(&random, STAGE_NODES), importing(&rows[row], 1));
+            }
+        }
+        world.page_rows = seed % 2 == 0 ? 0 : 2;
+        assert_inbox_is(1 + (uint32_t)(seed / 2 % 6), 7);
+        world_renew();
+    }
+}
+
+static void inboxes_that_differ_are_read(void)
+{
+    const struct message_inbox_import_row rows[] = {activity(0, 0), activity(1, 1)};
+    settings.hint_window_ms = 0;
+    world_begin();
+    done_alone(N1, importing(&rows[0], 1));
+    done_alone(N3, importing(&rows[1], 1));
+    const struct message read = at_level(CONSISTENCY_ALL, inbox_of("ben"));
+    assert_int_equal(told_despite_trouble(N3, read)->inbox.row_count, 2);
+}
+
+static void an_inbox_is_whole_whatever_goes_wrong(void **state)
+{
+    (void)state;
+    trouble_sweep(inboxes_that_differ_are_read);
+}
+
+/* Two replicas have every other one. */
+static void pages_may_differ_in_more_rows_than_one_read_names(void **state)
+{
+    (void)state;
+    enum { HALF = WRITE_MAX_ROWS / 2 + 10 };
+    static struct message_inbox_import_row conversations[2][HALF];
+    static struct message_history_row messages[2][HALF];
+    static struct id ids[1 + 2 * HALF];
+    struct message read = at_level(CONSISTENCY_ALL, history_of("old"));
+    inbox_begin();
+    done(N1, creating("old", "", "ann"));
+    for (unsigned i = 0; i < 2 * HALF; i++) {
+        const struct message send = sending("old", "ann", "hello");
+        conversations[i % 2][i / 2] = activity(i, i);
+        ids[i] = activity(0, 2 * HALF - i).last;
+        messages[i % 2][i / 2] =
+            (struct message_history_row){.message = ids[i], .content = send.send.content};
+    }
+    for (uint16_t node = N1; node <= N2; node++) {
+        done_alone(node, importing(conversations[node], HALF));
+        done_alone(node, (struct message){.type = MESSAGE_HISTORY_IMPORT,
+                                          .history_import = {.conversation = conversation("old"),
+                                                             .rows = messages[node],
+                                                             .row_count = HALF}});
+    }
+    assert_inbox_is(PAGE_MAX_ROWS, 2 * HALF);
+    read.history_read.without_deleted = true;
+    read.history_read.limit = PAGE_MAX_ROWS;
+    assert_history_is(read, ids, 2 * HALF);
+}
+
+/* ---- many at once ---- */
+
+static void three_ask_for_pages(void)
+{
+    static const uint32_t limits[] = {2, 3, 2, 2};
+    uint64_t asked[COUNT_OF(limits)];
+    club_begin();
+    for (unsigned i = 0; i < 3; i++) {
+        done(N1, sending("club", "ann", "hello"));
+    }
+    trouble_begin();
+    for (unsigned i = 0; i < COUNT_OF(limits); i++) {
+        struct message read = history_of("club");
+        read.history_read.limit = limits[i];
+        asked[i] = post(N1, read);
+    }
+    for (unsigned i = 0; i < COUNT_OF(limits); i++) {
+        const struct message *answer = await(asked[i]);
+        if (error_of(answer) == COLUMBA_OK) {
+            assert_int_equal(answer->history.row_count, limits[i]);
+            assert_true(answer->history.more || limits[i] == 3);
+        }
+    }
+}
+
+static void who_shares_a_read_gets_the_page_asked_for_or_is_told_why_not(void **state)
+{
+    (void)state;
+    trouble_sweep(three_ask_for_pages);
+}
+
+/* ---- what is shown ---- */
+
+static struct message pins_of_ben(void)
+{
+    struct message read = history_of("club");
+    read.history_read.only_pinned = true;
+    read.history_read.reader = user("ben");
+    return read;
+}
+
+static void pins_are_found_behind_pages_of_such_as_were_taken_back(void **state)
+{
+    (void)state;
+    struct id pinned[2];
+    world_begin();
+    done(N1, creating("club", "ann", "ann"));
+    done(N1, acting(ACT_ADD, "club", "ann", "ben"));
+    for (unsigned i = 0; i < 8; i++) {
+        const struct message send = done(N1, sending("club", "ann", "hello"));
+        done(N1, changing(CHANGE_PIN, &send, "ann"));
+        if (i % 4 == 0) {
+            pinned[i / 4] = send.send.message;
+        } else {
+            done(N1, changing(CHANGE_UNPIN, &send, "ann"));
+        }
+    }
+    world.page_rows = 2;
+    assert_history_is(pins_of_ben(), pinned, COUNT_OF(pinned));
+}
+
+static void a_pin_is_read(void)
+{
+    club_begin();
+    const struct message send = done(N1, sending("club", "ann", "hello"));
+    done(N1, changing(CHANGE_PIN, &send, "ann"));
+    assert_history_is(pins_of_ben(), &send.send.message, 1);
+}
+
+static void no_pin_is_left_out_whatever_goes_wrong(void **state)
+{
+    (void)state;
+    trouble_sweep(a_pin_is_read);
+}
+
+static void a_preview_has_no_marks_and_says_whose_message_was_deleted(void **state)
+{
+    (void)state;
+    struct message read = inbox_of("ben");
+    read.inbox_read.with_previews = true;
+    club_begin();
+    const struct message send = done(N1, sending("club", "ann", "hello"));
+    done(N1, changing(CHANGE_REACTION, &send, "ben"));
+    const struct message_history_row *preview = told(N2, read)->inbox.previews;
+    assert_bytes_equal(preview->content, send.send.content);
+    assert_int_equal(preview->marks.size, 0);
+    done(N1, changing(CHANGE_DELETION, &send, "ann"));
+    assert_text(told(N2, read)->inbox.previews->deleted_sender, "ann");
+}
+
+static void who_has_left_sees_the_edits_of_before_and_no_later_reaction(void **state)
+{
+    (void)state;
+    struct message read = history_of("club");
+    read.history_read.reader = user("ben");
+    club_begin();
+    const struct message send = done(N1, sending("club", "ann", "hello"));
+    done(N1, changing(CHANGE_EDIT, &send, "ann"));
+    done(N1, changing(CHANGE_EDIT, &send, "ann"));
+    done(N1, acting(ACT_REMOVE, "club", "ben", "ben"));
+    done(N1, changing(CHANGE_REACTION, &send, "ann"));
+    const struct message_history *page = &told(N2, read)->history;
+    assert_int_equal(page->row_count, 1);
+    assert_int_equal(page->rows[0].edit_number, 2);
+    assert_int_equal(page->rows[0].marks.size, 0);
+}
+
+int test_coordinator_reads(void)
+{
+    const struct CMUnitTest tests[] = {
+        WORLD_TEST(a_replica_to_which_there_is_no_connection_is_asked_last),
+        WORLD_TEST(no_two_digests_are_asked_for_under_one_key),
+        WORLD_TEST(replicas_are_told_by_which_time_messages_are_over),
+        WORLD_TEST(pages_of_rows_have_all_that_any_replica_has),
+        WORLD_TEST(pages_of_living_messages_have_all_that_no_replica_has_deleted),
+        WORLD_TEST(a_page_of_living_messages_is_whole_whatever_goes_wrong),
+        WORLD_TEST(an_inbox_is_in_the_order_of_the_newest_that_any_replica_knows),
+        WORLD_TEST(an_inbox_is_whole_whatever_goes_wrong),
+        WORLD_TEST(pages_may_differ_in_more_rows_than_one_read_names),
+        WORLD_TEST(who_shares_a_read_gets_the_page_asked_for_or_is_told_why_not),
+        WORLD_TEST(pins_are_found_behind_pages_of_such_as_were_taken_back),
+        WORLD_TEST(no_pin_is_left_out_whatever_goes_wrong),
+        WORLD_TEST(a_preview_has_no_marks_and_says_whose_message_was_deleted),
+        WORLD_TEST(who_has_left_sees_the_edits_of_before_and_no_later_reaction),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,338 @@
+/* What an application keeps for itself: registers, and rows of columns. */
+#include "coordinator_world.h"
+
+#include "node/core/coordinator/register_state.h"
+#include "node/core/coordinator/registers.h"
+#include "node/core/coordinator/wide_row.h"
+#include "proto/wide.h"
+#include "ring/token.h"
+
+/* ---- registers ---- */
+
+static struct id lock(void)
+{
+    return id_of_name(ID_REGISTER, slice_of_text("lock"));
+}
+
+static struct message swapping(uint64_t revision, unsigned who)
+{
+    const struct slice value = text_kept("%u", who);
+    return (struct message){.type = MESSAGE_REGISTER_CHANGE,
+                            .register_change = {.id = lock(),
+                                                .operation = id_of_name(ID_REGISTER, value),
+                                                .revision = revision,
+                                                .value = value}};
+}
+
+static struct message looking(void)
+{
+    return (struct message){.type = MESSAGE_REGISTER_READ, .register_read.id = lock()};
+}
+
+static void of_many_who_want_a_register_through_any_node_one_gets_it(void **state)
+{
+    (void)state;
+    uint64_t asked[12];
+    unsigned winners = 0;
+    world_begin();
+    for (unsigned i = 0; i < COUNT_OF(asked); i++) {
+        asked[i] = post((uint16_t)(i % STAGE_NODES), swapping(0, i));
+    }
+    for (unsigned i = 0; i < COUNT_OF(asked); i++) {
+        assert_int_equal(error_of(await(asked[i])), COLUMBA_OK);
+        assert_int_equal(answer_to(asked[i])->register_state.revision, 1);
+        winners += answer_to(asked[i])->register_state.was_changed;
+    }
+    assert_int_equal(winners, 1);
+}
+
+static void who_comes_during_a_round_is_served_by_the_next_up_to_a_limit(void **state)
+{
+    (void)state;
+    settings.operations_max = 2 * REGISTER_WAITING_MAX;
+    world_begin();
+    const uint64_t first = post(N1, looking());
+    for (unsigned i = 0; i < REGISTER_WAITING_MAX; i++) {
+        post(N1, looking());
+    }
+    assert_answered(ERR_OVERLOADED, N1, looking());
+    assert_int_equal(error_of(answer_to(first + REGISTER_WAITING_MAX)), COLUMBA_OK);
+    assert_int_equal(world.sent[MESSAGE_BALLOT], 2 * 2);
+}
+
+static void a_ballot_goes_above_one_of_a_clock_that_was_far_ahead(void **state)
+{
+    (void)state;
+    const struct message prepare = {.type = MESSAGE_BALLOT,
+                                    .ballot = {.topology_version = 1,
+                                               .partition_kind = PARTITION_REGISTER,
+                                               .partition = lock(),
+                                               .step = BALLOT_PREPARE,
+                                               .number = BALLOT_END / 2}};
+    world_begin();
+    stage_peer_asks(world.stage, N1, N2, &prepare);
+    stage_peer_asks(world.stage, N1, N3, &prepare);
+    counts_reset();
+    assert_true(told(N1, swapping(0, 1))->register_state.was_changed);
+    assert_int_equal(world.sent[MESSAGE_BALLOT], 3 * 2); /* one refused, one granted, its state */
+}
+
+static uint64_t outbid_at_ms[1000];
+static unsigned outbid_count;
+
+/* Another coordinator is always later. */
+static bool outbids(uint16_t node, struct effect *effect)
+{
+    if (effect->type != EFFECT_SEND) {
+        return true;
+    }
+    const struct message vote = {.type = MESSAGE_VOTE,
+                                 .vote.promised = effect->send.message->ballot.number + 1};
+    stage_peer_answers(world.stage, effect->send.node, node, effect->send.request_id, &vote);
+    assert_true(outbid_count < COUNT_OF(outbid_at_ms));
+    outbid_at_ms[outbid_count] = stage_unix_ms(world.stage);
+    outbid_count += effect->send.node == N3;
+    return false;
+}
+
+static void who_is_outbid_pauses_ever_longer_and_gives_up_in_time(void **state)
+{
+    (void)state;
+    world_begin();
+    world.meddle = outbids;
+    assert_answered(ERR_TIMEOUT, N1, swapping(0, 1));
+    stage_wait(world.stage, SECOND);
+    assert_int_equal(core_in_flight(stage_core(world.stage, N1)), 0);
+    assert_in_range(outbid_count, 20, 100);
+    for (unsigned i = 1; i < outbid_count; i++) {
+        assert_in_range(outbid_at_ms[i] - outbid_at_ms[i - 1], PAUSE_MS, 16 * PAUSE_MS);
+    }
+}
+
+static void a_register_that_cannot_be_changed_says_why(void **state)
+{
+    (void)state;
+    world_begin();
+    stage_node_full(world.stage, N2, true);
+    stage_node_full(world.stage, N3, true);
+    assert_answered(ERR_OVERLOADED, N1, swapping(0, 1));
+
+    world_mend();
+    isolate(N1, true);
+    const uint64_t first = post(N1, swapping(0, 1));
+    stage_wait(world.stage, 1);
+    stage_wait(world.stage, settings.write_timeout_ms / 2);
+    const uint64_t second = post(N1, swapping(0, 2));
+    stage_wait(world.stage, 1);
+    stage_wait(world.stage, settings.write_timeout_ms);
+    assert_int_equal(answer_to(first)->status.error, ERR_TIMEOUT);
+    assert_int_equal(answer_to(second)->status.error, ERR_TIMEOUT);
+
+    world_mend();
+    stage_node_dies(world.stage, N2);
+    stage_node_dies(world.stage, N3);
+    assert_answered(ERR_UNAVAILABLE, N1, looking());
+    assert_int_equal(counted(N1).unavailable, 1);
+}
+
+static void a_register_is_changed(void)
+{
+    world_begin();
+    assert_true(told_despite_trouble(N1, swapping(0, 1))->register_state.was_changed);
+    assert_text(told(N2, looking())->register_state.value, "1");
+}
+
+/* With an identity, who makes a conversation has to win its name. */
+static void a_name_is_claimed(void)
+{
+    const struct id ann = user("ann");
+    world_begin();
+    stage_user(world.stage, &ann);
+    told_despite_trouble(N1, creating("club", "ann", "ann"));
+    assert_int_equal(role_of("ann", "club"), MEMBER_OWNER);
+}
+
+static void a_register_changes_once_whatever_goes_wrong(void **state)
+{
+    (void)state;
+    trouble_sweep(a_register_is_changed);
+    trouble_sweep(a_name_is_claimed);
+}
+
+static struct message_register_state state_change(struct register_state *state, uint64_t revision,
+                                                  unsigned who)
+{
+    const struct message change = swapping(revision, who);
+    return register_state_change(state, &change.register_change);
+}
+
+static void a_register_knows_its_newest_changes_again_and_is_unsure_of_older_ones(void **state)
+{
+    (void)state;
+    struct register_state held = {.revision = 0};
+    for (unsigned i = 0; i <= REGISTER_OPERATIONS_MAX; i++) {
+        assert_true(state_change(&held, i, i).was_changed);
+    }
+    assert_true(state_change(&held, 1, 1).was_changed);
+    assert_false(state_change(&held, 1, 999).is_unsure);
+    assert_true(state_change(&held, 0, 0).is_unsure);
+    assert_true(state_change(&held, 0, 0).value.size > 0);
+
+    struct message_register_change take = {
+        .operation = lock(), .revision = held.revision - 1, .takes = true};
+    assert_int_equal(register_state_change(&held, &take).value.size, 0);
+    take.revision++;
+    assert_bytes_equal(register_state_change(&held, &take).value, held.value);
+}
+
+static void a_state_that_no_register_can_have_is_refused(void **state)
+{
+    (void)state;
+    struct register_state read, largest = {.revision = 1,
+                                           .is_set = true,
+                                           .value = filler(DOCUMENT_MAX_BYTES),
+                                           .operation_count = 1};
+    const struct slice written = register_state_write(&largest, &world.arena);
+    uint8_t *bytes =
+        memcpy(arena_allocate_zero(&world.arena, written.size + 1), written.data, written.size);
+    assert_true(register_state_read(written, &read));
+    assert_false(register_state_read(slice_of(bytes, written.size + 1), &read));
+    const size_t valueless = written.size - DOCUMENT_MAX_BYTES;
+    assert_true(register_state_read(slice_of(bytes, valueless), &read));
+    assert_false(register_state_read(slice_of(bytes, valueless - 1), &read));
+    bytes[8] = 2; /* its flags */
+    assert_false(register_state_read(slice_of(bytes, valueless), &read));
+}
+
+/* ---- rows ---- */
+
+static struct wide_column column_of(enum wide_kind kind, const char *name, const char *value)
+{
+    return (struct wide_column){
+        .kind = (uint8_t)kind, .name = slice_of_text(name), .value = slice_of_text(value)};
+}
+
+static struct slice columns_of(const struct wide_column *columns, size_t count)
+{
+    struct writer writer = writer_of(arena_allocate(&world.arena, KIB), KIB);
+    for (size_t i = 0; i < count; i++) {
+        wide_column_write(&writer, &columns[i]);
+    }
+    return writer_done(&writer);
+}
+
+static void a_write_of_a_row_is_taken_up_to_its_limits(void **state)
+{
+    (void)state;
+    const struct wide_column twice[] = {column_of(WIDE_LAST, "a", ""),
+                                        column_of(WIDE_LAST, "a", "")};
+    const struct slice one = columns_of(twice, 1), key = filler(WIDE_KEY_MAX_BYTES);
+    const struct message_wide_write wrong[] = {
+        {.columns = one},
+        {.key = filler(key.size + 1), .columns = one},
+        {.key = key, .columns = columns_of(twice, 2)},
+        {.key = key, .removal = WIDE_REMOVES_FOR_GOOD + 1},
+        {.key = key, .removal = WIDE_REMOVES_FOR_GOOD, .columns = one}};
+    for (size_t i = 0; i < COUNT_OF(wrong); i++) {
+        assert_non_null(wide_write_problem(&wrong[i]));
+    }
+    assert_null(wide_write_problem(
+        &(struct message_wide_write){.key = key, .removal = WIDE_REMOVES_FOR_GOOD}));
+}
+
+static void a_read_of_rows_is_taken_up_to_its_limits(void **state)
+{
+    (void)state;
+    const struct slice behind = filler(WIDE_KEY_MAX_BYTES + 1), none = slice_of(NULL, 0);
+    assert_null(wide_range_problem(behind, behind));
+    assert_non_null(wide_range_problem(filler(behind.size + 1), none));
+    assert_non_null(wide_range_problem(none, filler(behind.size + 1)));
+
+    uint8_t bytes[2 * (WIDE_NAMES_MAX + 1)];
+    struct writer names = writer_of(bytes, sizeof bytes);
+    for (unsigned count = 1; count <= WIDE_NAMES_MAX + 1; count++) {
+        writer_sized(&names, filler(1));
+        assert_int_equal(wide_names_are_valid(writer_done(&names)), count <= WIDE_NAMES_MAX);
+    }
+    assert_false(wide_names_are_valid(slice_of("", 1)));
+}
+
+/* What is to be seen of a row after two writes. */
+static struct slice shown_after(struct message_wide_write first, struct message_wide_write second,
+                                uint64_t second_stamp)
+{
+    struct slice merged;
+    first.key = second.key = filler(1);
+    const struct slice versions[] = {wide_row_make(&first, 100, &world.arena),
+                                     wide_row_make(&second, second_stamp, &world.arena)};
+    assert_int_equal(row_merge(TABLE_WIDE, versions, 2, &world.arena, &merged), COLUMBA_OK);
+    struct writer shown = writer_of(arena_allocate(&world.arena, KIB), KIB);
+    wide_row_show(merged, 1, slice_of(NULL, 0), &shown);
+    return writer_done(&shown);
+}
+
+static void elements_of_a_set_come_and_go_one_by_one(void **state)
+{
+    (void)state;
+    struct wide_column tags[] = {column_of(WIDE_ELEMENT, "tags", "blue"),
+                                 column_of(WIDE_ELEMENT, "tags", "red")};
+    const struct message_wide_write both = {.columns = columns_of(tags, 2)};
+    tags[0].is_removed = true;
+    const struct message_wide_write less = {.columns = columns_of(tags, 1)};
+    tags[1].stamp = 100;
+    assert_bytes_equal(shown_after(both, less, 101), columns_of(tags + 1, 1));
+}
+
+static void a_removal_takes_all_up_to_its_stamp_but_what_comes_with_it(void **state)
+{
+    (void)state;
+    struct wide_column columns[] = {column_of(WIDE_LAST, "new", "1"),
+                                    column_of(WIDE_LAST, "old", "2")};
+    const struct message_wide_write old = {.columns = columns_of(columns + 1, 1)};
+    struct message_wide_write removal = {.removal = WIDE_REMOVES_ROW};
+    assert_int_equal(shown_after(old, removal, 100).size, 0);
+    removal.columns = columns_of(columns, 1);
+    columns[0].stamp = 101;
+    assert_bytes_equal(shown_after(old, removal, 101), columns_of(columns, 1));
+}
+
+static void a_condition_is_of_a_columns_value_or_of_its_absence(void **state)
+{
+    (void)state;
+    struct wide_column columns[] = {column_of(WIDE_LAST, "city", "Rome"),
+                                    column_of(WIDE_LAST, "city", "Oslo"),
+                                    column_of(WIDE_LAST, "name", "Rome")};
+    struct message_wide_change change = {.key = filler(1), .columns = columns_of(columns, 1)};
+    const struct message_wide_write write = wide_change_write(&change);
+    const struct slice row = wide_row_make(&write, 100, &world.arena);
+    for (size_t i = 0; i < COUNT_OF(columns); i++) {
+        const struct slice condition = columns_of(columns + i, 1);
+        assert_int_equal(wide_row_meets(row, 1, &(struct message_wide_change){.has = condition}),
+                         i == 0);
+        assert_int_equal(wide_row_meets(row, 1, &(struct message_wide_change){.lacks = condition}),
+                         i == 2);
+    }
+    columns[0].expires_ms = 1;
+    change.has = columns_of(columns, 1);
+    assert_non_null(wide_change_problem(&change));
+}
+
+int test_coordinator_rows(void)
+{
+    const struct CMUnitTest tests[] = {
+        WORLD_TEST(of_many_who_want_a_register_through_any_node_one_gets_it),
+        WORLD_TEST(who_comes_during_a_round_is_served_by_the_next_up_to_a_limit),
+        WORLD_TEST(a_ballot_goes_above_one_of_a_clock_that_was_far_ahead),
+        WORLD_TEST(who_is_outbid_pauses_ever_longer_and_gives_up_in_time),
+        WORLD_TEST(a_register_that_cannot_be_changed_says_why),
+        WORLD_TEST(a_register_changes_once_whatever_goes_wrong),
+        WORLD_TEST(a_register_knows_its_newest_changes_again_and_is_unsure_of_older_ones),
+        WORLD_TEST(a_state_that_no_register_can_have_is_refused),
+        WORLD_TEST(a_write_of_a_row_is_taken_up_to_its_limits),
+        WORLD_TEST(a_read_of_rows_is_taken_up_to_its_limits),
+        WORLD_TEST(elements_of_a_set_come_and_go_one_by_one),
+        WORLD_TEST(a_removal_takes_all_up_to_its_stamp_but_what_comes_with_it),
+        WORLD_TEST(a_condition_is_of_a_columns_value_or_of_its_absence),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
