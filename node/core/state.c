@@ -30,7 +30,8 @@ static bool core_parts_init(struct core *core, const struct topology *topology)
     failed |= members_cache_init(&core->members, memory, config->conversations_cached_max);
     failed |= version_cache_init(&core->versions, memory, config->versions_cached);
     failed |= hints_init(&core->hints, memory, core->cluster.peer_count, config->start_count);
-    failed |= repair_init(&core->repair, memory, &core->cluster);
+    /* It looks into the view of the cluster, and can be cleared as it is. */
+    failed = failed != 0 ? failed : repair_init(&core->repair, memory, &core->cluster);
     tasks_init(&core->tasks, config->start_count);
     failed |= quota_init(&core->quota, memory, &config->quotas);
     return failed == 0;

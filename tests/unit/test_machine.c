@@ -7,6 +7,7 @@
 #include "node/core/state.h"
 #include "node/store/key.h"
 #include "ring_cluster.h"
+#include "scarce_memory.h"
 #include "node/core/replica/session.h"
 
 static struct topology *topology;
@@ -152,6 +153,31 @@ static void a_device_is_told_what_is_durable_here_or_on_a_quorum(void **state)
     assert_int_equal(session_ready_events(core, &session), 1);
 }
 
+static unsigned blocks_until_failure;
+
+static void *allocate_but_one(struct memory *memory, size_t size)
+{
+    return --blocks_until_failure == 0 ? NULL : scarce_memory_allocate(memory, size);
+}
+
+static void a_core_that_lacks_any_one_block_is_not_made(void **state)
+{
+    (void)state;
+    struct core_config config = *core_config_of(core);
+    config.operations_max = config.sessions_max = config.conversations_cached_max = 16;
+    config.versions_cached = config.recent_messages = config.outbox_entries_max = 1024;
+    struct core *made = NULL;
+    for (unsigned block = 1; made == NULL; block++) {
+        struct scarce_memory scarce = scarce_memory(UINT32_MAX);
+        scarce.memory.allocate = allocate_but_one;
+        blocks_until_failure = block;
+        made = core_create(&scarce.memory, &config, topology);
+        assert_int_equal(made != NULL, blocks_until_failure > 0 && blocks_until_failure < block);
+        core_destroy(made);
+        assert_int_equal(scarce.out, 0);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -162,6 +188,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_member_is_who_has_joined_and_not_left, make, destroy),
         cmocka_unit_test_setup_teardown(a_device_is_told_what_is_durable_here_or_on_a_quorum, make,
                                         destroy),
+        cmocka_unit_test_setup_teardown(a_core_that_lacks_any_one_block_is_not_made, make, destroy),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
