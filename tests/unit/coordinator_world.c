@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "node/core/state.h"
 #include "proto/codec.h"
 #include "ring/token.h"
 #include "tests/golden/mishap.h"
@@ -19,6 +20,7 @@ static struct {
     enum { TROUBLE_NONE, TROUBLE_MISHAP, TROUBLE_REFUSAL, TROUBLE_SILENCE } kind;
     bool is_on;
     bool has_happened;
+    bool is_of_memory;
     uint64_t step; /* that is refused, or not heard of */
     uint64_t places[PLACES_MAX];
     unsigned place_count;
@@ -36,7 +38,6 @@ static void *room_for(size_t size)
 /* Once in a story, at a place where it has not yet. */
 static bool goes_wrong(const char *what, uint64_t place)
 {
-    (void)what;
     unsigned at = 0;
     while (!trouble.has_happened && at < trouble.place_count && trouble.places[at] != place) {
         at++;
@@ -47,6 +48,7 @@ static bool goes_wrong(const char *what, uint64_t place)
     assert_true(trouble.place_count < PLACES_MAX);
     trouble.places[trouble.place_count++] = place;
     trouble.has_happened = true;
+    trouble.is_of_memory = strcmp(what, "no memory") == 0;
     mishaps_choose(NULL);
     return true;
 }
@@ -207,6 +209,8 @@ int world_end(void **state)
         for (uint16_t node = 0; node < STAGE_NODES; node++) {
             assert_int_equal(core_in_flight(stage_core(world.stage, node)), 0);
             assert_int_equal(counted(node).outbox_entries, 0);
+            /* Only so many may be. */
+            assert_int_equal(stage_core(world.stage, node)->takeovers.under_way, 0);
         }
         stage_destroy(world.stage);
     }
@@ -220,10 +224,22 @@ void world_renew(void)
     world_prepare(NULL);
 }
 
+const struct message *request_in(const struct effect *effect, enum message_type type)
+{
+    const bool is = effect->type == EFFECT_SEND && effect->send.message->type == type;
+    return is ? effect->send.message : NULL;
+}
+
+bool peer_says(uint16_t node, const struct effect *effect, struct message answer)
+{
+    stage_peer_answers(world.stage, effect->send.node, node, effect->send.request_id, &answer);
+    return false;
+}
+
 bool loses_fanouts(uint16_t node, struct effect *effect)
 {
     (void)node;
-    return effect->type != EFFECT_SEND || effect->send.message->type != MESSAGE_FANOUT;
+    return request_in(effect, MESSAGE_FANOUT) == NULL;
 }
 
 void counts_reset(void)
@@ -436,8 +452,7 @@ struct message done(uint16_t node, struct message request)
 
 static bool loses_writes(uint16_t node, struct effect *effect)
 {
-    return loses_fanouts(node, effect) &&
-           (effect->type != EFFECT_SEND || effect->send.message->type != MESSAGE_WRITE);
+    return loses_fanouts(node, effect) && request_in(effect, MESSAGE_WRITE) == NULL;
 }
 
 struct message done_alone(uint16_t node, struct message request)
@@ -449,13 +464,45 @@ struct message done_alone(uint16_t node, struct message request)
     return request;
 }
 
+bool trouble_is_of_memory(void)
+{
+    return trouble.kind != TROUBLE_NONE && trouble.has_happened && trouble.is_of_memory;
+}
+
+uint64_t dropped_by_all(void)
+{
+    return counted(N1).effects_dropped + counted(N2).effects_dropped + counted(N3).effects_dropped;
+}
+
+/* A failure is told as trouble, not as a verdict; and nobody waits for what there was no memory
+ * for, unless that is counted. */
+static bool has_failed(const struct message *answer)
+{
+    switch (error_of(answer)) {
+    case COLUMBA_OK:
+        return false;
+    case ERR_TIMEOUT:
+        assert_true((answer != NULL && !trouble_is_of_memory()) || dropped_by_all() > 0);
+        return true;
+    case ERR_NO_MEMORY:
+    case ERR_OVERLOADED:
+    case ERR_IO:
+    case ERR_UNAVAILABLE:
+    case ERR_OUTCOME_UNKNOWN:
+        return true;
+    default:
+        fail_msg("%s", error_name(error_of(answer)));
+        return true;
+    }
+}
+
 void done_despite_trouble(uint16_t node, struct message request)
 {
     trouble_begin();
-    const enum columba_error error = error_of(ask(node, request));
+    const struct message *answer = ask(node, request);
     stage_wait(world.stage, CALM_MS);
     trouble_end();
-    if (error != COLUMBA_OK) {
+    if (has_failed(answer)) {
         done(node, request);
     }
     stage_wait(world.stage, CALM_MS);
@@ -466,8 +513,7 @@ const struct message *told_despite_trouble(uint16_t node, struct message request
     trouble_begin();
     const struct message *answer = ask(node, request);
     trouble_end();
-    assert_true(answer != NULL || counted(node).effects_dropped > 0);
-    return error_of(answer) == COLUMBA_OK ? answer : told(node, request);
+    return has_failed(answer) ? told(node, request) : answer;
 }
 
 const struct message_inbox_row *row_in(const struct message_inbox *inbox, const char *name)

@@ -51,6 +51,10 @@ void world_restart(void);
 void isolate(uint16_t node, bool is_isolated);
 /* As world.meddle. */
 bool loses_fanouts(uint16_t node, struct effect *effect);
+/* Of world.meddle: the request of that type, if the effect sends one to a peer; else NULL. */
+const struct message *request_in(const struct effect *effect, enum message_type type);
+/* … who never gets it, and says this. Returns false. */
+bool peer_says(uint16_t node, const struct effect *effect, struct message answer);
 void counts_reset(void);
 struct core_counters counted(uint16_t node);
 struct slice text_kept(const char *format, ...) __attribute__((format(printf, 1, 2)));
@@ -71,7 +75,7 @@ struct message history_of(const char *name);
 struct message inbox_of(const char *name);
 struct message at_level(enum consistency level, struct message request);
 
-/* It is taken in the node's next turn. */
+/* It is taken when the stage plays next: after a wait of 1 ms, say. */
 uint64_t post(uint16_t node, struct message request);
 /* NULL: there is none yet. */
 const struct message *answer_to(uint64_t request);
@@ -134,6 +138,10 @@ const struct heard *device_heard(const struct device *device, uint32_t kind,
 void trouble_sweep(void (*story)(void));
 void trouble_begin(void);
 void trouble_end(void);
+/* What has gone wrong in this story was an allocation. */
+bool trouble_is_of_memory(void);
+/* Answers and requests, for want of memory. */
+uint64_t dropped_by_all(void);
 /* Whoever is told of a failure, or nothing, asks again. Trouble ends with the answer … */
 const struct message *told_despite_trouble(uint16_t node, struct message request);
 /* … or when all that follows from the request has had its time. */

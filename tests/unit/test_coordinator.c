@@ -5,6 +5,7 @@
 #include "coordinator_world.h"
 
 #include "node/core/coordinator/attempts.h"
+#include "node/core/coordinator/contact.h"
 #include "node/core/coordinator/member_row.h"
 #include "proto/happening.h"
 #include "ring/token.h"
@@ -135,13 +136,12 @@ static bool says_stale(uint16_t node, struct effect *effect)
 {
     static const struct message stale = {.type = MESSAGE_WRITTEN,
                                          .written.error = ERR_STALE_MEMBERS};
-    if (effect->type != EFFECT_SEND || effect->send.message->type != MESSAGE_WRITE ||
-        effect->send.message->write.membership_version == 0 || stale_left == 0) {
+    const struct message *write = request_in(effect, MESSAGE_WRITE);
+    if (write == NULL || write->write.membership_version == 0 || stale_left == 0) {
         return true;
     }
     stale_left--;
-    stage_peer_answers(world.stage, effect->send.node, node, effect->send.request_id, &stale);
-    return false;
+    return peer_says(node, effect, stale);
 }
 
 /* Both peers say so of so many writes. */
@@ -393,6 +393,73 @@ static void an_act_that_is_taken_over_is_told_whatever_goes_wrong(void **state)
     trouble_sweep(the_owners_leaving_is_taken_over);
 }
 
+static void a_rule_that_cannot_be_read_is_none(void **state)
+{
+    (void)state;
+    static const uint8_t blocked[2] = {CONTACT_BLOCKED};
+    for (size_t size = 1; size <= 2; size++) {
+        const struct cell rule = {.column = COLUMN_CONTACT_RULE, .value = slice_of(blocked, size)};
+        assert_int_equal(contact_of_row(row_build(&world.arena, &rule, 1)).rule,
+                         size == 1 ? CONTACT_BLOCKED : CONTACT_UNSET);
+    }
+}
+
+static void only_who_adds_beyond_half_the_limit_looks_at_the_members_again(void **state)
+{
+    (void)state;
+    uint64_t reads[3];
+    settings.fanout_members_max = 8;
+    world_begin();
+    done(N1, creating("club", "", "ann ben"));
+    for (unsigned i = 0; i < COUNT_OF(reads); i++) {
+        const uint64_t before = counted(N1).reads;
+        done(N1, acting(ACT_ADD, "club", "", (const char *)text_kept("u%u", i).data));
+        reads[i] = counted(N1).reads - before;
+    }
+    assert_int_equal(reads[1], reads[0]);
+    assert_int_equal(reads[2], reads[0] + 1);
+}
+
+static bool loses_reads_after_a_write(uint16_t node, struct effect *effect)
+{
+    (void)node;
+    return request_in(effect, MESSAGE_READ) == NULL || world.sent[MESSAGE_WRITE] == 0;
+}
+
+static void an_act_that_could_not_be_told_is_counted(void **state)
+{
+    (void)state;
+    world_begin();
+    done(N1, creating("club", "ann", "ann"));
+    counts_reset();
+    world.meddle = loses_reads_after_a_write;
+    done(N1, acting(ACT_ADD, "club", "", "ben"));
+    stage_wait(world.stage, settings.read_timeout_ms);
+    assert_int_equal(counted(N1).fanouts_failed, 1);
+}
+
+static void an_heir_who_is_found_afterwards_is_made_one_by_nobody(void **state)
+{
+    (void)state;
+    const struct id nobody = {{0}};
+    world_begin();
+    done(N1, creating("club", "ann", "ann ben cid"));
+    done(N1, giving(MEMBER_OWNER, "club", "ben"));
+    counts_reset();
+    stage_disk_stalls(world.stage, N1, true);
+    stage_disk_stalls(world.stage, N2, true);
+    stage_link_set(world.stage, N1, N3, true);
+    post(N1, acting(ACT_REMOVE, "club", "ann", "ann"));
+    stage_wait(world.stage, 1);
+    stage_link_set(world.stage, N1, N3, false);
+    post(N3, acting(ACT_REMOVE, "club", "ben", "ben"));
+    stage_wait(world.stage, 1);
+    stage_disk_stalls(world.stage, N1, false);
+    stage_disk_stalls(world.stage, N2, false);
+    assert_int_equal(role_of("cid", "club"), MEMBER_OWNER);
+    assert_noted(world.note_count - 1, ACT_ROLE, nobody, nobody);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -415,6 +482,10 @@ int main(void)
         WORLD_TEST(a_marker_makes_no_member),
         WORLD_TEST(a_strangers_invitation_is_a_request_whatever_goes_wrong),
         WORLD_TEST(an_act_that_is_taken_over_is_told_whatever_goes_wrong),
+        WORLD_TEST(a_rule_that_cannot_be_read_is_none),
+        WORLD_TEST(only_who_adds_beyond_half_the_limit_looks_at_the_members_again),
+        WORLD_TEST(an_act_that_could_not_be_told_is_counted),
+        WORLD_TEST(an_heir_who_is_found_afterwards_is_made_one_by_nobody),
     };
     return cmocka_run_group_tests(tests, NULL, NULL) + test_coordinator_channels() +
            test_coordinator_devices() + test_coordinator_node() + test_coordinator_reads() +

@@ -26,6 +26,18 @@ static void channels_fill(unsigned count)
     }
 }
 
+/* Right behind the user's own row of a channel: the rows of the devices follow it. */
+static bool checks_where_pages_begin(uint16_t node, struct effect *effect)
+{
+    (void)node;
+    const struct message *asked = request_in(effect, MESSAGE_READ);
+    if (asked != NULL && asked->read.table == TABLE_FOLLOWED && asked->read.begin.size > 0) {
+        const struct id first_device = id_of_number(1);
+        assert_memory_equal(asked->read.begin.data + ID_BYTES, first_device.bytes, ID_BYTES);
+    }
+    return true;
+}
+
 static void an_inbox_counts_as_many_channels_as_are_followed_on_whichever_page(void **state)
 {
     (void)state;
@@ -35,9 +47,11 @@ static void an_inbox_counts_as_many_channels_as_are_followed_on_whichever_page(v
         settings.followed_max = followed;
         world_restart();
         world.page_rows = 2;
+        world.meddle = checks_where_pages_begin;
         counts_reset();
         const struct message_inbox *inbox = &told(N2, inbox_of("ben"))->inbox;
         assert_int_equal(world.reads_of[TABLE_FOLLOWED], (followed + 1) / 2);
+        assert_int_equal(world.reads_of[TABLE_INBOX], 1 + (followed + 1) / 2);
         uint32_t counted_rows = 0;
         for (unsigned i = 0; i < 7; i++) {
             const struct message_inbox_row *row = row_in(inbox, channel_name(i));
@@ -129,6 +143,9 @@ static void a_message_is_sent(void)
     done(N1, creating("club", "ann", "ann ben"));
     done_despite_trouble(N1, sending("club", "ann", "hello"));
     assert_int_equal(unread_of("ben", "club"), 1);
+    if (trouble_is_of_memory() && counted(N1).fanouts == 2 && counted(N2).takeovers > 0) {
+        assert_true(dropped_by_all() > 0); /* an operator can tell why */
+    }
 }
 
 static void a_message_is_taken_over(void)
@@ -267,6 +284,21 @@ static void a_message_arrives_though_there_is_no_room_to_wake_anybody(void **sta
     world_restart();
 }
 
+/* Its stamp, by which it is told who was a member then, is gone. */
+static void a_message_whose_bodies_were_settled_is_taken_over(void **state)
+{
+    (void)state;
+    settings.hint_window_ms = 0;
+    world_of_channels_begin();
+    done(N1, creating("news", "ann", "ann ben cid"));
+    struct message send = done_alone(N1, sending("news", "ann", "one"));
+    send.send.content = sending("news", "ann", "another").send.content;
+    done_alone(N2, send);
+    done(N3, at_level(CONSISTENCY_ALL, history_of("news")));
+    stage_wait(world.stage, CALM_MS);
+    assert_int_equal(unread_of("ben", "news"), 1);
+}
+
 int test_coordinator_channels(void)
 {
     const struct CMUnitTest tests[] = {
@@ -282,6 +314,7 @@ int test_coordinator_channels(void)
         WORLD_TEST(a_group_that_a_lower_limit_makes_a_channel_gets_what_was_under_way),
         WORLD_TEST(outboxes_are_emptied_at_once_however_much_is_told_in_one_turn),
         WORLD_TEST(a_message_arrives_though_there_is_no_room_to_wake_anybody),
+        WORLD_TEST(a_message_whose_bodies_were_settled_is_taken_over),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

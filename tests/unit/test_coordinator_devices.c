@@ -64,9 +64,8 @@ static unsigned unheard_count;
 static bool loses_log_reads(uint16_t node, struct effect *effect)
 {
     (void)node;
-    const bool is_lost = effect->type == EFFECT_SEND &&
-                         effect->send.message->type == MESSAGE_LOG_READ &&
-                         id_equal(&effect->send.message->log_read.user, &unheard);
+    const struct message *read = request_in(effect, MESSAGE_LOG_READ);
+    const bool is_lost = read != NULL && id_equal(&read->log_read.user, &unheard);
     unheard_count += is_lost;
     return !is_lost;
 }
@@ -182,6 +181,15 @@ static void what_its_own_replica_has_missed_a_device_gets_from_the_others(void *
                                     done(N1, sending("news", "ann", "hello"))};
     time_passes_for_ben(SESSION_WAIT_MS + SECOND);
     assert_true(ben_has(&sends[0]) && ben_has(&sends[1]));
+
+    /* At once, where one of them says that there is something. */
+    const struct message later = done(N1, sending("news", "ann", "later"));
+    struct message news = {.type = MESSAGE_NEWS,
+                           .news = {.topology_version = 1, .channel = conversation("news")}};
+    for (; news.news.position < STAGE_NODES; news.news.position++) {
+        stage_peer_asks(world.stage, N1, N2, &news);
+    }
+    assert_true(ben_has(&later));
 }
 
 static void a_message_costs_no_look_at_other_logs_and_no_write_of_the_device(void **state)
@@ -298,6 +306,106 @@ static void nobody_is_complete_without_a_quorum_of_each_log(void **state)
     assert_true(ben.last->is_complete);
 }
 
+static struct message_log_read last_log_read; /* of `unheard`, at `watched` */
+static uint16_t watched;
+
+static bool notes_the_first_log_read(uint16_t node, struct effect *effect)
+{
+    (void)node;
+    const struct message *read = request_in(effect, MESSAGE_LOG_READ);
+    if (read != NULL && effect->send.node == watched && id_equal(&read->log_read.user, &unheard)) {
+        last_log_read = read->log_read;
+        watched = NODE_NONE;
+    }
+    return true;
+}
+
+static void log_watch(struct id owner, uint16_t node)
+{
+    unheard = owner;
+    watched = node;
+    world.meddle = notes_the_first_log_read;
+}
+
+static void a_replica_that_was_away_is_read_from_when_the_device_was_linked(void **state)
+{
+    (void)state;
+    for (int is_channel = 0; is_channel < 2; is_channel++) {
+        settings.fanout_members_max = 1;
+        world_begin();
+        done(N1, creating("news", "ann", "ann ben"));
+        stage_wait(world.stage, 2 * CALM_MS);
+        stage_node_dies(world.stage, N3);
+        ben = (struct device){.user = "ben", .node = N2};
+        device_listen(&ben);
+        const uint64_t linked_ms = stage_unix_ms(world.stage);
+        log_watch(is_channel ? conversation("news") : user("ben"), N3);
+        stage_node_returns(world.stage, N3);
+        time_passes_for_ben(SESSION_WAIT_MS + SECOND);
+        assert_int_equal(watched, NODE_NONE);
+        assert_false(last_log_read.only_end);
+        assert_in_range(last_log_read.since_ms, linked_ms - CALM_MS, linked_ms);
+        world_renew();
+    }
+}
+
+static void a_device_brings_its_place_in_a_channel_to_another_node(void **state)
+{
+    (void)state;
+    ben_listens();
+    done(N1, creating("more", "ann", "ann ben cid"));
+    device_listen(&ben);
+    assert_true(ben_gets("more"));
+    ben_moves_to(N3);
+    log_watch(conversation("more"), N2);
+    device_listen(&ben);
+    assert_int_equal(watched, NODE_NONE);
+    assert_true(last_log_read.incarnation != 0 && last_log_read.after > 0);
+}
+
+static void the_last_answer_of_a_channel_that_was_left_comes_again_if_it_is_lost(void **state)
+{
+    (void)state;
+    settings.hint_window_ms = 0;
+    ben_listens();
+    ben_pauses();
+    world.meddle = loses_fanouts_to_n2;
+    const struct message last = done(N1, sending("news", "ann", "farewell"));
+    world.meddle = NULL;
+    done(N1, acting(ACT_REMOVE, "news", "ann", "ben"));
+    const struct message_sync_events *before = NULL;
+    while (device_heard(&ben, HAPPENED_MESSAGE, &last.send.message) == NULL) {
+        before = ben.last;
+        assert_true(device_step(&ben));
+    }
+    ben.last = before;
+    ben.count = 0;
+    assert_true(ben_has(&last));
+}
+
+static void a_device_is_refused_rather_than_left_without_a_channel(void **state)
+{
+    (void)state;
+    settings.sessions_max = 1;
+    ben_listens();
+    for (unsigned channels = 2; channels <= FOLLOWS_PER_SESSION + 1; channels++) {
+        assert_int_equal(ben.error, COLUMBA_OK);
+        done(N1, creating((const char *)text_kept("%u", channels).data, "", "ann ben cid"));
+        device_listen(&ben);
+    }
+    assert_int_equal(ben.error, ERR_OVERLOADED);
+}
+
+static void a_message_comes_while_ben_waits(void)
+{
+    ben_listens();
+    trouble_begin();
+    ask(N1, sending("club", "ann", "hello"));
+    trouble_end();
+    stage_wait(world.stage, SESSION_WAIT_MS + SECOND);
+    assert_true(answer_to(ben.asked) != NULL || dropped_by_all() > 0);
+}
+
 static void messages_come_for_ben(void)
 {
     ben_listens();
@@ -331,6 +439,7 @@ static void a_device_misses_nothing_whatever_goes_wrong(void **state)
     (void)state;
     trouble_sweep(messages_come_for_ben);
     trouble_sweep(ben_comes_anew);
+    trouble_sweep(a_message_comes_while_ben_waits);
 }
 
 int test_coordinator_devices(void)
@@ -348,6 +457,10 @@ int test_coordinator_devices(void)
         WORLD_TEST(a_signal_that_comes_in_the_pause_is_told_after_it),
         WORLD_TEST(a_device_that_cannot_be_served_is_told_why),
         WORLD_TEST(nobody_is_complete_without_a_quorum_of_each_log),
+        WORLD_TEST(a_replica_that_was_away_is_read_from_when_the_device_was_linked),
+        WORLD_TEST(a_device_brings_its_place_in_a_channel_to_another_node),
+        WORLD_TEST(the_last_answer_of_a_channel_that_was_left_comes_again_if_it_is_lost),
+        WORLD_TEST(a_device_is_refused_rather_than_left_without_a_channel),
         WORLD_TEST(a_device_misses_nothing_whatever_goes_wrong),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

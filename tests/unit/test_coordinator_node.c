@@ -5,6 +5,7 @@
 #include "node/core/coordinator/hints.h"
 #include "node/core/coordinator/members_cache.h"
 #include "node/core/machine/clock.h"
+#include "node/core/machine/tasks.h"
 #include "node/core/state.h"
 #include "node/store/key.h"
 #include "proto/wide.h"
@@ -170,6 +171,38 @@ static void an_operator_sees_that_comparisons_wait_for_a_node(void **state)
     stage_node_restarts(world.stage, N3);
     settings.repair_bytes_per_s = 0;
     world_restart();
+}
+
+static unsigned task_rows;
+
+static bool counts_task_rows(uint16_t node, struct effect *effect)
+{
+    (void)node;
+    task_rows += effect->type == EFFECT_PUT && effect->write.key.data[0] == LOCAL_TASK;
+    return true;
+}
+
+static void the_row_of_a_task_is_written_when_that_changes_and_not_with_others(void **state)
+{
+    (void)state;
+    world_begin();
+    world.meddle = counts_task_rows;
+    for (unsigned i = 1; i <= 3; i++) {
+        task_begin(core_tasks(n1()), TASK_FLUSH, 1);
+        stage_wait(world.stage, 1);
+        assert_int_equal(task_rows, i);
+    }
+}
+
+static void events_that_a_start_has_read_back_are_folded_though_nothing_else_is_due(void **state)
+{
+    (void)state;
+    settings.trim_first_ms = settings.trim_round_ms;
+    world_begin();
+    done(N1, creating("club", "ann", "ann ben"));
+    stage_node_restarts(world.stage, N1);
+    stage_wait(world.stage, SECOND);
+    assert_int_equal(counted(N1).log_unfolded, 0);
 }
 
 /* ---- limits ---- */
@@ -371,6 +404,8 @@ static void a_large_hint_is_kept(void)
     trouble_end();
     const struct core_counters counters = counted(N1);
     assert_true(!is_done || counters.hints + counters.hints_dropped == 2);
+    world_mend();
+    assert_true(!is_done || counted(N1).hints_delivered == counters.hints);
 }
 
 static void a_hint_is_counted_as_kept_or_as_dropped_whatever_goes_wrong(void **state)
@@ -391,6 +426,8 @@ int test_coordinator_node(void)
         WORLD_TEST(a_peer_is_told_that_it_has_asked_what_only_clients_may),
         WORLD_TEST(what_nobody_has_asked_for_is_counted_as_late),
         WORLD_TEST(an_operator_sees_that_comparisons_wait_for_a_node),
+        WORLD_TEST(the_row_of_a_task_is_written_when_that_changes_and_not_with_others),
+        WORLD_TEST(events_that_a_start_has_read_back_are_folded_though_nothing_else_is_due),
         WORLD_TEST(requests_leave_no_memory_behind),
         WORLD_TEST(what_idle_operations_have_kept_keeps_out_no_request),
         WORLD_TEST(a_node_with_few_operations_says_and_counts_that_it_is_overloaded),

@@ -1,6 +1,8 @@
 /* Pages: of replicas that differ, of disks that end them early, for many who ask at once. */
 #include "coordinator_world.h"
 
+#include "node/core/coordinator/read.h"
+#include "proto/happening.h"
 #include "proto/wide.h"
 
 /* What one replica has been given alone stays with it. */
@@ -14,14 +16,14 @@ static void world_apart_begin(void)
 /* ---- who is asked, and what ---- */
 
 static struct message_read last_read;
-static uint16_t last_asked;
+static unsigned asked_nodes;
 
 static bool notes_reads(uint16_t node, struct effect *effect)
 {
     (void)node;
-    if (effect->type == EFFECT_SEND && effect->send.message->type == MESSAGE_READ) {
+    if (request_in(effect, MESSAGE_READ) != NULL) {
         last_read = effect->send.message->read;
-        last_asked = effect->send.node;
+        asked_nodes |= 1u << effect->send.node;
     }
     return true;
 }
@@ -41,11 +43,29 @@ static void a_replica_to_which_there_is_no_connection_is_asked_last(void **state
     for (uint16_t away = N2; away <= N3; away++) {
         struct event event = {.type = EVENT_PEER, .peer = {.node = away, .alive = true}};
         stage_tell(world.stage, N1, &event);
-        done(N1, history_of("club"));
-        assert_int_equal(last_asked, N2 + N3 - away);
+        for (uint32_t limit = 1; limit <= 3; limit++) { /* the others take turns */
+            struct message read = history_of("club");
+            read.history_read.limit = limit;
+            post(N1, read);
+        }
+        asked_nodes = 0;
+        stage_wait(world.stage, 1);
+        assert_int_equal(asked_nodes, 1u << (N2 + N3 - away));
         event.peer.connected = true;
         stage_tell(world.stage, N1, &event);
     }
+}
+
+static void who_asks_for_a_conversations_row_has_no_member_read(void **state)
+{
+    (void)state;
+    club_begin();
+    world.meddle = notes_reads;
+    done(N1, (struct message){
+                 .type = MESSAGE_CONVERSATION_GET,
+                 .conversation_get = {.conversation = conversation("club"), .only_row = true}});
+    assert_int_equal(last_read.table_last, 0);
+    assert_int_equal(last_read.limit_rows, 1);
 }
 
 static void no_two_digests_are_asked_for_under_one_key(void **state)
@@ -293,6 +313,204 @@ static void pages_may_differ_in_more_rows_than_one_read_names(void **state)
     assert_history_is(read, ids, 2 * HALF);
 }
 
+static void an_inbox_is_put_together_from_several_reads(void **state)
+{
+    (void)state;
+    struct message_inbox_import_row rows[5];
+    world_apart_begin();
+    for (unsigned i = 0; i < COUNT_OF(rows); i++) {
+        rows[i] = activity(i, i);
+    }
+    done_alone(N1, importing(rows, COUNT_OF(rows)));
+    world.page_rows = 2;
+    assert_int_equal(told(N1, inbox_of("ben"))->inbox.row_count, COUNT_OF(rows));
+}
+
+/* ---- replicas that are slow, or wrong ---- */
+
+static const char *fates; /* of the next requests: Held, Lost, or neither */
+
+static bool follows_fates(uint16_t node, struct effect *effect)
+{
+    (void)node;
+    const char fate = effect->type == EFFECT_SEND && *fates != '\0' ? *fates++ : '.';
+    if (fate == 'H') {
+        stage_node_hold(world.stage, effect->send.node);
+    }
+    return fate != 'L';
+}
+
+/* One is late with its digest, or with its rows, and then falls silent. */
+static void who_was_asked_in_vain_is_asked_anew_in_the_next_round(void **state)
+{
+    (void)state;
+    static const char *const cases[] = {"HLL", ".HLL"};
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        club_begin();
+        done_alone(N1, sending("club", "ann", "hello"));
+        fates = cases[i];
+        world.meddle = follows_fates;
+        const uint64_t asked = post(N1, history_of("club"));
+        stage_wait(world.stage, 1);
+        stage_wait(world.stage, settings.speculative_read_ms);
+        stage_node_release(world.stage, N2);
+        stage_node_release(world.stage, N3);
+        assert_int_equal(await(asked)->type, MESSAGE_HISTORY);
+        assert_string_equal(fates, "");
+        world_renew();
+    }
+}
+
+/* Two replicas have one each, and the third decides. */
+static struct message two_bodies_begin(void)
+{
+    const struct event asked_last = {.type = EVENT_PEER, .peer = {.node = N3, .alive = true}};
+    club_begin();
+    stage_tell(world.stage, N1, &asked_last);
+    struct message send = done_alone(N1, sending("club", "ann", "one"));
+    send.send.content = sending("club", "ann", "another").send.content;
+    return done_alone(N2, send);
+}
+
+static void assert_undecided_after(unsigned pauses)
+{
+    const uint64_t asked = post(N1, history_of("club"));
+    stage_wait(world.stage, 1);
+    stage_wait(world.stage, pauses * settings.speculative_read_ms - 1);
+    assert_null(answer_to(asked));
+    stage_wait(world.stage, 1);
+    assert_true(answer_to(asked)->history.rows[0].is_undecided);
+}
+
+static bool loses_what_n3_is_given(uint16_t node, struct effect *effect)
+{
+    (void)node;
+    return request_in(effect, MESSAGE_WRITE) == NULL || effect->send.node != N3;
+}
+
+static bool n3_takes_and_forgets(uint16_t node, struct effect *effect)
+{
+    return loses_what_n3_is_given(node, effect) ||
+           peer_says(node, effect, (struct message){.type = MESSAGE_WRITTEN});
+}
+
+static void a_page_does_not_wait_long_for_the_replica_that_would_decide(void **state)
+{
+    (void)state;
+    two_bodies_begin();
+    world.meddle = loses_what_n3_is_given;
+    assert_undecided_after(4);
+    world.meddle = n3_takes_and_forgets;
+    counts_reset();
+    assert_true(told(N1, history_of("club"))->history.rows[0].is_undecided);
+    assert_int_equal(world.sent[MESSAGE_WRITE], 1 + READ_ROUNDS_MAX);
+}
+
+static void a_message_is_not_changed_while_its_body_is_undecided(void **state)
+{
+    (void)state;
+    const struct message send = two_bodies_begin();
+    world.meddle = n3_takes_and_forgets;
+    assert_answered(ERR_UNAVAILABLE, N1, changing(CHANGE_REACTION, &send, "ben"));
+    stage_node_dies(world.stage, N3);
+    assert_answered(ERR_UNAVAILABLE, N1, changing(CHANGE_REACTION, &send, "ben"));
+}
+
+static void a_message_whose_body_is_undecided_holds_up_no_device(void **state)
+{
+    (void)state;
+    struct device ben = {.user = "ben", .node = N1};
+    club_begin();
+    assert_true(device_step(&ben));
+    stage_node_dies(world.stage, N3);
+    struct message send = done_alone(N2, sending("club", "ann", "one"));
+    send.send.content = sending("club", "ann", "another").send.content;
+    stage_node_hold(world.stage, N2);
+    done(N1, at_level(CONSISTENCY_ONE, send));
+    stage_node_release(world.stage, N2);
+    device_listen(&ben);
+    assert_true(device_heard(&ben, HAPPENED_MESSAGE, &send.send.message)->row->is_undecided);
+}
+
+static struct {
+    enum table table;
+    bool by_keys;
+    unsigned times;
+    struct message_rows rows;
+} lie;
+
+/* Its digests fit nothing. */
+static bool peers_lie(uint16_t node, struct effect *effect)
+{
+    const struct message *asked = request_in(effect, MESSAGE_READ);
+    if (asked == NULL || asked->read.table != lie.table || lie.times == 0 ||
+        (asked->read.keys.size > 0) != lie.by_keys) {
+        return true;
+    }
+    struct message answer = {.type = MESSAGE_ROWS, .rows.digest = filler(16)};
+    if ((asked->read.flags & READ_DIGEST) == 0) {
+        answer.rows = lie.rows;
+        lie.rows.more = lie.rows.more && --lie.times > 1;
+    }
+    return peer_says(node, effect, answer);
+}
+
+static void lies_begin(enum table table, bool by_keys, struct message_rows rows)
+{
+    lie.table = table;
+    lie.by_keys = by_keys;
+    lie.times = UINT32_MAX;
+    lie.rows = rows;
+    world.meddle = peers_lie;
+    counts_reset();
+}
+
+static void an_inbox_whose_rows_keep_moving_is_asked_for_some_times_and_no_more(void **state)
+{
+    (void)state;
+    const struct message_inbox_import_row there = activity(1, 1), moved = activity(0, 0);
+    const struct cell last = {.column = COLUMN_INBOX_LAST,
+                              .value = slice_of(moved.last.bytes, ID_BYTES)};
+    uint8_t bytes[128];
+    struct writer packed = writer_of(bytes, sizeof bytes);
+    packed_row_write(&packed,
+                     &(struct packed_row){.table = TABLE_INBOX,
+                                          .clustering = slice_of(&moved.conversation, ID_BYTES),
+                                          .row = row_build(&world.arena, &last, 1)});
+    world_begin();
+    done(N1, importing(&there, 1));
+    lies_begin(TABLE_INBOX, false,
+               (struct message_rows){.packed = writer_done(&packed), .row_count = 1, .more = true});
+    assert_answered(ERR_OVERLOADED, N1, inbox_of("ben"));
+    assert_int_equal(counted(N1).digest_mismatches, 8);
+    lie.times = 2; /* the second time its page is the last */
+    assert_int_equal(told(N1, inbox_of("ben"))->inbox.row_count, 1);
+}
+
+static void a_page_that_says_more_and_not_where_keeps_nobody_asking(void **state)
+{
+    (void)state;
+    const struct message_rows endless = {.more = true};
+    const struct message_inbox_import_row row = activity(0, 0);
+    struct message living = history_of("club");
+    struct device ben = {.user = "ben", .node = N1};
+    living.history_read.without_deleted = true;
+    inbox_begin();
+    done_alone(N1, importing(&row, 1));
+    done_alone(N1, sending("club", "ann", "hello"));
+    lies_begin(TABLE_INBOX, true, endless);
+    assert_answered(ERR_BAD_ANSWER, N1, inbox_of("ben"));
+    lies_begin(TABLE_MESSAGE, true, endless);
+    assert_answered(ERR_BAD_ANSWER, N1, living);
+    assert_non_null(ask(N1, inbox_of("ben")));
+    lies_begin(TABLE_FOLLOWED, false, endless);
+    assert_non_null(ask(N1, asking(&ben)));
+    for (int by_keys = 1; by_keys >= 0; by_keys--) {
+        lies_begin(TABLE_MEMBER, by_keys, endless);
+        assert_non_null(ask(N1, acting(ACT_REMOVE, "club", "ann", "ann")));
+    }
+}
+
 /* ---- many at once ---- */
 
 static void three_ask_for_pages(void)
@@ -404,6 +622,7 @@ int test_coordinator_reads(void)
 {
     const struct CMUnitTest tests[] = {
         WORLD_TEST(a_replica_to_which_there_is_no_connection_is_asked_last),
+        WORLD_TEST(who_asks_for_a_conversations_row_has_no_member_read),
         WORLD_TEST(no_two_digests_are_asked_for_under_one_key),
         WORLD_TEST(replicas_are_told_by_which_time_messages_are_over),
         WORLD_TEST(pages_of_rows_have_all_that_any_replica_has),
@@ -412,6 +631,13 @@ int test_coordinator_reads(void)
         WORLD_TEST(an_inbox_is_in_the_order_of_the_newest_that_any_replica_knows),
         WORLD_TEST(an_inbox_is_whole_whatever_goes_wrong),
         WORLD_TEST(pages_may_differ_in_more_rows_than_one_read_names),
+        WORLD_TEST(an_inbox_is_put_together_from_several_reads),
+        WORLD_TEST(who_was_asked_in_vain_is_asked_anew_in_the_next_round),
+        WORLD_TEST(a_page_does_not_wait_long_for_the_replica_that_would_decide),
+        WORLD_TEST(a_message_is_not_changed_while_its_body_is_undecided),
+        WORLD_TEST(a_message_whose_body_is_undecided_holds_up_no_device),
+        WORLD_TEST(an_inbox_whose_rows_keep_moving_is_asked_for_some_times_and_no_more),
+        WORLD_TEST(a_page_that_says_more_and_not_where_keeps_nobody_asking),
         WORLD_TEST(who_shares_a_read_gets_the_page_asked_for_or_is_told_why_not),
         WORLD_TEST(pins_are_found_behind_pages_of_such_as_were_taken_back),
         WORLD_TEST(no_pin_is_left_out_whatever_goes_wrong),

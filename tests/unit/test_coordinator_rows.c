@@ -88,11 +88,10 @@ static bool outbids(uint16_t node, struct effect *effect)
     }
     const struct message vote = {.type = MESSAGE_VOTE,
                                  .vote.promised = effect->send.message->ballot.number + 1};
-    stage_peer_answers(world.stage, effect->send.node, node, effect->send.request_id, &vote);
     assert_true(outbid_count < COUNT_OF(outbid_at_ms));
     outbid_at_ms[outbid_count] = stage_unix_ms(world.stage);
     outbid_count += effect->send.node == N3;
-    return false;
+    return peer_says(node, effect, vote);
 }
 
 static void who_is_outbid_pauses_ever_longer_and_gives_up_in_time(void **state)
@@ -100,6 +99,7 @@ static void who_is_outbid_pauses_ever_longer_and_gives_up_in_time(void **state)
     (void)state;
     world_begin();
     world.meddle = outbids;
+    outbid_count = 0;
     assert_answered(ERR_TIMEOUT, N1, swapping(0, 1));
     stage_wait(world.stage, SECOND);
     assert_int_equal(core_in_flight(stage_core(world.stage, N1)), 0);
@@ -133,6 +133,46 @@ static void a_register_that_cannot_be_changed_says_why(void **state)
     stage_node_dies(world.stage, N3);
     assert_answered(ERR_UNAVAILABLE, N1, looking());
     assert_int_equal(counted(N1).unavailable, 1);
+}
+
+static bool outbids_once_and_is_full(uint16_t node, struct effect *effect)
+{
+    return world.sent[MESSAGE_BALLOT] > 2 || outbids(node, effect);
+}
+
+static void who_was_outbid_before_does_not_take_a_refusal_for_that(void **state)
+{
+    (void)state;
+    world_begin();
+    stage_node_full(world.stage, N2, true);
+    stage_node_full(world.stage, N3, true);
+    world.meddle = outbids_once_and_is_full;
+    assert_answered(ERR_OVERLOADED, N1, swapping(0, 1));
+}
+
+/* The first proposal is outbid; by the next ballot others have changed it a thousand times. */
+static bool overtakes_by_far(uint16_t node, struct effect *effect)
+{
+    const unsigned step = (world.sent[MESSAGE_BALLOT] + 1) / 2;
+    if (effect->type != EFFECT_SEND || step == 1 || step > 3) {
+        return true;
+    }
+    const uint64_t number = effect->send.message->ballot.number;
+    const struct register_state later = {.revision = 1000};
+    const struct message vote = {.type = MESSAGE_VOTE,
+                                 .vote = {.is_granted = true,
+                                          .promised = number,
+                                          .accepted = number - 1,
+                                          .state = register_state_write(&later, &world.arena)}};
+    return step == 2 ? outbids(node, effect) : peer_says(node, effect, vote);
+}
+
+static void a_change_of_which_nobody_can_tell_any_more_has_an_unknown_outcome(void **state)
+{
+    (void)state;
+    world_begin();
+    world.meddle = overtakes_by_far;
+    assert_answered(ERR_OUTCOME_UNKNOWN, N1, swapping(0, 1));
 }
 
 static void a_register_is_changed(void)
@@ -325,6 +365,8 @@ int test_coordinator_rows(void)
         WORLD_TEST(a_ballot_goes_above_one_of_a_clock_that_was_far_ahead),
         WORLD_TEST(who_is_outbid_pauses_ever_longer_and_gives_up_in_time),
         WORLD_TEST(a_register_that_cannot_be_changed_says_why),
+        WORLD_TEST(who_was_outbid_before_does_not_take_a_refusal_for_that),
+        WORLD_TEST(a_change_of_which_nobody_can_tell_any_more_has_an_unknown_outcome),
         WORLD_TEST(a_register_changes_once_whatever_goes_wrong),
         WORLD_TEST(a_register_knows_its_newest_changes_again_and_is_unsure_of_older_ones),
         WORLD_TEST(a_state_that_no_register_can_have_is_refused),
