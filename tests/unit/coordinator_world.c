@@ -109,11 +109,23 @@ static void answer_keep(uint64_t request, const struct message *message)
     answers[request] = kept;
 }
 
+static void assert_in_order(struct slice keys, bool backwards)
+{
+    struct slice before = slice_of(NULL, 0);
+    for (struct reader reader = reader_of(keys); reader_left(&reader) > 0;) {
+        const struct slice key = reader_sized(&reader);
+        const int order = backwards ? slice_compare(key, before) : slice_compare(before, key);
+        assert_true(before.size == 0 || order < 0);
+        before = key;
+    }
+}
+
 static void request_count(const struct message *message)
 {
     world.sent[message->type]++;
     if (message->type == MESSAGE_READ) {
         assert_in_range(message->read.flags, 0, 2 * READ_FROM_ALL - 1); /* a peer knows no others */
+        assert_in_order(message->read.keys, (message->read.flags & READ_BACKWARDS) != 0);
         world.reads_of[message->read.table]++;
     } else if (message->type == MESSAGE_WRITE) {
         world.writes_to[message->write.partition_kind]++;

@@ -141,9 +141,10 @@ static void a_message_is_sent(void)
 {
     world_begin();
     done(N1, creating("club", "ann", "ann ben"));
+    stage_node_restarts(world.stage, N1); /* it has nothing at hand */
     done_despite_trouble(N1, sending("club", "ann", "hello"));
     assert_int_equal(unread_of("ben", "club"), 1);
-    if (trouble_is_of_memory() && counted(N1).fanouts == 2 && counted(N2).takeovers > 0) {
+    if (trouble_is_of_memory() && counted(N1).fanouts == 1 && counted(N2).takeovers > 0) {
         assert_true(dropped_by_all() > 0); /* an operator can tell why */
     }
 }

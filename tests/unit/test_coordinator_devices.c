@@ -144,7 +144,7 @@ static void a_backlog_comes_once_and_with_its_bodies_in_answers_of_any_size(void
     (void)state;
     static const struct {
         uint32_t limit, count, page_rows;
-    } cases[] = {{1, 10, 0}, {4, 10, 2}, {0, SYNC_EVENTS_MAX + 20, 0}};
+    } cases[] = {{1, 3 * SESSION_RECENT_MAX, 0}, {4, 10, 2}, {0, SYNC_EVENTS_MAX + 20, 0}};
     static struct message sends[SYNC_EVENTS_MAX + 20];
     for (size_t at = 0; at < 2 * COUNT_OF(cases); at++) {
         const uint32_t count = cases[at / 2].count;
@@ -161,7 +161,7 @@ static void a_backlog_comes_once_and_with_its_bodies_in_answers_of_any_size(void
             assert_true(ben_has(&sends[i]));
             assert_non_null(device_heard(&ben, HAPPENED_MESSAGE, &sends[i].send.message)->row);
         }
-        assert_true(count > SESSION_RECENT_MAX || ben.count == 1 + count);
+        assert_int_equal(ben.count, 1 + count);
         world_renew();
     }
 }
@@ -226,7 +226,7 @@ static void where_a_device_is_is_written_down_soon_after_it_has_moved(void **sta
     assert_int_equal(ben.count, 0);
 }
 
-static void a_device_of_many_channels_is_written_down_for_each(void **state)
+static void many_channels_are_compared_some_at_a_time_and_written_down_all(void **state)
 {
     (void)state;
     settings.fanout_members_max = 1;
@@ -236,6 +236,9 @@ static void a_device_of_many_channels_is_written_down_for_each(void **state)
     }
     ben = (struct device){.user = "ben", .node = N2};
     device_listen(&ben);
+    counts_reset();
+    stage_wait(world.stage, SESSION_WAIT_MS);
+    assert_int_equal(world.sent[MESSAGE_LOG_READ], 2 * (1 + FOLLOWS_COMPARED));
     const struct message send = done(N1, sending("29", "ann", "hello"));
     ben = (struct device){.user = "ben"};
     ben_moves_to(N3);
@@ -258,6 +261,49 @@ static void a_signal_that_comes_in_the_pause_is_told_after_it(void **state)
     stage_wait(world.stage, SIGNAL_PAUSE_MS);
     device_listen(&ben);
     assert_int_equal(ben.count, 2);
+}
+
+static void a_signal_for_which_an_answer_has_no_room_is_told_after_the_pause(void **state)
+{
+    (void)state;
+    struct message typing = {.type = MESSAGE_TYPING, .typing.conversation = conversation("all")};
+    world_begin();
+    done(N1, creating("all", "", "ben u0 u1"));
+    ben = (struct device){.user = "ben", .node = N2, .limit = 1};
+    assert_true(device_step(&ben));
+    stage_wait(world.stage, SECOND);
+    for (unsigned i = 0; i < 2; i++) {
+        typing.typing.from = text_kept("u%u", i);
+        done(N1, typing);
+    }
+    device_listen(&ben);
+    assert_int_equal(ben.count, 1);
+    stage_wait(world.stage, SIGNAL_PAUSE_MS);
+    device_listen(&ben);
+    assert_int_equal(ben.count, 2);
+}
+
+static void who_was_removed_is_told_nothing_more_of_a_channel_before_hearing_of_it(void **state)
+{
+    (void)state;
+    ben_listens();
+    assert_true(ben_gets("news"));
+    world.meddle = loses_fanouts;
+    done(N3, acting(ACT_REMOVE, "news", "ann", "ben"));
+    world.meddle = NULL;
+    assert_false(ben_gets("news"));
+}
+
+static void a_session_that_comes_after_a_later_one_is_displaced_by_its_node(void **state)
+{
+    (void)state;
+    struct device later = {.user = "ben", .node = N3, .session = 1};
+    world_begin();
+    device_listen(&later);
+    stage_node_dies(world.stage, N1);
+    ben = (struct device){.user = "ben", .node = N2};
+    device_listen(&ben);
+    assert_int_equal(ben.error, ERR_DISPLACED);
 }
 
 static void a_device_that_cannot_be_served_is_told_why(void **state)
@@ -453,8 +499,11 @@ int test_coordinator_devices(void)
         WORLD_TEST(what_its_own_replica_has_missed_a_device_gets_from_the_others),
         WORLD_TEST(a_message_costs_no_look_at_other_logs_and_no_write_of_the_device),
         WORLD_TEST(where_a_device_is_is_written_down_soon_after_it_has_moved),
-        WORLD_TEST(a_device_of_many_channels_is_written_down_for_each),
+        WORLD_TEST(many_channels_are_compared_some_at_a_time_and_written_down_all),
         WORLD_TEST(a_signal_that_comes_in_the_pause_is_told_after_it),
+        WORLD_TEST(a_signal_for_which_an_answer_has_no_room_is_told_after_the_pause),
+        WORLD_TEST(who_was_removed_is_told_nothing_more_of_a_channel_before_hearing_of_it),
+        WORLD_TEST(a_session_that_comes_after_a_later_one_is_displaced_by_its_node),
         WORLD_TEST(a_device_that_cannot_be_served_is_told_why),
         WORLD_TEST(nobody_is_complete_without_a_quorum_of_each_log),
         WORLD_TEST(a_replica_that_was_away_is_read_from_when_the_device_was_linked),

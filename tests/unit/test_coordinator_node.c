@@ -374,6 +374,21 @@ static void a_hint_that_is_not_durable_yet_when_the_node_is_back_follows_later(v
     }
 }
 
+static void a_hint_that_is_kept_while_others_are_delivered_follows_them(void **state)
+{
+    (void)state;
+    world_begin();
+    stage_node_dies(world.stage, N3);
+    done(N1, putting(0, 1));
+    stage_node_hold(world.stage, N3);
+    stage_node_returns(world.stage, N3);
+    stage_wait(world.stage, SECOND);
+    stage_node_full(world.stage, N3, true);
+    done(N1, putting(1, 1));
+    world_mend();
+    assert_int_equal(rows_on_n3(), 2);
+}
+
 static bool loses_the_count_of_hints(uint16_t node, struct effect *effect)
 {
     (void)node;
@@ -388,7 +403,9 @@ static void hints_that_were_not_counted_are_not_taken_from_the_count(void **stat
     world.meddle = loses_the_count_of_hints;
     done(N1, putting(0, 1));
     stage_node_restarts(world.stage, N1);
-    world_mend();
+    assert_int_equal(counted(N1).hints, 0);
+    stage_node_returns(world.stage, N3);
+    stage_wait(world.stage, SECOND);
     assert_int_equal(rows_on_n3(), 1);
     assert_int_equal(counted(N1).hints, 0);
     assert_int_equal(counted(N1).hint_bytes, 0);
@@ -438,6 +455,7 @@ int test_coordinator_node(void)
         WORLD_TEST(a_hint_is_kept_if_it_just_fits),
         WORLD_TEST(one_batch_takes_so_many_hints_and_the_next_as_many),
         WORLD_TEST(a_hint_that_is_not_durable_yet_when_the_node_is_back_follows_later),
+        WORLD_TEST(a_hint_that_is_kept_while_others_are_delivered_follows_them),
         WORLD_TEST(hints_that_were_not_counted_are_not_taken_from_the_count),
         WORLD_TEST(a_hint_is_counted_as_kept_or_as_dropped_whatever_goes_wrong),
     };

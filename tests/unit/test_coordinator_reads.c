@@ -412,8 +412,10 @@ static void a_message_is_not_changed_while_its_body_is_undecided(void **state)
     const struct message send = two_bodies_begin();
     world.meddle = n3_takes_and_forgets;
     assert_answered(ERR_UNAVAILABLE, N1, changing(CHANGE_REACTION, &send, "ben"));
-    stage_node_dies(world.stage, N3);
-    assert_answered(ERR_UNAVAILABLE, N1, changing(CHANGE_REACTION, &send, "ben"));
+    stage_node_dies(world.stage, N3); /* nobody is waited for */
+    const uint64_t asked = post(N1, changing(CHANGE_REACTION, &send, "ben"));
+    stage_wait(world.stage, 1);
+    assert_int_equal(error_of(answer_to(asked)), ERR_UNAVAILABLE);
 }
 
 static void a_message_whose_body_is_undecided_holds_up_no_device(void **state)
