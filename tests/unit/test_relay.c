@@ -1,6 +1,7 @@
 /*
  * A write to replicas in two data centres: it crosses to the other one once, where nobody waits for
- * that one, and is handed on there; and what they say comes back.
+ * that one, and is handed on there; and what they say comes back. And whom else a coordinator asks
+ * first, or waits for: by data centre, and where a range moves.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -25,7 +26,7 @@ static struct topology *topology;
 static struct core *core;
 static struct id host_ids[NODES];
 
-static void make(uint16_t self)
+static void make_with(uint16_t self, bool is_unsettled)
 {
     struct ring_cluster *cluster = ring_cluster_create(NODES);
     uint64_t tokens[NODES];
@@ -42,6 +43,7 @@ static void make(uint16_t self)
     struct core_config config;
     core_config_defaults(&config);
     config.self = self;
+    config.is_unsettled = is_unsettled;
     config.log_incarnation = 1;
     core = core_create(memory_system(), &config, topology);
     assert_non_null(core);
@@ -53,6 +55,11 @@ static void make(uint16_t self)
                                             .peer = {.node = i, .alive = true, .connected = true}});
         }
     }
+}
+
+static void make(uint16_t self)
+{
+    make_with(self, false);
 }
 
 static void end(void)
@@ -244,10 +251,10 @@ static void a_read_asks_those_of_its_own_data_centre_first(void **state)
     end();
 }
 
-static void fanout_hears(op_ref fanout, uint16_t node)
+static void acknowledges(op_ref op, uint16_t node)
 {
     static const struct message written = {.type = MESSAGE_WRITTEN};
-    answer_deliver(core, node, fanout, &written);
+    answer_deliver(core, node, op, &written);
 }
 
 /* Its devices are served there. */
@@ -262,14 +269,70 @@ static void a_user_is_reached_when_a_quorum_of_the_own_data_centre_has_the_event
     const op_ref fanout = op_reference(op);
     fanout_begin(core, op, &order, NULL);
     for (uint16_t node = NODES - 1; node >= 2; node--) {
-        fanout_hears(fanout, node);
-        fanout_hears(fanout, node); /* each counts once */
+        acknowledges(fanout, node);
+        acknowledges(fanout, node); /* each counts once */
     }
     assert_int_equal(core->counters.fanouts, 0);
-    fanout_hears(fanout, 1);
+    acknowledges(fanout, 1);
     assert_int_equal(core->counters.fanouts, 1);
-    fanout_hears(fanout, 1);
+    acknowledges(fanout, 1);
     assert_int_equal(core_in_flight(core), 1); /* its own replica is still awaited */
+    end();
+}
+
+/* Who is asked in the first round, by handle; this node too. */
+static unsigned asked_for_rows(struct op *op, const struct replica_set *replicas,
+                               enum consistency level)
+{
+    const struct partition partition = {.kind = PARTITION_CONVERSATION, .replicas = replicas};
+    const struct message_read query = {.table = TABLE_MEMBER, .limit_rows = 1, .limit_bytes = 1};
+    struct effect effect;
+    struct letter letter;
+    read_start(core, op, &partition, &query, level, passed_over);
+    unsigned asked = mail_take(&core->mail, &letter) ? 1u << core->config.self : 0;
+    while (core_effect_next(core, &effect)) {
+        asked |= 1u << effect.send.node;
+    }
+    return asked;
+}
+
+static void who_is_being_given_a_range_reads_it_from_the_others(void **state)
+{
+    (void)state;
+    const struct replica_set moving = {.count = 3, .settled = 2, .after = 6, .node = {1, 2, 0}};
+    make(0);
+    assert_int_equal(asked_for_rows(op_begin(core), &moving, CONSISTENCY_ONE), 1u << 1);
+    end();
+}
+
+static void who_hands_on_a_range_reads_its_own_rows_too_until_it_has_let_go(void **state)
+{
+    (void)state;
+    const struct replica_set moved = {.count = 2, .settled = 2, .former = 2, .node = {1, 2, 3, 0}};
+    for (unsigned is_unsettled = 0; is_unsettled < 2; is_unsettled++) {
+        make_with(0, is_unsettled);
+        struct op *op = op_begin(core);
+        op->hands_on = true;
+        assert_int_equal(asked_for_rows(op, &moved, CONSISTENCY_ONE), 2 | is_unsettled);
+        assert_int_equal(op->status.needed, 1 + is_unsettled);
+        end();
+    }
+}
+
+static void a_write_at_one_is_not_left_to_the_replica_that_gives_the_range_up(void **state)
+{
+    (void)state;
+    const struct replica_set moving = {.count = 3, .settled = 2, .after = 6, .node = {1, 2, 3}};
+    const struct partition partition = {.kind = PARTITION_CONVERSATION, .replicas = &moving};
+    const struct message_write write = {.packed = slice_of_text("a row")};
+    make(0);
+    struct op *op = op_begin(core);
+    write_start(core, op, &partition, &write, CONSISTENCY_ONE, passed_over);
+    const op_ref writing = op_reference(op);
+    acknowledges(writing, 1);
+    assert_non_null(op_find(core, writing));
+    acknowledges(writing, 2);
+    assert_null(op_find(core, writing));
     end();
 }
 
@@ -282,6 +345,9 @@ int main(void)
         cmocka_unit_test(a_node_speaks_for_those_of_its_own_data_centre_alone),
         cmocka_unit_test(a_read_asks_those_of_its_own_data_centre_first),
         cmocka_unit_test(a_user_is_reached_when_a_quorum_of_the_own_data_centre_has_the_event),
+        cmocka_unit_test(who_is_being_given_a_range_reads_it_from_the_others),
+        cmocka_unit_test(who_hands_on_a_range_reads_its_own_rows_too_until_it_has_let_go),
+        cmocka_unit_test(a_write_at_one_is_not_left_to_the_replica_that_gives_the_range_up),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
