@@ -1,0 +1,282 @@
+/*
+ * Each kind of request, with each allocation and each read of the disk failing in turn. It is held
+ * against the same request without a mishap:
+ *
+ *   - it has the same answer and leaves as much in the store, or it is told of the trouble, or its
+ *     answer is counted as dropped;
+ *   - a client's that is refused without a doubt has left nothing;
+ *   - nothing stays under way, and all memory is given back.
+ */
+#include "solo.h"
+
+#include <stdlib.h>
+
+#include "proto/act.h"
+#include "proto/change.h"
+#include "proto/happening.h"
+#include "proto/wide.h"
+#include "tests/sim/found.h"
+
+#define NOTHING slice_of(NULL, 0)
+#define CALM_MS (12u * SECOND_MS) /* a take-over has had its turn */
+#define ANSWER_MAX_BYTES (4u * KIB)
+
+/* Makes what the request of this number needs, and posts it by `post`. False: there is none. */
+typedef bool requests(unsigned number);
+
+struct outcome {
+    bool is_of_client, has_failed, is_answered, has_dropped, is_in_doubt;
+    enum columba_error error;
+    uint8_t answer[ANSWER_MAX_BYTES];
+    size_t answer_bytes;
+    size_t stored_before, stored;
+};
+
+static struct {
+    unsigned *failing, at;
+    struct outcome outcome;
+} trial;
+
+/* Of the rows that clients see, but for registers, in which promises stay. */
+static size_t stored_bytes(void)
+{
+    solo_step(&(struct event){.type = EVENT_FOLD});
+    solo_play();
+    const struct key_bytes begin = tokens_begin_key(0), end = tokens_end_key(UINT64_MAX);
+    const struct scan_result found =
+        found_view(solo.engine, &(struct read_query){.space = SPACE_ROWS,
+                                                     .begin = key_slice(&begin),
+                                                     .end = key_slice(&end),
+                                                     .limit_rows = PAGE_MAX_ROWS,
+                                                     .limit_bytes = PAGE_MAX_BYTES});
+    struct packed_reader reader;
+    struct packed_row row;
+    size_t bytes = 0;
+    packed_reader_init(&reader, found.packed);
+    while (packed_reader_next(&reader, &row)) {
+        bytes += row.table == TABLE_REGISTER ? 0 : row.row.size;
+    }
+    return bytes;
+}
+
+static bool post(uint16_t from, const struct message *request)
+{
+    struct outcome *outcome = &trial.outcome;
+    *outcome = (struct outcome){.is_of_client = from == NODE_NONE};
+    outcome->stored_before = outcome->is_of_client ? stored_bytes() : 0;
+    const unsigned said_before = solo.said_count;
+    *trial.failing = trial.at;
+    const uint64_t asked = solo_post(from, request);
+    solo_play();
+    outcome->has_failed = trial.at > 0 && *trial.failing == 0;
+    *trial.failing = 0;
+    if (solo_answer(asked) == NULL || solo_counters().outbox_entries > 0) {
+        solo_wait(CALM_MS);
+    }
+    for (unsigned i = said_before; i < solo.said_count; i++) {
+        const struct said *said = solo.said[i];
+        if (said->is_answer && said->request_id == asked) {
+            assert_false(outcome->is_answered);
+            outcome->is_answered = true;
+            outcome->error = error_of(&said->message);
+            outcome->is_in_doubt =
+                outcome->error == ERR_OUTCOME_UNKNOWN ||
+                (said->message.type == MESSAGE_STATUS && said->message.status.outcome_unknown);
+            outcome->answer_bytes = said->bytes.size;
+            assert_true(said->bytes.size <= ANSWER_MAX_BYTES);
+            memcpy(outcome->answer, said->bytes.data, said->bytes.size);
+        }
+    }
+    outcome->has_dropped = solo_counters().effects_dropped > 0;
+    outcome->stored = stored_bytes();
+    return true;
+}
+
+static bool is_trouble(enum columba_error error)
+{
+    return error == ERR_NO_MEMORY || error == ERR_OVERLOADED || error == ERR_IO ||
+           error == ERR_TIMEOUT || error == ERR_UNAVAILABLE || error == ERR_OUTCOME_UNKNOWN;
+}
+
+/* NULL: it holds. */
+static const char *problem_of(const struct outcome *outcome, const struct outcome *lucky)
+{
+    if (!outcome->is_answered) {
+        return outcome->has_dropped ? NULL : "no answer";
+    }
+    if (outcome->error != COLUMBA_OK) {
+        const bool has_left_something = outcome->is_of_client && !outcome->has_dropped &&
+                                        !outcome->is_in_doubt &&
+                                        outcome->stored != outcome->stored_before;
+        return !is_trouble(outcome->error) ? "another refusal"
+               : has_left_something        ? "refused, and stored"
+                                           : NULL;
+    }
+    if (!slice_equal(slice_of(outcome->answer, outcome->answer_bytes),
+                     slice_of(lucky->answer, lucky->answer_bytes))) {
+        return "another answer";
+    }
+    return outcome->stored == lucky->stored ? NULL : "something else is stored";
+}
+
+static bool try(requests *request, unsigned number, unsigned *failing, unsigned at)
+{
+    solo_reopen(0, 1);
+    solo_start();
+    trial.failing = failing;
+    trial.at = at;
+    return request(number);
+}
+
+static void sweep(requests *request)
+{
+    static struct outcome lucky;
+    unsigned *const kinds[] = {&solo.failing_allocation, &solo.failing_read};
+    unsigned problems = 0;
+    for (unsigned number = 0; try(request, number, kinds[0], 0); number++) {
+        lucky = trial.outcome;
+        assert_true(lucky.is_answered);
+        assert_int_equal(lucky.error, COLUMBA_OK);
+        for (unsigned kind = 0; kind < COUNT_OF(kinds); kind++) {
+            for (unsigned at = 1; try(request, number, kinds[kind], at) && trial.outcome.has_failed;
+                 at++) {
+                const char *problem = problem_of(&trial.outcome, &lucky);
+                if (problem != NULL) {
+                    print_error("request %u, %s %u fails: %s (error %d)\n", number,
+                                kind == 0 ? "allocation" : "read", at, problem,
+                                (int)trial.outcome.error);
+                    problems++;
+                }
+            }
+        }
+    }
+    assert_int_equal(problems, 0);
+}
+
+#define POST_ONE_OF(from, number, all) ((number) < COUNT_OF(all) && post(from, (all)[number]))
+
+/* ---- of clients ---- */
+
+static bool acts(unsigned number)
+{
+    const struct id club = conversation_make("club", "ann", NULL);
+    const struct message_member ben = {TEXT("ben")};
+    const struct message *const all[] = {
+        MESSAGE(CONVERSATION_CREATE, .conversation_create = {.name = TEXT("new"), .by = ben.name}),
+        MESSAGE(MEMBERS_CHANGE, .members_change = {.conversation = club,
+                                                   .kind = ACT_ADD,
+                                                   .members = &ben,
+                                                   .member_count = 1}),
+        MESSAGE(
+            CONVERSATION_SET,
+            .conversation_set = {.conversation = club, .title = TEXT("Club"), .sets_title = true}),
+        MESSAGE(CONTACT_SET,
+                .contact_set = {.user = TEXT("ann"), .other = ben.name, .rule = CONTACT_BLOCKED}),
+    };
+    return POST_ONE_OF(NODE_NONE, number, all);
+}
+
+static bool messages_and_marks(unsigned number)
+{
+    const struct id club = conversation_make("club", "ann", NULL), ann = user_of("ann");
+    const struct id hello = send_text(club, "ann", "hello");
+    members_change(club, ACT_ADD, "ben");
+    const struct message_delivered_mark marks[] = {{club, hello}, {conversation_of("none"), hello}};
+    const struct message_history_row old = {.message = id_at(solo.unix_ms - DAY_MS, "ann"),
+                                            .content = text_of("ann", "old")};
+    const struct message *const all[] = {
+        MESSAGE(SEND,
+                .send = {.conversation = club, .message = old.message, .content = old.content}),
+        MESSAGE(HISTORY_IMPORT,
+                .history_import = {.conversation = club, .rows = &old, .row_count = 1}),
+        change_of(club, hello, "ann", CHANGE_EDIT, text_of("ann", "hi")),
+        change_of(club, hello, "ben", CHANGE_REACTION, slice_of((const uint8_t *)"\0+", 2)),
+        MESSAGE(MARK_READ, .mark_read = {.user = ann, .conversation = club, .up_to = hello}),
+        MESSAGE(MARK_DELIVERED, .mark_delivered = {.user = ann, .marks = marks, .mark_count = 1}),
+        MESSAGE(TYPING, .typing = {.conversation = club, .from = TEXT("ann")}),
+    };
+    return POST_ONE_OF(NODE_NONE, number, all);
+}
+
+static bool of_users(unsigned number)
+{
+    const struct id club = conversation_make("club", "ann", NULL), ann = user_of("ann");
+    const struct id hello = id_at(solo.unix_ms, "ann");
+    const struct message_inbox_import_row rows[] = {{user_of("ben"), club, .last = hello},
+                                                    {user_of("cy"), club, .last = hello},
+                                                    {ann, club, hello, .marker = hello}};
+    assert_asked(MESSAGE(SYNC, .sync = {.user = ann, .device = ann, .session = 1}), COLUMBA_OK);
+    assert_asked(MESSAGE(CONVERSATION_SET, .conversation_set = {.conversation = club,
+                                                                .title = TEXT("Club"),
+                                                                .sets_title = true}),
+                 COLUMBA_OK);
+    const struct message *const all[] = {
+        MESSAGE(INBOX_IMPORT, .inbox_import = {.rows = rows, .row_count = 2}),
+        MESSAGE(INBOX_IMPORT, .inbox_import = {.rows = rows + 2, .row_count = 1}),
+        MESSAGE(DEVICE_SET, .device_set = {.user = TEXT("ann"),
+                                           .device = TEXT("phone"),
+                                           .push_token = TEXT("token")}),
+        MESSAGE(DEVICE_UNLINK, .device_unlink = {.user = ann, .device = ann}),
+        MESSAGE(DEVICES_READ, .devices_read = {.user = ann}),
+        MESSAGE(CONVERSATION_GET, .conversation_get = {.conversation = club}),
+    };
+    solo.user = number < 2 ? solo.user : ann;
+    return POST_ONE_OF(NODE_NONE, number, all);
+}
+
+static bool of_applications(unsigned number)
+{
+    const struct id rows = id_of_name(ID_WIDE, TEXT("rows"));
+    const struct slice city = column_of("city", TEXT("Lima"), 0), home = TEXT("home");
+    assert_asked(
+        MESSAGE(WIDE_WRITE, .wide_write = {.partition = rows, .key = home, .columns = city}),
+        COLUMBA_OK);
+    const uint64_t stamp = hlc_of_unix_ms(++solo.unix_ms);
+    const struct message *const all[] = {
+        MESSAGE(WIDE_WRITE,
+                .wide_write = {.partition = rows, .key = TEXT("work"), .columns = city}),
+        MESSAGE(WIDE_READ, .wide_read = {.partition = rows, .from = TEXT("a"), .to = TEXT("z")}),
+        MESSAGE(
+            WIDE_CLEAR,
+            .wide_clear = {.partition = rows, .from = TEXT("a"), .to = TEXT("z"), .stamp = stamp}),
+        MESSAGE(WIDE_CHANGE,
+                .wide_change = {.partition = rows, .key = home, .removal = WIDE_REMOVES_ROW}),
+        MESSAGE(REGISTER_CHANGE, .register_change = {.id = rows, .operation = rows, .value = home}),
+    };
+    return POST_ONE_OF(NODE_NONE, number, all);
+}
+
+static void acts_survive_any_mishap(void **state)
+{
+    (void)state;
+    sweep(acts);
+}
+
+static void messages_and_marks_survive_any_mishap(void **state)
+{
+    (void)state;
+    sweep(messages_and_marks);
+}
+
+static void what_users_ask_survives_any_mishap(void **state)
+{
+    (void)state;
+    sweep(of_users);
+}
+
+static void what_applications_ask_survives_any_mishap(void **state)
+{
+    (void)state;
+    sweep(of_applications);
+}
+
+int test_solo_mishaps(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(acts_survive_any_mishap),
+        TEST(messages_and_marks_survive_any_mishap),
+        TEST(what_users_ask_survives_any_mishap),
+        TEST(what_applications_ask_survives_any_mishap),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

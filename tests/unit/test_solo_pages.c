@@ -1,0 +1,304 @@
+/* Pages of histories, inboxes, members and contacts: what is on them, and where the next begins. */
+#include "solo.h"
+
+#include "proto/act.h"
+#include "proto/change.h"
+#include "proto/happening.h"
+
+#define NOTHING slice_of(NULL, 0)
+#define TYPE_IMAGE 2u
+#define LIST_UNREAD 1u
+
+#define HISTORY(...) history_of((struct message_history_read){__VA_ARGS__})
+#define INBOX(...) inbox_of((struct message_inbox_read){__VA_ARGS__})
+
+static const struct message_history *history_of(struct message_history_read read)
+{
+    const struct message *answer = ask(MESSAGE(HISTORY_READ, .history_read = read));
+    assert_int_equal(answer->type, MESSAGE_HISTORY);
+    return &answer->history;
+}
+
+static const struct message_inbox *inbox_of(struct message_inbox_read read)
+{
+    const struct message *answer = ask(MESSAGE(INBOX_READ, .inbox_read = read));
+    assert_int_equal(answer->type, MESSAGE_INBOX);
+    return &answer->inbox;
+}
+
+#define assert_page(page, rows, has_more)                                                          \
+    do {                                                                                           \
+        assert_int_equal((page)->row_count, rows);                                                 \
+        assert_int_equal((page)->more, has_more);                                                  \
+    } while (0)
+
+/* ---- histories ---- */
+
+static void messages_are_found_by_sender_and_by_the_type_of_their_newest_edit(void **state)
+{
+    (void)state;
+    const struct id club = conversation_make("club", "ann", "ben", NULL);
+    const struct content image = {.type = TYPE_IMAGE, .sender = TEXT("ann")};
+    const struct id first = send_content(club, image), edited = send_text(club, "ann", "soon");
+    for (unsigned i = 0; i < 5; i++) {
+        send_text(club, "ben", "hello");
+    }
+    assert_asked(change_of(club, edited, "ann", CHANGE_EDIT, content_of(image)), COLUMBA_OK);
+    const struct message_history_read filters[] = {
+        {.conversation = club, .limit = 1, .sender = user_of("ann")},
+        {.conversation = club, .limit = 1, .type = TYPE_IMAGE},
+    };
+    for (size_t i = 0; i < COUNT_OF(filters); i++) {
+        struct message_history_read read = filters[i];
+        const uint64_t reads = solo_counters().reads;
+        const struct message_history *page = history_of(read);
+        assert_page(page, 1, true);
+        assert_id_equal(page->rows[0].message, edited);
+        assert_int_equal(solo_counters().reads, reads + 1);
+        read.before = page->next;
+        page = history_of(read);
+        assert_page(page, 1, false);
+        assert_id_equal(page->rows[0].message, first);
+    }
+}
+
+static void pinned_messages_come_page_by_page(void **state)
+{
+    (void)state;
+    const struct id club = conversation_make("club", "ann", NULL);
+    struct id messages[4];
+    for (unsigned i = 0; i < COUNT_OF(messages); i++) {
+        messages[i] = send_text(club, "ann", "hello");
+        assert_asked(change_of(club, messages[i], "ann", CHANGE_PIN, NOTHING), COLUMBA_OK);
+    }
+    assert_asked(change_of(club, messages[2], "ann", CHANGE_UNPIN, NOTHING), COLUMBA_OK);
+    struct message_history_read read = {.conversation = club, .limit = 1, .only_pinned = true};
+    static const unsigned pinned[] = {3, 1, 0};
+    for (unsigned i = 0; i < COUNT_OF(pinned); i++) {
+        const struct message_history *page = history_of(read);
+        assert_page(page, 1, pinned[i] > 0);
+        assert_id_equal(page->rows[0].message, messages[pinned[i]]);
+        read.before = page->next;
+    }
+}
+
+static void messages_that_are_over_cost_no_second_read_where_the_living_are_asked_for(void **state)
+{
+    (void)state;
+    const struct id club = conversation_make("club", "ann", NULL);
+    send_text(club, "ann", "stays");
+    for (unsigned i = 0; i < 5; i++) {
+        send_content(club, (struct content){.sender = TEXT("ann"), .lifetime_s = 1});
+    }
+    solo_wait(60 * SECOND_MS);
+    const uint64_t reads = solo_counters().reads;
+    assert_int_equal(HISTORY(.conversation = club, .limit = 1, .without_deleted = true)->row_count,
+                     1);
+    assert_int_equal(solo_counters().reads, reads + 1);
+}
+
+static void a_readers_history_ends_where_its_time_does(void **state)
+{
+    (void)state;
+    const struct id club = conversation_make("club", "ann", NULL);
+    assert_asked(MESSAGE(CONVERSATION_SET, .conversation_set = {.conversation = club,
+                                                                .history = HISTORY_FROM_JOINING}),
+                 COLUMBA_OK);
+    struct id sent[3][4];
+    for (unsigned time = 0; time < 3; time++) {
+        solo.unix_ms += 40 * DAY_MS;
+        for (unsigned i = 0; i < (time == 1 ? 1 : 4); i++) {
+            sent[time][i] = send_text(club, "ann", "hello");
+        }
+        solo.unix_ms += 40 * DAY_MS;
+        if (time < 2) {
+            members_change(club, time == 0 ? ACT_ADD : ACT_REMOVE, "ben");
+        }
+    }
+    solo.user = user_of("ben");
+    for (unsigned oldest_first = 0; oldest_first <= 1; oldest_first++) {
+        const struct message_history *page =
+            HISTORY(.conversation = club, .limit = 2, .oldest_first = oldest_first);
+        assert_page(page, 1, false);
+        assert_id_equal(page->rows[0].message, sent[1][0]);
+    }
+    /* Where nothing can lie, no message is read. */
+    const uint64_t reads = solo_counters().reads;
+    assert_page(HISTORY(.conversation = club, .after = sent[2][0]), 0, false);
+    const uint64_t without = solo_counters().reads - reads;
+    assert_int_equal(
+        HISTORY(.conversation = club, .after = sent[1][0], .before = sent[1][0])->row_count, 0);
+    assert_int_equal(solo_counters().reads - reads, without + without / 2);
+}
+
+static void a_title_is_shown_to_who_was_there_when_it_was_set(void **state)
+{
+    (void)state;
+    const struct id club = conversation_make("club", "ann", "ben", NULL);
+    const struct message *get =
+        MESSAGE(CONVERSATION_GET, .conversation_get = {.conversation = club});
+    struct message *set = MESSAGE(
+        CONVERSATION_SET,
+        .conversation_set = {.conversation = club, .title = TEXT("old"), .sets_title = true});
+    /* Without one there is nothing to be kept from anybody, and nothing more is read. */
+    uint64_t reads[2];
+    for (unsigned has_title = 0; has_title <= 1; has_title++) {
+        solo.user = user_of("ben");
+        ask(get);
+        const uint64_t before = solo_counters().reads;
+        assert_text(ask(get)->conversation.title, has_title ? "old" : "");
+        reads[has_title] = solo_counters().reads - before;
+        solo.user = (struct id){{0}};
+        assert_asked(set, COLUMBA_OK);
+    }
+    assert_int_equal(reads[0] + 1, reads[1]);
+    members_change(club, ACT_REMOVE, "ben");
+    set->conversation_set.title = TEXT("new");
+    assert_asked(set, COLUMBA_OK);
+    assert_text(ask(get)->conversation.title, "new");
+    solo.user = user_of("ben");
+    assert_text(ask(get)->conversation.title, "");
+}
+
+/* ---- members and contacts ---- */
+
+static void members_come_page_by_page_to_one_of_them(void **state)
+{
+    (void)state;
+    const struct id club = conversation_make("club", "ann", "ben", "cy", NULL);
+    struct message *read =
+        MESSAGE(MEMBERS_READ, .members_read = {.conversation = club, .limit = 2});
+    solo.user = user_of("dan");
+    assert_asked(read, ERR_NOT_A_MEMBER);
+    solo.user = user_of("ann");
+    const struct message_members *page = &ask(read)->members;
+    assert_page(page, 2, true);
+    read->members_read.after = page->rows[1].user;
+    page = &ask(read)->members;
+    assert_page(page, 1, false);
+}
+
+static void contacts_come_page_by_page(void **state)
+{
+    (void)state;
+    static const char *const others[] = {"ben", "cy", "dan"};
+    for (size_t i = 0; i < COUNT_OF(others); i++) {
+        assert_asked(MESSAGE(CONTACT_SET, .contact_set = {.user = TEXT("ann"),
+                                                          .other = TEXT(others[i]),
+                                                          .rule = CONTACT_ALLOWED}),
+                     COLUMBA_OK);
+    }
+    struct message *read =
+        MESSAGE(CONTACTS_READ, .contacts_read = {.user = user_of("ann"), .limit = 2});
+    const struct message_contacts *page = &ask(read)->contacts;
+    assert_page(page, 2, true);
+    read->contacts_read.after = page->next;
+    page = &ask(read)->contacts;
+    assert_page(page, 1, false);
+}
+
+/* ---- inboxes ---- */
+
+/* Ann is told of a message in each of so many new conversations; the last of them. */
+static struct id conversations_arrive(unsigned count, uint32_t lifetime_s)
+{
+    struct id conversation = {{0}};
+    for (unsigned i = 0; i < count; i++) {
+        conversation = id_of_name(ID_CONVERSATION, u64_bytes(++solo.unix_ms));
+        struct message *fanout =
+            fanout_of(user_of("ann"), HAPPENED_MESSAGE, conversation, id_at(solo.unix_ms, "ben"));
+        fanout->fanout.lifetime_s = lifetime_s;
+        assert_peer_asked(fanout, COLUMBA_OK);
+    }
+    return conversation;
+}
+
+static void what_is_unread_is_found_behind_much_that_is_over(void **state)
+{
+    (void)state;
+    const struct id ann = user_of("ann");
+    solo.config.fanout_members_max = 1;
+    solo_start();
+    const struct id older = conversations_arrive(1, 0), newer = conversations_arrive(1, 0);
+    conversations_arrive(600, 1);
+    solo_wait(60 * SECOND_MS);
+    for (unsigned follows = 0; follows <= 1; follows++) {
+        const struct message_inbox *page = INBOX(.user = ann, .list = LIST_UNREAD, .limit = 1);
+        assert_page(page, 1, true);
+        assert_id_equal(page->rows[0].conversation, newer);
+        page = INBOX(.user = ann, .list = LIST_UNREAD, .after = newer,
+                     .after_last = page->rows[0].last);
+        assert_page(page, 1, false);
+        assert_id_equal(page->rows[0].conversation, older);
+        conversation_make("channel", "ann", "ben", NULL);
+    }
+}
+
+static void a_count_that_was_cut_short_says_so(void **state)
+{
+    (void)state;
+    const struct id ann = user_of("ann"), before = id_at(solo.unix_ms, "ben");
+    const struct id club = conversations_arrive(1, 0);
+    assert_false(INBOX(.user = ann)->rows[0].unread_is_at_least);
+    const struct cell floor = {.column = COLUMN_INBOX_FLOOR, .value = id_bytes(before)};
+    assert_peer_asked(write_of(PARTITION_USER, ann, packed_of(TABLE_INBOX, id_bytes(club), floor)),
+                      COLUMBA_OK);
+    assert_true(INBOX(.user = ann)->rows[0].unread_is_at_least);
+}
+
+static void a_page_with_previews_has_so_many_rows(void **state)
+{
+    (void)state;
+    conversations_arrive(PREVIEWS_MAX + 1, 0);
+    const struct message_inbox *page =
+        INBOX(.user = user_of("ann"), .limit = PAGE_MAX_ROWS, .with_previews = true);
+    assert_page(page, PREVIEWS_MAX, true);
+    assert_int_equal(page->preview_count, PREVIEWS_MAX);
+}
+
+static void a_page_with_previews_ends_before_a_frame_does(void **state)
+{
+    (void)state;
+    const unsigned count = FRAME_PAYLOAD_MAX_BYTES / BODY_MAX_BYTES;
+    for (unsigned i = 1; i <= count; i++) {
+        send_content(conversation_make((const char *)letters(i).data, "ann", NULL),
+                     (struct content){.sender = TEXT("ann"), .body = letters(BODY_MAX_BYTES)});
+    }
+    const struct message_inbox *page = INBOX(.user = user_of("ann"), .with_previews = true);
+    assert_page(page, count - 1, true);
+    assert_int_equal(page->preview_count, count - 1);
+}
+
+static void a_mention_in_a_channel_counts_behind_any_number_of_messages(void **state)
+{
+    (void)state;
+    solo.config.fanout_members_max = 1;
+    solo_start();
+    const struct id channel = conversation_make("channel", "ann", "ben", NULL);
+    solo_wait(60 * SECOND_MS);
+    send_content(channel,
+                 (struct content){.sender = TEXT("ben"), .mentions = id_bytes(user_of("ann"))});
+    for (unsigned i = 0; i <= RECENT_IDS_MAX; i++) {
+        send_text(channel, "ben", "hello");
+    }
+    assert_int_equal(INBOX(.user = user_of("ann"))->rows[0].mentions, 1);
+}
+
+int test_solo_pages(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(messages_are_found_by_sender_and_by_the_type_of_their_newest_edit),
+        TEST(pinned_messages_come_page_by_page),
+        TEST(messages_that_are_over_cost_no_second_read_where_the_living_are_asked_for),
+        TEST(a_readers_history_ends_where_its_time_does),
+        TEST(a_title_is_shown_to_who_was_there_when_it_was_set),
+        TEST(members_come_page_by_page_to_one_of_them),
+        TEST(contacts_come_page_by_page),
+        TEST(what_is_unread_is_found_behind_much_that_is_over),
+        TEST(a_count_that_was_cut_short_says_so),
+        TEST(a_page_with_previews_has_so_many_rows),
+        TEST(a_page_with_previews_ends_before_a_frame_does),
+        TEST(a_mention_in_a_channel_counts_behind_any_number_of_messages),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
