@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "node/core/machine/tasks.h"
+#include "node/core/state.h"
 #include "node/store/id_bound.h"
 #include "proto/codec.h"
 #include "proto/keyspace.h"
@@ -210,6 +211,7 @@ static void read_next(void)
         done = (struct event){.type = EVENT_READ_DONE,
                               .read_done = {.read_id = read->id, .error = ERR_IO}};
     }
+    solo.rows_read += found.row_count;
     solo_step(&done);
     found_destroy(&found);
 }
@@ -224,6 +226,11 @@ static void commit(void)
     done.committed.error = solo.commits_fail ? ERR_IO : table->commit(solo.engine, own.batch, true);
     table->batch_clear(own.batch);
     solo.commits++;
+    void (*meanwhile)(void) = solo.while_committing;
+    solo.while_committing = NULL;
+    if (meanwhile != NULL) {
+        meanwhile();
+    }
     solo_step(&done);
 }
 
@@ -344,7 +351,15 @@ struct core_counters solo_counters(void)
     return counters;
 }
 
-static const struct message *answer_to(uint16_t from, const struct message *request)
+void solo_batch_fill(void)
+{
+    solo.holds_commits = solo.core->batch.has_writes = true;
+    while (batch_has_room(&solo.core->batch)) {
+        batch_wait(&solo.core->batch, &(struct waiter){.kind = WAITER_OP, .to.op = UINT32_MAX});
+    }
+}
+
+static const struct message *answer_of(uint16_t from, const struct message *request)
 {
     const uint64_t request_id = solo_post(from, request);
     solo_play();
@@ -355,12 +370,12 @@ static const struct message *answer_to(uint16_t from, const struct message *requ
 
 const struct message *ask(const struct message *request)
 {
-    return answer_to(NODE_NONE, request);
+    return answer_of(NODE_NONE, request);
 }
 
 const struct message *peer_asks(const struct message *request)
 {
-    return answer_to(PEER, request);
+    return answer_of(PEER, request);
 }
 
 enum columba_error error_of(const struct message *answer)
@@ -392,6 +407,7 @@ static struct topology *topology_of(unsigned nodes, unsigned factor)
         ring_cluster_tokens(cluster, i, &tokens[i], 1);
     }
     ring_cluster_factor(cluster, "dc1", factor);
+    cluster->spec.version = 2;
     cluster->spec.others = &other;
     cluster->spec.other_count = cluster->spec.keyspace_last = 1;
     struct topology *topology = ring_cluster_topology(cluster);
@@ -424,7 +440,7 @@ void solo_open(unsigned nodes, unsigned factor)
     config->trim_first_ms = config->trim_round_ms = UINT32_MAX;
 }
 
-void solo_start(void)
+void solo_create(void)
 {
     if (solo.core != NULL) {
         core_destroy(solo.core);
@@ -435,10 +451,12 @@ void solo_start(void)
     assert_int_equal(id_bound_get(solo.engine, memory_system(), &solo.config.ids_bound_ms),
                      COLUMBA_OK);
     solo.core = core_create(&own.memory, &solo.config, solo.topology);
-    if (solo.core == NULL) {
-        assert_int_equal(own.scarce.out, 0);
-        return;
-    }
+}
+
+void solo_start(void)
+{
+    solo_create();
+    assert_non_null(solo.core);
     assert_int_equal(tasks_load(core_tasks(solo.core), solo.engine, 0), COLUMBA_OK);
     solo_step(&(struct event){.type = EVENT_STARTED});
     for (uint16_t node = PEER; node < solo.topology->node_count; node++) {
@@ -629,6 +647,31 @@ struct message *fanout_of(struct id user, uint32_t kind, struct id conversation,
                                    .kind = kind,
                                    .users = memcpy(room_for(sizeof user), &user, sizeof user),
                                    .user_count = 1}));
+}
+
+struct slice message_key(struct id message)
+{
+    struct id key;
+    clustering_of_id(TABLE_MESSAGE, &message, key.bytes);
+    return id_bytes(key);
+}
+
+struct message *message_write_of(struct id conversation, struct id message, const char *text)
+{
+    const struct cell cell = {.column = COLUMN_MESSAGE_CONTENT,
+                              .timestamp = hlc_of_unix_ms(message_id_unix_ms(&message)),
+                              .value = text_of("ann", text)};
+    return write_of(PARTITION_CONVERSATION, conversation,
+                    packed_of(TABLE_MESSAGE, message_key(message), cell));
+}
+
+void local_put(struct key_bytes key, struct slice value)
+{
+    const struct engine_table *table = solo.engine->table;
+    struct engine_batch *batch = table->batch_create(solo.engine);
+    table->batch_put(batch, key_slice(&key), value);
+    assert_int_equal(table->commit(solo.engine, batch, true), COLUMBA_OK);
+    table->batch_destroy(batch);
 }
 
 struct cell stored_cell(enum partition_kind kind, struct id partition, enum table table,

@@ -23,6 +23,7 @@
 #define DAY_MS (24u * 3600u * SECOND_MS)
 
 #define MESSAGE(kind, ...) (&(struct message){.type = MESSAGE_##kind, __VA_ARGS__})
+#define NOTHING slice_of(NULL, 0)
 #define TEXT(text) slice_of_text(text)
 
 struct said {
@@ -48,7 +49,8 @@ struct solo {
     bool holds_commits, holds_reads, commits_fail, reads_fail;
     uint64_t read_takes_ms;
     void (*before_read)(const struct read_query *query);
-    unsigned reads, commits, puts;
+    void (*while_committing)(void); /* once */
+    unsigned reads, rows_read, commits, puts;
     /* Counted down; the one at which it gets to 0 fails. */
     unsigned failing_read, failing_allocation;
     /* What it has said, and the devices that it has woken. */
@@ -62,7 +64,9 @@ extern struct solo solo;
 
 /* Of so many nodes with equal shares; 0: it has one peer, and all rows itself. Not started yet. */
 void solo_open(unsigned nodes, unsigned factor);
-/* Again: what was committed is there. */
+/* Without memory there is no core. */
+void solo_create(void);
+/* Makes it and starts it. Again: what was committed is there. */
 void solo_start(void);
 void solo_close(void);
 /* All rows are its own, and it is started. */
@@ -85,6 +89,8 @@ void solo_peer_answers(const struct said *asked, const struct message *answer);
 const struct said *solo_sent(enum message_type type);
 unsigned solo_sent_count(enum message_type type);
 struct core_counters solo_counters(void);
+/* Commits are held, and as many wait for them as may. */
+void solo_batch_fill(void);
 
 /* Answered at once, without time passing. */
 const struct message *ask(const struct message *request);
@@ -122,6 +128,10 @@ struct slice id_bytes(struct id id);
 struct slice u64_bytes(uint64_t number);
 struct message *write_of(enum partition_kind kind, struct id partition, struct slice packed);
 struct message *fanout_of(struct id user, uint32_t kind, struct id conversation, struct id message);
+/* A message of ann's, as its coordinator hands it to a replica. */
+struct message *message_write_of(struct id conversation, struct id message, const char *text);
+struct slice message_key(struct id message);
+void local_put(struct key_bytes key, struct slice value);
 /* Column 0: there is none. */
 struct cell stored_cell(enum partition_kind kind, struct id partition, enum table table,
                         struct slice clustering, uint8_t column);
@@ -131,6 +141,10 @@ struct id id_placed(enum partition_kind kind, bool is_here, unsigned nth);
 /* The other files of the program: each runs its tests, and says how many have failed. */
 int test_solo_pages(void);
 int test_solo_rows(void);
+int test_solo_replica(void);
+int test_solo_logs(void);
+int test_solo_sessions(void);
+int test_solo_outbox(void);
 int test_solo_mishaps(void);
 
 #endif

@@ -8,8 +8,6 @@
 #include "proto/change.h"
 #include "proto/pair.h"
 
-#define NOTHING slice_of(NULL, 0)
-
 static struct id club_make(void)
 {
     return conversation_make("club", "ann", "ben", NULL);
@@ -20,13 +18,6 @@ static struct slice mark_of(size_t bytes)
 {
     uint8_t *mark = arena_allocate_zero(&solo.arena, bytes);
     return slice_of(mark, bytes);
-}
-
-static struct slice message_key(struct id message)
-{
-    struct id key;
-    clustering_of_id(TABLE_MESSAGE, &message, key.bytes);
-    return id_bytes(key);
 }
 
 static const struct message_history_row *newest_of(struct id conversation)
@@ -535,5 +526,6 @@ int main(void)
         TEST(an_import_of_inboxes_has_so_many_rows_all_of_the_past),
     };
     return cmocka_run_group_tests(tests, NULL, NULL) + test_solo_pages() + test_solo_rows() +
+           test_solo_replica() + test_solo_logs() + test_solo_sessions() + test_solo_outbox() +
            test_solo_mishaps();
 }

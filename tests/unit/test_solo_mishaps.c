@@ -17,7 +17,6 @@
 #include "proto/wide.h"
 #include "tests/sim/found.h"
 
-#define NOTHING slice_of(NULL, 0)
 #define CALM_MS (12u * SECOND_MS) /* a take-over has had its turn */
 #define ANSWER_MAX_BYTES (4u * KIB)
 
@@ -82,6 +81,10 @@ static bool post(uint16_t from, const struct message *request)
             outcome->is_in_doubt =
                 outcome->error == ERR_OUTCOME_UNKNOWN ||
                 (said->message.type == MESSAGE_STATUS && said->message.status.outcome_unknown);
+            if (said->message.type == MESSAGE_WRITTEN &&
+                said->message.written.membership_version == MEMBERSHIP_VERSION_UNREAD) {
+                outcome->error = ERR_OVERLOADED; /* as good as that, to who needs the version */
+            }
             outcome->answer_bytes = said->bytes.size;
             assert_true(said->bytes.size <= ANSWER_MAX_BYTES);
             memcpy(outcome->answer, said->bytes.data, said->bytes.size);
@@ -246,6 +249,87 @@ static bool of_applications(unsigned number)
     return POST_ONE_OF(NODE_NONE, number, all);
 }
 
+/* ---- of peers ---- */
+
+static bool to_be_written(unsigned number)
+{
+    const struct id club = conversation_make("club", "ann", NULL), rows = user_of("rows");
+    const struct id hello = send_text(club, "ann", "hello");
+    const struct cell city = {.column = COLUMN_WIDE_GREATEST, .subkey = TEXT("city")};
+    const struct cell removal = {.column = COLUMN_WIDE_DELETED,
+                                 .timestamp = hlc_of_unix_ms(solo.unix_ms - DAY_MS)};
+    assert_peer_asked(write_of(PARTITION_WIDE, rows, packed_of(TABLE_WIDE, TEXT("a"), removal)),
+                      COLUMBA_OK);
+    solo_start(); /* it remembers neither ids nor versions */
+    struct message *told = message_write_of(club, id_at(solo.unix_ms, "ann"), "new");
+    told->write.has_outbox = true;
+    told->write.outbox_kind = HAPPENED_MESSAGE;
+    told->write.outbox_message = hello;
+    const struct message *const all[] = {
+        message_write_of(club, hello, "hello"),
+        told,
+        write_of(PARTITION_WIDE, rows, packed_of(TABLE_WIDE, TEXT("home"), city)),
+        MESSAGE(BALLOT, .ballot = {.partition_kind = PARTITION_REGISTER,
+                                   .partition = rows,
+                                   .step = BALLOT_ACCEPT,
+                                   .number = 5,
+                                   .state = TEXT("state")}),
+        MESSAGE(COLLECT, .collect = {.conversation = rows,
+                                     .ids = TEXT("\1a"),
+                                     .unix_ms = solo.unix_ms,
+                                     .table = TABLE_WIDE}),
+    };
+    return POST_ONE_OF(PEER, number, all);
+}
+
+static bool to_be_read(unsigned number)
+{
+    const struct id club = conversation_make("club", "ann", NULL), ann = user_of("ann");
+    const uint64_t token = token_of_partition(PARTITION_USER, &ann);
+    const struct key_bytes begin = tokens_begin_key(token), end = tokens_end_key(token);
+    send_text(club, "ann", "hello");
+    const struct message *const all[] = {
+        MESSAGE(READ, .read = {.partition_kind = PARTITION_CONVERSATION,
+                               .partition = club,
+                               .table = TABLE_MESSAGE,
+                               .limit_rows = 5,
+                               .limit_bytes = KIB,
+                               .passes = PASSES_DEAD,
+                               .unix_ms = solo.unix_ms}),
+        MESSAGE(LOG_READ, .log_read = {.user = ann}),
+        MESSAGE(LOGS_READ, .logs_read = {.first = token, .last = token, .lost = 1}),
+        MESSAGE(COMPARE, .compare = {.begin = key_slice(&begin),
+                                     .end = key_slice(&end),
+                                     .hash_key = 1,
+                                     .lost = 1}),
+    };
+    return POST_ONE_OF(PEER, number, all);
+}
+
+static void what_peers_write_survives_any_mishap(void **state)
+{
+    (void)state;
+    sweep(to_be_written);
+}
+
+static void what_peers_read_survives_any_mishap(void **state)
+{
+    (void)state;
+    sweep(to_be_read);
+}
+
+static void a_core_has_all_of_its_memory_or_is_not_made(void **state)
+{
+    (void)state;
+    unsigned at = 3;
+    do {
+        solo_reopen(0, 1);
+        solo.failing_allocation = ++at;
+        solo_create();
+        assert_int_equal(solo.core == NULL, solo.failing_allocation == 0);
+    } while (solo.core == NULL);
+}
+
 static void acts_survive_any_mishap(void **state)
 {
     (void)state;
@@ -273,6 +357,9 @@ static void what_applications_ask_survives_any_mishap(void **state)
 int test_solo_mishaps(void)
 {
     const struct CMUnitTest tests[] = {
+        TEST(what_peers_write_survives_any_mishap),
+        TEST(what_peers_read_survives_any_mishap),
+        TEST(a_core_has_all_of_its_memory_or_is_not_made),
         TEST(acts_survive_any_mishap),
         TEST(messages_and_marks_survive_any_mishap),
         TEST(what_users_ask_survives_any_mishap),

@@ -5,9 +5,9 @@
 #include "proto/change.h"
 #include "proto/happening.h"
 
-#define NOTHING slice_of(NULL, 0)
 #define TYPE_IMAGE 2u
 #define LIST_UNREAD 1u
+#define LIST_PINNED 3u
 
 #define HISTORY(...) history_of((struct message_history_read){__VA_ARGS__})
 #define INBOX(...) inbox_of((struct message_inbox_read){__VA_ARGS__})
@@ -234,6 +234,40 @@ static void what_is_unread_is_found_behind_much_that_is_over(void **state)
     }
 }
 
+static void an_inbox_is_in_order_whatever_its_size(void **state)
+{
+    (void)state;
+    const struct id ann = user_of("ann"), oldest = conversations_arrive(1, 0);
+    const struct cell pinned = {.column = COLUMN_INBOX_PINNED, .timestamp = 1, .value = TEXT("\1")};
+    assert_peer_asked(
+        write_of(PARTITION_USER, ann, packed_of(TABLE_INBOX, id_bytes(oldest), pinned)),
+        COLUMBA_OK);
+    const struct id newest = conversations_arrive(PAGE_MAX_ROWS + 99, 0);
+    const struct message_inbox *page = INBOX(.user = ann, .limit = PAGE_MAX_ROWS);
+    assert_page(page, PAGE_MAX_ROWS, true);
+    assert_id_equal(page->rows[0].conversation, newest);
+    const struct message_inbox_row *last = &page->rows[PAGE_MAX_ROWS - 1];
+    page = INBOX(.user = ann, .limit = PAGE_MAX_ROWS, .after = last->conversation,
+                 .after_last = last->last);
+    assert_page(page, 100, false);
+    page = INBOX(.user = ann, .list = LIST_PINNED, .limit = 1);
+    assert_page(page, 1, false);
+    assert_id_equal(page->rows[0].conversation, oldest);
+}
+
+static void each_channel_that_is_followed_has_its_news(void **state)
+{
+    (void)state;
+    solo.config.fanout_members_max = 1;
+    solo_start();
+    send_text(conversation_make("one", "ann", "ben", NULL), "ben", "hello");
+    send_text(conversation_make("two", "ann", "ben", NULL), "ben", "hello");
+    const struct message_inbox *page = INBOX(.user = user_of("ann"));
+    assert_page(page, 2, false);
+    assert_int_equal(page->rows[0].unread, 1);
+    assert_int_equal(page->rows[1].unread, 1);
+}
+
 static void a_count_that_was_cut_short_says_so(void **state)
 {
     (void)state;
@@ -295,6 +329,8 @@ int test_solo_pages(void)
         TEST(members_come_page_by_page_to_one_of_them),
         TEST(contacts_come_page_by_page),
         TEST(what_is_unread_is_found_behind_much_that_is_over),
+        TEST(an_inbox_is_in_order_whatever_its_size),
+        TEST(each_channel_that_is_followed_has_its_news),
         TEST(a_count_that_was_cut_short_says_so),
         TEST(a_page_with_previews_has_so_many_rows),
         TEST(a_page_with_previews_ends_before_a_frame_does),

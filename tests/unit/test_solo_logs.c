@@ -1,0 +1,336 @@
+/* Users' logs on a replica: when they are folded, and how they are read. */
+#include "solo.h"
+
+#include "node/core/replica/fold.h"
+#include "node/core/replica/log_recovery.h"
+#include "node/core/replica/log_rows.h"
+#include "node/core/state.h"
+#include "proto/happening.h"
+
+#define ANN user_of("ann")
+#define CLUB conversation_of("club")
+#define LOG(...) log_of((struct message_log_read){__VA_ARGS__})
+
+static struct writer writer_with(size_t bytes)
+{
+    return writer_of(arena_allocate(&solo.arena, bytes), bytes);
+}
+
+static const struct message_log *log_of(struct message_log_read read)
+{
+    read.incarnation = solo.config.log_incarnation;
+    const struct message_log *log = &peer_asks(MESSAGE(LOG_READ, .log_read = read))->log;
+    assert_int_equal(log->error, COLUMBA_OK);
+    return log;
+}
+
+static unsigned events_in(const struct message_log *log)
+{
+    struct log_rows_reader reader;
+    struct log_rows_event event;
+    unsigned count = 0;
+    for (log_rows_begin(&reader, log->packed); log_rows_next(&reader, &event);) {
+        count++;
+    }
+    return count;
+}
+
+static struct id user_at(unsigned number)
+{
+    return id_of_name(ID_USER, u64_bytes(number));
+}
+
+static void event_comes(struct id user)
+{
+    assert_peer_asked(fanout_of(user, HAPPENED_MESSAGE, CLUB, id_at(solo.unix_ms, "ben")),
+                      COLUMBA_OK);
+}
+
+/* Of one event each. */
+static void rows_come(unsigned count)
+{
+    const struct id ann = ANN;
+    for (unsigned i = 0; i < count; i++) {
+        solo_post(PEER, fanout_of(ann, HAPPENED_ACT, CLUB, id_of_number(i)));
+        assert_int_equal(fold_user(solo.core, &ann), FOLD_GATHERED);
+        solo_play();
+    }
+}
+
+/* ---- reading ---- */
+
+static void a_long_log_is_read_page_by_page(void **state)
+{
+    (void)state;
+    rows_come(300);
+    const struct message_log *first = LOG(.user = ANN);
+    const struct message_log *second = LOG(.user = ANN, .after = first->up_to);
+    assert_true(first->more);
+    assert_false(second->more);
+    assert_int_equal(events_in(first) + events_in(second), 300);
+    /* Who is ahead of the end stays there, unless the end is what it asks for. */
+    const uint64_t end = second->up_to;
+    assert_int_equal(LOG(.user = ANN, .after = end + 5)->up_to, end + 5);
+    assert_int_equal(LOG(.user = ANN, .after = end + 5, .only_end = true)->up_to, end);
+    assert_int_equal(LOG(.user = ANN, .only_end = true)->up_to, end);
+}
+
+static void what_came_since_a_time_is_found_by_halves(void **state)
+{
+    (void)state;
+    rows_come(700);
+    solo_wait(10 * SECOND_MS);
+    const struct message *since =
+        MESSAGE(LOG_READ, .log_read = {.user = ANN, .since_ms = solo.unix_ms - SECOND_MS});
+    assert_int_equal(events_in(log_of(since->log_read)), 0);
+    rows_come(30);
+    solo.reads = solo.rows_read = 0;
+    assert_int_equal(events_in(log_of(since->log_read)), 30);
+    /* The first page, a row for each half, and what was looked for. */
+    const unsigned reads = solo.reads;
+    assert_in_range(solo.rows_read, 30, 256 + 12 + 30);
+
+    for (unsigned at = 1; at <= reads; at++) {
+        solo.failing_read = at;
+        assert_peer_asked(since, ERR_IO);
+    }
+}
+
+static void all_logs_of_a_range_are_read_page_by_page(void **state)
+{
+    (void)state;
+    const struct id ann = ANN;
+    const uint64_t token = token_of_partition(PARTITION_USER, &ann);
+    struct message *read = MESSAGE(LOGS_READ, .logs_read = {.first = token, .last = token});
+    assert_peer_asked(read, ERR_INVALID); /* who asks has to have lost something */
+    read->logs_read.lost = 1;
+    rows_come(1100);
+    unsigned rows = 0;
+    for (unsigned page = 0; page < 2; page++) {
+        const struct message_logs *logs = &peer_asks(read)->logs;
+        assert_int_equal(logs->error, COLUMBA_OK);
+        assert_int_equal(logs->more, page == 0);
+        for (struct reader reader = reader_of(logs->packed); reader_left(&reader) > 0; rows++) {
+            read->logs_read.after = reader_sized(&reader);
+            reader_sized(&reader);
+        }
+    }
+    assert_int_equal(rows, 1100);
+    read->logs_read.last--;
+    assert_peer_asked(read, ERR_INVALID);
+}
+
+static void who_has_lost_its_data_again_waits_for_another_fold(void **state)
+{
+    (void)state;
+    struct message *read = MESSAGE(LOGS_READ, .logs_read = {.first = 1, .last = 2, .lost = 1});
+    assert_peer_asked(read, COLUMBA_OK);
+    event_comes(ANN);
+    read->logs_read.lost = 2;
+    solo.holds_commits = true;
+    for (unsigned i = 0; i < 2; i++) {
+        const uint64_t asked = solo_post(PEER, read);
+        solo_play();
+        assert_null(solo_answer(asked));
+    }
+}
+
+static void events_of_another_replica_are_read_as_its_own(void **state)
+{
+    (void)state;
+    const struct id ann = ANN;
+    assert_true(user_log_take(solo.core, &ann, letters(2 * LOG_EVENT_BYTES)));
+    solo_play();
+    assert_int_equal(events_in(LOG(.user = ann)), 2);
+}
+
+/* ---- rows as they travel ---- */
+
+static struct slice row_of(uint8_t format, size_t event_bytes)
+{
+    struct writer row = writer_with(KIB);
+    writer_u8(&row, format);
+    writer_u32(&row, 1);
+    writer_bytes(&row, letters(event_bytes));
+    return writer_done(&row);
+}
+
+static bool are_valid(uint64_t first, uint64_t second, struct slice second_row)
+{
+    struct writer rows = writer_with(KIB);
+    writer_u64(&rows, first);
+    writer_sized(&rows, row_of(USER_LOG_ROW_FORMAT, 2 * LOG_EVENT_BYTES));
+    writer_u64(&rows, second);
+    writer_sized(&rows, second_row);
+    return log_rows_are_valid(writer_done(&rows), 10, 20);
+}
+
+static void rows_ascend_within_what_was_asked_for_and_are_whole(void **state)
+{
+    (void)state;
+    const struct slice whole = row_of(USER_LOG_ROW_FORMAT, LOG_EVENT_BYTES);
+    assert_true(are_valid(11, 20, whole));
+    assert_false(are_valid(10, 20, whole));
+    assert_false(are_valid(11, 21, whole));
+    assert_false(are_valid(15, 15, whole));
+    assert_false(are_valid(15, 14, whole));
+    const struct slice none[] = {row_of(USER_LOG_ROW_FORMAT, LOG_EVENT_BYTES - 1),
+                                 row_of(USER_LOG_ROW_FORMAT + 1, LOG_EVENT_BYTES - 4), NOTHING};
+    struct slice events;
+    assert_true(log_row_events(whole, &events));
+    for (size_t i = 0; i < COUNT_OF(none); i++) {
+        assert_false(are_valid(11, 20, none[i]));
+        assert_false(log_row_events(none[i], &events));
+    }
+}
+
+/* ---- folding ---- */
+
+static void a_tail_is_folded_when_it_is_as_long_as_it_may_be(void **state)
+{
+    (void)state;
+    const struct id latest = id_of_number(1); /* whose turn comes last */
+    const struct id hello = id_at(solo.unix_ms, "ben");
+    const struct cell marker = {.column = COLUMN_INBOX_MARKER, .value = id_bytes(hello)};
+    struct message *read =
+        write_of(PARTITION_USER, latest, packed_of(TABLE_INBOX, id_bytes(CLUB), marker));
+    read->write.outbox_kind = HAPPENED_MARKER;
+    const struct message *const events[] = {fanout_of(latest, HAPPENED_MESSAGE, CLUB, hello), read};
+    for (size_t kind = 0; kind < COUNT_OF(events); kind++) {
+        for (unsigned i = 0; i < USER_LOG_TAIL_MAX; i++) {
+            assert_int_equal(core_unfolded(solo.core), i);
+            assert_peer_asked(events[kind], COLUMBA_OK);
+        }
+        assert_int_equal(core_unfolded(solo.core), 0);
+    }
+}
+
+static void no_more_users_are_folded_than_were_asked_for(void **state)
+{
+    (void)state;
+    uint32_t behind[6];
+    bool is_all;
+    for (unsigned i = 0; i < COUNT_OF(behind); i++) {
+        event_comes(user_at(i));
+        behind[i] = solo.core->user_log.tail.events_end;
+    }
+    fold_oldest(solo.core, 2);
+    assert_int_equal(core_unfolded(solo.core), 4);
+    assert_true(fold_before(solo.core, behind[3], 100, &is_all));
+    assert_true(is_all);
+    assert_int_equal(core_unfolded(solo.core), 2);
+}
+
+static void users_are_told(unsigned first, unsigned count)
+{
+    struct id users[LOG_EVENTS_MIN];
+    for (unsigned i = 0; i < count; i++) {
+        users[i] = user_at(first + i);
+    }
+    struct message *fanout = fanout_of(ANN, HAPPENED_ACT, CLUB, CLUB);
+    fanout->fanout.users = users;
+    fanout->fanout.user_count = count;
+    assert_peer_asked(fanout, COLUMBA_OK);
+}
+
+static void rows_are_an_eighth_of_the_tail_and_room_is_made_little_by_little(void **state)
+{
+    (void)state;
+    solo.config.log_events_max = LOG_EVENTS_MIN;
+    solo_start();
+    solo.puts = 0;
+    users_are_told(0, 8);
+    assert_int_equal(solo.puts, 1);
+    users_are_told(8, 9);
+    assert_int_equal(solo.puts, 3);
+    users_are_told(17, LOG_EVENTS_MIN / 4 * LOG_TAIL_CROWDED_QUARTERS - 17);
+    assert_int_equal(solo_counters().folds, 0);
+    event_comes(ANN);
+    assert_int_equal(solo_counters().folds, 2);
+}
+
+static void more_events_than_a_fragment_holds_are_all_folded(void **state)
+{
+    (void)state;
+    const struct id ann = ANN, club = CLUB;
+    for (unsigned count = FOLD_EVENTS_MAX; count <= FOLD_EVENTS_MAX + 1; count++) {
+        solo_reopen(0, 1);
+        struct writer row = writer_with(64 * KIB);
+        writer_u8(&row, USER_LOG_FORMAT);
+        for (unsigned i = 0; i < count; i++) {
+            const struct id message = id_at(solo.unix_ms, "ben");
+            writer_u8(&row, HAPPENED_MESSAGE);
+            writer_id(&row, &club);
+            writer_id(&row, &message);
+            writer_u16(&row, 1);
+            writer_u8(&row, 0);
+            writer_id(&row, &ann);
+        }
+        local_put(local_sequence_key(LOCAL_ARRIVAL, 1), writer_done(&row));
+        solo_start();
+        assert_int_equal(
+            ask(MESSAGE(INBOX_READ, .inbox_read = {.user = ann}))->inbox.rows[0].unread, count);
+    }
+}
+
+static void what_a_start_has_found_is_folded_at_a_pace_until_it_is_all(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < 300; i++) {
+        event_comes(user_at(i));
+    }
+    solo_start();
+    solo_step(&(struct event){.type = EVENT_TICK});
+    const uint32_t left = core_unfolded(solo.core);
+    assert_in_range(left, 1, 299);
+    solo_step(&(struct event){.type = EVENT_TICK});
+    assert_int_equal(core_unfolded(solo.core), left);
+    solo_wait(100);
+    assert_int_equal(core_unfolded(solo.core), 0);
+    assert_int_equal(log_recovered_due_ms(solo.core), UINT64_MAX);
+}
+
+/* ---- news of channels ---- */
+
+static void each_node_is_told_of_a_channel_by_one_of_its_replicas(void **state)
+{
+    (void)state;
+    solo_reopen(6, 2);
+    solo_start();
+    unsigned positions = 0;
+    for (unsigned nth = 0; nth < 8; nth++) {
+        const struct id channel = id_placed(PARTITION_USER, true, nth);
+        const unsigned before = solo_sent_count(MESSAGE_NEWS);
+        /* What is in a user's log is no news of a channel's. */
+        struct message *fanout = fanout_of(channel, HAPPENED_MESSAGE, channel, CLUB);
+        assert_peer_asked(fanout, COLUMBA_OK);
+        fanout->fanout.is_channel = true;
+        fanout->fanout.conversation = CLUB;
+        assert_peer_asked(fanout, COLUMBA_OK);
+        assert_int_equal(solo_sent_count(MESSAGE_NEWS), before);
+        fanout->fanout.conversation = channel;
+        assert_peer_asked(fanout, COLUMBA_OK);
+        assert_int_equal(solo_sent_count(MESSAGE_NEWS), before + 2); /* of four, with one other */
+        positions |= 1u << solo_sent(MESSAGE_NEWS)->message.news.position;
+    }
+    assert_int_equal(positions, 3);
+}
+
+int test_solo_logs(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(a_long_log_is_read_page_by_page),
+        TEST(what_came_since_a_time_is_found_by_halves),
+        TEST(all_logs_of_a_range_are_read_page_by_page),
+        TEST(who_has_lost_its_data_again_waits_for_another_fold),
+        TEST(events_of_another_replica_are_read_as_its_own),
+        TEST(rows_ascend_within_what_was_asked_for_and_are_whole),
+        TEST(a_tail_is_folded_when_it_is_as_long_as_it_may_be),
+        TEST(no_more_users_are_folded_than_were_asked_for),
+        TEST(rows_are_an_eighth_of_the_tail_and_room_is_made_little_by_little),
+        TEST(more_events_than_a_fragment_holds_are_all_folded),
+        TEST(what_a_start_has_found_is_folded_at_a_pace_until_it_is_all),
+        TEST(each_node_is_told_of_a_channel_by_one_of_its_replicas),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,175 @@
+/* The outbox of one node: its room, when its entries are due, and what is read back into it. */
+#include "solo.h"
+
+#include "node/core/replica/outbox.h"
+#include "node/core/state.h"
+#include "proto/happening.h"
+
+#define CAPACITY 16u
+#define DELAY_MS 100u
+
+static void small_start(void)
+{
+    solo.config.outbox_entries_max = CAPACITY;
+    solo.config.takeover_delay_ms = DELAY_MS;
+    solo_start();
+}
+
+static unsigned entries(void)
+{
+    return (unsigned)solo_counters().outbox_entries;
+}
+
+static struct message *write_with_entry(const char *conversation, unsigned number)
+{
+    struct message *write =
+        message_write_of(conversation_of(conversation), id_at(solo.unix_ms, "ann"), "hello");
+    write->write.has_outbox = true;
+    write->write.outbox_kind = HAPPENED_MESSAGE;
+    write->write.outbox_message = id_of_number(number);
+    return write;
+}
+
+static bool push_add(unsigned number)
+{
+    const struct id id = id_of_number(number);
+    return outbox_push_add(solo.core, &id, &id, &id);
+}
+
+/* Without a tick: nothing is taken over. */
+static void time_is(uint64_t now_ms)
+{
+    solo.now_ms = now_ms;
+    core_now(solo.core, solo.now_ms, solo.unix_ms);
+}
+
+static void a_batch_brings_half_of_the_entries_at_most_and_all_batches_all(void **state)
+{
+    (void)state;
+    small_start();
+    for (unsigned half = 1; half <= 2; half++) {
+        for (unsigned i = 0; i < CAPACITY / 2; i++) {
+            /* An id is another message in another conversation. */
+            assert_null(solo_answer(solo_post(PEER, write_with_entry(half == 1 ? "a" : "b", i))));
+        }
+        assert_peer_asked(write_with_entry("c", 0), ERR_OVERLOADED);
+        assert_int_equal(entries(), half * CAPACITY / 2);
+    }
+    assert_peer_asked(write_with_entry("c", 0), ERR_OVERLOADED);
+}
+
+static void a_hint_leaves_half_of_the_room_to_clients(void **state)
+{
+    (void)state;
+    small_start();
+    for (unsigned i = 1; i <= CAPACITY; i++) {
+        struct message *hint = write_with_entry("club", i);
+        hint->write.is_repair = true;
+        assert_peer_asked(hint, COLUMBA_OK);
+        assert_int_equal(entries(), i < CAPACITY / 2 ? i : CAPACITY / 2);
+    }
+    assert_int_equal(solo_counters().replica_writes, CAPACITY);
+}
+
+static void pushes_have_their_part_of_the_room(void **state)
+{
+    (void)state;
+    small_start();
+    for (unsigned i = 0; i < CAPACITY / OUTBOX_PUSHES_PART; i++) {
+        assert_true(push_add(i));
+    }
+    assert_false(push_add(CAPACITY));
+}
+
+static void tries_come_ever_later_up_to_a_point_and_hold_up_no_push(void **state)
+{
+    (void)state;
+    small_start();
+    assert_peer_asked(write_with_entry("club", 1), COLUMBA_OK);
+    uint64_t delay_ms = DELAY_MS;
+    for (unsigned tries = 1; tries <= OUTBOX_QUEUES + 2; tries++) {
+        assert_int_equal(outbox_next_due_ms(&solo.core->outbox), solo.now_ms + delay_ms);
+        time_is(solo.now_ms + delay_ms);
+        assert_non_null(outbox_try_next(solo.core));
+        delay_ms *= tries < OUTBOX_QUEUES ? 2 : 1;
+    }
+    assert_true(push_add(2));
+    assert_int_equal(outbox_next_due_ms(&solo.core->outbox), solo.now_ms);
+}
+
+static void a_try_that_found_no_room_is_none_and_all_rest_for_a_moment(void **state)
+{
+    (void)state;
+    small_start();
+    assert_peer_asked(write_with_entry("club", 1), COLUMBA_OK);
+    assert_peer_asked(write_with_entry("club", 2), COLUMBA_OK);
+    time_is(solo.now_ms + DELAY_MS);
+    struct outbox_entry *entry = outbox_try_next(solo.core);
+    outbox_pause(solo.core, entry);
+    assert_int_equal(entry->tries, 0);
+    time_is(solo.now_ms + OUTBOX_PAUSE_MS - 1);
+    assert_false(outbox_rest(solo.core));
+    assert_null(outbox_try_next(solo.core));
+    time_is(solo.now_ms + 1);
+    assert_non_null(outbox_try_next(solo.core));
+}
+
+static void row_put(uint8_t format, unsigned first, unsigned count, size_t more_bytes)
+{
+    const struct id club = conversation_of("club");
+    uint8_t bytes[KIB];
+    struct writer row = writer_of(bytes, sizeof bytes);
+    writer_u8(&row, format);
+    for (unsigned i = 0; i < count; i++) {
+        const struct id message = id_of_number(first + i);
+        writer_u8(&row, HAPPENED_MESSAGE);
+        writer_id(&row, &club);
+        writer_id(&row, &message);
+        writer_id(&row, &club);
+    }
+    writer_bytes(&row, letters(more_bytes));
+    local_put(local_sequence_key(LOCAL_OUTBOX, first), writer_done(&row));
+}
+
+static void what_is_no_row_of_an_outbox_is_passed_over(void **state)
+{
+    (void)state;
+    row_put(OUTBOX_ROW_FORMAT + 1, 1, 1, 0);
+    row_put(OUTBOX_ROW_FORMAT, 2, 1, 1);
+    row_put(OUTBOX_ROW_FORMAT, 3, 1, 0);
+    small_start();
+    assert_int_equal(entries(), 1);
+}
+
+static void rows_are_read_back_whenever_half_of_the_room_is_free(void **state)
+{
+    (void)state;
+    const struct id club = conversation_of("club");
+    for (unsigned row = 0; row < 3; row++) {
+        row_put(OUTBOX_ROW_FORMAT, 1 + row * CAPACITY / 2, CAPACITY / 2, 0);
+    }
+    solo.config.outbox_entries_max = CAPACITY;
+    solo_start();
+    for (unsigned done = 1; done <= CAPACITY / 2; done++) {
+        assert_int_equal(entries(), CAPACITY + 1 - done);
+        const struct id message = id_of_number(done);
+        outbox_done(solo.core, &club, &message);
+        solo_wait(SECOND_MS / 4);
+    }
+    solo_wait(SECOND_MS);
+    assert_int_equal(entries(), CAPACITY);
+}
+
+int test_solo_outbox(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(a_batch_brings_half_of_the_entries_at_most_and_all_batches_all),
+        TEST(a_hint_leaves_half_of_the_room_to_clients),
+        TEST(pushes_have_their_part_of_the_room),
+        TEST(tries_come_ever_later_up_to_a_point_and_hold_up_no_push),
+        TEST(a_try_that_found_no_room_is_none_and_all_rest_for_a_moment),
+        TEST(what_is_no_row_of_an_outbox_is_passed_over),
+        TEST(rows_are_read_back_whenever_half_of_the_room_is_free),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,234 @@
+/* The sessions that a node holds: how many, what they follow, and the signals that wait with them.
+ */
+#include "solo.h"
+
+#include "node/core/replica/news.h"
+#include "node/core/replica/signal.h"
+#include "node/core/state.h"
+#include "proto/happening.h"
+
+#define ANN user_of("ann")
+#define CLUB conversation_of("club")
+
+/* One that has been told everything. NULL: no room. */
+static struct session *session_of(struct id user, unsigned device)
+{
+    const struct id id = id_of_number(device);
+    struct session *session = session_create(solo.core, &user, &id, 1);
+    if (session != NULL) {
+        session->is_complete = true;
+    }
+    return session;
+}
+
+static struct follow *follow(struct session *session, struct id channel, uint64_t version,
+                             bool is_in)
+{
+    assert_true(session_follow(solo.core, session, &channel, version, is_in));
+    return follow_find(&session->follows, &channel);
+}
+
+static void session_end(struct session *session)
+{
+    session_remove(solo.core, session, ERR_DISPLACED);
+}
+
+static void there_are_so_many_sessions_of_a_user_and_of_all(void **state)
+{
+    (void)state;
+    solo.config.sessions_max = SESSIONS_OF_USER_MAX + 1;
+    solo_start();
+    for (unsigned i = 0; i < SESSIONS_OF_USER_MAX; i++) {
+        assert_non_null(session_of(ANN, i));
+    }
+    assert_null(session_of(ANN, SESSIONS_OF_USER_MAX));
+    assert_non_null(session_of(user_of("ben"), 0));
+    assert_null(session_of(user_of("cy"), 0));
+}
+
+static bool listens(struct id user)
+{
+    const struct message *answer = peer_asks(MESSAGE(LISTENING, .listening = {.user = user}));
+    assert_id_equal(answer->listening.user, user);
+    return answer->listening.listens;
+}
+
+static void a_device_listens_while_it_waits_and_for_a_moment_after_an_answer(void **state)
+{
+    (void)state;
+    struct message *sync = MESSAGE(SYNC, .sync = {.user = ANN, .device = ANN, .session = 1});
+    assert_false(listens(ANN));
+    const struct message_sync_events *first = &ask(sync)->sync_events;
+    assert_true(listens(ANN));
+    solo_wait(SESSION_SILENT_MS);
+    assert_false(listens(ANN));
+    sync->sync.has_cursor = true;
+    sync->sync.positions = first->positions;
+    sync->sync.position_count = first->position_count;
+    const uint64_t asked = solo_post(NODE_NONE, sync);
+    solo_wait(SESSION_SILENT_MS + SECOND_MS);
+    assert_null(solo_answer(asked));
+    assert_true(listens(ANN));
+}
+
+/* ---- channels ---- */
+
+static void a_channel_is_followed_by_the_newest_act(void **state)
+{
+    (void)state;
+    struct session *session = session_of(ANN, 0);
+    const struct session_event event = {.conversation = CLUB, .is_of_channel = true};
+    assert_null(session_log_of(session, &event));
+    struct follow *club = follow(session, CLUB, 5, false);
+    assert_null(session_log_of(session, &event));
+    club->is_done = true;
+    club->log.unread = 0;
+    club->log.covered = 1;
+    follow(session, CLUB, 5, true);
+    assert_null(session_log_of(session, &event));
+    follow(session, CLUB, 6, true);
+    assert_ptr_equal(session_log_of(session, &event), &club->log);
+    assert_false(club->is_done);
+    assert_int_equal(club->log.unread, 1);
+    assert_int_equal(club->log.covered, 0);
+}
+
+static void a_channel_that_is_given_up_makes_room_for_another(void **state)
+{
+    (void)state;
+    solo.config.followed_max = 1;
+    solo_start();
+    struct session *session = session_of(ANN, 0);
+    const struct id club = CLUB, other = conversation_of("other");
+    struct follow *first = follow(session, club, 5, true);
+    assert_null(follow(session, other, 5, true));
+    assert_true(session->has_unfollowed);
+    session_unfollow(solo.core, session, first);
+    assert_null(follow_find(&session->follows, &club));
+    assert_non_null(follow(session, other, 5, true));
+    session_follows_forget(solo.core, session);
+    assert_false(session->has_unfollowed);
+}
+
+static void news_wake_those_who_are_in_the_channel(void **state)
+{
+    (void)state;
+    const struct list *woken = &solo.core->sessions.signalled;
+    struct session *in = session_of(ANN, 0), *out = session_of(user_of("ben"), 0);
+    struct follow *follows[] = {follow(in, CLUB, 5, true), follow(out, CLUB, 5, false)};
+    follows[0]->log.unread = follows[1]->log.unread = 0;
+    struct message_news news = {
+        .topology_version = solo.topology->version, .channel = CLUB, .position = 1};
+    replica_news(solo.core, &news); /* its log has one replica */
+    assert_true(list_is_empty(woken));
+    news.position = 0;
+    replica_news(solo.core, &news);
+    replica_news(solo.core, &news);
+    assert_int_equal(follows[0]->log.unread, 1);
+    assert_int_equal(follows[1]->log.unread, 0);
+    assert_ptr_equal(woken->next, &in->signals.link);
+    assert_ptr_equal(woken->next->next, woken);
+    session_end(in);
+    assert_true(list_is_empty(woken));
+}
+
+static void what_comes_into_a_channels_log_is_queued_as_of_the_channel(void **state)
+{
+    (void)state;
+    const struct id club = CLUB;
+    struct session *session = session_of(ANN, 0);
+    const struct follow *followed = follow(session, club, 5, true);
+    sessions_note_event(solo.core, &club, &(struct session_event){.conversation = club});
+    assert_int_equal(session->queue_count, 1);
+    assert_ptr_equal(session_log_of(session, &session->queue[0]), &followed->log);
+    session_end(session);
+    assert_true(list_is_empty(&solo.core->sessions.waiting));
+}
+
+static void events_from_another_replica_are_read_by_whoever_listens(void **state)
+{
+    (void)state;
+    solo_reopen(2, 1);
+    solo_start();
+    for (unsigned is_here = 0; is_here <= 1; is_here++) {
+        const struct id user = id_placed(PARTITION_USER, is_here, 0);
+        const struct id channel = id_placed(PARTITION_USER, is_here, 1);
+        struct session *session = session_of(user, 0);
+        struct follow *followed = follow(session, channel, 5, true);
+        followed->log.unread = 0;
+        assert_true(user_log_take(solo.core, &user, letters(LOG_EVENT_BYTES)));
+        assert_int_equal(session->log.unread, is_here);
+        assert_int_equal(followed->log.unread, 0);
+        sessions_reread(solo.core, &channel);
+        assert_int_equal(followed->log.unread, is_here);
+    }
+}
+
+/* ---- signals ---- */
+
+static void typing_tell(unsigned conversation)
+{
+    const struct id ann = ANN;
+    replica_tell(solo.core, &(struct message_tell){.topology_version = solo.topology->version,
+                                                   .kind = HAPPENED_TYPING,
+                                                   .conversation = id_of_number(conversation),
+                                                   .from = TEXT("ben"),
+                                                   .users = &ann,
+                                                   .user_count = 1});
+}
+
+static void the_newest_signals_wait_and_are_taken_as_far_as_there_is_room(void **state)
+{
+    (void)state;
+    struct message_sync_event events[SESSION_SIGNALS_MAX + 1];
+    struct session *session = session_of(ANN, 0);
+    for (unsigned i = 0; i <= SESSION_SIGNALS_MAX; i++) {
+        typing_tell(i);
+    }
+    assert_int_equal(signals_take(solo.core, session, 1, events), 1);
+    assert_id_equal(events[0].conversation, id_of_number(1));
+    assert_int_equal(signals_take(solo.core, session, COUNT_OF(events), events),
+                     SESSION_SIGNALS_MAX - 1);
+    session_end(session);
+}
+
+static void signals_that_are_gone_leave_their_room_to_others(void **state)
+{
+    (void)state;
+    struct message_sync_event events[SESSION_SIGNALS_MAX];
+    struct session *session = session_of(ANN, 0);
+    for (unsigned i = 0; i <= SIGNALS_MAX; i++) {
+        typing_tell(i);
+    }
+    assert_int_equal(signals_take(solo.core, session, COUNT_OF(events), events), COUNT_OF(events));
+    assert_id_equal(events[COUNT_OF(events) - 1].conversation, id_of_number(SIGNALS_MAX));
+    session_end(session);
+}
+
+static void a_device_that_was_told_of_signals_is_left_alone_for_a_moment(void **state)
+{
+    (void)state;
+    struct session *session = session_of(ANN, 0);
+    session->signals.told_ms = solo.now_ms;
+    typing_tell(1);
+    assert_int_equal(signals_next_due_ms(solo.core), solo.now_ms + SIGNAL_PAUSE_MS);
+    session_end(session);
+    assert_int_equal(signals_next_due_ms(solo.core), UINT64_MAX);
+}
+
+int test_solo_sessions(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(there_are_so_many_sessions_of_a_user_and_of_all),
+        TEST(a_device_listens_while_it_waits_and_for_a_moment_after_an_answer),
+        TEST(a_channel_is_followed_by_the_newest_act),
+        TEST(a_channel_that_is_given_up_makes_room_for_another),
+        TEST(news_wake_those_who_are_in_the_channel),
+        TEST(what_comes_into_a_channels_log_is_queued_as_of_the_channel),
+        TEST(events_from_another_replica_are_read_by_whoever_listens),
+        TEST(the_newest_signals_wait_and_are_taken_as_far_as_there_is_room),
+        TEST(signals_that_are_gone_leave_their_room_to_others),
+        TEST(a_device_that_was_told_of_signals_is_left_alone_for_a_moment),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
