@@ -34,6 +34,7 @@ static struct {
     struct engine_batch *batch;
     struct read *reads;
     uint64_t requests, ids;
+    unsigned served;         /* of what was said: peers have had it */
     unsigned arenas_entered; /* an arena's own chunk is no second allocation */
     bool is_closing_batch;   /* which counts on the chunk that the arena of effects keeps */
 } own;
@@ -234,6 +235,15 @@ static void commit(void)
     solo_step(&done);
 }
 
+static void peers_serve(const struct said *said)
+{
+    const struct message *answer = said->is_answer || solo.peers == NULL ? NULL : solo.peers(said);
+    if (answer != NULL) {
+        solo_step(
+            &(struct event){.type = EVENT_ANSWER, .answer = {said->to, said->request_id, answer}});
+    }
+}
+
 void solo_play(void)
 {
     for (;;) {
@@ -243,6 +253,8 @@ void solo_play(void)
             read_next();
         } else if (core_has_writes(solo.core) && !solo.holds_commits) {
             commit();
+        } else if (own.served < solo.said_count) {
+            peers_serve(solo.said[own.served++]);
         } else {
             return;
         }
@@ -312,12 +324,17 @@ const struct message *solo_answer(uint64_t request_id)
     return NULL;
 }
 
-void solo_peer_answers(const struct said *asked, const struct message *answer)
+const struct message *peers_alike(const struct said *asked)
 {
-    assert_non_null(asked);
-    solo_step(
-        &(struct event){.type = EVENT_ANSWER, .answer = {asked->to, asked->request_id, answer}});
+    const uint64_t request_id = solo_post(asked->to, &asked->message);
     solo_play();
+    return solo_answer(request_id);
+}
+
+void solo_peer_is(uint16_t node, bool is_up)
+{
+    solo_step(&(struct event){.type = EVENT_PEER,
+                              .peer = {.node = node, .alive = is_up, .connected = is_up}});
 }
 
 static bool is_sent(const struct said *said, enum message_type type)
@@ -460,8 +477,7 @@ void solo_start(void)
     assert_int_equal(tasks_load(core_tasks(solo.core), solo.engine, 0), COLUMBA_OK);
     solo_step(&(struct event){.type = EVENT_STARTED});
     for (uint16_t node = PEER; node < solo.topology->node_count; node++) {
-        solo_step(&(struct event){.type = EVENT_PEER,
-                                  .peer = {.node = node, .alive = true, .connected = true}});
+        solo_peer_is(node, true);
     }
     solo_play();
 }
@@ -619,6 +635,11 @@ struct slice packed_of(enum table table, struct slice clustering, struct cell ce
     struct writer writer = writer_of(room_for(size), size);
     packed_row_write(&writer, &row);
     return writer_done(&writer);
+}
+
+struct writer writer_with(size_t bytes)
+{
+    return writer_of(room_for(bytes), bytes);
 }
 
 struct slice id_bytes(struct id id)

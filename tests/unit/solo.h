@@ -56,6 +56,7 @@ struct solo {
     /* What it has said, and the devices that it has woken. */
     struct said **said;
     unsigned said_count;
+    const struct message *(*peers)(const struct said *asked); /* their answer; NULL: silence */
     unsigned woken;
     void (*on_push)(const struct push_target *push);
 };
@@ -84,7 +85,9 @@ void solo_wait(uint64_t ms);
 uint64_t solo_post(uint16_t from, const struct message *request);
 /* NULL: none yet. */
 const struct message *solo_answer(uint64_t request_id);
-void solo_peer_answers(const struct said *asked, const struct message *answer);
+/* For solo.peers: they have just what this node has. */
+const struct message *peers_alike(const struct said *asked);
+void solo_peer_is(uint16_t node, bool is_up);
 /* The last request of this type that went to a peer, and how many did. */
 const struct said *solo_sent(enum message_type type);
 unsigned solo_sent_count(enum message_type type);
@@ -124,6 +127,7 @@ struct slice column_of(const char *name, struct slice value, uint64_t lives_ms);
 /* ---- what peers say, and what is stored ---- */
 
 struct slice packed_of(enum table table, struct slice clustering, struct cell cell);
+struct writer writer_with(size_t bytes);
 struct slice id_bytes(struct id id);
 struct slice u64_bytes(uint64_t number);
 struct message *write_of(enum partition_kind kind, struct id partition, struct slice packed);
@@ -145,6 +149,8 @@ int test_solo_replica(void);
 int test_solo_logs(void);
 int test_solo_sessions(void);
 int test_solo_outbox(void);
+int test_solo_runs(void);
+int test_solo_pushes(void);
 int test_solo_mishaps(void);
 
 #endif

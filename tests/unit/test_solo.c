@@ -330,6 +330,78 @@ static void pins_are_counted_once_and_only_those_that_are_there(void **state)
     assert_asked(one_more, COLUMBA_OK);
 }
 
+static void pins_count_and_are_found_behind_a_page_of_those_taken_down(void **state)
+{
+    (void)state;
+    const struct id club = club_make();
+    struct id oldest = {{0}};
+    for (unsigned i = 0; i < PINS_MAX; i++) {
+        const struct id message = send_text(club, "ann", "hello");
+        oldest = i == 0 ? message : oldest;
+        if (i == PINS_MAX - 1) {
+            members_change_elsewhere(club);
+        }
+        assert_asked(change_of(club, message, "ann", CHANGE_PIN, NOTHING), COLUMBA_OK);
+        if (i == 0) {
+            struct writer rows = writer_with(64 * KIB);
+            for (unsigned k = 0; k < PAGE_MAX_ROWS; k++) {
+                writer_bytes(&rows,
+                             packed_of(TABLE_PIN, message_key(id_at(solo.unix_ms + 1, "ann")),
+                                       (struct cell){.column = COLUMN_PIN_PINNED, .timestamp = 1}));
+            }
+            assert_peer_asked(write_of(PARTITION_CONVERSATION, club, writer_done(&rows)),
+                              COLUMBA_OK);
+            solo_wait(2);
+        }
+    }
+    assert_asked(change_of(club, send_text(club, "ann", "hello"), "ann", CHANGE_PIN, NOTHING),
+                 ERR_TOO_MANY_PINS);
+    struct message *read =
+        MESSAGE(HISTORY_READ, .history_read = {.conversation = club, .only_pinned = true});
+    const struct message_history *page = &ask(read)->history;
+    assert_int_equal(page->row_count, PINS_MAX - 1);
+    assert_true(page->more);
+    read->history_read.before = page->next;
+    page = &ask(read)->history;
+    assert_int_equal(page->row_count, 1);
+    assert_id_equal(page->rows[0].message, oldest);
+}
+
+static void a_second_attempt_is_not_held_against_the_sender(void **state)
+{
+    (void)state;
+    solo.config.quotas.rate[QUOTA_MEMBER][QUOTA_REQUESTS] = 2;
+    solo_start();
+    const struct id club = club_make();
+    send_text(club, "ann", "one");
+    members_change_elsewhere(club);
+    send_text(club, "ann", "two");
+    assert_asked(MESSAGE(SEND, .send = {.conversation = club,
+                                        .message = id_at(solo.unix_ms, "ann"),
+                                        .content = text_of("ann", "three")}),
+                 ERR_RATE_LIMITED);
+}
+
+static void a_message_that_was_stored_in_a_group_goes_to_those_who_were_in_it(void **state)
+{
+    (void)state;
+    solo.config.fanout_members_max = 2;
+    solo_start();
+    const struct id club = club_make();
+    solo_wait(SECOND_MS);
+    const struct id hello = id_at(solo.unix_ms, "ann");
+    assert_peer_asked(message_write_of(club, hello, "hello"),
+                      COLUMBA_OK); /* and no more came of it */
+    solo_wait(SECOND_MS);
+    members_change(club, ACT_ADD, "cy");
+    const uint64_t events = solo_counters().log_events;
+    assert_asked(MESSAGE(SEND, .send = {.conversation = club,
+                                        .message = hello,
+                                        .content = text_of("ann", "hello")}),
+                 COLUMBA_OK);
+    assert_int_equal(solo_counters().log_events - events, 2);
+}
+
 static void edits_are_counted(void **state)
 {
     (void)state;
@@ -423,11 +495,12 @@ static void an_id_that_an_import_names_twice_is_one_message(void **state)
         {.message = older, .content = text_of("ann", "c")},
         {.message = newer, .content = text_of("ann", "a")},
         {.message = older, .content = text_of("ann", "c")},
+        {.message = older, .content = text_of("ann", "d")},
     };
     for (unsigned round = 0; round < 2; round++) {
         const struct message_status *status = import(club, rows, COUNT_OF(rows));
         assert_int_equal(status->error, COLUMBA_OK);
-        assert_int_equal(status->differing, 1);
+        assert_int_equal(status->differing, 2);
         assert_bytes_equal(newest_of(club)->content, rows[2].content);
     }
     assert_int_equal(solo_counters().replica_writes, 2); /* the club, and the first round */
@@ -517,6 +590,9 @@ int main(void)
         TEST(an_act_that_was_held_up_does_not_undo_a_later_one),
         TEST(a_message_is_stamped_above_the_members_by_whom_it_was_taken),
         TEST(pins_are_counted_once_and_only_those_that_are_there),
+        TEST(pins_count_and_are_found_behind_a_page_of_those_taken_down),
+        TEST(a_second_attempt_is_not_held_against_the_sender),
+        TEST(a_message_that_was_stored_in_a_group_goes_to_those_who_were_in_it),
         TEST(edits_are_counted),
         TEST(what_a_user_does_in_a_keyspace_stays_there),
         TEST(a_device_that_is_unlinked_is_not_listed_and_has_no_token),
@@ -527,5 +603,5 @@ int main(void)
     };
     return cmocka_run_group_tests(tests, NULL, NULL) + test_solo_pages() + test_solo_rows() +
            test_solo_replica() + test_solo_logs() + test_solo_sessions() + test_solo_outbox() +
-           test_solo_mishaps();
+           test_solo_runs() + test_solo_pushes() + test_solo_mishaps();
 }

@@ -11,11 +11,6 @@
 #define CLUB conversation_of("club")
 #define LOG(...) log_of((struct message_log_read){__VA_ARGS__})
 
-static struct writer writer_with(size_t bytes)
-{
-    return writer_of(arena_allocate(&solo.arena, bytes), bytes);
-}
-
 static const struct message_log *log_of(struct message_log_read read)
 {
     read.incarnation = solo.config.log_incarnation;
@@ -205,6 +200,44 @@ static void a_tail_is_folded_when_it_is_as_long_as_it_may_be(void **state)
     }
 }
 
+static void row_is_done(void *context, uint64_t sequence)
+{
+    (void)context;
+    (void)sequence;
+}
+
+static struct log_user *row_append(struct log_tail *tail, unsigned user, unsigned events)
+{
+    const struct id id = user_at(user);
+    struct log_user *appended = NULL;
+    log_tail_row_open(tail, tail->rows_end);
+    for (unsigned i = 0; i < events; i++) {
+        appended = log_tail_append(tail, &id, &(struct log_event){.is_folded = true});
+    }
+    log_tail_row_close(tail);
+    return appended;
+}
+
+static void a_tail_has_room_for_so_many_rows_and_events_and_knows_its_oldest(void **state)
+{
+    (void)state;
+    const unsigned events_max = 64, rows_max = events_max / LOG_TAIL_EVENTS_PER_ROW;
+    struct log_tail tail;
+    assert_int_equal(log_tail_init(&tail, memory_system(), events_max), 0);
+    log_tail_fold(&tail, row_append(&tail, 100, events_max - 2), row_is_done, NULL);
+    for (unsigned rows = 0; rows < rows_max; rows++) {
+        assert_true(log_tail_has_room(&tail, events_max - rows));
+        assert_false(log_tail_has_room(&tail, events_max - rows + 1));
+        assert_int_equal(log_tail_is_crowded(&tail, 0),
+                         rows >= rows_max / 4 * LOG_TAIL_CROWDED_QUARTERS);
+        row_append(&tail, rows, 1);
+    }
+    assert_false(log_tail_has_room(&tail, 0));
+    const struct id first = user_at(0);
+    assert_ptr_equal(log_tail_oldest(&tail), log_tail_find(&tail, &first));
+    log_tail_clear(&tail, memory_system());
+}
+
 static void no_more_users_are_folded_than_were_asked_for(void **state)
 {
     (void)state;
@@ -292,6 +325,19 @@ static void what_a_start_has_found_is_folded_at_a_pace_until_it_is_all(void **st
 
 /* ---- news of channels ---- */
 
+static void without_memory_for_who_reads_what_everybody_is_told(void **state)
+{
+    (void)state;
+    struct interest *interest = &solo.core->interest;
+    const struct id club = CLUB;
+    const uint64_t later_ms = solo.now_ms + interest->turn_ms;
+    assert_true(interest_may_be(interest, PEER, &club, solo.now_ms));
+    assert_false(interest_may_be(interest, PEER, &club, later_ms));
+    solo.failing_allocation = 1;
+    interest_note(interest, solo.core->memory, PEER, &club, later_ms);
+    assert_true(interest_may_be(interest, PEER, &club, later_ms));
+}
+
 static void each_node_is_told_of_a_channel_by_one_of_its_replicas(void **state)
 {
     (void)state;
@@ -326,10 +372,12 @@ int test_solo_logs(void)
         TEST(events_of_another_replica_are_read_as_its_own),
         TEST(rows_ascend_within_what_was_asked_for_and_are_whole),
         TEST(a_tail_is_folded_when_it_is_as_long_as_it_may_be),
+        TEST(a_tail_has_room_for_so_many_rows_and_events_and_knows_its_oldest),
         TEST(no_more_users_are_folded_than_were_asked_for),
         TEST(rows_are_an_eighth_of_the_tail_and_room_is_made_little_by_little),
         TEST(more_events_than_a_fragment_holds_are_all_folded),
         TEST(what_a_start_has_found_is_folded_at_a_pace_until_it_is_all),
+        TEST(without_memory_for_who_reads_what_everybody_is_told),
         TEST(each_node_is_told_of_a_channel_by_one_of_its_replicas),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

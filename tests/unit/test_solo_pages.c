@@ -255,6 +255,16 @@ static void an_inbox_is_in_order_whatever_its_size(void **state)
     assert_id_equal(page->rows[0].conversation, oldest);
 }
 
+static void a_first_page_whose_rows_cannot_be_read_is_refused(void **state)
+{
+    (void)state;
+    conversations_arrive(3, 0);
+    solo.failing_read = 2; /* behind that of the newest places */
+    assert_int_not_equal(
+        error_of(ask(MESSAGE(INBOX_READ, .inbox_read = {.user = user_of("ann"), .limit = 1}))),
+        COLUMBA_OK);
+}
+
 static void each_channel_that_is_followed_has_its_news(void **state)
 {
     (void)state;
@@ -330,6 +340,7 @@ int test_solo_pages(void)
         TEST(contacts_come_page_by_page),
         TEST(what_is_unread_is_found_behind_much_that_is_over),
         TEST(an_inbox_is_in_order_whatever_its_size),
+        TEST(a_first_page_whose_rows_cannot_be_read_is_refused),
         TEST(each_channel_that_is_followed_has_its_news),
         TEST(a_count_that_was_cut_short_says_so),
         TEST(a_page_with_previews_has_so_many_rows),

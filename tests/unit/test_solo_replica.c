@@ -11,11 +11,6 @@
 #define READ(...)                                                                                  \
     MESSAGE(READ, .read = {.limit_rows = PAGE_MAX_ROWS, .limit_bytes = PAGE_MAX_BYTES, __VA_ARGS__})
 
-static struct writer writer_with(size_t bytes)
-{
-    return writer_of(arena_allocate(&solo.arena, bytes), bytes);
-}
-
 /* What was posted while reads were held. */
 static enum columba_error error_after_reads(uint64_t asked)
 {
@@ -217,7 +212,7 @@ static void a_write_is_handed_on_to_those_who_can_take_it_and_not_for_ever(void 
     (void)state;
     solo_reopen(4, 4);
     solo_start();
-    solo_step(&(struct event){.type = EVENT_PEER, .peer = {.node = 3}});
+    solo_peer_is(3, false);
     const struct id hosts[] = {host_of(SELF), host_of(PEER), host_of(2), host_of(3), CLUB};
     struct message *write = message_write_of(CLUB, id_at(solo.unix_ms, "ann"), "hello");
     write->write.relay = hosts;

@@ -164,6 +164,15 @@ static void events_from_another_replica_are_read_by_whoever_listens(void **state
     }
 }
 
+static void what_is_told_of_a_batch_lies_behind_all_before_once_that_is_durable(void **state)
+{
+    (void)state;
+    struct sessions *sessions = &solo.core->sessions;
+    session_of(ANN, 0);
+    assert_peer_asked(fanout_of(user_of("ben"), HAPPENED_ACT, CLUB, CLUB), COLUMBA_OK);
+    assert_int_equal(sessions->durable_sequence, solo.core->user_log.sequence);
+}
+
 /* ---- signals ---- */
 
 static void typing_tell(unsigned conversation)
@@ -175,6 +184,19 @@ static void typing_tell(unsigned conversation)
                                                    .from = TEXT("ben"),
                                                    .users = &ann,
                                                    .user_count = 1});
+}
+
+static void a_signal_by_another_ring_is_not_heard(void **state)
+{
+    (void)state;
+    const struct id ann = ANN;
+    struct session *session = session_of(ann, 0);
+    replica_tell(solo.core, &(struct message_tell){.topology_version = solo.topology->version + 1,
+                                                   .kind = HAPPENED_TYPING,
+                                                   .from = TEXT("ben"),
+                                                   .users = &ann,
+                                                   .user_count = 1});
+    assert_false(signals_are_due(solo.core, session));
 }
 
 static void the_newest_signals_wait_and_are_taken_as_far_as_there_is_room(void **state)
@@ -226,6 +248,8 @@ int test_solo_sessions(void)
         TEST(news_wake_those_who_are_in_the_channel),
         TEST(what_comes_into_a_channels_log_is_queued_as_of_the_channel),
         TEST(events_from_another_replica_are_read_by_whoever_listens),
+        TEST(what_is_told_of_a_batch_lies_behind_all_before_once_that_is_durable),
+        TEST(a_signal_by_another_ring_is_not_heard),
         TEST(the_newest_signals_wait_and_are_taken_as_far_as_there_is_room),
         TEST(signals_that_are_gone_leave_their_room_to_others),
         TEST(a_device_that_was_told_of_signals_is_left_alone_for_a_moment),

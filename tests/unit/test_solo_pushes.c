@@ -1,0 +1,303 @@
+/* What a node takes out of its outbox: devices that are to be woken, and what others left undone.
+ */
+#include "solo.h"
+
+#include "node/core/state.h"
+#include "proto/act.h"
+#include "proto/change.h"
+#include "proto/happening.h"
+
+#define DEVICES_WOKEN_MAX 32u
+
+static struct event last_handed;
+
+static void push_hear(const struct push_target *push)
+{
+    if (push->token.size == 0) {
+        last_handed = (struct event){.type = EVENT_PUSHED,
+                                     .pushed = {push->conversation, push->message, true}};
+    }
+}
+
+/* The push service has taken them all. */
+static void service_answers(void)
+{
+    if (last_handed.type == EVENT_PUSHED) {
+        const struct event pushed = last_handed;
+        last_handed = (struct event){0};
+        solo_step(&pushed);
+    }
+}
+
+static void device_set(const char *user, struct slice device, const char *token)
+{
+    assert_asked(
+        MESSAGE(DEVICE_SET,
+                .device_set = {.user = TEXT(user), .device = device, .push_token = TEXT(token)}),
+        COLUMBA_OK);
+}
+
+/* Of ann, ben and cy, who have a phone each. */
+static struct id club_start(void)
+{
+    solo.config.wakes_devices = true;
+    solo_start();
+    solo.on_push = push_hear;
+    last_handed = (struct event){0};
+    device_set("ann", TEXT("phone"), "token");
+    device_set("ben", TEXT("phone"), "token");
+    device_set("cy", TEXT("phone"), "token");
+    return conversation_make("club", "ann", "ben", "cy", NULL);
+}
+
+static void devices_are_woken_once_and_forgotten_when_the_service_has_them(void **state)
+{
+    (void)state;
+    send_text(club_start(), "ann", "hello");
+    solo_wait(2 * OUTBOX_BACKOFF_MAX_MS);
+    assert_int_equal(solo.woken, 2);
+    assert_int_equal(solo_counters().outbox_entries, 1);
+    service_answers();
+    assert_int_equal(solo_counters().outbox_entries, 0);
+}
+
+static void who_listens_is_not_woken(void **state)
+{
+    (void)state;
+    const struct id club = club_start(), ben = user_of("ben");
+    assert_asked(MESSAGE(SYNC, .sync = {.user = ben, .device = ben, .session = 1}), COLUMBA_OK);
+    send_text(club, "ann", "hello");
+    solo_wait(10);
+    assert_int_equal(solo.woken, 1);
+}
+
+static void a_replica_that_is_down_is_not_waited_for(void **state)
+{
+    (void)state;
+    solo_reopen(3, 3);
+    solo.peers = peers_alike;
+    const struct id club = club_start();
+    solo_peer_is(2, false);
+    send_text(club, "ann", "hello");
+    solo_wait(10);
+    assert_int_equal(solo.woken, 2);
+}
+
+static void so_many_devices_of_a_user_are_woken_and_only_those_with_a_token(void **state)
+{
+    (void)state;
+    const struct id club = club_start();
+    device_set("cy", TEXT("phone"), "");
+    for (unsigned i = 1; i <= DEVICES_WOKEN_MAX; i++) {
+        device_set("ben", letters(i), "token");
+    }
+    send_text(club, "ann", "hello");
+    solo_wait(10);
+    assert_int_equal(solo.woken, DEVICES_WOKEN_MAX);
+    assert_int_equal(solo_counters().pushes, DEVICES_WOKEN_MAX);
+}
+
+static struct content mention_of(const char *user)
+{
+    return (struct content){.sender = TEXT("ann"), .mentions = id_bytes(user_of(user))};
+}
+
+static void each_mention_wakes_who_has_muted_the_conversation(void **state)
+{
+    (void)state;
+    const struct id club = club_start();
+    device_set("cy", TEXT("phone"), "");
+    assert_asked(MESSAGE(INBOX_SET, .inbox_set = {.user = user_of("ben"),
+                                                  .conversation = club,
+                                                  .choices = INBOX_CHOICE_MUTED,
+                                                  .muted_until_ms = UINT64_MAX}),
+                 COLUMBA_OK);
+    send_content(club, mention_of("ben"));
+    send_text(club, "ann", "hello");
+    send_content(club, mention_of("ben"));
+    solo_wait(10);
+    assert_int_equal(solo.woken, 2);
+}
+
+static void in_a_channel_a_message_without_a_mention_costs_no_look_at_the_members(void **state)
+{
+    (void)state;
+    solo.config.fanout_members_max = 1;
+    const struct id channel = club_start();
+    send_content(channel, mention_of("ben"));
+    solo_wait(10);
+    assert_int_equal(solo.woken, 1);
+    uint64_t reads[2];
+    for (unsigned is_deleted = 0; is_deleted <= 1; is_deleted++) {
+        const struct id hello = send_text(channel, "ann", "hello");
+        if (is_deleted) {
+            assert_asked(change_of(channel, hello, "ann", CHANGE_DELETION, NOTHING), COLUMBA_OK);
+        }
+        const uint64_t before = solo_counters().reads;
+        solo_wait(10);
+        reads[is_deleted] = solo_counters().reads - before;
+    }
+    assert_int_equal(solo.woken, 1);
+    assert_int_equal(reads[0], reads[1]);
+}
+
+static uint64_t most_in_flight;
+
+static void flight_measure(const struct read_query *query)
+{
+    (void)query;
+    const uint64_t now = core_in_flight(solo.core);
+    most_in_flight = now > most_in_flight ? now : most_in_flight;
+}
+
+static void with_few_operations_members_are_seen_to_one_by_one(void **state)
+{
+    (void)state;
+    solo.config.operations_max = 64;
+    send_text(club_start(), "ann", "hello");
+    most_in_flight = 0;
+    solo.before_read = flight_measure;
+    solo_wait(10);
+    assert_int_equal(solo.woken, 2);
+    assert_in_range(most_in_flight, 1, 3); /* the push, a member, and its read */
+}
+
+static void whatever_allocation_fails_everybody_is_woken_in_the_end(void **state)
+{
+    (void)state;
+    bool was_crowded = false;
+    for (unsigned at = 1;; at++) {
+        solo_reopen(0, 1);
+        const struct id club = club_start();
+        device_set("cy", TEXT("phone"), "");
+        send_text(club, "ann", "hello");
+        solo.failing_allocation = at;
+        solo_wait(10);
+        if (solo.failing_allocation > 0) {
+            break;
+        }
+        was_crowded = was_crowded || solo.core->takeovers.withheld > 0;
+        for (unsigned i = 0; i < 30 && solo_counters().outbox_entries > 0; i++) {
+            solo_wait(SECOND_MS);
+            service_answers();
+        }
+        assert_true(solo.woken > 0);
+        assert_int_equal(solo_counters().outbox_entries, 0);
+        assert_int_equal(solo.core->takeovers.under_way, 0);
+    }
+    assert_true(was_crowded);
+}
+
+/* ---- take-overs ---- */
+
+/* A message whose coordinator says no more. */
+static void message_is_left_here(struct id conversation)
+{
+    const struct id message = id_at(solo.unix_ms, "ann");
+    struct message *write = message_write_of(conversation, message, "hello");
+    write->write.has_outbox = true;
+    write->write.outbox_kind = HAPPENED_MESSAGE;
+    write->write.outbox_message = message;
+    write->write.outbox_sender = user_of("ann");
+    assert_peer_asked(write, COLUMBA_OK);
+}
+
+static const struct message *peers_are_full(const struct said *asked)
+{
+    static const struct message full = {.type = MESSAGE_STATUS, .status.error = ERR_OVERLOADED};
+    (void)asked;
+    return &full;
+}
+
+static void after_a_refusal_half_as_many_are_tried_and_one_more_when_all_went_through(void **state)
+{
+    (void)state;
+    solo_reopen(2, 2);
+    solo.config.operations_max = 56; /* eight at once */
+    solo.peers = peers_alike;
+    solo_start();
+    const struct id club = conversation_make("club", "ann", NULL);
+    const struct takeovers *takeovers = &solo.core->takeovers;
+    /* One is taken over for each: refused or not, and how many are withheld then. */
+    static const char outcomes[] = "x.x.....";
+    static const uint32_t withheld[] = {4, 4, 6, 6, 5, 5, 5, 4};
+    for (size_t i = 0; i < COUNT_OF(withheld); i++) {
+        if (solo_counters().outbox_entries == 0) {
+            message_is_left_here(club);
+        }
+        solo.peers = outcomes[i] == 'x' ? peers_are_full : peers_alike;
+        for (const uint64_t before = solo_counters().takeovers;
+             solo_counters().takeovers == before;) {
+            solo_wait(SECOND_MS);
+        }
+        assert_int_equal(takeovers->withheld, withheld[i]);
+    }
+}
+
+static void a_take_over_that_finds_no_memory_holds_the_others_up_for_a_moment(void **state)
+{
+    (void)state;
+    const struct id club = conversation_make("club", "ann", NULL);
+    message_is_left_here(club);
+    message_is_left_here(club);
+    solo_wait(solo.config.takeover_delay_ms - 1);
+    solo.failing_allocation = 1;
+    solo_wait(OUTBOX_PAUSE_MS);
+    assert_int_equal(solo_counters().takeovers, 0);
+    solo_wait(1);
+    assert_int_equal(solo_counters().takeovers, 1);
+}
+
+static void entries_are_hurried_when_a_node_is_lost_and_only_then(void **state)
+{
+    (void)state;
+    const struct id club = conversation_make("club", "ann", NULL);
+    static const bool is_up[] = {true, false, false, true};
+    for (size_t i = 0; i < COUNT_OF(is_up); i++) {
+        message_is_left_here(club);
+        solo_peer_is(PEER, is_up[i]);
+        solo_wait(2 * solo.config.takeover_lost_ms);
+        assert_int_equal(solo_counters().outbox_entries, i == 1 ? 0 : 1);
+        solo_wait(solo.config.takeover_delay_ms);
+    }
+}
+
+static void disk_fills(void)
+{
+    solo_step(&(struct event){.type = EVENT_DISK, .disk.is_full = true});
+}
+
+static void a_change_that_is_taken_over_goes_to_the_group_that_it_was_made_in(void **state)
+{
+    (void)state;
+    solo.config.fanout_members_max = 2;
+    solo_start();
+    const struct id club = conversation_make("club", "ann", "ben", NULL);
+    const struct id hello = send_text(club, "ann", "hello");
+    solo.while_committing = disk_fills; /* so that nobody is told */
+    assert_asked(change_of(club, hello, "ann", CHANGE_EDIT, text_of("ann", "hi")), COLUMBA_OK);
+    solo_step(&(struct event){.type = EVENT_DISK});
+    members_change(club, ACT_ADD, "cy"); /* it is a channel now */
+    const uint64_t events = solo_counters().log_events;
+    solo_wait(2 * solo.config.takeover_delay_ms);
+    assert_int_equal(solo_counters().log_events - events, 2);
+}
+
+int test_solo_pushes(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(devices_are_woken_once_and_forgotten_when_the_service_has_them),
+        TEST(who_listens_is_not_woken),
+        TEST(a_replica_that_is_down_is_not_waited_for),
+        TEST(so_many_devices_of_a_user_are_woken_and_only_those_with_a_token),
+        TEST(each_mention_wakes_who_has_muted_the_conversation),
+        TEST(in_a_channel_a_message_without_a_mention_costs_no_look_at_the_members),
+        TEST(with_few_operations_members_are_seen_to_one_by_one),
+        TEST(whatever_allocation_fails_everybody_is_woken_in_the_end),
+        TEST(after_a_refusal_half_as_many_are_tried_and_one_more_when_all_went_through),
+        TEST(a_take_over_that_finds_no_memory_holds_the_others_up_for_a_moment),
+        TEST(entries_are_hurried_when_a_node_is_lost_and_only_then),
+        TEST(a_change_that_is_taken_over_goes_to_the_group_that_it_was_made_in),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

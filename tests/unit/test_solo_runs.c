@@ -1,0 +1,241 @@
+/* Runs of messages that are deleted: how they are known, kept, cut, and jumped over. */
+#include "solo.h"
+
+#include "node/core/replica/dead_runs_kept.h"
+#include "node/core/replica/living_page.h"
+#include "node/core/state.h"
+#include "node/store/message_end.h"
+#include "tests/sim/found.h"
+
+#define CLUB conversation_of("club")
+#define PLACES 14u /* no more runs fit between so many than are kept */
+
+/* They lie around a carry into the next byte. */
+static struct id place(unsigned number)
+{
+    return id_of_number(250 + number);
+}
+
+static void run_put(unsigned first, unsigned last, uint64_t unix_ms)
+{
+    const struct id club = CLUB;
+    dead_runs_put(&solo.core->dead_runs, &club,
+                  &(struct dead_run){place(first), place(last), unix_ms, PASSES_DEAD});
+}
+
+/* The one that has this place; NULL: none. */
+static const struct dead_run *run_at(unsigned number, uint64_t unix_ms)
+{
+    const struct id club = CLUB, begin = place(number), end = place(number + 1);
+    return dead_runs_ahead(&solo.core->dead_runs, &club,
+                           &(struct dead_runs_view){.passes = PASSES_DEAD, .unix_ms = unix_ms},
+                           slice_of(begin.bytes, ID_BYTES), slice_of(end.bytes, ID_BYTES));
+}
+
+static void runs_are_joined_where_they_meet_and_cut_where_a_message_comes(void **state)
+{
+    (void)state;
+    const struct id club = CLUB;
+    struct random random = {1};
+    bool is_dead[PLACES + 2] = {false}; /* from 1 */
+    for (unsigned step = 0; step < 1000; step++) {
+        const unsigned first = 1 + random_below(&random, PLACES);
+        if (step % 3 == 0) {
+            const unsigned last = first + random_below(&random, PLACES + 1 - first) % 5;
+            run_put(first, last, 1);
+            memset(is_dead + first, true, last + 1 - first);
+        } else {
+            const struct id written = place(first);
+            dead_runs_write(&solo.core->dead_runs, &club, &written, 0);
+            is_dead[first] = false;
+        }
+        for (unsigned at = 1; at <= PLACES; at++) {
+            const struct dead_run *run = run_at(at, 1);
+            assert_int_equal(run != NULL, is_dead[at]);
+            if (is_dead[at] && is_dead[at + 1]) {
+                assert_ptr_equal(run, run_at(at + 1, 1));
+            }
+        }
+    }
+}
+
+static void joined_runs_are_as_old_as_the_later_one(void **state)
+{
+    (void)state;
+    const uint64_t earlier_ms = solo.unix_ms - CLOCK_WRONG_MS;
+    run_put(1, 2, solo.unix_ms);
+    run_put(3, 4, earlier_ms);
+    assert_non_null(run_at(1, earlier_ms));
+    assert_null(run_at(1, earlier_ms - 1));
+}
+
+static void one_run_too_many_takes_the_place_of_the_first(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i <= DEAD_RUN_WAYS; i++) {
+        run_put(2 * i, 2 * i, 1);
+    }
+    for (unsigned i = 0; i <= DEAD_RUN_WAYS; i++) {
+        assert_int_equal(run_at(2 * i, 1) != NULL, i > 0);
+    }
+}
+
+static void runs_are_stored_now_and_then_and_read_back_when_the_disk_works(void **state)
+{
+    (void)state;
+    solo_wait(SECOND_MS);
+    for (unsigned i = 0; i < DEAD_RUN_WAYS; i++) {
+        run_put(2 * i, 2 * i, 1);
+    }
+    solo.puts = 0;
+    solo_wait(DEAD_RUNS_KEEP_MS / 2);
+    assert_int_equal(solo.puts, 0);
+    solo_wait(3 * DEAD_RUNS_KEEP_MS);
+    assert_int_equal(solo.puts, 1);
+    for (unsigned failing = 1; failing <= 5; failing++) {
+        solo.failing_read = failing;
+        solo_start();
+        solo_wait(2 * SECOND_MS);
+        for (unsigned i = 0; i < 2 * DEAD_RUN_WAYS; i++) {
+            assert_int_equal(run_at(i, 1) != NULL, i % 2 == 0);
+        }
+    }
+}
+
+/* ---- pages ---- */
+
+#define BEGIN_MS (UINT64_C(1767225600000) - DAY_MS)
+
+static struct id message_at(unsigned number)
+{
+    const struct id ann = user_of("ann");
+    return message_id_make(BEGIN_MS + number, 1, &ann);
+}
+
+static void deleted_put(unsigned first, unsigned end)
+{
+    const struct cell deleted = {.column = COLUMN_MESSAGE_DELETED, .value = TEXT("ann")};
+    while (first < end) {
+        struct writer rows = writer_with(64 * KIB);
+        for (unsigned i = 0; i < WRITE_MAX_ROWS && first < end; i++) {
+            writer_bytes(&rows,
+                         packed_of(TABLE_MESSAGE, message_key(message_at(first++)), deleted));
+        }
+        assert_peer_asked(write_of(PARTITION_CONVERSATION, CLUB, writer_done(&rows)), COLUMBA_OK);
+    }
+}
+
+static void living_put(unsigned number)
+{
+    assert_peer_asked(message_write_of(CLUB, message_at(number), "hello"), COLUMBA_OK);
+}
+
+static unsigned rows_in_the_way;
+
+static void scan_measure(const struct read_query *query)
+{
+    struct read_query all = *query;
+    all.passes = PASSES_NOTHING;
+    rows_in_the_way += found_view(solo.engine, &all).row_count;
+}
+
+static const struct message_rows *page_of(uint32_t flags, struct slice begin)
+{
+    rows_in_the_way = 0;
+    solo.before_read = scan_measure;
+    const struct message *answer =
+        peer_asks(MESSAGE(READ, .read = {.partition_kind = PARTITION_CONVERSATION,
+                                         .partition = CLUB,
+                                         .table = TABLE_MESSAGE,
+                                         .begin = begin,
+                                         .limit_rows = PAGE_MAX_ROWS,
+                                         .limit_bytes = PAGE_MAX_BYTES,
+                                         .flags = flags,
+                                         .passes = PASSES_DEAD,
+                                         .unix_ms = solo.unix_ms}));
+    solo.before_read = NULL;
+    assert_int_equal(error_of(answer), COLUMBA_OK);
+    return &answer->rows;
+}
+
+/* Deleted ones from 1 to 199, but for the place 100; two that live around them. */
+static void gap_make(void)
+{
+    living_put(0);
+    deleted_put(1, 100);
+    deleted_put(101, 200);
+    living_put(200);
+}
+
+static void a_run_that_was_found_is_jumped_over_either_way_until_a_message_comes_into_it(
+    void **state)
+{
+    (void)state;
+    gap_make();
+    assert_int_equal(page_of(0, NOTHING)->row_count, 2);
+    assert_int_equal(rows_in_the_way, 200);
+    /* What is left of one that is over is nothing to be read either. */
+    struct kept room;
+    const struct cell left = kept_cell(text_of("ann", "over"), 1, &room);
+    assert_peer_asked(write_of(PARTITION_CONVERSATION, CLUB,
+                               packed_of(TABLE_MESSAGE, message_key(message_at(50)), left)),
+                      COLUMBA_OK);
+    for (uint32_t flags = 0; flags <= READ_BACKWARDS; flags += READ_BACKWARDS) {
+        assert_int_equal(page_of(flags, NOTHING)->row_count, 2);
+        assert_int_equal(rows_in_the_way, 2);
+    }
+    solo_wait(2 * DEAD_RUNS_KEEP_MS);
+    living_put(100);
+    assert_int_equal(page_of(0, NOTHING)->row_count, 3);
+    solo_start();
+    assert_int_equal(page_of(0, NOTHING)->row_count, 3);
+    assert_int_equal(rows_in_the_way, 3);
+}
+
+static void a_run_is_not_believed_while_a_message_is_on_its_way_to_the_disk(void **state)
+{
+    (void)state;
+    gap_make();
+    solo.holds_commits = true;
+    solo_post(PEER, message_write_of(CLUB, message_at(100), "hello"));
+    solo_play();
+    assert_int_equal(page_of(0, NOTHING)->row_count, 2);
+    solo.holds_commits = false;
+    solo_play();
+    assert_int_equal(page_of(0, NOTHING)->row_count, 3);
+}
+
+static void nothing_lies_behind_the_last_key(void **state)
+{
+    (void)state;
+    uint8_t behind[ID_BYTES + 1] = {0};
+    memset(behind, 0xff, ID_BYTES);
+    living_put(0);
+    assert_int_equal(page_of(0, slice_of(behind, sizeof behind))->row_count, 0);
+}
+
+static void a_page_passes_over_so_many_rows_and_the_next_goes_on_from_there(void **state)
+{
+    (void)state;
+    conversation_make("club", "ann", NULL);
+    living_put(0);
+    deleted_put(1, LIVING_LOOKS_MAX + 100);
+    const struct message_rows *rows = page_of(0, NOTHING);
+    assert_true(rows->more);
+    assert_int_equal(rows->row_count, 1); /* that says where it has got to */
+}
+
+int test_solo_runs(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(runs_are_joined_where_they_meet_and_cut_where_a_message_comes),
+        TEST(joined_runs_are_as_old_as_the_later_one),
+        TEST(one_run_too_many_takes_the_place_of_the_first),
+        TEST(runs_are_stored_now_and_then_and_read_back_when_the_disk_works),
+        TEST(a_run_that_was_found_is_jumped_over_either_way_until_a_message_comes_into_it),
+        TEST(a_run_is_not_believed_while_a_message_is_on_its_way_to_the_disk),
+        TEST(nothing_lies_behind_the_last_key),
+        TEST(a_page_passes_over_so_many_rows_and_the_next_goes_on_from_there),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
