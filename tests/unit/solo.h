@@ -151,6 +151,8 @@ int test_solo_sessions(void);
 int test_solo_outbox(void);
 int test_solo_runs(void);
 int test_solo_pushes(void);
+int test_solo_repair(void);
+int test_solo_trim(void);
 int test_solo_mishaps(void);
 
 #endif

@@ -24,8 +24,13 @@ static struct reconcile reconcile;
 static struct {
     uint32_t rounds; /* questions to the other replica */
     size_t bytes;
+    uint32_t wholes; /* of them, for one sum of a range */
+    uint32_t own;    /* questions to ourselves */
     uint32_t found;
 } cost;
+
+/* What happens before each question; NULL: nothing. */
+static void (*meanwhile)(const struct reconcile_question *question);
 
 static uint64_t random_state;
 
@@ -48,6 +53,7 @@ static int clear(void **state)
 {
     (void)state;
     sets_clear();
+    meanwhile = NULL;
     return 0;
 }
 
@@ -71,10 +77,15 @@ static void compare(void)
     reconcile_begin(&reconcile, slice_of(everything_begin, sizeof everything_begin),
                     slice_of(everything_end, sizeof everything_end));
     while (reconcile_next(&reconcile, &question)) {
+        if (meanwhile != NULL) {
+            meanwhile(&question);
+        }
         struct slice answer =
             set_summary(question.is_for_them ? &theirs : &ours, &question, buffer);
+        cost.own += question.is_for_them ? 0 : 1;
         if (question.is_for_them) {
             cost.rounds++;
+            cost.wholes += question.has_bounds && question.bounds.size == 0 ? 1 : 0;
             cost.bytes += question.begin.size + question.end.size + question.bounds.size;
             cost.bytes += answer.size;
         }
@@ -255,6 +266,145 @@ static void answers_out_of_order_or_range_are_refused(void **state)
                      ERR_BAD_ANSWER);
 }
 
+static void row_differs(uint32_t at)
+{
+    ours.rows[at].value = 9;
+    set_add(&differing, bytes_get_u64_be(ours.rows[at].key), 0);
+}
+
+static void a_range_is_asked_for_as_a_whole_unless_the_one_before_differed(void **state)
+{
+    (void)state;
+    ours.limit = 1000;
+    sets_fill(6000, 0, 1000);
+    row_differs(1500);
+    row_differs(2500);
+    row_differs(5500);
+    for (unsigned i = 0; i < 2; i++) { /* nothing is left of the comparison before */
+        reconcile.is_of_some_tables = true;
+        compare();
+        assert_int_equal(cost.wholes, 4); /* all but the third and the fourth */
+        assert_false(reconcile.is_of_some_tables);
+    }
+}
+
+static void any_number_of_ranges_may_be_alike(void **state)
+{
+    (void)state;
+    ours.limit = 10;
+    sets_fill(10 * RECONCILE_FRUITLESS_MAX, 0, 1000);
+    compare();
+    assert_int_equal(cost.rounds, RECONCILE_FRUITLESS_MAX);
+}
+
+static void who_has_more_splits_and_who_has_none_lists_none(void **state)
+{
+    (void)state;
+    const uint32_t lists = 8;
+    for (uint32_t i = 0; i < lists * SUMMARY_PARTS_MAX; i++) {
+        set_add(&theirs, i, 1);
+        set_add(&differing, i, 0);
+    }
+    compare();
+    assert_int_equal(cost.rounds, 2 + lists);
+    assert_int_equal(cost.own, 2);
+}
+
+static void only_we_split(const struct reconcile_question *question)
+{
+    assert_true(!question->is_for_them || question->has_bounds ||
+                reconcile.now.splitter == SPLIT_TO_ROWS);
+}
+
+static void of_equally_many_rows_no_keys_travel_but_those_of_lists(void **state)
+{
+    (void)state;
+    sets_fill(20000, 0, 1000);
+    row_differs(777);
+    meanwhile = only_we_split;
+    compare();
+}
+
+static struct key_set *growing;
+
+static void rows_come_before_the_lists(const struct reconcile_question *question)
+{
+    (void)question;
+    if (cost.rounds == 1 && growing->count == 1) {
+        for (uint32_t i = 1; i <= 3 * SUMMARY_PARTS_MAX; i++) {
+            set_add(growing, 10 + i, 1);
+            set_add(&differing, 10 + i, 0);
+        }
+    }
+}
+
+static void rows_that_come_after_they_were_counted_are_found(void **state)
+{
+    (void)state;
+    struct key_set *const sides[] = {&ours, &theirs};
+    meanwhile = rows_come_before_the_lists;
+    for (unsigned i = 0; i < 2; i++) {
+        sets_clear();
+        set_add(&ours, 1, 1);
+        set_add(&theirs, 1, 1);
+        row_differs(0);
+        growing = sides[i];
+        compare();
+    }
+}
+
+/* How many answers are taken before one is too many. */
+static uint32_t answers_taken(struct slice (*liar)(const struct reconcile_question *, uint8_t *))
+{
+    uint8_t buffer[SUMMARY_MAX_BYTES];
+    struct reconcile_question question;
+    reconcile_begin(&reconcile, slice_of(everything_begin, sizeof everything_begin),
+                    slice_of(everything_end, sizeof everything_end));
+    for (uint32_t count = 0;; count++) {
+        assert_true(reconcile_next(&reconcile, &question));
+        const struct slice answer =
+            question.is_for_them ? liar(&question, buffer) : set_summary(&ours, &question, buffer);
+        if (reconcile_answer(&reconcile, answer) != COLUMBA_OK) {
+            return count;
+        }
+    }
+}
+
+static struct slice only_sums_differ(const struct reconcile_question *question, uint8_t *buffer)
+{
+    return set_summary(question->has_bounds ? &theirs : &ours, question, buffer);
+}
+
+static void so_many_answers_in_a_row_may_find_nothing(void **state)
+{
+    (void)state;
+    sets_fill(20000, 0, 1000);
+    for (uint32_t i = 0; i < theirs.count; i++) {
+        theirs.rows[i].value++;
+    }
+    assert_int_equal(answers_taken(only_sums_differ), RECONCILE_FRUITLESS_MAX);
+}
+
+static struct slice two_rows_are_never_listed(const struct reconcile_question *question,
+                                              uint8_t *buffer)
+{
+    struct writer writer = writer_of(buffer, SUMMARY_MAX_BYTES);
+    writer_u32(&writer, 0);
+    writer_sized(&writer, slice_of(NULL, 0));
+    writer_sized(&writer, question->has_bounds ? slice_of(NULL, 0) : question->begin);
+    writer_u32(&writer, 2);
+    writer_u64(&writer, 1);
+    writer_u64(&writer, 1);
+    return writer_done(&writer);
+}
+
+static void there_is_an_end_to_levels(void **state)
+{
+    (void)state;
+    set_add(&ours, 1, 1);
+    assert_int_equal(answers_taken(two_rows_are_never_listed), 2 * RECONCILE_LEVELS_MAX + 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -269,6 +419,17 @@ int main(void)
         cmocka_unit_test_setup_teardown(whoever_has_nothing_finds_everything, clear, clear),
         cmocka_unit_test_setup_teardown(a_liar_is_left_after_a_while, clear, clear),
         cmocka_unit_test_setup_teardown(answers_out_of_order_or_range_are_refused, clear, clear),
+        cmocka_unit_test_setup_teardown(
+            a_range_is_asked_for_as_a_whole_unless_the_one_before_differed, clear, clear),
+        cmocka_unit_test_setup_teardown(any_number_of_ranges_may_be_alike, clear, clear),
+        cmocka_unit_test_setup_teardown(who_has_more_splits_and_who_has_none_lists_none, clear,
+                                        clear),
+        cmocka_unit_test_setup_teardown(of_equally_many_rows_no_keys_travel_but_those_of_lists,
+                                        clear, clear),
+        cmocka_unit_test_setup_teardown(rows_that_come_after_they_were_counted_are_found, clear,
+                                        clear),
+        cmocka_unit_test_setup_teardown(so_many_answers_in_a_row_may_find_nothing, clear, clear),
+        cmocka_unit_test_setup_teardown(there_is_an_end_to_levels, clear, clear),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

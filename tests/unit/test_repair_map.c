@@ -180,6 +180,88 @@ static void an_order_that_is_dropped_proves_nothing(void **state)
     assert_int_equal(through_ms(PIECE), 0);
 }
 
+static bool is_compared(uint16_t node, uint32_t piece)
+{
+    return changes_has(&map.peers[node].compared, piece);
+}
+
+static void a_round_that_began_as_the_last_one_ended_does_not_vouch_for_it(void **state)
+{
+    (void)state;
+    changes_set(&written, PIECE);
+    change(PIECE, 10000);
+    compare_with(OTHER, 11000);
+    compare_with(THIRD, 12500);
+    change(PIECE, 12000); /* within the second: it may have been before */
+    compare_with(OTHER, 14000);
+    compare_with(THIRD, 15000);
+    assert_int_equal(through_ms(PIECE), 0);
+}
+
+static void what_is_under_way_at_a_restart_does_not_count(void **state)
+{
+    (void)state;
+    struct repair_stretch stretch;
+    change(PIECE, 10000);
+    assert_true(repair_map_take(&map, &cluster, OTHER, 0, &stretch));
+    repair_map_restart(&map, 11000);
+    repair_map_alike(&map, &cluster, OTHER, &stretch,
+                     &(struct repair_news){.written = &written, .unix_ms = 12000});
+    assert_false(is_compared(OTHER, PIECE));
+    assert_int_equal(repair_map_due(&map, OTHER), CHANGES_PIECES);
+}
+
+static void a_piece_of_which_one_side_was_put_back_is_not_compared(void **state)
+{
+    (void)state;
+    struct repair_stretch stretch;
+    change(piece_of(CUT), 10000);
+    assert_true(repair_map_take(&map, &cluster, OTHER, 0, &stretch));
+    repair_map_return(&map, OTHER, &stretch);
+    assert_true(repair_map_take(&map, &cluster, OTHER, CUT + 1, &stretch));
+    repair_map_alike(&map, &cluster, OTHER, &stretch,
+                     &(struct repair_news){.written = &written, .unix_ms = 12000});
+    assert_false(is_compared(OTHER, piece_of(CUT)));
+}
+
+static void what_was_given_counts_as_compared_but_ends_no_round(void **state)
+{
+    (void)state;
+    struct changes pieces = {0}, later = {0};
+    changes_set(&pieces, PIECE);
+    change(PIECE, 10000);
+    repair_map_given(&map, OTHER, &pieces, &later);
+    compare_with(THIRD, 12000);
+    assert_true(is_compared(OTHER, PIECE) && changes_has(&later, PIECE));
+    assert_int_equal(through_ms(PIECE), 0);
+}
+
+static void an_order_that_is_dropped_leaves_what_was_due_anyway_and_nothing_else(void **state)
+{
+    (void)state;
+    struct changes pieces = {0};
+    struct repair_stretch stretch;
+    change(PIECE, 5000);
+    changes_set(&pieces, PIECE);
+    changes_set(&pieces, PIECE + 20);
+    repair_map_order(&map, &pieces, 5000);
+    changes_set(&pieces, PIECE + 30);
+    repair_map_order_tables(&map, &pieces, 2);
+    repair_map_order_drop(&map);
+    assert_int_equal(repair_map_due(&map, OTHER), 1);
+    compare_with(OTHER, 6000);
+    compare_with(THIRD, 7000);
+    assert_int_equal(through_ms(PIECE), 5000);
+
+    repair_map_order_tables(&map, &pieces, 4);
+    assert_true(repair_map_take(&map, &cluster, OTHER, 0, &stretch));
+    assert_int_equal(stretch.tables, 4);
+    assert_true(stretch.is_ordered);
+    change(PIECE, 8000);
+    assert_true(repair_map_take(&map, &cluster, OTHER, 0, &stretch));
+    assert_false(stretch.is_ordered);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, map_make, map_destroy)
@@ -191,6 +273,11 @@ int main(void)
         TEST(a_wrong_clock_proves_nothing),
         TEST(an_order_of_some_pieces_leaves_the_others),
         TEST(an_order_that_is_dropped_proves_nothing),
+        TEST(a_round_that_began_as_the_last_one_ended_does_not_vouch_for_it),
+        TEST(what_is_under_way_at_a_restart_does_not_count),
+        TEST(a_piece_of_which_one_side_was_put_back_is_not_compared),
+        TEST(what_was_given_counts_as_compared_but_ends_no_round),
+        TEST(an_order_that_is_dropped_leaves_what_was_due_anyway_and_nothing_else),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -119,26 +119,22 @@ static void each_mention_wakes_who_has_muted_the_conversation(void **state)
     assert_int_equal(solo.woken, 2);
 }
 
-static void in_a_channel_a_message_without_a_mention_costs_no_look_at_the_members(void **state)
+static void in_a_channel_what_mentions_nobody_any_more_costs_no_look_at_the_members(void **state)
 {
     (void)state;
-    solo.config.fanout_members_max = 1;
-    const struct id channel = club_start();
-    send_content(channel, mention_of("ben"));
+    solo.config.fanout_members_max = 3;
+    const struct id club = club_start();
+    send_text(club, "ann", "it is a group yet");
+    members_change(club, ACT_ADD, "dan");
+    const struct id deleted = send_content(club, mention_of("ben"));
+    assert_asked(change_of(club, deleted, "ann", CHANGE_DELETION, NOTHING), COLUMBA_OK);
+    const uint64_t before = solo_counters().reads;
+    solo_wait(10);
+    assert_int_equal(solo.woken, 0);
+    assert_in_range(solo_counters().reads - before, 2, 4); /* the conversation, and the message */
+    send_content(club, mention_of("ben"));
     solo_wait(10);
     assert_int_equal(solo.woken, 1);
-    uint64_t reads[2];
-    for (unsigned is_deleted = 0; is_deleted <= 1; is_deleted++) {
-        const struct id hello = send_text(channel, "ann", "hello");
-        if (is_deleted) {
-            assert_asked(change_of(channel, hello, "ann", CHANGE_DELETION, NOTHING), COLUMBA_OK);
-        }
-        const uint64_t before = solo_counters().reads;
-        solo_wait(10);
-        reads[is_deleted] = solo_counters().reads - before;
-    }
-    assert_int_equal(solo.woken, 1);
-    assert_int_equal(reads[0], reads[1]);
 }
 
 static uint64_t most_in_flight;
@@ -291,7 +287,7 @@ int test_solo_pushes(void)
         TEST(a_replica_that_is_down_is_not_waited_for),
         TEST(so_many_devices_of_a_user_are_woken_and_only_those_with_a_token),
         TEST(each_mention_wakes_who_has_muted_the_conversation),
-        TEST(in_a_channel_a_message_without_a_mention_costs_no_look_at_the_members),
+        TEST(in_a_channel_what_mentions_nobody_any_more_costs_no_look_at_the_members),
         TEST(with_few_operations_members_are_seen_to_one_by_one),
         TEST(whatever_allocation_fails_everybody_is_woken_in_the_end),
         TEST(after_a_refusal_half_as_many_are_tried_and_one_more_when_all_went_through),

@@ -1,0 +1,170 @@
+/* Which rows of users' logs go, and how a round goes on. */
+#include "solo.h"
+
+#include "node/core/state.h"
+#include "proto/happening.h"
+
+#define ROUND_MS (10u * SECOND_MS)
+#define ANN user_of("ann")
+
+static void trimming_start(void)
+{
+    solo.config.trim_first_ms = solo.config.trim_round_ms = ROUND_MS;
+    solo_start();
+    solo_wait(1);
+}
+
+/* Of one event, as an earlier start has left it. 0: it has no time. */
+static void row_put(struct id owner, uint64_t sequence, uint64_t folded_ms, struct id conversation,
+                    struct id message)
+{
+    struct writer row = writer_with(KIB);
+    writer_u8(&row, USER_LOG_ROW_FORMAT);
+    writer_u32(&row, (uint32_t)(folded_ms / 1000));
+    writer_u8(&row, HAPPENED_MESSAGE);
+    writer_u8(&row, 0);
+    writer_id(&row, &conversation);
+    writer_id(&row, &message);
+    local_put(local_log_key(token_of_partition(PARTITION_USER, &owner), &owner, sequence),
+              writer_done(&row));
+}
+
+static void user_row_put(struct id user, uint64_t sequence, uint64_t folded_ms)
+{
+    row_put(user, sequence, folded_ms, conversation_of("club"), id_at(solo.unix_ms, "ben"));
+}
+
+static uint64_t trimmed_in_a_round(void)
+{
+    const uint64_t before = solo_counters().log_rows_trimmed;
+    solo_wait(ROUND_MS + ROUND_MS / 10);
+    return solo_counters().log_rows_trimmed - before;
+}
+
+/* One that has confirmed nothing of this log. */
+static void device_put(struct id user, uint8_t column, struct slice value)
+{
+    const struct cell cell = {.column = column, .value = value};
+    assert_peer_asked(
+        write_of(PARTITION_USER, user, packed_of(TABLE_POSITION, id_bytes(user), cell)),
+        COLUMBA_OK);
+}
+
+static void device_link(struct id user)
+{
+    struct writer seen = writer_with(KIB);
+    writer_u64(&seen, solo.unix_ms);
+    writer_u64(&seen, 1);
+    writer_u8(&seen, 1);
+    device_put(user, COLUMN_POSITION_SEEN, writer_done(&seen));
+    device_put(user, COLUMN_POSITION_CONFIRMED, TEXT("\1"));
+}
+
+static void each_round_goes_through_all_logs_however_long_they_are(void **state)
+{
+    (void)state;
+    trimming_start();
+    for (unsigned round = 0; round < 2; round++) {
+        for (unsigned i = 1; i <= 600; i++) {
+            user_row_put(ANN, i, solo.unix_ms);
+        }
+        user_row_put(user_of("ben"), 1, solo.unix_ms);
+        assert_int_equal(trimmed_in_a_round(), 601);
+    }
+}
+
+static void rows_stay_while_a_linked_device_may_need_them(void **state)
+{
+    (void)state;
+    trimming_start();
+    user_row_put(ANN, 1, solo.unix_ms);
+    device_link(ANN);
+    assert_int_equal(trimmed_in_a_round(), 0);
+    device_put(ANN, COLUMN_POSITION_UNLINKED, u64_bytes(solo.unix_ms));
+    solo.failing_read = 2; /* that of the devices */
+    assert_int_equal(trimmed_in_a_round(), 0);
+    assert_int_equal(trimmed_in_a_round(), 1);
+}
+
+static void rows_stay_where_not_all_devices_can_be_read(void **state)
+{
+    (void)state;
+    trimming_start();
+    user_row_put(ANN, 1, solo.unix_ms);
+    for (unsigned i = 0; i <= PAGE_MAX_ROWS; i++) {
+        const struct cell name = {.column = COLUMN_POSITION_NAME, .timestamp = 1};
+        solo_post(PEER, write_of(PARTITION_USER, ANN,
+                                 packed_of(TABLE_POSITION, id_bytes(id_of_number(i)), name)));
+    }
+    assert_int_equal(trimmed_in_a_round(), 0);
+}
+
+/* Age counts once the clock has been steady for a while. */
+static uint64_t settled_start(void)
+{
+    trimming_start();
+    while (!clock_has_settled(solo.core)) {
+        solo_wait(ROUND_MS);
+    }
+    return solo.unix_ms - 2 * solo.config.log_retention_ms;
+}
+
+static void a_row_without_a_time_is_as_old_as_the_one_behind_it(void **state)
+{
+    (void)state;
+    const uint64_t long_ago_ms = settled_start();
+    const uint64_t times[] = {0, 0, long_ago_ms, 0, solo.unix_ms, long_ago_ms};
+    device_link(ANN);
+    for (unsigned i = 0; i < COUNT_OF(times); i++) {
+        user_row_put(ANN, 1 + i, times[i]);
+    }
+    assert_int_equal(trimmed_in_a_round(), 3);
+}
+
+static void a_channels_page_without_a_time_is_as_old_as_its_newest_id(void **state)
+{
+    (void)state;
+    const uint64_t long_ago_ms = settled_start();
+    const unsigned page = 256;
+    const struct id channel = conversation_of("channel");
+    for (unsigned i = 1; i <= 2 * page + 1; i++) {
+        row_put(channel, i, 0, channel, id_at(i == page + 5 ? solo.unix_ms : long_ago_ms, "ben"));
+    }
+    assert_int_equal(trimmed_in_a_round(), page);
+}
+
+static void a_step_that_waits_or_finds_no_room_leaves_the_node_its_rest(void **state)
+{
+    (void)state;
+    solo.config.operations_max = 8;
+    trimming_start();
+    solo.holds_reads = true;
+    solo_wait(ROUND_MS + SECOND_MS);
+    assert_int_equal(trim_next_due_ms(solo.core), UINT64_MAX);
+    solo.holds_reads = false;
+    solo_play();
+
+    struct op *ops[8];
+    unsigned count = 0;
+    while (count < COUNT_OF(ops) && (ops[count] = op_begin_coordinated(solo.core)) != NULL) {
+        count++;
+    }
+    solo_wait(ROUND_MS + SECOND_MS);
+    assert_true(trim_next_due_ms(solo.core) > solo.now_ms + SECOND_MS);
+    while (count > 0) {
+        op_end(solo.core, ops[--count]);
+    }
+}
+
+int test_solo_trim(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(each_round_goes_through_all_logs_however_long_they_are),
+        TEST(rows_stay_while_a_linked_device_may_need_them),
+        TEST(rows_stay_where_not_all_devices_can_be_read),
+        TEST(a_row_without_a_time_is_as_old_as_the_one_behind_it),
+        TEST(a_channels_page_without_a_time_is_as_old_as_its_newest_id),
+        TEST(a_step_that_waits_or_finds_no_room_leaves_the_node_its_rest),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
