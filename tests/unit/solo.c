@@ -33,6 +33,8 @@ static struct {
     struct memory memory;
     struct engine_batch *batch;
     struct read *reads;
+    struct op *ops[TABLE_ROWS];
+    unsigned op_count;
     uint64_t requests, ids;
     unsigned served;         /* of what was said: peers have had it */
     unsigned arenas_entered; /* an arena's own chunk is no second allocation */
@@ -373,6 +375,20 @@ void solo_batch_fill(void)
     solo.holds_commits = solo.core->batch.has_writes = true;
     while (batch_has_room(&solo.core->batch)) {
         batch_wait(&solo.core->batch, &(struct waiter){.kind = WAITER_OP, .to.op = UINT32_MAX});
+    }
+}
+
+void solo_operations_fill(void)
+{
+    for (struct op *op; (op = op_begin_coordinated(solo.core)) != NULL;) {
+        own.ops[own.op_count++] = op;
+    }
+}
+
+void solo_operations_free(void)
+{
+    while (own.op_count > 0) {
+        op_end(solo.core, own.ops[--own.op_count]);
     }
 }
 

@@ -94,6 +94,9 @@ unsigned solo_sent_count(enum message_type type);
 struct core_counters solo_counters(void);
 /* Commits are held, and as many wait for them as may. */
 void solo_batch_fill(void);
+/* All that may be coordinated at once are under way, and end again. */
+void solo_operations_fill(void);
+void solo_operations_free(void);
 
 /* Answered at once, without time passing. */
 const struct message *ask(const struct message *request);

@@ -71,6 +71,13 @@ static void a_hint_leaves_half_of_the_room_to_clients(void **state)
     assert_int_equal(solo_counters().replica_writes, CAPACITY);
 }
 
+static void an_entry_of_a_range_that_has_not_moved_holds_up_no_cleaning(void **state)
+{
+    (void)state;
+    assert_peer_asked(write_with_entry("club", 1), COLUMBA_OK);
+    assert_false(outbox_has_former(solo.core));
+}
+
 static void pushes_have_their_part_of_the_room(void **state)
 {
     (void)state;
@@ -165,6 +172,7 @@ int test_solo_outbox(void)
     const struct CMUnitTest tests[] = {
         TEST(a_batch_brings_half_of_the_entries_at_most_and_all_batches_all),
         TEST(a_hint_leaves_half_of_the_room_to_clients),
+        TEST(an_entry_of_a_range_that_has_not_moved_holds_up_no_cleaning),
         TEST(pushes_have_their_part_of_the_room),
         TEST(tries_come_ever_later_up_to_a_point_and_hold_up_no_push),
         TEST(a_try_that_found_no_room_is_none_and_all_rest_for_a_moment),

@@ -158,6 +158,19 @@ static void with_few_operations_members_are_seen_to_one_by_one(void **state)
     assert_in_range(most_in_flight, 1, 3); /* the push, a member, and its read */
 }
 
+static void members_for_whom_there_is_no_room_are_woken_later_and_fewer_are_tried(void **state)
+{
+    (void)state;
+    send_text(club_start(), "ann", "hello");
+    solo_operations_fill();
+    solo_wait(SECOND_MS);
+    assert_int_equal(solo.woken, 0);
+    assert_true(solo.core->takeovers.withheld > 0);
+    solo_operations_free();
+    solo_wait(OUTBOX_BACKOFF_MAX_MS);
+    assert_int_equal(solo.woken, 2);
+}
+
 static void whatever_allocation_fails_everybody_is_woken_in_the_end(void **state)
 {
     (void)state;
@@ -289,6 +302,7 @@ int test_solo_pushes(void)
         TEST(each_mention_wakes_who_has_muted_the_conversation),
         TEST(in_a_channel_what_mentions_nobody_any_more_costs_no_look_at_the_members),
         TEST(with_few_operations_members_are_seen_to_one_by_one),
+        TEST(members_for_whom_there_is_no_room_are_woken_later_and_fewer_are_tried),
         TEST(whatever_allocation_fails_everybody_is_woken_in_the_end),
         TEST(after_a_refusal_half_as_many_are_tried_and_one_more_when_all_went_through),
         TEST(a_take_over_that_finds_no_memory_holds_the_others_up_for_a_moment),

@@ -7,6 +7,8 @@
 #include "node/core/replica/compare.h"
 #include "node/core/state.h"
 #include "node/core/task/givers.h"
+#include "node/store/summary.h"
+#include "proto/happening.h"
 #include "ring_cluster.h"
 #include "tests/sim/found.h"
 
@@ -522,24 +524,76 @@ static void what_all_have_vouched_for_is_not_compared_before_a_pause(void **stat
     assert_true(streaming_has_passed(&(struct streaming){.is_under_way = false}, 0));
 }
 
-static const struct message *third_is_rebuilt_too(const struct question *question,
-                                                  const struct message *answer)
+static const struct message *in_the_end_one_is_rebuilt_too(const struct question *question,
+                                                           const struct message *answer)
 {
-    static struct message twisted;
-    twisted = *answer;
-    twisted.compared.is_rebuilding = question->to == THIRD && !question->compare.wants_rows;
-    return &twisted;
+    if (!question->compare.wants_rows && is_about(question, UINT64_MAX) &&
+        peers.rebuilding == SELF) {
+        peers.rebuilding = question->to;
+        static struct message twisted;
+        twisted = *answer;
+        twisted.compared.is_rebuilding = true;
+        return &twisted;
+    }
+    return answer;
 }
 
 static void who_has_not_vouched_for_a_chunk_is_compared_with(void **state)
 {
     (void)state;
     ring_open(3);
-    peers.twist = third_is_rebuilt_too;
+    peers.twist = in_the_end_one_is_rebuilt_too;
     rebuilding_start();
     solo_wait(5 * SECOND_MS);
     assert_true(solo_counters().comparisons > 0);
-    assert_int_equal(peers.questions[peers.count - 1].to, THIRD);
+    assert_int_equal(peers.questions[peers.count - 1].to, peers.rebuilding);
+}
+
+/* Who is not the source has nothing; and comparisons are not answered. */
+static const struct message *only_the_source_has_rows(const struct question *question,
+                                                      const struct message *answer)
+{
+    static struct message empty;
+    const struct read_query query = compare_query(solo.core, &question->compare);
+    struct writer summary = writer_with(SUMMARY_MAX_BYTES);
+    writer_bytes(&summary, found_view(solo.engine, &query).packed);
+    empty = *MESSAGE(COMPARED, .compared = {.summary = writer_done(&summary)});
+    return question->compare.wants_rows ? answer : solo_counters().comparisons == 0 ? &empty : NULL;
+}
+
+static void a_chunk_of_too_many_disputes_is_left_to_comparisons(void **state)
+{
+    (void)state;
+    for (unsigned disputed = 64; disputed <= 65; disputed++) {
+        ring_open(3);
+        rows_put(peers.engine, disputed, 1);
+        peers.twist = only_the_source_has_rows;
+        rebuilding_start();
+        solo_wait(solo.config.write_timeout_ms + 100);
+        bool is_listed = false;
+        for (unsigned i = 0; i < peers.count; i++) {
+            const struct message_compare *compare = &peers.questions[i].compare;
+            is_listed = is_listed || (!compare->wants_rows && !compare->is_bounded);
+        }
+        assert_int_equal(is_listed, disputed == 64);
+    }
+}
+
+static void rows_that_the_disk_took_too_long_for_are_no_excuse_afterwards(void **state)
+{
+    (void)state;
+    ring_open(3);
+    rows_put(peers.engine, 5, 1);
+    rebuilding_start();
+    solo.holds_commits = true;
+    solo_wait(solo.config.write_timeout_ms + solo.config.read_timeout_ms + SECOND_MS);
+    solo.holds_commits = false;
+    solo_wait(10 * SECOND_MS);
+    assert_false(core_is_rebuilding(solo.core));
+    for (unsigned waiting = 1; waiting <= 65; waiting++) {
+        solo_post(PEER, fanout_of(user_of("ann"), HAPPENED_ACT, user_of("club"), user_of("act")));
+    }
+    assert_true(compare_is_in_the_way(solo.core));
 }
 
 static void a_chunk_with_a_row_that_is_none_is_left_to_comparisons_and_no_other(void **state)
@@ -690,6 +744,8 @@ int test_solo_repair(void)
         TEST(a_rebuild_does_not_wait_for_who_is_not_needed),
         TEST(what_all_have_vouched_for_is_not_compared_before_a_pause),
         TEST(who_has_not_vouched_for_a_chunk_is_compared_with),
+        TEST(a_chunk_of_too_many_disputes_is_left_to_comparisons),
+        TEST(rows_that_the_disk_took_too_long_for_are_no_excuse_afterwards),
         TEST(a_chunk_with_a_row_that_is_none_is_left_to_comparisons_and_no_other),
         TEST(after_a_failure_comes_a_pause_and_only_those_in_a_row_end_the_streaming),
         TEST(a_source_that_is_silent_or_sends_no_chunk_is_not_waited_for),

@@ -217,12 +217,16 @@ static void nothing_lies_behind_the_last_key(void **state)
 static void a_page_passes_over_so_many_rows_and_the_next_goes_on_from_there(void **state)
 {
     (void)state;
-    conversation_make("club", "ann", NULL);
+    solo.config.dead_run_min = UINT32_MAX; /* none is remembered */
+    solo_start();
     living_put(0);
     deleted_put(1, LIVING_LOOKS_MAX + 100);
     const struct message_rows *rows = page_of(0, NOTHING);
     assert_true(rows->more);
     assert_int_equal(rows->row_count, 1); /* that says where it has got to */
+    const struct message *living =
+        ask(MESSAGE(HISTORY_READ, .history_read = {.conversation = CLUB, .without_deleted = true}));
+    assert_int_equal(living->history.row_count, 1);
 }
 
 int test_solo_runs(void)

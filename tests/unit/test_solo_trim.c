@@ -136,7 +136,6 @@ static void a_channels_page_without_a_time_is_as_old_as_its_newest_id(void **sta
 static void a_step_that_waits_or_finds_no_room_leaves_the_node_its_rest(void **state)
 {
     (void)state;
-    solo.config.operations_max = 8;
     trimming_start();
     solo.holds_reads = true;
     solo_wait(ROUND_MS + SECOND_MS);
@@ -144,16 +143,10 @@ static void a_step_that_waits_or_finds_no_room_leaves_the_node_its_rest(void **s
     solo.holds_reads = false;
     solo_play();
 
-    struct op *ops[8];
-    unsigned count = 0;
-    while (count < COUNT_OF(ops) && (ops[count] = op_begin_coordinated(solo.core)) != NULL) {
-        count++;
-    }
+    solo_operations_fill();
     solo_wait(ROUND_MS + SECOND_MS);
     assert_true(trim_next_due_ms(solo.core) > solo.now_ms + SECOND_MS);
-    while (count > 0) {
-        op_end(solo.core, ops[--count]);
-    }
+    solo_operations_free();
 }
 
 int test_solo_trim(void)
