@@ -473,7 +473,7 @@ void solo_open(unsigned nodes, unsigned factor)
     config->trim_first_ms = config->trim_round_ms = UINT32_MAX;
 }
 
-void solo_create(void)
+void solo_start(void)
 {
     if (solo.core != NULL) {
         core_destroy(solo.core);
@@ -484,11 +484,6 @@ void solo_create(void)
     assert_int_equal(id_bound_get(solo.engine, memory_system(), &solo.config.ids_bound_ms),
                      COLUMBA_OK);
     solo.core = core_create(&own.memory, &solo.config, solo.topology);
-}
-
-void solo_start(void)
-{
-    solo_create();
     assert_non_null(solo.core);
     assert_int_equal(tasks_load(core_tasks(solo.core), solo.engine, 0), COLUMBA_OK);
     solo_step(&(struct event){.type = EVENT_STARTED});

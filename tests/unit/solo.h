@@ -65,9 +65,7 @@ extern struct solo solo;
 
 /* Of so many nodes with equal shares; 0: it has one peer, and all rows itself. Not started yet. */
 void solo_open(unsigned nodes, unsigned factor);
-/* Without memory there is no core. */
-void solo_create(void);
-/* Makes it and starts it. Again: what was committed is there. */
+/* Again: what was committed is there. */
 void solo_start(void);
 void solo_close(void);
 /* All rows are its own, and it is started. */

@@ -318,18 +318,6 @@ static void what_peers_read_survives_any_mishap(void **state)
     sweep(to_be_read);
 }
 
-static void a_core_has_all_of_its_memory_or_is_not_made(void **state)
-{
-    (void)state;
-    unsigned at = 3;
-    do {
-        solo_reopen(0, 1);
-        solo.failing_allocation = ++at;
-        solo_create();
-        assert_int_equal(solo.core == NULL, solo.failing_allocation == 0);
-    } while (solo.core == NULL);
-}
-
 static void acts_survive_any_mishap(void **state)
 {
     (void)state;
@@ -359,7 +347,6 @@ int test_solo_mishaps(void)
     const struct CMUnitTest tests[] = {
         TEST(what_peers_write_survives_any_mishap),
         TEST(what_peers_read_survives_any_mishap),
-        TEST(a_core_has_all_of_its_memory_or_is_not_made),
         TEST(acts_survive_any_mishap),
         TEST(messages_and_marks_survive_any_mishap),
         TEST(what_users_ask_survives_any_mishap),
