@@ -108,8 +108,7 @@ static const char *problem_of(const struct outcome *outcome, const struct outcom
         return outcome->has_dropped ? NULL : "no answer";
     }
     if (outcome->error != COLUMBA_OK) {
-        const bool has_left_something = outcome->is_of_client && !outcome->has_dropped &&
-                                        !outcome->is_in_doubt &&
+        const bool has_left_something = outcome->is_of_client && !outcome->is_in_doubt &&
                                         outcome->stored != outcome->stored_before;
         return !is_trouble(outcome->error) ? "another refusal"
                : has_left_something        ? "refused, and stored"

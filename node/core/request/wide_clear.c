@@ -100,6 +100,12 @@ static bool place_keep(struct op *op, struct clearing *clearing)
     return !op->read->more || op_keep(op, packed.clustering, &clearing->page.next);
 }
 
+static void removals_written(struct core *core, struct op *op)
+{
+    op->may_be_applied = op->status.error == COLUMBA_OK; /* its answer may find no memory */
+    clearing_answer(core, op);
+}
+
 static void rows_read(struct core *core, struct op *op)
 {
     struct clearing *clearing = op->request;
@@ -117,7 +123,7 @@ static void rows_read(struct core *core, struct op *op)
         return;
     }
     write_start(core, op, &clearing->partition, &write,
-                level_for_writing(core, op, &clearing->partition.id), clearing_answer);
+                level_for_writing(core, op, &clearing->partition.id), removals_written);
 }
 
 static void writer_admitted(struct core *core, struct op *op)
