@@ -404,6 +404,15 @@ static void nothing_is_repaired_through_a_time_by_a_wrong_clock(void **state)
     solo.unix_ms += DAY_MS;
     clock_is(false);
     assert_int_equal(core_repaired_through_ms(solo.core, 0, 1), 0);
+    const struct task *task = all_order();
+    solo_wait(2 * SECOND_MS);
+    solo.unix_ms -= DAY_MS;
+    clock_is(true);
+    assert_int_equal(task->state, TASK_DONE);
+    assert_int_equal(core_repaired_through_ms(solo.core, 0, 1), 0);
+    all_order();
+    solo_wait(SECOND_MS);
+    assert_in_range(core_repaired_through_ms(solo.core, 0, 1), 1, solo.unix_ms);
 }
 
 /* ---- orders ---- */

@@ -505,7 +505,8 @@ static uint64_t step_due_ms(const struct core *core)
 void repair_tick(struct core *core)
 {
     struct repair *repair = &core->repair;
-    if (core->clock_is_wrong && !repair->is_in_doubt) {
+    /* When it is right again, too: an order may have begun rounds by the wrong one. */
+    if (core->clock_is_wrong != repair->is_in_doubt) {
         repair_map_doubt(&repair->map);
     }
     repair->is_in_doubt = core->clock_is_wrong;
