@@ -110,7 +110,8 @@ static struct slice through_codec(const struct message *message, struct message 
     uint8_t *frame = room_for(FRAME_HEADER_BYTES + encoding.payload_bytes);
     codec_encode(&encoding, 0, 0, frame);
     const struct slice payload = slice_of(frame + FRAME_HEADER_BYTES, encoding.payload_bytes);
-    assert_int_equal(codec_decode(message->type, payload, &solo.arena, out_message), COLUMBA_OK);
+    assert_int_equal(codec_decode((uint8_t)message->type, payload, &solo.arena, out_message),
+                     COLUMBA_OK);
     return payload;
 }
 
@@ -601,7 +602,10 @@ struct id send_content(struct id conversation, struct content content)
 {
     time_pass(1);
     const struct id message = id_at(solo.unix_ms, (const char *)content.sender.data);
-    assert_asked(MESSAGE(SEND, .send = {conversation, message, content_of(content)}), COLUMBA_OK);
+    assert_asked(MESSAGE(SEND, .send = {.conversation = conversation,
+                                        .message = message,
+                                        .content = content_of(content)}),
+                 COLUMBA_OK);
     return message;
 }
 
