@@ -2,6 +2,14 @@
 if(NOT COLUMBA_ROCKSDB)
     return()
 endif()
+# An ordinary run has each of them once: with sanitizers (label once), or, these, as released (label
+# heavy). They are large, long, or about scripts, and lighter ones go the same ways through the programs:
+#   chaos: crash, power_loss, drain     hints: repair, crash     complete: devices, listen
+#   real_zulip: import, import_files    script, quickstart, examples: each of the others
+#   topology, centres, together, factors: replace, keyspaces     restore: restore_until, backup
+#   full_disk: node_errors, and the store's own test of its room     grown: store
+set(heavy centres chaos complete examples factors full_disk grown hints quickstart real_zulip restore
+    script together topology)
 function(columba_cluster_test name)
     cmake_parse_arguments(ARG "" "SCRIPT;TIMEOUT" "ARGUMENTS;LABELS" ${ARGN})
     if(NOT ARG_SCRIPT)
@@ -9,6 +17,11 @@ function(columba_cluster_test name)
     endif()
     if(NOT ARG_TIMEOUT)
         set(ARG_TIMEOUT 240)
+    endif()
+    if(name IN_LIST heavy)
+        list(APPEND ARG_LABELS heavy)
+    elseif(NOT "heavy" IN_LIST ARG_LABELS)
+        list(APPEND ARG_LABELS once)
     endif()
     add_test(NAME cluster_${name}
         COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${ARG_SCRIPT} ${ARG_ARGUMENTS})
@@ -23,14 +36,14 @@ foreach(test script quickstart keyspaces changes cas rows secure retention compl
 endforeach()
 # A program with sanitizers does not bear the library that fakes its clock.
 if(NOT COLUMBA_SANITIZE)
-    columba_cluster_test(clocks)
-    columba_cluster_test(faults)
-    columba_cluster_test(ring_troubles)
-    columba_cluster_test(secure_partition)
+    columba_cluster_test(clocks LABELS heavy)
+    columba_cluster_test(faults LABELS heavy)
+    columba_cluster_test(ring_troubles LABELS heavy)
+    columba_cluster_test(secure_partition LABELS heavy)
     columba_cluster_test(stalled LABELS slow TIMEOUT 400) # nor is its memory a measure
 endif()
 columba_cluster_test(contacts)
-columba_cluster_test(grown LABELS heavy)
+columba_cluster_test(grown)
 columba_cluster_test(devices)
 columba_cluster_test(trust)
 columba_cluster_test(audit)
@@ -83,20 +96,9 @@ columba_cluster_test(chaos ARGUMENTS --seed 1 --minutes 0.4)
 set_tests_properties(cluster_chaos cluster_hints cluster_backup cluster_rot cluster_restore cluster_push
                      cluster_topology cluster_tasks cluster_together cluster_replace cluster_centres
     PROPERTIES COST 60)
-# Large, long, or about scripts: with sanitizers lighter ones go the same ways through the programs.
-#   chaos: crash, power_loss, drain     hints: repair, crash
-#   real_zulip: import, import_files    script, quickstart, examples: each of the others
-#   topology, centres: replace, factors     restore: restore_until, backup
-#   full_disk: node_errors, and the store's own test of its room
-set_property(TEST cluster_centres cluster_topology cluster_chaos cluster_hints cluster_real_zulip cluster_script cluster_quickstart
-    cluster_examples cluster_restore cluster_full_disk APPEND PROPERTY LABELS heavy)
-# The other way round: these ask nothing of the kernel or of the clock that others do not, so that after a run with
-# sanitizers one as released tells nothing new.
-set_property(TEST cluster_replace cluster_keyspaces cluster_factors cluster_complete cluster_listen
-    cluster_tasks cluster_together cluster_backup cluster_rot cluster_push cluster_devices cluster_programs cluster_administration
-    APPEND PROPERTY LABELS once)
 # The judge is judged: what power loss takes from a cluster that does not sync is seen.
 if(NOT COLUMBA_SANITIZE)
     columba_cluster_test(chaos_judge SCRIPT chaos
-        ARGUMENTS --minutes 0.1 --faults blackout --config "commit_sync: periodic" --finds lost)
+        ARGUMENTS --minutes 0.1 --faults blackout --config "commit_sync: periodic" --finds lost
+        LABELS heavy)
 endif()

@@ -1,6 +1,6 @@
 # Sourced by every test of whole clusters: a cluster of its own (folder, port), taken down at the
 # end whatever happens, and the words the tests are written in.
-# shellcheck shell=bash disable=SC2034
+# shellcheck shell=bash disable=SC2034,SC2317
 set -uo pipefail
 
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
