@@ -3,10 +3,14 @@ columba_library(columba_ring
     LIBS columba_base PkgConfig::XXHASH)
 
 columba_unit_test(token LIBS columba_ring)
-foreach(noun ring_change ring_factors ring_gather keyspaces consistency placement topology)
+foreach(noun ring_bounds ring_change ring_factors ring_gather keyspaces consistency placement topology)
     columba_unit_test(${noun} LIBS columba_ring
         SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/ring_cluster.c)
 endforeach()
+if(COLUMBA_TESTS)
+    target_link_options(test_ring_bounds PRIVATE
+        -Wl,--wrap=arena_allocate,--wrap=arena_allocate_zero,--wrap=arena_allocate_array)
+endif()
 set(growing ${CMAKE_SOURCE_DIR}/tests/unit/ring_cluster.c
     ${CMAKE_SOURCE_DIR}/tests/unit/ring_growing.c)
 columba_unit_test(allocation LIBS columba_ring SOURCES ${growing})

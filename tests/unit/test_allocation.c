@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "base/random.h"
 #include "cpu_time.h"
 #include "ring/token.h"
 #include "ring_growing.h"
@@ -371,6 +372,37 @@ static void who_has_twice_as_many_tokens_holds_twice_as_much(void **state)
     }
 }
 
+/* Nodes of different releases work out a new cluster's tokens each for itself. */
+static void tokens_of_small_and_uneven_clusters_never_change_either(void **state)
+{
+    (void)state;
+    enum { NODES = 14, TOKENS = 6 };
+    struct allocation_node nodes[NODES];
+    uint64_t tokens[NODES * TOKENS], all = 0;
+    struct random random;
+    random_init(&random, 1);
+    for (unsigned seed = 0; seed < 600; seed++) {
+        const struct allocation_request request = {.nodes = nodes,
+                                                   .node_count = 1 + seed % NODES,
+                                                   .factors = {(uint8_t)(1 + seed / NODES % 6)},
+                                                   .tokens_per_node =
+                                                       1 + random_below(&random, TOKENS),
+                                                   .seed = seed};
+        for (unsigned i = 0; i < NODES; i++) {
+            nodes[i] =
+                (struct allocation_node){.rack = (uint16_t)random_below(&random, 1 + seed % 5)};
+        }
+        assert_int_equal(allocation_cluster(memory_system(), &request, tokens), COLUMBA_OK);
+        for (unsigned i = 0; i < request.node_count * request.tokens_per_node; i++) {
+            for (unsigned other = 0; other < i; other++) {
+                assert_true(tokens[other] != tokens[i]);
+            }
+            all = all * 31 + tokens[i];
+        }
+    }
+    assert_int_equal(all, UINT64_C(0x7fede742459435d3));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -392,6 +424,7 @@ int main(void)
         cmocka_unit_test(a_lopsided_cluster_is_allocated_in_no_time),
         cmocka_unit_test(numbers_out_of_their_limits_are_refused),
         cmocka_unit_test(memory_may_run_out_at_any_point),
+        cmocka_unit_test(tokens_of_small_and_uneven_clusters_never_change_either),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
