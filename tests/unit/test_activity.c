@@ -327,6 +327,103 @@ static void a_list_has_what_belongs_to_it(void **state)
     assert_false(belongs_to(ACTIVITY_PINNED, cells, 3));
 }
 
+static void a_request_is_among_the_requests_alone_until_it_is_accepted_or_left(void **state)
+{
+    (void)state;
+    static const uint8_t no = 0, yes = 1, is_in = INBOX_IS_IN, has_left = INBOX_HAS_LEFT;
+    static const struct {
+        const uint8_t *membership, *request;
+        bool in_requests, in_main;
+    } cases[] = {
+        {&is_in, &yes, true, false}, {&is_in, &no, false, true}, {&has_left, &yes, false, false}};
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        const struct cell cells[] = {{COLUMN_INBOX_LAST, .value = id_bytes(9)},
+                                     {COLUMN_INBOX_MEMBERSHIP, .value = {cases[i].membership, 1}},
+                                     {COLUMN_INBOX_REQUEST, .value = {cases[i].request, 1}}};
+        const struct packed_row row = {TABLE_INBOX, id_bytes(1), row_build(&arena, cells, 3)};
+        struct activity_place place;
+        assert_int_equal(activity_place_of_row(&row, ACTIVITY_REQUESTS, &place),
+                         cases[i].in_requests);
+        assert_int_equal(activity_place_of_row(&row, ACTIVITY_MAIN, &place), cases[i].in_main);
+    }
+}
+
+static void a_page_that_was_cut_ends_with_the_last_row_that_it_kept(void **state)
+{
+    (void)state;
+    const struct listed rows[] = {{1, 9, false, 1, 0}, {2, 8, false, 1, 0}};
+    const struct activity_place first = page_of(rows, 1, 1, NULL, 10).last;
+    struct activity_page page = page_of(rows, 2, 2, NULL, 10);
+    activity_page_cut(&page, &first);
+    assert_memory_equal(&page.last, &first, sizeof first);
+}
+
+static void a_short_inbox_takes_little_memory_and_a_long_one_no_more_with_each_scan(void **state)
+{
+    (void)state;
+    struct arena own;
+    struct activity_page page;
+    size_t after_three_bytes = 0;
+    arena_init(&own, memory_system(), 64 * MIB);
+    activity_page_init(&page, &own, ACTIVITY_ALL, NULL, 100, 64 * KIB);
+    for (uint64_t i = 1; i <= 20; i++) {
+        const struct listed row = {i, i, false, 1, 0};
+        assert_int_equal(activity_page_add(&page, packed_of(&row, 1)), COLUMBA_OK);
+        after_three_bytes = i == 3 ? own.used_bytes : after_three_bytes;
+        assert_true(i > 1 || own.used_bytes < KIB);
+    }
+    assert_int_equal(own.used_bytes, after_three_bytes);
+    arena_clear(&own);
+}
+
+/* Pairs of a message and a conversation, as they are given. */
+static struct slice newest_row_of(const uint64_t (*pairs)[2], uint32_t count)
+{
+    struct activity_place places[NEWEST_PLACES_MAX];
+    for (uint32_t i = 0; i < count; i++) {
+        const struct id last = id_of_number(pairs[i][0]), conversation = id_of_number(pairs[i][1]);
+        places[i] = activity_place_of(&last, &conversation);
+    }
+    const struct cell cell = {COLUMN_NEWEST_PLACES,
+                              .value = slice_of(places, count * sizeof places[0])};
+    return row_build(&arena, &cell, 1);
+}
+
+static void rows_of_the_newest_merge_to_the_highest_place_of_each_conversation(void **state)
+{
+    (void)state;
+    static const uint64_t one[][2] = {{9, 1}, {5, 2}}, other[][2] = {{7, 2}, {6, 3}, {4, 1}},
+                          both[][2] = {{9, 1}, {7, 2}, {6, 3}}, twice[][2] = {{9, 1}, {5, 1}};
+    struct slice versions[] = {newest_row_of(one, 2), newest_row_of(other, 3)}, merged;
+    assert_int_equal(row_merge(TABLE_NEWEST, versions, 2, &arena, &merged), COLUMBA_OK);
+    assert_bytes_equal(merged, newest_row_of(both, 3));
+    assert_int_equal(row_check(TABLE_NEWEST, newest_row_of(twice, 2)), ERR_CORRUPT);
+    assert_int_equal(row_check(TABLE_NEWEST, slice_of(merged.data, merged.size - 1)), ERR_CORRUPT);
+
+    uint64_t many[NEWEST_PLACES_MAX + 1][2];
+    for (uint32_t i = 0; i <= NEWEST_PLACES_MAX; i++) {
+        many[i][0] = many[i][1] = 1000 - i;
+    }
+    const uint64_t(*pairs)[2] = (const uint64_t(*)[2])many;
+    versions[0] = newest_row_of(pairs + 1, NEWEST_PLACES_MAX);
+    versions[1] = newest_row_of(pairs, 1);
+    assert_int_equal(row_merge(TABLE_NEWEST, versions, 2, &arena, &merged), COLUMBA_OK);
+    assert_bytes_equal(merged, newest_row_of(pairs, NEWEST_PLACES_MAX));
+}
+
+static void the_newest_take_note_of_inbox_rows_alone(void **state)
+{
+    (void)state;
+    const struct cell last = {COLUMN_INBOX_LAST, .value = id_bytes(9)};
+    struct packed_row row = {TABLE_PIN, id_bytes(1), row_build(&arena, &last, 1)};
+    struct newest newest = {.count = 0};
+    newest_note(&newest, &row);
+    assert_int_equal(newest.count, 0);
+    row.table = TABLE_INBOX;
+    newest_note(&newest, &row);
+    assert_int_equal(newest.count, 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -337,6 +434,11 @@ int main(void)
         cmocka_unit_test(damage_and_want_of_memory_are_told),
         cmocka_unit_test(the_newest_are_those_that_come_first),
         cmocka_unit_test(a_list_has_what_belongs_to_it),
+        cmocka_unit_test(a_request_is_among_the_requests_alone_until_it_is_accepted_or_left),
+        cmocka_unit_test(a_page_that_was_cut_ends_with_the_last_row_that_it_kept),
+        cmocka_unit_test(a_short_inbox_takes_little_memory_and_a_long_one_no_more_with_each_scan),
+        cmocka_unit_test(rows_of_the_newest_merge_to_the_highest_place_of_each_conversation),
+        cmocka_unit_test(the_newest_take_note_of_inbox_rows_alone),
     };
     return cmocka_run_group_tests(tests, arena_open, arena_close);
 }

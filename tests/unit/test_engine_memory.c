@@ -272,6 +272,63 @@ static void a_damaged_row_that_others_have_is_an_error(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, open_engine, close_engine)
 
+static void its_size_is_that_of_what_it_holds_now(void **state)
+{
+    struct engine *engine = *state;
+    struct engine_stats stats;
+    assert_int_equal(put(engine, "a", "longer", true), COLUMBA_OK);
+    assert_int_equal(put(engine, "a", "1", true), COLUMBA_OK);
+    engine->table->stats(engine, &stats);
+    assert_int_equal(stats.bytes_on_disk, 2);
+}
+
+static void a_restart_forgets_a_failure_that_was_to_come(void **state)
+{
+    struct engine *engine = *state;
+    engine_memory_fail_commit(engine, 1);
+    engine_memory_crash(engine, 0);
+    assert_int_equal(put(engine, "a", "1", true), COLUMBA_OK);
+}
+
+static void a_batch_that_ran_out_of_memory_serves_again_once_it_is_cleared(void **state)
+{
+    struct engine *engine = *state;
+    struct engine_batch *batch = engine->table->batch_create(engine);
+    heap.fail_in = 1;
+    engine->table->batch_put(batch, slice_of_text("a"), slice_of_text("1"));
+    engine->table->batch_clear(batch);
+    assert_int_equal(engine->table->commit(engine, batch, true), COLUMBA_OK);
+    engine->table->batch_destroy(batch);
+}
+
+static void behind_a_lock_it_tells_of_its_state_as_it_does_by_itself(void **state)
+{
+    struct engine *inner = *state;
+    struct engine *locked = *state = engine_locked_open(inner);
+    struct engine_damage damage;
+    char text[ENGINE_TEXT_MAX_BYTES] = "older";
+    locked->table->failure(locked, text);
+    assert_string_equal(text, "");
+    locked->table->damage(locked, &damage);
+    assert_string_equal(damage.text, "");
+
+    assert_int_equal(put(locked, "a", "1", false), COLUMBA_OK);
+    assert_int_equal(locked->table->sync(locked), COLUMBA_OK);
+    assert_int_equal(engine_memory_unsynced(inner), 0);
+    for (int is_full = 0; is_full <= 1; is_full++) {
+        engine_memory_set_full(inner, is_full);
+        assert_int_equal(locked->table->is_full(locked, 0), is_full);
+    }
+    engine_memory_damage(inner, SPACE_LOCAL, slice_of_text("a"));
+    assert_holds(locked, "");
+    locked->table->damage(locked, &damage);
+    assert_int_equal(damage.count, 1);
+    engine_memory_fail_commit(inner, 1);
+    assert_int_equal(put(locked, "a", "2", true), ERR_IO);
+    locked->table->failure(locked, text);
+    assert_string_equal(text, "a commit failed");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -284,6 +341,10 @@ int main(void)
         TEST(a_damaged_row_that_others_have_is_an_error),
         TEST(each_allocation_fails_in_turn_and_nothing_is_half_done),
         cmocka_unit_test(opening_without_memory_is_refused),
+        TEST(its_size_is_that_of_what_it_holds_now),
+        TEST(a_restart_forgets_a_failure_that_was_to_come),
+        TEST(a_batch_that_ran_out_of_memory_serves_again_once_it_is_cleared),
+        TEST(behind_a_lock_it_tells_of_its_state_as_it_does_by_itself),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -7,6 +7,7 @@
 #include <cmocka.h>
 
 #include "node/store/file_cipher.h"
+#include "node/store/log_frames.h"
 
 static const char golden[] = "\x89"
                              "Columba"
@@ -110,6 +111,78 @@ static void zeros_behind_a_log_stay_but_not_those_that_end_its_last_record(void 
     assert_memory_equal(stored, plain, sizeof plain);
 }
 
+static void a_header_is_padded_with_zeros_whatever_was_in_its_place(void **state)
+{
+    (void)state;
+    memset(file, 0xff, sizeof file);
+    begun();
+    assert_false(file_header_decode(slice_of(file, sizeof file)).has_bad_padding);
+}
+
+static void a_file_that_cannot_be_read_says_why(void **state)
+{
+    (void)state;
+    struct file_cipher cipher;
+    char said[FILE_CIPHER_TEXT_BYTES] = "";
+    assert_int_equal(file_cipher_open(&cipher, &keys, "/", said), ERR_IO);
+    assert_string_equal(said, "cannot read /: Is a directory");
+}
+
+/* Returns where it ends. */
+static size_t record_put(uint8_t *block, size_t at, size_t bytes, uint8_t type)
+{
+    memcpy(block + at, (uint8_t[]){1, 1, 1, 1, (uint8_t)bytes, (uint8_t)(bytes >> 8), type},
+           LOG_HEAD_BYTES);
+    return at + LOG_HEAD_BYTES + bytes;
+}
+
+static void records_fill_a_block_but_for_less_than_a_head(void **state)
+{
+    (void)state;
+    static uint8_t block[LOG_BLOCK_BYTES];
+    const size_t end = record_put(block, record_put(block, 0, 5, 1), 0, 4);
+    assert_true(log_block_is_framed(slice_of(block, end)));
+    assert_false(log_block_is_framed(slice_of(block, end - 1)));
+    assert_false(log_block_is_framed(slice_of(block, end + 1)));
+    for (size_t zeros = LOG_HEAD_BYTES - 1; zeros <= LOG_HEAD_BYTES; zeros++) {
+        record_put(block, 0, sizeof block - LOG_HEAD_BYTES - zeros, 1);
+        assert_int_equal(log_block_is_framed(slice_of(block, sizeof block)),
+                         zeros < LOG_HEAD_BYTES);
+    }
+}
+
+static void only_a_whole_head_of_a_type_that_is_not_written_here_is_disarmed(void **state)
+{
+    (void)state;
+    uint8_t block[LOG_HEAD_BYTES];
+    for (uint8_t type = 0; type <= 5; type++) {
+        for (size_t size = LOG_HEAD_BYTES - 1; size <= LOG_HEAD_BYTES; size++) {
+            record_put(block, 0, 0, type);
+            log_block_disarm(block, size);
+            assert_int_equal(block[LOG_HEAD_BYTES - 1] != type,
+                             type == 5 && size == LOG_HEAD_BYTES);
+        }
+    }
+}
+
+static void zeros_behind_a_logs_last_record_stay_if_they_could_be_a_head(void **state)
+{
+    (void)state;
+    enum { END = 20 };
+    static const uint8_t zeros[END + LOG_HEAD_BYTES];
+    const struct file_cipher cipher = {.key = &keys.of[0]};
+    struct file_cipher writing = cipher;
+    uint8_t stored[sizeof zeros] = {0}, read[sizeof zeros];
+    record_put(stored, 0, END - LOG_HEAD_BYTES, 1);
+    assert_true(file_cipher_encrypt(&writing, 0, slice_of(stored, END), stored));
+    file_cipher_decrypt_log(&cipher, 0, slice_of(stored, sizeof stored), read);
+    assert_memory_equal(read + END, zeros, LOG_HEAD_BYTES);
+    file_cipher_decrypt_log(&cipher, 0, slice_of(stored, sizeof stored - 1), read);
+    assert_memory_not_equal(read + END, zeros, LOG_HEAD_BYTES - 1);
+    file_cipher_decrypt_log(&cipher, 0, slice_of(zeros, sizeof zeros), read);
+    assert_memory_equal(read, zeros, sizeof zeros);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -119,6 +192,11 @@ int main(void)
         cmocka_unit_test(pieces_of_any_size_make_the_one_stream_of_xchacha20),
         cmocka_unit_test(no_stream_is_used_twice),
         cmocka_unit_test(zeros_behind_a_log_stay_but_not_those_that_end_its_last_record),
+        cmocka_unit_test(a_header_is_padded_with_zeros_whatever_was_in_its_place),
+        cmocka_unit_test(a_file_that_cannot_be_read_says_why),
+        cmocka_unit_test(records_fill_a_block_but_for_less_than_a_head),
+        cmocka_unit_test(only_a_whole_head_of_a_type_that_is_not_written_here_is_disarmed),
+        cmocka_unit_test(zeros_behind_a_logs_last_record_stay_if_they_could_be_a_head),
     };
     return sodium_init() < 0 ? 1 : cmocka_run_group_tests(tests, NULL, NULL);
 }

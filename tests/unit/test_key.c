@@ -146,6 +146,53 @@ static void local_keys_come_back_and_are_not_mistaken(void **state)
     assert_false(local_hinted_key_decode(key_slice(&hint), &decoded));
 }
 
+static void a_local_key_is_none_of_another_table_and_none_with_a_byte_more(void **state)
+{
+    (void)state;
+    struct id id = id_counting_from(1);
+    uint64_t sequence;
+    for (unsigned flaw = 0; flaw < 3; flaw++) {
+        struct key_bytes keys[] = {local_log_key(1, &id, 2), local_hint_key(&id, 2),
+                                   local_hinted_key(&id)};
+        for (size_t i = 0; i < COUNT_OF(keys); i++) {
+            keys[i].bytes[0] = flaw == 1 ? LOCAL_META : keys[i].bytes[0];
+            keys[i].size = (uint8_t)(keys[i].size + (flaw == 2));
+        }
+        assert_int_equal(local_log_key_decode(key_slice(&keys[0]), &id, &sequence), flaw == 0);
+        assert_int_equal(local_hint_key_decode(key_slice(&keys[1]), &sequence), flaw == 0);
+        assert_int_equal(local_hinted_key_decode(key_slice(&keys[2]), &id), flaw == 0);
+    }
+}
+
+static void a_key_that_ends_before_its_table_has_none(void **state)
+{
+    (void)state;
+    const struct row_key key = message_key();
+    const struct key_bytes bytes = row_key_encode(&key);
+    assert_int_equal(row_key_table(slice_of(bytes.bytes, KEY_PREFIX_BYTES)), TABLE_MESSAGE);
+    assert_int_equal(row_key_table(slice_of(bytes.bytes, KEY_PREFIX_BYTES - 1)), 0);
+}
+
+static void rows_of_a_token_lie_in_front_of_its_longer_keys_only(void **state)
+{
+    (void)state;
+    static const uint8_t zero[8], five[9] = {[7] = 5};
+    assert_int_equal(token_before_key(slice_of(five, 9)), 5);
+    assert_int_equal(token_before_key(slice_of(five, 8)), 4);
+    assert_int_equal(token_before_key(slice_of(zero, 8)), 0);
+}
+
+static void a_table_is_found_by_its_whole_name_in_small_letters_or_capitals(void **state)
+{
+    (void)state;
+    assert_int_equal(table_named(slice_of_text("contact")), TABLE_CONTACT);
+    assert_int_equal(table_named(slice_of_text("KEY_package")), TABLE_KEY_PACKAGE);
+    assert_int_equal(table_named(slice_of("pins", 3)), TABLE_PIN);
+    assert_int_equal(table_named(slice_of("pins", 2)), 0);
+    assert_int_equal(table_named(slice_of("pins", 4)), 0);
+    assert_int_equal(table_named(slice_of("pin", 4)), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -155,6 +202,10 @@ int main(void)
         cmocka_unit_test(newer_messages_sort_first_and_tokens_before_all),
         cmocka_unit_test(local_keys_have_these_bytes),
         cmocka_unit_test(local_keys_come_back_and_are_not_mistaken),
+        cmocka_unit_test(a_local_key_is_none_of_another_table_and_none_with_a_byte_more),
+        cmocka_unit_test(a_key_that_ends_before_its_table_has_none),
+        cmocka_unit_test(rows_of_a_token_lie_in_front_of_its_longer_keys_only),
+        cmocka_unit_test(a_table_is_found_by_its_whole_name_in_small_letters_or_capitals),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

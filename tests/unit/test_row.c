@@ -1,3 +1,4 @@
+#include "base/limits.h"
 #include "rows.h"
 
 #include "base/memory.h"
@@ -262,6 +263,116 @@ static void packed_rows_travel_unchanged(void **state)
     }
 }
 
+static void a_cell_is_taken_at_each_limit_of_its_column_and_not_beyond(void **state)
+{
+    (void)state;
+    static const uint8_t name[SUBKEY_ELEMENT_MAX_BYTES + 1] = {1}, twice[2 * ID_BYTES];
+    const struct slice one = slice_of(name, 1);
+    const struct {
+        uint8_t table;
+        struct cell cell;
+        bool is_valid;
+    } cases[] = {
+        {TABLE_WIDE, {COLUMN_WIDE_FIRST, .subkey = {name, SUBKEY_NAME_MAX_BYTES}}, true},
+        {TABLE_WIDE, {COLUMN_WIDE_FIRST, .subkey = {name, SUBKEY_NAME_MAX_BYTES + 1}}, false},
+        {TABLE_WIDE, {.column = COLUMN_WIDE_FIRST}, false},
+        {TABLE_WIDE, {COLUMN_WIDE_ELEMENT, {name, sizeof name - 1}, .value = one}, true},
+        {TABLE_WIDE, {COLUMN_WIDE_ELEMENT, {name, sizeof name}, .value = one}, false},
+        {TABLE_WIDE, {COLUMN_WIDE_DELETED, .timestamp = 1}, true},
+        {TABLE_WIDE, {COLUMN_WIDE_DELETED, .timestamp = 0}, false},
+        {TABLE_WIDE, {COLUMN_WIDE_DELETED, .timestamp = 1, .expires_at_ms = 1}, false},
+        {TABLE_INBOX, {COLUMN_INBOX_UNREAD, .value = {twice, sizeof twice}}, false},
+    };
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        assert_int_equal(row_check(cases[i].table, row_build(&arena, &cases[i].cell, 1)),
+                         cases[i].is_valid ? COLUMBA_OK : ERR_CORRUPT);
+    }
+    for (unsigned column = COLUMN_INBOX_DRAFT + 1; column <= UINT8_MAX; column++) {
+        assert_null(schema_column(TABLE_CONVERSATION, (uint8_t)column));
+    }
+}
+
+static void what_a_wide_rows_deletion_covers_does_not_stand_beside_it(void **state)
+{
+    (void)state;
+    const struct slice name = slice_of_text("n");
+    for (uint64_t stamp = 5; stamp <= 6; stamp++) {
+        const struct cell cells[] = {{COLUMN_WIDE_DELETED, .timestamp = 5},
+                                     {COLUMN_WIDE_LAST, name, stamp, .value = name}};
+        const struct slice apart[] = {row_build(&arena, cells, 1), row_build(&arena, cells + 1, 1)};
+        const struct slice both = row_build(&arena, cells, 2);
+        struct slice merged;
+        assert_int_equal(row_check(TABLE_WIDE, both), stamp > 5 ? COLUMBA_OK : ERR_CORRUPT);
+        assert_int_equal(row_merge(TABLE_WIDE, apart, 2, &arena, &merged), COLUMBA_OK);
+        assert_bytes_equal(merged, stamp > 5 ? both : apart[0]);
+    }
+}
+
+static void without_a_deletion_a_wide_row_keeps_cells_of_the_lowest_stamp(void **state)
+{
+    (void)state;
+    const struct slice a = slice_of_text("a"), b = slice_of_text("b");
+    const struct cell cells[] = {{COLUMN_WIDE_LAST, a, .value = a},
+                                 {COLUMN_WIDE_LAST, b, .value = b}};
+    const struct slice apart[] = {row_build(&arena, cells, 1), row_build(&arena, cells + 1, 1)};
+    struct slice merged;
+    assert_int_equal(row_merge(TABLE_WIDE, apart, 2, &arena, &merged), COLUMBA_OK);
+    assert_bytes_equal(merged, row_build(&arena, cells, 2));
+}
+
+static void a_reader_fails_on_what_no_writer_writes(void **state)
+{
+    (void)state;
+    static const struct {
+        uint8_t bytes[13];
+        size_t size;
+    } rows[] = {
+        {{ROW_FORMAT + 1, 1}, 12},
+        {{ROW_FORMAT, 1, 1}, 13},        /* an empty sub-key */
+        {{ROW_FORMAT, 1, [11] = 1}, 12}, /* a value that lacks its last byte */
+    };
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        struct row_reader reader;
+        struct cell cell;
+        row_reader_init(&reader, slice_of(rows[i].bytes, rows[i].size));
+        assert_false(row_reader_next(&reader, &cell));
+        assert_true(row_reader_failed(&reader));
+    }
+    static const uint8_t without_clustering[] = {TABLE_MESSAGE, 0, 1, ROW_FORMAT};
+    struct packed_reader packed;
+    struct packed_row row;
+    packed_reader_init(&packed, slice_of(without_clustering, sizeof without_clustering));
+    assert_false(packed_reader_next(&packed, &row));
+    assert_true(packed_reader_failed(&packed));
+}
+
+/* Of so many bytes, in columns that an application has named. */
+static struct slice wide_row_of(size_t size)
+{
+    static const uint8_t value[60000];
+    static const char names[] = "abcdefghijklmnopqrstuvwxyz";
+    struct cell cells[sizeof names];
+    size_t count = 0;
+    for (size_t left = size - 1; left > 0; left -= cell_size(&cells[count++])) {
+        cells[count] = (struct cell){COLUMN_WIDE_FIRST, slice_of(names + count, 1),
+                                     .value = slice_of(value, sizeof value)};
+        while (cell_size(&cells[count]) > left) {
+            cells[count].value.size--;
+        }
+    }
+    return row_build(&arena, cells, count);
+}
+
+static void a_row_may_be_and_grow_as_large_as_its_limit_and_no_larger(void **state)
+{
+    (void)state;
+    const struct slice none = {0}, small = wide_row_of(101);
+    assert_int_equal(row_check(TABLE_WIDE, wide_row_of(ROW_MAX_BYTES)), COLUMBA_OK);
+    assert_int_equal(row_check(TABLE_WIDE, wide_row_of(ROW_MAX_BYTES + 1)), ERR_CORRUPT);
+    assert_int_equal(row_growth_judge(TABLE_WIDE, none, small, 100, &arena), COLUMBA_OK);
+    assert_int_equal(row_growth_judge(TABLE_WIDE, none, small, 99, &arena), ERR_TOO_LARGE);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -275,6 +386,11 @@ int main(void)
         cmocka_unit_test(a_row_that_does_not_fit_its_buffer_is_empty),
         cmocka_unit_test(the_largest_message_is_a_row_and_a_larger_one_is_not),
         cmocka_unit_test(packed_rows_travel_unchanged),
+        cmocka_unit_test(a_cell_is_taken_at_each_limit_of_its_column_and_not_beyond),
+        cmocka_unit_test(what_a_wide_rows_deletion_covers_does_not_stand_beside_it),
+        cmocka_unit_test(without_a_deletion_a_wide_row_keeps_cells_of_the_lowest_stamp),
+        cmocka_unit_test(a_reader_fails_on_what_no_writer_writes),
+        cmocka_unit_test(a_row_may_be_and_grow_as_large_as_its_limit_and_no_larger),
     };
     return cmocka_run_group_tests(tests, arena_open, arena_close);
 }

@@ -1,0 +1,538 @@
+/* The files of a store beside its rows, and what becomes of calls on them that fail. */
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "rows.h"
+
+#include "engine_disk.h"
+
+#include "base/memory.h"
+#include "node/store/data_format.h"
+#include "node/store/deep_rows.h"
+#include "node/store/durable_mark.h"
+#include "node/store/message_end.h"
+#include "node/store/rocksdb_gap.h"
+#include "node/store/store_files.h"
+
+static unsigned data_syncs;
+static bool next_sync_fails;
+static int read_errno;
+
+int __real_fsync(int fd);
+int __wrap_fsync(int fd);
+int __wrap_fsync(int fd)
+{
+    if (next_sync_fails) {
+        next_sync_fails = false;
+        errno = EIO;
+        return -1;
+    }
+    return __real_fsync(fd);
+}
+
+int __real_fdatasync(int fd);
+int __wrap_fdatasync(int fd);
+int __wrap_fdatasync(int fd)
+{
+    data_syncs++;
+    return __real_fdatasync(fd);
+}
+
+ssize_t __real_pread(int fd, void *bytes, size_t size, off_t at);
+ssize_t __wrap_pread(int fd, void *bytes, size_t size, off_t at);
+ssize_t __wrap_pread(int fd, void *bytes, size_t size, off_t at)
+{
+    errno = read_errno;
+    return read_errno != 0 ? -1 : __real_pread(fd, bytes, size, at);
+}
+
+#define assert_said(part) assert_non_null(strstr(text, part))
+
+static const char *path_in(const char *name)
+{
+    static char path[PATH_MAX];
+    snprintf(path, sizeof path, "%s/%s", directory, name);
+    return path;
+}
+
+/* The directory, spelt so that with `rest` behind it it is one byte too long for a path. */
+static const char *too_long_with(const char *rest)
+{
+    static char path[PATH_MAX];
+    const size_t size = PATH_MAX - strlen(rest);
+    memset(path, '/', size);
+    strcpy(path + size - strlen(directory), directory);
+    return path;
+}
+
+static void local_put(struct engine *engine, const char *key, struct slice value)
+{
+    struct engine_batch *batch = engine->table->batch_create(engine);
+    engine->table->batch_put(batch, slice_of_text(key), value);
+    assert_in_range(engine->table->batch_bytes(batch), value.size + 1, value.size + KIB);
+    assert_int_equal(engine->table->commit(engine, batch, false), COLUMBA_OK);
+    engine->table->batch_destroy(batch);
+}
+
+static void table_write(struct engine *engine, const char *key, size_t bytes)
+{
+    static const uint8_t value[2 * MIB];
+    local_put(engine, key, slice_of(value, bytes));
+    assert_int_equal(engine->table->flush(engine), COLUMBA_OK);
+}
+
+/* ---- settings ---- */
+
+/* So many of RocksDB's threads have this name; all are nicer than what users wait for. */
+static unsigned nice_threads(const char *name)
+{
+    glob_t found;
+    unsigned count = 0;
+    assert_int_equal(glob("/proc/self/task/*/comm", 0, NULL, &found), 0);
+    for (size_t i = 0; i < found.gl_pathc; i++) {
+        char its[32] = "";
+        FILE *file = fopen(found.gl_pathv[i], "r");
+        if (file != NULL && fgets(its, sizeof its, file) != NULL && strstr(its, name) == its) {
+            const id_t thread = (id_t)atoi(found.gl_pathv[i] + strlen("/proc/self/task/"));
+            count += getpriority(PRIO_PROCESS, thread) >= 10;
+        }
+        assert_true(file == NULL || fclose(file) == 0);
+    }
+    globfree(&found);
+    return count;
+}
+
+static unsigned times_in(const char *whole, const char *part)
+{
+    unsigned count = 0;
+    for (const char *at = whole; (at = strstr(at, part)) != NULL; at++) {
+        count++;
+    }
+    return count;
+}
+
+/* Its threads are the process's, so this comes first. */
+static void rocksdb_works_by_the_configuration_and_by_what_was_decided(void **state)
+{
+    (void)state;
+    enum { ONCE = 1, IN_EACH_SPACE = 2 };
+    static const struct {
+        const char *line;
+        unsigned times;
+    } settings[] = {
+        /* The operator's, and the bounds of memory and disk that follow from them. */
+        {" write_buffer_size=2097152\n", IN_EACH_SPACE},
+        {" max_write_buffer_number=3\n", IN_EACH_SPACE},
+        {" max_background_jobs=3\n", ONCE},
+        {" max_open_files=77\n", ONCE},
+        {" max_log_file_size=4194304\n", ONCE},
+        {" keep_log_file_num=2\n", ONCE},
+        {" level_compaction_dynamic_level_bytes=true\n", IN_EACH_SPACE},
+        /* Damage is noticed. */
+        {" track_and_verify_wals_in_manifest=true\n", ONCE},
+        /* Neither a commit nor a read waits for upkeep. */
+        {" bytes_per_sync=1048576\n", ONCE},
+        {" writable_file_max_buffer_size=131072\n", ONCE},
+        {" avoid_unnecessary_blocking_io=true\n", ONCE},
+        {" stats_dump_period_sec=0\n", ONCE},
+        {" stats_persist_period_sec=0\n", ONCE},
+        /* One thread writes, beside the newest row of a prefix; all is read by prefix. */
+        {" allow_concurrent_memtable_write=false\n", ONCE},
+        {" enable_write_thread_adaptive_yield=false\n", ONCE},
+        {" memtable_insert_with_hint_prefix_extractor=rocksdb.FixedPrefix.25\n", IN_EACH_SPACE},
+        {" whole_key_filtering=false\n", IN_EACH_SPACE},
+        {" block_size=16384\n", IN_EACH_SPACE},
+    };
+    const struct engine_rocksdb_options options = {.directory = directory,
+                                                   .memtable_bytes = 2 * MIB,
+                                                   .block_cache_bytes = 8 * MIB,
+                                                   .background_bytes_per_s = 64 * MIB,
+                                                   .background_threads = 3,
+                                                   .open_files_max = 77};
+    static char written[64 * KIB];
+    struct engine *engine;
+    assert_int_equal(engine_rocksdb_open(&options, &engine, text), COLUMBA_OK);
+    assert_int_equal(nice_threads("rocksdb:low"), 3);
+    assert_int_equal(nice_threads("rocksdb:high"), 1);
+    engine->table->close(engine);
+
+    FILE *file = fopen(path_of("OPTIONS-*"), "r");
+    assert_true(fread(written, 1, sizeof written - 1, file) > 0);
+    fclose(file);
+    for (size_t i = 0; i < COUNT_OF(settings); i++) {
+        if (times_in(written, settings[i].line) != settings[i].times) {
+            fail_msg("not in force:%s", settings[i].line);
+        }
+    }
+    assert_int_equal(times_in(written, " max_total_wal_size=0\n"), 0);
+    assert_int_equal(access(path_in("direct-io.probe"), F_OK), -1);
+}
+
+static void what_was_read_of_a_table_lies_in_the_cache_that_is_counted(void **state)
+{
+    (void)state;
+    struct engine *engine = opened();
+    struct engine_stats stats;
+    struct arena arena;
+    struct slice value;
+    arena_init(&arena, memory_system(), MIB);
+    table_write(engine, "a", 10000);
+    assert_int_equal(
+        engine->table->get(engine, SPACE_LOCAL, TIER_ALL, slice_of_text("a"), &arena, &value),
+        COLUMBA_OK);
+    engine->table->stats(engine, &stats);
+    assert_true(stats.block_cache_bytes >= 10000);
+    arena_clear(&arena);
+    engine->table->close(engine);
+}
+
+static void a_message_that_was_compacted_before_its_end_is_forgotten_all_the_same(void **state)
+{
+    (void)state;
+    const struct row_key message = {.table = TABLE_MESSAGE, .clustering_size = ID_BYTES};
+    const struct key_bytes key = row_key_encode(&message);
+    const struct slice body = slice_of_text("body");
+    struct kept room;
+    const struct cell cells[] = {{COLUMN_MESSAGE_CONTENT, .timestamp = 1, .value = body},
+                                 kept_cell(body, 1, &room)};
+    struct engine *engine = opened();
+    struct engine_batch *batch = engine->table->batch_create(engine);
+    struct arena arena;
+    struct slice row;
+    arena_init(&arena, memory_system(), MIB);
+    engine->table->batch_merge(batch, key_slice(&key), row_build(&arena, cells, 2));
+    assert_int_equal(engine->table->commit(engine, batch, false), COLUMBA_OK);
+    for (unsigned round = 0; round < 3; round++) {
+        engine->table->forget(engine, round == 2 ? UINT64_MAX : 0);
+        assert_int_equal(engine->table->compact(engine, NULL), COLUMBA_OK);
+        assert_int_equal(
+            engine->table->get(engine, SPACE_ROWS, TIER_ALL, key_slice(&key), &arena, &row),
+            COLUMBA_OK);
+        assert_int_equal(message_is_left(row), round == 2);
+    }
+    engine->table->batch_destroy(batch);
+    arena_clear(&arena);
+    engine->table->close(engine);
+}
+
+/* ---- the format file and the mark ---- */
+
+static void a_directory_that_is_only_looked_at_gets_no_format_file(void **state)
+{
+    (void)state;
+    assert_int_equal(data_format_read(directory, text), ERR_IO);
+    assert_int_equal(access(path_in(DATA_FORMAT_FILE), F_OK), -1);
+}
+
+static void a_writers_name_has_63_bytes_at_most(void **state)
+{
+    (void)state;
+    for (int size = 63; size <= 64; size++) {
+        FILE *file = fopen(path_in(DATA_FORMAT_FILE), "w");
+        fprintf(file, "columba data directory\nformat %u\nwritten by %*s\n", DATA_FORMAT, size,
+                "x");
+        fclose(file);
+        assert_int_equal(data_format_read(directory, text), size == 63 ? COLUMBA_OK : ERR_CORRUPT);
+    }
+}
+
+static void a_file_that_cannot_be_synced_or_named_is_not_taken_for_written(void **state)
+{
+    (void)state;
+    struct durable_mark mark;
+    next_sync_fails = true;
+    assert_int_equal(durable_mark_open(&mark, directory, false, text), ERR_IO);
+    assert_said(DURABLE_MARK_FILE ": Input/output error");
+    next_sync_fails = true;
+    assert_int_equal(data_format_write(directory, text), ERR_IO);
+    assert_int_equal(mkdir(path_in(DATA_FORMAT_FILE), 0700), 0);
+    assert_int_equal(data_format_write(directory, text), ERR_IO);
+    assert_said("cannot create");
+}
+
+static void a_path_that_is_too_long_is_refused_and_not_cut(void **state)
+{
+    (void)state;
+    struct durable_mark mark;
+    assert_int_equal(data_format_write(too_long_with("/" DATA_FORMAT_FILE ".new"), text), ERR_IO);
+    assert_int_equal(durable_mark_open(&mark, too_long_with("/" DURABLE_MARK_FILE), false, text),
+                     ERR_IO);
+    assert_said("is too long");
+    struct engine *engine = opened();
+    text[0] = '\0';
+    assert_int_equal(engine->table->snapshot(engine, too_long_with(SNAPSHOT_UNFINISHED), text),
+                     ERR_IO);
+    assert_said("is too long");
+    engine->table->close(engine);
+}
+
+static void a_mark_is_synced_once_a_second_and_at_the_end_if_it_has_moved(void **state)
+{
+    (void)state;
+    enum { SETS = 1000 };
+    struct durable_mark mark;
+    struct stat status;
+    uint64_t sequence;
+    assert_int_equal(durable_mark_open(&mark, directory, false, text), COLUMBA_OK);
+    mark.synced_ns -= UINT64_C(2000000000); /* a sync is due */
+    data_syncs = 0;
+    for (uint64_t i = 1; i <= SETS; i++) {
+        durable_mark_set(&mark, i);
+    }
+    assert_in_range(data_syncs, 1, SETS / 10);
+    durable_mark_close(&mark);
+    assert_in_range(data_syncs, 2, SETS / 10);
+
+    const int other = open("/dev/null", O_RDONLY); /* under the number that it had */
+    durable_mark_close(&mark);
+    assert_int_equal(close(other), 0);
+
+    data_syncs = 0;
+    assert_int_equal(durable_mark_open(&mark, directory, true, text), COLUMBA_OK);
+    durable_mark_close(&mark);
+    assert_int_equal(data_syncs, 0);
+    assert_int_equal(durable_mark_read(directory, &sequence, text), COLUMBA_OK);
+    assert_int_equal(sequence, SETS);
+    assert_int_equal(stat(path_in(DURABLE_MARK_FILE), &status), 0);
+    assert_true(status.st_size < 2 * 4096);
+}
+
+static void a_store_of_which_nothing_was_synced_may_be_made_anew(void **state)
+{
+    (void)state;
+    struct durable_mark mark;
+    for (unsigned start = 0; start < 2; start++) {
+        assert_int_equal(durable_mark_open(&mark, directory, false, text), COLUMBA_OK);
+        durable_mark_close(&mark);
+    }
+}
+
+/* ---- tables, snapshots and logs ---- */
+
+static void a_store_that_is_looked_at_takes_no_writes_and_closes_nothing_of_others(void **state)
+{
+    (void)state;
+    struct engine *engine = opened();
+    engine->table->close(engine);
+    const size_t files = files_open();
+    assert_int_equal(engine_rocksdb_open_to_read(directory, NULL, READING_TO_COPY, &engine, text),
+                     COLUMBA_OK);
+    engine->table->failure(engine, text);
+    assert_said("open for reading only");
+    assert_int_not_equal(engine->table->flush(engine), COLUMBA_OK);
+    engine->table->close(engine);
+    assert_int_equal(files_open(), files);
+}
+
+static void a_snapshot_does_not_take_the_place_of_what_is_there(void **state)
+{
+    (void)state;
+    struct engine *engine = opened();
+    assert_int_equal(engine->table->snapshot(engine, path_in("copy"), text), COLUMBA_OK);
+    assert_int_equal(engine->table->snapshot(engine, path_in("copy"), text), ERR_IO);
+    engine->table->close(engine);
+}
+
+static struct {
+    unsigned damages;
+    uint64_t bytes;
+    bool stops;
+} seen;
+
+static void file_damaged(void *context, const char *said)
+{
+    seen.damages++;
+    damage_keep(context, said);
+}
+
+static bool file_read(void *context, uint64_t bytes, uint64_t all_bytes)
+{
+    (void)context;
+    (void)all_bytes;
+    seen.bytes += bytes;
+    return !seen.stops;
+}
+
+static enum columba_error files_checked(struct engine *engine)
+{
+    seen.damages = 0;
+    seen.bytes = 0;
+    return engine->table->files_check(
+        engine, &(struct engine_files_watch){.damaged = file_damaged, .read = file_read});
+}
+
+static void every_table_is_read_to_its_end_and_what_stops_that_is_told(void **state)
+{
+    (void)state;
+    struct engine *engine = opened();
+    char first[PATH_MAX];
+    table_write(engine, "a", 100);
+    table_write(engine, "b", 3 * MIB / 2);
+    table_write(engine, "c", 100);
+    assert_int_equal(files_checked(engine), COLUMBA_OK);
+    assert_int_equal(seen.damages, 0);
+    assert_true(seen.bytes > 3 * MIB / 2);
+
+    seen.stops = true;
+    assert_int_equal(files_checked(engine), ERR_CANCELLED);
+    seen.stops = false;
+    read_errno = EIO;
+    assert_int_equal(files_checked(engine), COLUMBA_OK);
+    assert_int_equal(seen.damages, 3);
+    assert_said(".sst is not as it was written");
+    read_errno = ENOMEM;
+    assert_int_equal(files_checked(engine), ERR_IO);
+    read_errno = 0;
+
+    /* Those that have gone meanwhile are passed over. */
+    snprintf(first, sizeof first, "%s", path_at("*.sst", 0));
+    assert_int_equal(unlink(first), 0);
+    assert_int_equal(unlink(path_of("*.sst")), 0);
+    assert_int_equal(files_checked(engine), COLUMBA_OK);
+    assert_true(seen.damages == 0 && seen.bytes > 3 * MIB / 2);
+    assert_int_equal(symlink(first, first), 0);
+    assert_int_equal(files_checked(engine), ERR_IO);
+    assert_int_equal(unlink(first), 0);
+
+    assert_int_equal(symlink("archive", path_in("archive")), 0);
+    assert_int_equal(files_checked(engine), ERR_IO);
+    assert_int_equal(store_files_check(directory, NULL, text), ERR_IO);
+    assert_said("cannot read");
+    assert_true(store_file_holds_rows(path_of("MANIFEST-*")));
+    engine->table->close(engine);
+}
+
+static enum columba_error commit_count(void *context, const struct engine_commit *commit)
+{
+    (void)commit;
+    ++*(unsigned *)context;
+    return COLUMBA_OK;
+}
+
+static void the_log_is_read_from_one_end_to_the_other_and_no_further(void **state)
+{
+    (void)state;
+    engine_log_kept_s = 100;
+    struct engine *engine = opened();
+    local_put(engine, "a", slice_of_text("1"));
+    local_put(engine, "b", slice_of_text("2"));
+    for (uint64_t after = 0; after <= 2; after++) {
+        unsigned count = 0;
+        const struct engine_log_scan scan = {after, 2, commit_count, &count};
+        assert_int_equal(engine->table->log->read(engine, &scan), COLUMBA_OK);
+        assert_int_equal(count, 2 - after);
+    }
+    engine->table->close(engine);
+}
+
+static bool row_pass(void *context, struct slice key, struct slice value)
+{
+    (void)key;
+    (void)value;
+    return context == NULL;
+}
+
+static void a_scan_that_may_pass_over_damage_does_so_for_a_single_key_too(void **state)
+{
+    (void)state;
+    struct engine *engine = opened();
+    table_write(engine, "a", 10000);
+    engine->table->close(engine);
+    bits_flip(path_of("*.sst"), 5000, 1);
+    engine = opened();
+    struct engine_scan scan = {.space = SPACE_LOCAL,
+                               .tier = TIER_ALL,
+                               .begin = slice_of("a", 1),
+                               .end = slice_of("a", 2),
+                               .visit = row_pass,
+                               .damaged = damage_keep};
+    assert_int_equal(engine->table->scan(engine, &scan), COLUMBA_OK);
+    assert_said("(keys 61 to 6100)");
+    scan.begin = slice_of("", 0); /* from which no gap can be searched */
+    assert_int_equal(engine->table->scan(engine, &scan), ERR_CORRUPT);
+    engine->table->close(engine);
+}
+
+/* ---- gaps and deep rows ---- */
+
+struct gap {
+    unsigned readable_from;
+    struct slice end;
+};
+
+static enum gap_probe gap_probe(void *context, struct slice key)
+{
+    const struct gap *gap = context;
+    assert_true(slice_compare(key, gap->end) < 0);
+    return key.data[0] >= gap->readable_from ? PROBE_READABLE : PROBE_DAMAGED;
+}
+
+static void a_gap_ends_at_the_least_key_that_can_be_read_before_the_end(void **state)
+{
+    (void)state;
+    static const uint8_t ends[] = {128, 0xff, 0xff};
+    for (unsigned end = 128; end <= 256; end += 128) {
+        for (unsigned from = 0; from < end; from++) {
+            for (unsigned readable = from + 1; readable <= 256; readable++) {
+                struct gap gap = {readable, end == 128 ? slice_of(ends, 1) : slice_of(ends + 1, 2)};
+                struct key_bytes key = {1, {(uint8_t)from}};
+                assert_int_equal(gap_pass(&key, gap.end, gap_probe, &gap), readable < end);
+                assert_true(readable >= end || key.bytes[0] == readable);
+            }
+        }
+    }
+}
+
+static void deep_rows_that_are_worth_writing_anew_are_noted_once_and_only_so_many(void **state)
+{
+    (void)state;
+    static struct deep_rows rows;
+    struct key_bytes key;
+    uint8_t name = 0;
+    const struct slice named = slice_of(&name, 1);
+    const struct merged_row deep = {named, 400, DEEP_VERSIONS, 100};
+    deep_rows_init(&rows);
+    deep_rows_tell(&rows, &(struct merged_row){named, 401, DEEP_VERSIONS, 100});
+    deep_rows_tell(&rows, &(struct merged_row){named, 400, DEEP_VERSIONS - 1, 100});
+    assert_false(deep_rows_has_any(&rows));
+    deep_rows_tell(&rows, &deep);
+    deep_rows_tell(&rows, &deep);
+    assert_true(deep_rows_take(&rows, &key));
+    assert_false(deep_rows_take(&rows, &key));
+    for (; name <= DEEP_ROWS_MAX; name++) {
+        deep_rows_tell(&rows, &deep);
+    }
+    for (unsigned i = 0; i <= DEEP_ROWS_MAX; i++) {
+        assert_int_equal(deep_rows_take(&rows, &key), i < DEEP_ROWS_MAX);
+    }
+    deep_rows_clear(&rows);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, make_directory, remove_directory)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(rocksdb_works_by_the_configuration_and_by_what_was_decided),
+        TEST(what_was_read_of_a_table_lies_in_the_cache_that_is_counted),
+        TEST(a_message_that_was_compacted_before_its_end_is_forgotten_all_the_same),
+        TEST(a_directory_that_is_only_looked_at_gets_no_format_file),
+        TEST(a_writers_name_has_63_bytes_at_most),
+        TEST(a_file_that_cannot_be_synced_or_named_is_not_taken_for_written),
+        TEST(a_path_that_is_too_long_is_refused_and_not_cut),
+        TEST(a_mark_is_synced_once_a_second_and_at_the_end_if_it_has_moved),
+        TEST(a_store_of_which_nothing_was_synced_may_be_made_anew),
+        TEST(a_store_that_is_looked_at_takes_no_writes_and_closes_nothing_of_others),
+        TEST(a_snapshot_does_not_take_the_place_of_what_is_there),
+        TEST(every_table_is_read_to_its_end_and_what_stops_that_is_told),
+        TEST(the_log_is_read_from_one_end_to_the_other_and_no_further),
+        TEST(a_scan_that_may_pass_over_damage_does_so_for_a_single_key_too),
+        TEST(a_gap_ends_at_the_least_key_that_can_be_read_before_the_end),
+        TEST(deep_rows_that_are_worth_writing_anew_are_noted_once_and_only_so_many),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,511 @@
+/* What reads a store from end to end or in pieces: scans, summaries, its check and its salvage. */
+#include <stdio.h>
+
+#include "rows.h"
+
+#include "base/hlc.h"
+#include "base/memory.h"
+#include "node/store/check.h"
+#include "node/store/message_end.h"
+#include "node/store/salvage.h"
+#include "node/store/scan.h"
+#include "node/store/summary.h"
+#include "node/store/union.h"
+
+static struct arena arena;
+static struct engine *engine;
+
+static int make(void **state)
+{
+    (void)state;
+    arena_init(&arena, memory_system(), 256 * MIB);
+    engine = engine_memory_open(memory_system());
+    return 0;
+}
+
+static int destroy(void **state)
+{
+    (void)state;
+    engine->table->close(engine);
+    arena_clear(&arena);
+    return 0;
+}
+
+/* Rows of one partition and table lie in the order of their numbers. */
+static struct slice key_of(uint8_t table, uint64_t number)
+{
+    struct row_key key = {.token = 1, .table = table, .clustering_size = ID_BYTES};
+    struct key_bytes *bytes = arena_allocate(&arena, sizeof *bytes);
+    memcpy(key.clustering, id_of_number(number).bytes, ID_BYTES);
+    *bytes = row_key_encode(&key);
+    return key_slice(bytes);
+}
+
+static struct slice message_key(uint64_t number)
+{
+    return key_of(TABLE_MESSAGE, number);
+}
+
+static void put(enum engine_space space, struct slice key, struct slice value)
+{
+    struct engine_batch *batch = engine->table->batch_create(engine);
+    (space == SPACE_ROWS ? engine->table->batch_merge : engine->table->batch_put)(batch, key,
+                                                                                  value);
+    assert_int_equal(engine->table->commit(engine, batch, true), COLUMBA_OK);
+    engine->table->batch_destroy(batch);
+}
+
+static struct slice row_of(struct cell cell)
+{
+    return row_build(&arena, &cell, 1);
+}
+
+/* 'm': one that lasts; 'd': one that was deleted; 'o': what is left of one that is over. */
+static struct slice message_of(char kind)
+{
+    struct kept room;
+    const struct slice text = slice_of_text("text");
+    return kind == 'm'   ? message_row(&arena, 1, text)
+           : kind == 'd' ? row_of((struct cell){COLUMN_MESSAGE_DELETED, .value = text})
+                         : row_of(kept_cell(text, 1, &room));
+}
+
+/* `count` of them, from the number `first` on. */
+static void messages_put(char kind, uint64_t first, uint64_t count)
+{
+    for (uint64_t i = 0; i < count; i++) {
+        put(SPACE_ROWS, message_key(first + i), message_of(kind));
+    }
+}
+
+static const uint8_t lowest[1] = {0}, highest[1] = {0xff};
+#define ALL_KEYS .begin = {lowest, 1}, .end = {highest, 1}
+
+/* What the query leaves open is all of the store, without a limit. */
+static struct scan_result run(struct read_query query)
+{
+    query.begin = query.begin.size > 0 ? query.begin : slice_of(lowest, 1);
+    query.end = slice_of(highest, 1);
+    query.limit_rows = query.limit_rows > 0 ? query.limit_rows : UINT32_MAX;
+    query.limit_bytes = query.limit_bytes > 0 ? query.limit_bytes : MIB;
+    return scan_run(engine, &query, TIER_ALL, arena_allocate(&arena, scan_buffer_bytes(&query)));
+}
+
+/* ---- scans ---- */
+
+/* The rows' numbers, in brackets those that were passed over. */
+static const char *page_text(struct read_query query)
+{
+    static char text[256];
+    const struct scan_result result = run(query);
+    struct packed_reader reader;
+    struct packed_row row;
+    uint32_t count = 0;
+    int at = 0;
+    assert_int_equal(result.error, COLUMBA_OK);
+    packed_reader_init(&reader, result.packed);
+    for (; packed_reader_next(&reader, &row); count++) {
+        const unsigned number = bytes_get_u32_be(row.clustering.data + 12);
+        at += sprintf(text + at, message_row_is_passed(row.row) ? "(%u) " : "%u ", number);
+    }
+    assert_int_equal(result.row_count, count);
+    strcpy(text + at, result.more ? "more" : "end");
+    return text;
+}
+
+static void a_long_run_of_dead_messages_is_told_by_its_ends_and_a_short_one_not(void **state)
+{
+    (void)state;
+    static const char kinds[] = "mdomodomoooo";
+    for (size_t i = 0; kinds[i] != '\0'; i++) {
+        messages_put(kinds[i], 1 + i, 1);
+    }
+    struct read_query query = {.passes = PASSES_DEAD, .run_min = 3, .unix_ms = 1};
+    assert_string_equal(page_text(query), "1 4 (5) (7) 8 (9) (12) end");
+    query.passes = PASSES_OVER;
+    assert_string_equal(page_text(query), "1 2 4 6 8 (9) (12) end");
+    query.limit_rows = 2;
+    assert_string_equal(page_text(query), "1 2 more");
+    query.limit_bytes = 1; /* which the first row may pass */
+    assert_string_equal(page_text(query), "1 more");
+}
+
+static void a_scan_that_has_looked_at_enough_says_where_to_go_on(void **state)
+{
+    (void)state;
+    messages_put('d', 1, SCAN_LOOKS_MAX + 1);
+    struct read_query query = {.passes = PASSES_DEAD, .run_min = SCAN_LOOKS_MAX + 1, .unix_ms = 1};
+    assert_string_equal(page_text(query), "(1024) more");
+    struct engine_batch *batch = engine->table->batch_create(engine);
+    engine->table->batch_drop(batch, message_key(SCAN_LOOKS_MAX - 1));
+    assert_int_equal(engine->table->commit(engine, batch, true), COLUMBA_OK);
+    engine->table->batch_destroy(batch);
+    messages_put('m', SCAN_LOOKS_MAX - 1, 1);
+    assert_string_equal(page_text(query), "1023 (1024) more");
+}
+
+static void among_messages_a_row_of_another_table_is_damage(void **state)
+{
+    (void)state;
+    put(SPACE_ROWS, key_of(TABLE_PIN, 1), row_of((struct cell){.column = COLUMN_PIN_PINNED}));
+    assert_int_equal(run((struct read_query){.passes = PASSES_DEAD, .run_min = 2}).error,
+                     ERR_CORRUPT);
+}
+
+static void keys_are_asked_for_whole_and_no_longer_than_the_longest(void **state)
+{
+    (void)state;
+    static const uint8_t key[KEY_MAX_BYTES + 1];
+    uint8_t keys[2 + sizeof key];
+    for (size_t size = KEY_MAX_BYTES; size <= sizeof key; size++) {
+        struct writer writer = writer_of(keys, sizeof keys);
+        writer_sized(&writer, slice_of(key, size));
+        assert_int_equal(run((struct read_query){.keys = writer_done(&writer)}).error,
+                         size == KEY_MAX_BYTES ? COLUMBA_OK : ERR_INVALID);
+    }
+    assert_int_equal(run((struct read_query){.keys = slice_of(keys, 5)}).error, ERR_INVALID);
+}
+
+/* ---- garbage ---- */
+
+static void the_newest_message_of_a_conversation_is_never_garbage(void **state)
+{
+    (void)state;
+    const struct cell record = {.column = COLUMN_CHANGE_RECORD, .timestamp = 1};
+    messages_put('o', 1, 2);
+    put(SPACE_ROWS, key_of(TABLE_CHANGE, 1), row_of(record));
+    const struct scan_result found =
+        run((struct read_query){.finds_garbage = true, .garbage = {1, 1}});
+    struct reader keys = reader_of(found.packed);
+    assert_bytes_equal(reader_sized(&keys), message_key(2));
+    assert_bytes_equal(reader_sized(&keys), key_of(TABLE_CHANGE, 1));
+    assert_true(reader_is_done(&keys));
+}
+
+static void a_row_is_garbage_by_the_time_of_its_own_kind_only(void **state)
+{
+    (void)state;
+    const uint64_t stamp = hlc_of_unix_ms(5);
+    const struct cell change[] = {{COLUMN_CHANGE_RECORD, .timestamp = stamp},
+                                  {.column = COLUMN_CHANGE_ACT}};
+    const struct slice removed = row_of((struct cell){COLUMN_WIDE_DELETED, .timestamp = stamp});
+    const struct {
+        uint8_t table;
+        struct slice row;
+        struct garbage_times times;
+        bool is_garbage;
+    } cases[] = {
+        {TABLE_MESSAGE, message_of('o'), {5, 0}, true},
+        {TABLE_MESSAGE, message_of('o'), {0, 5}, false},
+        {TABLE_MESSAGE, message_of('m'), {5, 5}, false},
+        {TABLE_CHANGE, row_build(&arena, change, 1), {0, 5}, true},
+        {TABLE_CHANGE, row_build(&arena, change, 1), {5, 4}, false},
+        {TABLE_CHANGE, row_build(&arena, change, 2), {5, 5}, false},
+        {TABLE_WIDE, removed, {0, 5}, true},
+        {TABLE_WIDE, removed, {5, 4}, false},
+        {TABLE_WIDE, slice_of(removed.data, removed.size - 1), {5, 5}, false},
+    };
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        assert_int_equal(row_is_garbage(key_of(cases[i].table, 1), cases[i].row, &cases[i].times),
+                         cases[i].is_garbage);
+    }
+    assert_false(stored_row_is_over(key_of(TABLE_WIDE, 1), message_of('o'), 5));
+}
+
+static void what_is_left_of_a_message_tells_of_so_many_bodies_as_they_were(void **state)
+{
+    (void)state;
+    struct cell cells[LEFT_BODIES_MAX + 1];
+    uint8_t left[LEFT_BYTES];
+    for (size_t i = 0; i < COUNT_OF(cells); i++) {
+        cells[i] = (struct cell){.column = COLUMN_MESSAGE_KEPT,
+                                 .subkey = slice_of(message_key(i).data + KEY_PREFIX_BYTES + 8, 8),
+                                 .value = slice_of_text("time")};
+    }
+    assert_bytes_equal(message_bodies(row_build(&arena, cells, COUNT_OF(cells)), left),
+                       row_build(&arena, cells, LEFT_BODIES_MAX));
+}
+
+/* ---- summaries ---- */
+
+static struct summary summary;
+
+/* Of so many messages, made by a maker that held anything before. */
+static struct slice summary_of(uint64_t first, uint32_t count)
+{
+    static struct summary_maker maker;
+    struct writer writer = writer_of(arena_allocate(&arena, SUMMARY_MAX_BYTES), SUMMARY_MAX_BYTES);
+    memset(&maker, 0x55, sizeof maker);
+    summary_begin(&maker, 7, NULL);
+    for (uint32_t i = 0; i < count; i++) {
+        summary_add(&maker, message_key(first + i), message_of('m'));
+    }
+    assert_int_equal(maker.rows, count);
+    summary_write(&maker, &writer);
+    assert_true(summary_read(writer_done(&writer), &(struct summary_question){ALL_KEYS}, &summary));
+    assert_int_equal(summary.bytes, count * (message_key(0).size + message_of('m').size));
+    return writer_done(&writer);
+}
+
+/* Replicas of different releases compare them. */
+static void a_row_has_this_fingerprint(void **state)
+{
+    (void)state;
+    summary_of(1, 1);
+    assert_int_equal(summary.parts[0].sum.high, UINT64_C(0x76f53b432a37baa3));
+}
+
+static void however_it_is_split_a_summary_is_the_sum_of_its_rows(void **state)
+{
+    (void)state;
+    struct summary_part sum = {.rows = 0};
+    for (uint32_t count = 1; count <= 2 * SUMMARY_PARTS_MAX + 6; count++) {
+        summary_of(count, 1);
+        const struct fingerprint one = summary.parts[0].sum;
+        sum.rows++;
+        sum.sum.high += one.high + __builtin_add_overflow(sum.sum.low, one.low, &sum.sum.low);
+        if (count % SUMMARY_PARTS_MAX <= 6) {
+            summary_of(1, count);
+            const struct summary_part whole = summary_whole(&summary);
+            assert_true(summary_parts_equal(&whole, &sum));
+        }
+    }
+}
+
+static void rows_of_tables_that_are_not_asked_for_count_for_the_limit_and_are_jumped_over(
+    void **state)
+{
+    (void)state;
+    messages_put('m', 1, 100);
+    const struct scan_result result =
+        run((struct read_query){.summary_key = 7, .tables = table_bit(TABLE_PIN)});
+    assert_true(summary_read(result.packed, &(struct summary_question){ALL_KEYS}, &summary));
+    assert_in_range(result.looked, 1, 50);
+    assert_int_equal(summary.bytes, result.looked * (message_key(0).size + message_of('m').size));
+}
+
+static void a_summary_out_of_order_or_out_of_the_range_is_no_answer(void **state)
+{
+    (void)state;
+    static char longest[KEY_MAX_BYTES + 2];
+    memset(longest, 'c', KEY_MAX_BYTES + 1);
+    static const struct {
+        const char *stop;
+        const char *firsts[2];
+        uint32_t rows;
+        bool is_answer;
+    } cases[] = {
+        {"", {"b", "c"}, 1, true},    {"", {"c", "c"}, 1, false}, {"", {"b", "c"}, 0, false},
+        {"", {longest + 1}, 1, true}, {"", {longest}, 1, false},  {"x", {"b"}, 1, true},
+        {"y", {"b"}, 1, false},       {longest, {"b"}, 1, false}, {"b", {NULL}, 1, false},
+    };
+    const struct summary_question question = {
+        .begin = slice_of_text("b"), .end = slice_of_text("y"), .is_of_some_tables = true};
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        uint8_t bytes[1024];
+        struct writer writer = writer_of(bytes, sizeof bytes);
+        writer_u32(&writer, 0);
+        writer_sized(&writer, slice_of_text(cases[i].stop));
+        for (size_t part = 0; part < 2 && cases[i].firsts[part] != NULL; part++) {
+            writer_sized(&writer, slice_of_text(cases[i].firsts[part]));
+            writer_u32(&writer, cases[i].rows);
+            writer_id(&writer, &(struct id){{0}});
+        }
+        assert_int_equal(summary_read(writer_done(&writer), &question, &summary),
+                         cases[i].is_answer);
+    }
+}
+
+/* ---- a whole store ---- */
+
+static struct {
+    unsigned damages;
+    char text[DAMAGE_TEXT_MAX_BYTES];
+    char progress[64]; /* the thousandths that were told */
+    bool stops;
+} told;
+
+static void damage_note(void *context, const char *text)
+{
+    (void)context;
+    told.damages++;
+    snprintf(told.text, sizeof told.text, "%s", text);
+}
+
+static bool progress_note(void *context, uint32_t permille, const struct check_result *so_far)
+{
+    (void)context;
+    (void)so_far;
+    const size_t at = strlen(told.progress);
+    snprintf(told.progress + at, sizeof told.progress - at, "%u ", permille);
+    return !told.stops;
+}
+
+static const struct check_watch watch = {.damaged = damage_note, .progress = progress_note};
+
+/* Files that have grown by half while they were read. */
+static enum columba_error files_check(struct engine *of, const struct engine_files_watch *files)
+{
+    (void)of;
+    for (unsigned i = 0; i < 3; i++) {
+        files->read(files->context, 500, 999);
+    }
+    return COLUMBA_OK;
+}
+
+static void a_check_counts_rows_then_files_and_tells_how_far_it_is(void **state)
+{
+    (void)state;
+    enum { ROWS = 5000 };
+    static struct engine_table with_files;
+    struct check_result result;
+    with_files = *engine->table;
+    with_files.files_check = files_check;
+    engine->table = &with_files;
+    messages_put('m', 1, ROWS);
+    memset(&told, 0, sizeof told);
+    assert_int_equal(check_store(engine, &watch, &result), COLUMBA_OK);
+    assert_string_equal(told.progress, "0 750 999 999 1000 ");
+    assert_int_equal(result.rows, ROWS);
+    assert_int_equal(result.bytes, ROWS * (message_key(0).size + message_of('m').size));
+    assert_int_equal(result.file_bytes, 1500);
+    told.stops = true;
+    assert_int_equal(check_store(engine, &watch, &result), ERR_CANCELLED);
+    assert_true(result.rows < ROWS);
+}
+
+static struct slice odd_key;
+
+/* A store of one row, which is a message's whatever its key says. */
+static enum columba_error odd_scan(struct engine *of, const struct engine_scan *scan)
+{
+    (void)of;
+    if (scan->space == SPACE_ROWS) {
+        scan->visit(scan->context, odd_key, message_of('d'));
+    }
+    return COLUMBA_OK;
+}
+
+static void a_row_that_is_not_of_its_table_is_damage_whose_key_an_encrypted_store_keeps(
+    void **state)
+{
+    (void)state;
+    struct engine odd = {.table = &(struct engine_table){.scan = odd_scan}};
+    struct check_result result;
+    memset(&told, 0, sizeof told);
+    odd_key = slice_of_text("\x01\xab");
+    assert_int_equal(check_store(&odd, &watch, &result), COLUMBA_OK);
+    assert_string_equal(told.text, "a row is not what its table's rows are (keys 01ab to 01ab)");
+    odd_key = key_of(TABLE_PIN, 1);
+    odd.is_encrypted = true;
+    assert_int_equal(check_store(&odd, &watch, &result), COLUMBA_OK);
+    assert_string_equal(told.text, "a row is not what its table's rows are");
+    assert_int_equal(result.damaged, 1);
+}
+
+enum { LONG_ROWS = 150 };
+
+/* More than one batch or page holds. */
+static void long_rows_put(void)
+{
+    static const uint8_t body[60000];
+    const struct slice row = message_row(&arena, 1, slice_of(body, sizeof body));
+    for (uint64_t i = 1; i <= LONG_ROWS; i++) {
+        put(SPACE_ROWS, message_key(i), row);
+    }
+}
+
+static void a_salvage_copies_what_can_be_read_in_a_few_batches(void **state)
+{
+    (void)state;
+    const struct slice name = slice_of_text("name");
+    struct engine *fresh = engine_memory_open(memory_system());
+    const struct salvage salvage = {.damaged = engine, .fresh = fresh, .lost = damage_note};
+    struct salvaged salvaged;
+    struct engine_stats stats;
+    struct slice value;
+    long_rows_put();
+    put(SPACE_LOCAL, name, name);
+    engine_memory_damage(engine, SPACE_ROWS, message_key(2));
+
+    engine_memory_set_full(fresh, true);
+    assert_int_equal(salvage_run(&salvage, &salvaged), ERR_DISK_FULL);
+    assert_true(salvaged.rows < LONG_ROWS / 2);
+    engine_memory_set_full(fresh, false);
+    assert_int_equal(salvage_run(&salvage, &salvaged), COLUMBA_OK);
+    assert_int_equal(salvaged.rows, LONG_ROWS);
+    assert_int_equal(salvaged.places, 1);
+    engine_memory_crash(fresh, 0);
+    fresh->table->stats(fresh, &stats);
+    assert_int_equal(stats.keys_estimate, LONG_ROWS);
+    assert_in_range(stats.commits, 2, 5);
+    assert_int_equal(fresh->table->get(fresh, SPACE_LOCAL, TIER_ALL, name, &arena, &value),
+                     COLUMBA_OK);
+    fresh->table->close(fresh);
+}
+
+static bool next_see(void *context, struct slice key, struct slice row)
+{
+    (void)row;
+    assert_bytes_equal(key, message_key((*(uint64_t *)context)++));
+    return true;
+}
+
+static void stores_read_as_one_begin_where_they_are_asked_to_and_go_on_page_by_page(void **state)
+{
+    (void)state;
+    uint64_t next = 3;
+    const struct union_scan scan = {.engines = &engine,
+                                    .count = 1,
+                                    .begin = message_key(next),
+                                    .end = slice_of(highest, 1),
+                                    .visit = next_see,
+                                    .context = &next};
+    long_rows_put();
+    assert_int_equal(union_run(memory_system(), &scan), COLUMBA_OK);
+    assert_int_equal(next, LONG_ROWS + 1);
+}
+
+static bool any_see(void *context, struct slice key, struct slice row)
+{
+    (void)key;
+    (void)row;
+    return context == NULL;
+}
+
+static void among_stores_read_as_one_a_key_longer_than_the_longest_is_damage(void **state)
+{
+    (void)state;
+    static const uint8_t key[KEY_MAX_BYTES + 1];
+    struct engine *odd = &(struct engine){.table = &(struct engine_table){.scan = odd_scan}};
+    const struct union_scan scan = {.engines = &odd, .count = 1, ALL_KEYS, .visit = any_see};
+    odd_key = slice_of(key, KEY_MAX_BYTES);
+    assert_int_equal(union_run(memory_system(), &scan), COLUMBA_OK);
+    odd_key.size++;
+    assert_int_equal(union_run(memory_system(), &scan), ERR_CORRUPT);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, make, destroy)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(a_long_run_of_dead_messages_is_told_by_its_ends_and_a_short_one_not),
+        TEST(a_scan_that_has_looked_at_enough_says_where_to_go_on),
+        TEST(among_messages_a_row_of_another_table_is_damage),
+        TEST(keys_are_asked_for_whole_and_no_longer_than_the_longest),
+        TEST(the_newest_message_of_a_conversation_is_never_garbage),
+        TEST(a_row_is_garbage_by_the_time_of_its_own_kind_only),
+        TEST(what_is_left_of_a_message_tells_of_so_many_bodies_as_they_were),
+        TEST(a_row_has_this_fingerprint),
+        TEST(however_it_is_split_a_summary_is_the_sum_of_its_rows),
+        TEST(rows_of_tables_that_are_not_asked_for_count_for_the_limit_and_are_jumped_over),
+        TEST(a_summary_out_of_order_or_out_of_the_range_is_no_answer),
+        TEST(a_check_counts_rows_then_files_and_tells_how_far_it_is),
+        TEST(a_row_that_is_not_of_its_table_is_damage_whose_key_an_encrypted_store_keeps),
+        TEST(a_salvage_copies_what_can_be_read_in_a_few_batches),
+        TEST(stores_read_as_one_begin_where_they_are_asked_to_and_go_on_page_by_page),
+        TEST(among_stores_read_as_one_a_key_longer_than_the_longest_is_damage),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
