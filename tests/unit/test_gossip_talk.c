@@ -1,0 +1,789 @@
+/* One node among others whose every word the test speaks: what it says, to whom, and when. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "gossip/packet.h"
+#include "gossip_network.h"
+#include "scarce_memory.h"
+
+/* By gossip_config_defaults. Everybody's life began with the incarnation BORN. */
+enum { INTERVAL_MS = 1000, TIMEOUT_MS = 400, BORN = 100, START_MS = 50000 };
+enum { PEERS_MAX = 256, SAID_MAX = 512, ANYBODY = PEERS_MAX };
+
+static struct scarce_memory memory;
+static struct gossip_config config;
+static struct gossip *gossip;
+static uint64_t now_ms;
+static bool is_silent[PEERS_MAX]; /* the others answer pings at once */
+
+/* What the node has sent since it was last forgotten. */
+static struct said {
+    size_t to;
+    uint64_t at_ms;
+    uint8_t bytes[GOSSIP_PACKET_MAX_BYTES];
+    struct gossip_packet packet;
+} said[SAID_MAX];
+static size_t said_count;
+
+/* In the order of their numbers. */
+static struct id host_of(size_t node)
+{
+    return (struct id){{(uint8_t)node, [15] = (uint8_t)(node + 1), [14] = 1}};
+}
+
+static struct gossip_record record_of(size_t node, enum gossip_status status)
+{
+    return (struct gossip_record){.host = host_of(node),
+                                  .generation = BORN,
+                                  .incarnation = BORN,
+                                  .address = network_address(node),
+                                  .status = (uint8_t)status,
+                                  .suspecters_count = status == GOSSIP_SUSPECT,
+                                  .suspecters = {7}};
+}
+
+static void restart(void)
+{
+    gossip_destroy(gossip);
+    now_ms = START_MS;
+    said_count = 0;
+    memset(is_silent, 0, sizeof is_silent);
+    assert_int_equal(gossip_create(&memory.memory, &config, now_ms, &gossip), COLUMBA_OK);
+}
+
+static int make(void **state)
+{
+    (void)state;
+    memory = scarce_memory(UINT32_MAX);
+    gossip_config_defaults(&config, INTERVAL_MS);
+    config.host = host_of(0);
+    config.address = network_address(0);
+    config.incarnation = BORN;
+    gossip = NULL;
+    restart();
+    return 0;
+}
+
+static int destroy(void **state)
+{
+    (void)state;
+    gossip_destroy(gossip);
+    return 0;
+}
+
+static void body_write(struct writer *writer, const struct gossip_packet *packet)
+{
+    const bool is_exchange = packet->kind == GOSSIP_EXCHANGE;
+    writer_u32(writer, packet->sequence);
+    if (packet->kind == GOSSIP_ACK || is_exchange) {
+        writer_varint(writer, packet->unix_ms);
+    }
+    if (packet->kind == GOSSIP_PING) {
+        writer_id(writer, &config.host);
+    } else if (packet->kind == GOSSIP_SYNC) {
+        writer_id(writer, &packet->begin);
+        writer_id(writer, &packet->end);
+        writer_u8(writer, (uint8_t)packet->records_count);
+    } else if (is_exchange) {
+        writer_u8(writer, packet->more);
+        writer_varint(writer, packet->living);
+        writer_u8(writer, 0);
+        writer_u8(writer, (uint8_t)packet->deltas_count);
+        for (size_t i = 0; i < packet->deltas_count; i++) {
+            gossip_delta_write(writer, &packet->deltas[i]);
+        }
+        writer_u8(writer, (uint8_t)packet->requests_count);
+        for (size_t i = 0; i < packet->requests_count; i++) {
+            gossip_request_write(writer, &packet->requests[i]);
+        }
+    }
+    for (size_t i = 0; i < packet->records_count; i++) {
+        gossip_record_write(writer, &packet->records[i]);
+    }
+}
+
+/* Records that the kind has no place for are news. */
+static void deliver(size_t from, const struct gossip_packet *packet)
+{
+    const struct gossip_record sender =
+        id_is_zero(&packet->sender.host) ? record_of(from, GOSSIP_ALIVE) : packet->sender;
+    uint8_t bytes[GOSSIP_PACKET_MAX_BYTES];
+    struct writer writer = writer_of(bytes, sizeof bytes);
+    gossip_packet_head(&writer, packet->kind, config.cluster_hash);
+    gossip_record_write(&writer, &sender);
+    writer_u8(&writer, 0);
+    body_write(&writer, packet);
+    gossip_packet_seal(writer_done(&writer));
+    gossip_receive(gossip, now_ms, &sender.address, writer_done(&writer));
+}
+
+static void drain(void)
+{
+    struct gossip_address to;
+    struct slice bytes;
+    while (gossip_packet_next(gossip, &to, &bytes)) {
+        assert_true(said_count < SAID_MAX);
+        struct said *one = &said[said_count++];
+        one->to = to.bytes[3];
+        one->at_ms = now_ms;
+        memcpy(one->bytes, bytes.data, bytes.size);
+        assert_int_equal(gossip_packet_decode(slice_of(one->bytes, bytes.size), &one->packet),
+                         GOSSIP_PACKET_GOOD);
+        if (one->packet.kind == GOSSIP_PING && !is_silent[one->to]) {
+            deliver(one->to, &(struct gossip_packet){GOSSIP_ACK, .sequence = one->packet.sequence});
+        }
+    }
+}
+
+#define SAY(from, ...) (deliver(from, &(struct gossip_packet){.kind = __VA_ARGS__}), drain())
+#define ONE(record) .records = {record}, .records_count = 1
+
+static void tell(size_t from, struct gossip_record record)
+{
+    SAY(from, GOSSIP_NACK, ONE(record));
+}
+
+/* The nodes 1 to `count`. */
+static void meet(size_t count)
+{
+    for (size_t node = 1; node <= count; node++) {
+        SAY(node, GOSSIP_NACK);
+    }
+}
+
+/* It is called when it asks to be, and at no other time. */
+static void run(uint64_t duration_ms)
+{
+    const uint64_t until_ms = now_ms + duration_ms;
+    for (uint64_t at_ms; (at_ms = gossip_next_deadline(gossip)) <= until_ms;) {
+        now_ms = at_ms > now_ms ? at_ms : now_ms;
+        gossip_tick(gossip, now_ms);
+        assert_true(gossip_next_deadline(gossip) > now_ms);
+        drain();
+    }
+    now_ms = until_ms;
+}
+
+static void hint(size_t node)
+{
+    const struct id host = host_of(node);
+    gossip_hint_unreachable(gossip, now_ms, &host);
+    drain();
+}
+
+static size_t count(enum gossip_packet_kind kind, size_t to)
+{
+    size_t found = 0;
+    for (size_t i = 0; i < said_count; i++) {
+        found += said[i].packet.kind == kind && (to == ANYBODY || said[i].to == to);
+    }
+    return found;
+}
+
+static const struct said *last(enum gossip_packet_kind kind, size_t to)
+{
+    size_t i = said_count;
+    do {
+        assert_true(i-- > 0);
+    } while (said[i].packet.kind != kind || (to != ANYBODY && said[i].to != to));
+    return &said[i];
+}
+
+static struct gossip_member member(size_t node)
+{
+    const struct id host = host_of(node);
+    struct gossip_member found;
+    assert_true(gossip_member_find(gossip, &host, &found));
+    return found;
+}
+
+/* The news of the node that comes with the answer to a ping of the first; NULL: there is none. */
+static const struct gossip_record *news_of(size_t node)
+{
+    SAY(1, GOSSIP_PING);
+    const struct gossip_packet *answer = &last(GOSSIP_ACK, 1)->packet;
+    for (size_t i = 0; i < answer->news_count; i++) {
+        if (answer->records[i].host.bytes[0] == node) {
+            return &answer->records[i];
+        }
+    }
+    return NULL;
+}
+
+static unsigned times_told(size_t node)
+{
+    unsigned times = 0;
+    while (news_of(node) != NULL) {
+        times++;
+    }
+    return times;
+}
+
+/* All of a node's state, which is a status that was set as this version. */
+static struct gossip_delta delta_of(size_t node, uint8_t version)
+{
+    static uint8_t packed[4] = {GOSSIP_STATUS, 0, 1, 'x'};
+    packed[1] = version;
+    return (struct gossip_delta){host_of(node), BORN, 0, version, slice_of(packed, sizeof packed)};
+}
+
+static void state_tell(size_t node, uint8_t version)
+{
+    SAY(1, GOSSIP_EXCHANGE, .deltas = {delta_of(node, version)}, .deltas_count = 1);
+}
+
+#define COUNTED(name) (gossip_counters(gossip)->name)
+
+/* ---- probes ---- */
+
+static void who_is_silent_is_pinged_by_others_and_then_suspected(void **state)
+{
+    (void)state;
+    for (size_t nacks = 1; nacks <= 2; nacks++) {
+        restart();
+        meet(4);
+        tell(2, record_of(4, GOSSIP_DEAD));
+        is_silent[1] = true;
+        hint(1);
+        hint(1);
+        assert_int_equal(count(GOSSIP_PING, 1), 1);
+        assert_int_equal(COUNTED(probes), 1);
+        const uint32_t sequence = last(GOSSIP_PING, 1)->packet.sequence;
+
+        run(INTERVAL_MS - 1);
+        assert_int_equal(count(GOSSIP_PING_REQUEST, ANYBODY), 2);
+        assert_int_equal(COUNTED(probes_indirect), 1);
+        for (size_t relay = 2; relay <= 3; relay++) {
+            const struct said *request = last(GOSSIP_PING_REQUEST, relay);
+            assert_int_equal(request->at_ms, START_MS + TIMEOUT_MS);
+            assert_int_equal(request->packet.records[0].host.bytes[0], 1);
+            SAY(relay, GOSSIP_NACK,
+                .sequence = relay - 1 <= nacks ? sequence : sequence ^ 1u << 31);
+        }
+        assert_int_equal(member(1).status, GOSSIP_ALIVE);
+        run(1);
+        assert_int_equal(member(1).status, GOSSIP_SUSPECT);
+        assert_int_equal(COUNTED(suspicions_raised), 1);
+        /* Where a helper is silent too, the fault may be its own. */
+        assert_int_equal(gossip_health(gossip), nacks < 2);
+        hint(2);
+        assert_int_equal(gossip_health(gossip), 0);
+    }
+}
+
+static void so_many_probes_are_open_and_no_more(void **state)
+{
+    (void)state;
+    meet(20);
+    memset(is_silent, true, sizeof is_silent);
+    for (size_t node = 1; node <= 20; node++) {
+        hint(node);
+    }
+    assert_int_equal(count(GOSSIP_PING, ANYBODY), 16);
+}
+
+static void asked_to_ping_another_it_says_once_that_it_waits_and_hands_on_a_late_answer(
+    void **state)
+{
+    (void)state;
+    meet(2);
+    is_silent[2] = true;
+    SAY(1, GOSSIP_PING_REQUEST, .sequence = 77, ONE(record_of(2, GOSSIP_ALIVE)));
+    const uint32_t sequence = last(GOSSIP_PING, 2)->packet.sequence;
+    run(INTERVAL_MS);
+    assert_int_equal(count(GOSSIP_NACK, 1), 1);
+    assert_int_equal(last(GOSSIP_NACK, 1)->at_ms, START_MS + TIMEOUT_MS * 4 / 5);
+    SAY(2, GOSSIP_ACK, .sequence = sequence);
+    assert_int_equal(last(GOSSIP_ACK, 1)->packet.sequence, 77);
+
+    SAY(1, GOSSIP_PING_REQUEST, .sequence = 78, ONE(record_of(0, GOSSIP_ALIVE)));
+    assert_int_equal(last(GOSSIP_ACK, 1)->packet.sequence, 78);
+    SAY(1, GOSSIP_PING_REQUEST, .sequence = 79, ONE(record_of(9, GOSSIP_DEAD)));
+    assert_int_equal(last(GOSSIP_NACK, 1)->packet.sequence, 79);
+}
+
+/* The first answers a ping after so long, and the network repeats that. */
+static void answer_slowly(uint64_t trip_ms)
+{
+    hint(1);
+    now_ms += trip_ms;
+    for (unsigned i = 0; i < 2; i++) {
+        SAY(1, GOSSIP_ACK, .sequence = last(GOSSIP_PING, 1)->packet.sequence);
+    }
+}
+
+static void who_answers_slowly_twice_is_far_and_waited_for_longer(void **state)
+{
+    (void)state;
+    enum { TRIP_MS = 220 };
+    for (unsigned times = 1; times <= 2; times++) {
+        restart();
+        meet(2);
+        is_silent[1] = true;
+        for (unsigned i = 0; i < times; i++) {
+            answer_slowly(TRIP_MS);
+        }
+        hint(1);
+        const uint64_t due_ms = now_ms + TIMEOUT_MS + (times - 1) * TRIP_MS;
+        run(INTERVAL_MS);
+        assert_int_equal(last(GOSSIP_PING_REQUEST, 2)->at_ms, due_ms);
+    }
+}
+
+static void called_late_it_gives_a_probe_more_time_once_and_a_suspect_twice(void **state)
+{
+    (void)state;
+    meet(2);
+    for (uint64_t life = 0; life < 2; life++) {
+        struct gossip_record suspicion = record_of(2, GOSSIP_SUSPECT);
+        suspicion.incarnation += life;
+        tell(1, suspicion);
+        is_silent[1] = true;
+        hint(1);
+        for (unsigned late = 1; late <= 3; late++) {
+            gossip_tick(gossip, now_ms += 10 * INTERVAL_MS);
+            assert_true(life > 0 || (COUNTED(probes_failed) > 0) == (late > 1));
+            assert_int_equal(member(2).status, late <= 2 ? GOSSIP_SUSPECT : GOSSIP_DEAD);
+        }
+    }
+}
+
+/* ---- suspicions ---- */
+
+/* Among four to seven who live. */
+enum { SHORTEST_MS = 5500, LONGEST_MS = 6 * SHORTEST_MS };
+
+static void a_suspicion_lasts_long_only_where_enough_others_could_confirm_it(void **state)
+{
+    (void)state;
+    for (size_t others = 4; others <= 5; others++) {
+        restart();
+        meet(others + 1);
+        run(123);
+        tell(2, record_of(1, GOSSIP_SUSPECT));
+        run(LONGEST_MS + INTERVAL_MS);
+        assert_int_equal(member(1).status, GOSSIP_DEAD);
+        assert_int_equal(member(1).since_ms,
+                         START_MS + 123 + (others < 5 ? SHORTEST_MS : LONGEST_MS));
+        assert_int_equal(COUNTED(deaths_declared), 1);
+    }
+}
+
+static void each_suspicion_ends_at_its_own_time(void **state)
+{
+    (void)state;
+    meet(4);
+    tell(3, record_of(1, GOSSIP_SUSPECT));
+    run(300);
+    tell(3, record_of(2, GOSSIP_SUSPECT));
+    run(SHORTEST_MS);
+    assert_int_equal(member(1).since_ms, START_MS + SHORTEST_MS);
+    assert_int_equal(member(2).since_ms, START_MS + SHORTEST_MS + 300);
+}
+
+static void who_confirms_a_suspicion_is_passed_on_and_the_third_ends_a_long_one_at_once(
+    void **state)
+{
+    (void)state;
+    struct gossip_record suspicion = record_of(2, GOSSIP_SUSPECT);
+    meet(6);
+    tell(1, suspicion);
+    assert_int_equal(news_of(2)->suspecters[0], 7);
+    run(SHORTEST_MS);
+    assert_null(news_of(2));
+    is_silent[2] = true;
+    hint(2);
+    run(INTERVAL_MS);
+    const struct gossip_record *news = news_of(2);
+    assert_true(news != NULL && news->suspecters_count == 2);
+    assert_int_equal(news->suspecters[1], gossip_tag(&config.host));
+
+    suspicion.suspecters[0] = 8;
+    tell(1, suspicion);
+    run(0);
+    assert_int_equal(member(2).status, GOSSIP_DEAD);
+    assert_int_equal(COUNTED(stalls), 0);
+}
+
+static void a_suspect_is_pinged_in_its_turn_and_no_longer_once_it_is_dead(void **state)
+{
+    (void)state;
+    meet(1);
+    tell(1, record_of(1, GOSSIP_SUSPECT));
+    run(3 * INTERVAL_MS);
+    assert_int_equal(count(GOSSIP_PING, 1), 3);
+    run(3 * INTERVAL_MS);
+    said_count = 0;
+    run(5 * INTERVAL_MS);
+    assert_int_equal(count(GOSSIP_PING, 1), 0);
+    assert_int_equal(count(GOSSIP_SYNC, 1), 1); /* it may only be cut off */
+}
+
+static void a_death_told_by_one_who_was_cut_off_is_a_suspicion_for_a_while(void **state)
+{
+    (void)state;
+    const struct id teller = host_of(1);
+    struct gossip_record back = record_of(1, GOSSIP_ALIVE);
+    meet(4);
+    tell(2, record_of(1, GOSSIP_DEAD));
+    assert_int_equal(COUNTED(deaths_heard), 1);
+    tell(1, record_of(2, GOSSIP_DEAD));
+    assert_int_equal(member(2).status, GOSSIP_SUSPECT);
+    assert_int_equal(news_of(2)->suspecters_count, 1);
+    assert_int_equal(news_of(2)->suspecters[0], gossip_tag(&teller));
+
+    back.incarnation++;
+    tell(1, back);
+    assert_int_equal(COUNTED(deaths_revoked), 1);
+    now_ms += 2 * config.reconnect_interval_ms - 1;
+    tell(1, record_of(3, GOSSIP_DEAD));
+    assert_int_equal(member(3).status, GOSSIP_SUSPECT);
+    now_ms++;
+    tell(1, record_of(4, GOSSIP_DEAD));
+    assert_int_equal(member(4).status, GOSSIP_DEAD);
+}
+
+static void what_is_said_against_it_is_refuted_and_silence_makes_it_doubt_itself(void **state)
+{
+    (void)state;
+    for (enum gossip_status status = GOSSIP_SUSPECT; status <= GOSSIP_LEFT; status++) {
+        restart();
+        tell(1, record_of(0, status));
+        assert_int_equal(member(0).incarnation, BORN + 1);
+        assert_int_equal(gossip_health(gossip), status != GOSSIP_LEFT);
+    }
+    struct gossip_record twin = record_of(0, GOSSIP_ALIVE);
+    twin.address.port++;
+    tell(1, twin); /* where it was before */
+    assert_int_equal(COUNTED(host_conflicts), 0);
+    twin.incarnation++;
+    tell(1, twin);
+    assert_int_equal(COUNTED(host_conflicts), 1);
+    SAY(0, GOSSIP_PING);
+    assert_int_equal(COUNTED(packets_misdirected), 1);
+    assert_int_equal(COUNTED(packets_received), 4);
+}
+
+/* ---- news and changes ---- */
+
+static void news_are_told_so_often_and_a_change_of_state_half_as_often(void **state)
+{
+    (void)state;
+    config.retransmit_factor = 1;
+    restart();
+    meet(3);
+    tell(1, record_of(2, GOSSIP_SUSPECT));
+    assert_int_equal(times_told(2), 3); /* the bits of four members */
+    state_tell(2, 1);
+    assert_int_equal(times_told(2), 2);
+    state_tell(2, 1);
+    assert_int_equal(times_told(2), 0);
+    assert_int_equal(COUNTED(packets_sent), said_count);
+
+    memory.left = 0;
+    state_tell(3, 1);
+    assert_int_equal(COUNTED(memory_refused), 1);
+}
+
+static void what_does_not_fit_a_packet_stays_news_and_what_does_not_fit_the_queue_is_lost(
+    void **state)
+{
+    (void)state;
+    config.retransmit_factor = 1;
+    restart();
+    meet(100);
+    size_t told = 0;
+    for (unsigned i = 0; i < 20; i++) {
+        SAY(1, GOSSIP_PING);
+        told += last(GOSSIP_ACK, 1)->packet.news_count;
+    }
+    assert_int_equal(told, 99 * 7); /* the bits of 101 members */
+    for (unsigned i = 0; i <= GOSSIP_PACKETS_MAX; i++) {
+        deliver(1, &(struct gossip_packet){.kind = GOSSIP_PING});
+    }
+    assert_int_equal(COUNTED(packets_dropped), 1);
+}
+
+static void a_change_says_what_has_changed_since_the_last_and_none_is_of_the_forgotten(void **state)
+{
+    (void)state;
+    struct gossip_change change;
+    config.forget_ms = INTERVAL_MS;
+    restart();
+    meet(1);
+    state_tell(1, 1);
+    assert_true(gossip_change_next(gossip, &change) && change.status_changed &&
+                change.state_changed);
+    tell(1, record_of(1, GOSSIP_SUSPECT));
+    assert_true(gossip_change_next(gossip, &change) && change.status_changed &&
+                !change.state_changed);
+    tell(1, record_of(1, GOSSIP_LEFT));
+    run(3 * INTERVAL_MS);
+    assert_int_equal(gossip_member_count(gossip), 1);
+    assert_int_equal(gossip_alive_count(gossip), 1);
+    assert_false(gossip_change_next(gossip, &change));
+    meet(1);
+    assert_int_equal(member(1).status, GOSSIP_ALIVE);
+}
+
+/* ---- the exchange ---- */
+
+static struct gossip_record record_with(size_t node, uint64_t version)
+{
+    struct gossip_record record = record_of(node, GOSSIP_ALIVE);
+    record.version = version;
+    return record;
+}
+
+static void a_sync_is_answered_with_what_the_asker_lacks_of_its_part_of_the_circle(void **state)
+{
+    (void)state;
+    meet(8);
+    tell(1, record_of(7, GOSSIP_SUSPECT));
+    tell(1, record_of(8, GOSSIP_DEAD));
+    state_tell(6, 3);
+    SAY(1, GOSSIP_SYNC, .begin = host_of(6), .end = host_of(3), .records_count = 3,
+        .records = {record_with(6, 2), record_with(1, 5), record_with(2, 0)});
+    assert_int_equal(count(GOSSIP_EXCHANGE, 1), 1);
+    const struct gossip_packet *answer = &last(GOSSIP_EXCHANGE, 1)->packet;
+    assert_true(answer->records_count == 1 && answer->records[0].host.bytes[0] == 7);
+    assert_true(answer->deltas_count == 1 && answer->deltas[0].host.bytes[0] == 6);
+    assert_true(answer->requests_count == 1 && answer->requests[0].host.bytes[0] == 1);
+
+    SAY(1, GOSSIP_SYNC, .begin = host_of(2), .end = host_of(5));
+    assert_int_equal(last(GOSSIP_EXCHANGE, 1)->packet.records_count, 3);
+}
+
+static void a_state_is_given_to_who_has_an_older_one_of_the_same_life(void **state)
+{
+    (void)state;
+    meet(2);
+    state_tell(2, 3);
+    const struct id host = host_of(2);
+    SAY(1, GOSSIP_EXCHANGE, .requests_count = 3,
+        .requests = {{host, BORN, 3}, {host, BORN - 1, 1}, {host, BORN, 2}});
+    const struct gossip_packet *answer = &last(GOSSIP_EXCHANGE, 1)->packet;
+    assert_true(answer->deltas_count == 1 && answer->deltas[0].base == 2);
+}
+
+static void a_state_that_is_heard_of_is_asked_for_but_not_all_the_time(void **state)
+{
+    (void)state;
+    meet(2);
+    assert_int_equal(said_count, 0);
+    tell(1, record_with(2, 1));
+    assert_int_equal(last(GOSSIP_EXCHANGE, 1)->packet.requests_count, 1);
+    now_ms += config.sync_interval_ms / 4 - 1;
+    tell(1, record_with(2, 1));
+    assert_int_equal(said_count, 1);
+    now_ms++;
+    tell(1, record_with(2, 1));
+    assert_int_equal(said_count, 2);
+}
+
+static void more_requests_than_a_packet_has_room_for_wait_for_the_next(void **state)
+{
+    (void)state;
+    struct gossip_packet sync = {.kind = GOSSIP_SYNC,
+                                 .records_count = GOSSIP_PACKET_REQUESTS_MAX + 1};
+    for (size_t i = 0; i < sync.records_count; i++) {
+        sync.records[i] = record_with(1 + i, 1);
+    }
+    deliver(1, &sync);
+    drain();
+    const struct gossip_packet *answer = &last(GOSSIP_EXCHANGE, 1)->packet;
+    assert_true(answer->more);
+    assert_int_equal(answer->requests_count, GOSSIP_PACKET_REQUESTS_MAX);
+}
+
+/* The SYNC with which it goes on at once after such an answer; NULL: it does not. */
+static const struct gossip_packet *sync_after(bool more, uint64_t living)
+{
+    said_count = 0;
+    SAY(1, GOSSIP_EXCHANGE, .more = more, .living = living);
+    return said_count == 0 ? NULL : &last(GOSSIP_SYNC, 1)->packet;
+}
+
+static void it_goes_on_around_the_circle_while_the_other_has_more_but_not_for_ever(void **state)
+{
+    (void)state;
+    meet(99);
+    run(0);
+    const struct gossip_packet first = last(GOSSIP_SYNC, ANYBODY)->packet;
+    assert_int_equal(first.end.bytes[0],
+                     (first.records[first.records_count - 1].host.bytes[0] + 1) % 100);
+    assert_null(sync_after(false, 100));
+    assert_memory_equal(&sync_after(false, 101)->begin, &first.end, ID_BYTES);
+    for (unsigned i = 1; i < 8; i++) {
+        assert_memory_equal(&sync_after(true, 100)->begin, &first.end, ID_BYTES);
+    }
+    assert_null(sync_after(true, 100));
+
+    /* Later a small difference is left to the news. */
+    run(60 * INTERVAL_MS);
+    assert_null(sync_after(false, 104));
+    assert_non_null(sync_after(false, 105));
+}
+
+static void the_answer_to_a_sync_tells_the_others_clock_once(void **state)
+{
+    (void)state;
+    const struct id host = host_of(1);
+    int64_t offset_ms;
+    meet(1);
+    run(0);
+    const struct gossip_packet *sync = &last(GOSSIP_SYNC, 1)->packet;
+    SAY(1, GOSSIP_PING);
+    assert_int_equal(last(GOSSIP_ACK, 1)->packet.unix_ms, 0); /* it knows no wall clock yet */
+    gossip_wall(gossip, now_ms, NETWORK_UNIX_MS);
+    assert_false(gossip_clock(gossip).agrees);
+    for (unsigned i = 1; i <= 2; i++) {
+        SAY(1, GOSSIP_EXCHANGE, .sequence = sync->sequence, .unix_ms = NETWORK_UNIX_MS - i * 20);
+        assert_true(gossip_clock_of(gossip, &host, &offset_ms) && offset_ms == 20);
+    }
+}
+
+static void nodes_of_other_seeds_begin_elsewhere_and_ask_by_other_sequences(void **state)
+{
+    (void)state;
+    static struct gossip_packet syncs[2];
+    for (unsigned i = 0; i < 2; i++) {
+        config.random_seed = i;
+        restart();
+        meet(1);
+        run(0);
+        syncs[i] = last(GOSSIP_SYNC, 1)->packet;
+    }
+    assert_int_not_equal(syncs[0].sequence, syncs[1].sequence);
+    assert_memory_not_equal(&syncs[0].begin, &syncs[1].begin, ID_BYTES);
+}
+
+static void alone_it_asks_a_few_seeds_and_later_only_one_that_it_does_not_hear_of(void **state)
+{
+    (void)state;
+    struct gossip_address seeds[6];
+    for (size_t i = 0; i < 6; i++) {
+        seeds[i] = network_address(2 + i);
+    }
+    config.seeds = seeds;
+    for (config.seeds_count = 6; config.seeds_count > 0; config.seeds_count /= 3) {
+        restart();
+        run(0);
+        assert_int_equal(count(GOSSIP_SYNC, ANYBODY), config.seeds_count == 6 ? 4 : 2);
+    }
+    config.seeds_count = 1;
+    for (size_t known = 1; known <= 2; known++) {
+        restart();
+        meet(known);
+        run(config.reconnect_interval_ms - 1);
+        tell(1, record_of(2, known == 2 ? GOSSIP_SUSPECT : GOSSIP_DEAD));
+        said_count = 0;
+        run(1);
+        assert_int_equal(count(GOSSIP_SYNC, 2), known == 2 ? 0 : 1);
+    }
+}
+
+static void who_leaves_tells_some_of_the_living_once_and_asks_nothing_more(void **state)
+{
+    (void)state;
+    meet(3);
+    tell(1, record_of(2, GOSSIP_SUSPECT));
+    tell(1, record_of(3, GOSSIP_DEAD));
+    gossip_leave(gossip, now_ms);
+    gossip_leave(gossip, now_ms);
+    gossip_tick(gossip, now_ms += INTERVAL_MS);
+    drain();
+    assert_int_equal(said_count, 2);
+    assert_int_equal(last(GOSSIP_EXCHANGE, 2)->packet.sender.status, GOSSIP_LEFT);
+    restart();
+    meet(20);
+    gossip_leave(gossip, now_ms);
+    drain();
+    assert_int_equal(said_count, 16);
+}
+
+/* ---- limits ---- */
+
+static void the_hosts_of_a_cluster_are_each_named_once_and_may_be_as_many_as_nodes(void **state)
+{
+    (void)state;
+    static struct id hosts[NODES_MAX];
+    for (size_t i = 0; i < NODES_MAX; i++) {
+        hosts[i] = (struct id){{(uint8_t)(i >> 8), (uint8_t)i, 1}};
+    }
+    config.hosts = hosts;
+    config.hosts_count = NODES_MAX;
+    restart();
+    hosts[1] = hosts[0];
+    assert_int_equal(gossip_create(&memory.memory, &config, now_ms, &gossip), ERR_INVALID);
+    assert_string_equal(gossip_status_text(GOSSIP_LEFT + 1), "unknown");
+}
+
+static void a_packet_is_taken_at_each_limit_and_not_beyond(void **state)
+{
+    (void)state;
+    struct gossip_packet packet = {.kind = GOSSIP_EXCHANGE,
+                                   .deltas_count = GOSSIP_PACKET_DELTAS_MAX};
+    for (size_t i = 0; i < packet.deltas_count; i++) {
+        packet.deltas[i] = (struct gossip_delta){.version = 1};
+    }
+    packet.deltas[0].generation = GOSSIP_INCARNATION_MAX;
+    packet.sender = record_of(1, GOSSIP_SUSPECT);
+    packet.sender.address.family = 6;
+    packet.sender.suspecters_count = GOSSIP_SUSPECTERS_MAX;
+    deliver(1, &packet);
+    assert_int_equal(COUNTED(packets_malformed), 0);
+    packet.deltas[1].base = 1;
+    deliver(1, &packet);
+    packet.deltas[1] =
+        (struct gossip_delta){.generation = GOSSIP_INCARNATION_MAX + 1, .version = 1};
+    deliver(1, &packet);
+    gossip_receive(gossip, now_ms, &config.address, slice_of("\2\1\0\0\0\0", 6));
+    assert_int_equal(COUNTED(packets_malformed), 3);
+
+    /* To the last byte: a head of 45, records of 26, and three numbers of a byte more. */
+    packet = (struct gossip_packet){.kind = GOSSIP_NACK, .records_count = 52};
+    for (size_t i = 0; i < packet.records_count; i++) {
+        packet.records[i] = record_with(2 + i, i < 3 ? 128 : 0);
+    }
+    deliver(1, &packet);
+    assert_int_equal(gossip_member_count(gossip), 2 + 52);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, make, destroy)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(who_is_silent_is_pinged_by_others_and_then_suspected),
+        TEST(so_many_probes_are_open_and_no_more),
+        TEST(asked_to_ping_another_it_says_once_that_it_waits_and_hands_on_a_late_answer),
+        TEST(who_answers_slowly_twice_is_far_and_waited_for_longer),
+        TEST(called_late_it_gives_a_probe_more_time_once_and_a_suspect_twice),
+        TEST(a_suspicion_lasts_long_only_where_enough_others_could_confirm_it),
+        TEST(each_suspicion_ends_at_its_own_time),
+        TEST(who_confirms_a_suspicion_is_passed_on_and_the_third_ends_a_long_one_at_once),
+        TEST(a_suspect_is_pinged_in_its_turn_and_no_longer_once_it_is_dead),
+        TEST(a_death_told_by_one_who_was_cut_off_is_a_suspicion_for_a_while),
+        TEST(what_is_said_against_it_is_refuted_and_silence_makes_it_doubt_itself),
+        TEST(news_are_told_so_often_and_a_change_of_state_half_as_often),
+        TEST(what_does_not_fit_a_packet_stays_news_and_what_does_not_fit_the_queue_is_lost),
+        TEST(a_change_says_what_has_changed_since_the_last_and_none_is_of_the_forgotten),
+        TEST(a_sync_is_answered_with_what_the_asker_lacks_of_its_part_of_the_circle),
+        TEST(a_state_is_given_to_who_has_an_older_one_of_the_same_life),
+        TEST(a_state_that_is_heard_of_is_asked_for_but_not_all_the_time),
+        TEST(more_requests_than_a_packet_has_room_for_wait_for_the_next),
+        TEST(it_goes_on_around_the_circle_while_the_other_has_more_but_not_for_ever),
+        TEST(the_answer_to_a_sync_tells_the_others_clock_once),
+        TEST(nodes_of_other_seeds_begin_elsewhere_and_ask_by_other_sequences),
+        TEST(alone_it_asks_a_few_seeds_and_later_only_one_that_it_does_not_hear_of),
+        TEST(who_leaves_tells_some_of_the_living_once_and_asks_nothing_more),
+        TEST(the_hosts_of_a_cluster_are_each_named_once_and_may_be_as_many_as_nodes),
+        TEST(a_packet_is_taken_at_each_limit_and_not_beyond),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
