@@ -357,10 +357,15 @@ void race_wait(struct race_world *world, uint32_t ms)
 
 void race_settle(struct race_world *world)
 {
+    race_settle_losing(world, &(uint32_t){0}, UINT32_MAX);
+}
+
+void race_settle_losing(struct race_world *world, uint32_t *steps, uint32_t lost)
+{
     bool has_work = true;
     while (has_work) {
         has_work = world->parcel_count > 0;
-        if (has_work) {
+        if (has_work && ((*steps)++ != lost || !race_lose(world, 0))) {
             race_deliver(world, 0);
         }
         for (uint16_t node = 0; node < RACE_NODES; node++) {

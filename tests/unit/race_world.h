@@ -67,6 +67,8 @@ void race_gossip(struct race_world *world, uint16_t node, uint16_t peer, bool is
 void race_wait(struct race_world *world, uint32_t ms);
 /* Everything in the order of its coming, until nothing is under way. */
 void race_settle(struct race_world *world);
+/* The same, counting its deliveries in `steps`: the one with the number `lost` is, if it can be. */
+void race_settle_losing(struct race_world *world, uint32_t *steps, uint32_t lost);
 
 /* A client asks. `call` names the answer. */
 void race_ask(struct race_world *world, uint16_t node, uint64_t call,

@@ -9,6 +9,7 @@
 
 #include "base/random.h"
 #include "cpu_time.h"
+#include "ring/join.h"
 #include "ring/token.h"
 #include "ring_growing.h"
 #include "scarce_memory.h"
@@ -403,6 +404,116 @@ static void tokens_of_small_and_uneven_clusters_never_change_either(void **state
     assert_int_equal(all, UINT64_C(0x7fede742459435d3));
 }
 
+static void check_near(double a, double b)
+{
+    assert_true(a - b < 1e-9 && b - a < 1e-9);
+}
+
+/* It chooses by loads that it keeps itself, cut by cut. */
+static void a_join_reckons_with_the_loads_that_the_ring_will_have(void **state)
+{
+    (void)state;
+    enum { BEFORE = 9 };
+    for (unsigned racks = 1; racks <= 4; racks++) {
+        for (unsigned factor = 1; factor <= 4; factor++) {
+            struct growing *growing = growing_create(BEFORE + 1, racks, factor);
+            struct arena arena;
+            struct join join;
+            struct cut cut;
+            arena_init(&arena, memory_system(), 1u << 20);
+            growing_start(growing, BEFORE);
+            assert_true(join_init(&join, &growing->request, &growing->nodes[BEFORE], &arena));
+            check_near(join.part * GROWING_TOKENS, join.target);
+            for (unsigned i = 0; i < GROWING_TOKENS; i++) {
+                assert_true(join_rate(&join, i * 7 % join.ring_count, join.part, &cut));
+                growing->tokens[BEFORE][i] = join_insert(&join, &cut);
+            }
+            growing_take(growing, BEFORE);
+            struct topology *topology = ring_cluster_topology(growing->cluster);
+            for (uint16_t node = 0, at = 0; node <= BEFORE; node++) {
+                /* A rack that keeps one copy of everything is a ring of its own. */
+                if (racks != factor || node % racks == BEFORE % racks) {
+                    check_near(join.load[at++], placement_ownership_effective(topology, node));
+                }
+            }
+            topology_destroy(topology);
+            arena_clear(&arena);
+            growing_destroy(growing);
+        }
+    }
+}
+
+/* Of the joining node, beside one other. */
+static void tokens_beside(const struct allocation_node *other,
+                          const struct allocation_node *joining, uint8_t factor, uint32_t count,
+                          uint64_t *out_tokens)
+{
+    const struct allocation_request request = {
+        .nodes = other, .node_count = 1, .factors = {factor}, .tokens_per_node = count};
+    assert_int_equal(allocation_join(memory_system(), &request, joining, out_tokens), COLUMBA_OK);
+}
+
+#define SIXTEENTHS(count) ((uint64_t)(count) << 60)
+
+static void who_holds_everything_anyway_begins_in_the_middle_of_the_widest_gap(void **state)
+{
+    (void)state;
+    static const uint64_t others[] = {SIXTEENTHS(1), SIXTEENTHS(4), SIXTEENTHS(14), SIXTEENTHS(15)};
+    uint64_t tokens[2];
+    tokens_beside(&(struct allocation_node){.tokens = others, .token_count = 4},
+                  &(struct allocation_node){0}, 2, 2, tokens);
+    assert_int_equal(tokens[0], SIXTEENTHS(1) + 1); /* half the ring further on, which is taken */
+    assert_int_equal(tokens[1], SIXTEENTHS(9));
+}
+
+static void who_is_to_have_fewer_tokens_keeps_those_that_leave_the_loads_even(void **state)
+{
+    (void)state;
+    static const uint64_t others[] = {SIXTEENTHS(1), SIXTEENTHS(3), SIXTEENTHS(8)};
+    static const uint64_t own[] = {SIXTEENTHS(15), SIXTEENTHS(7), SIXTEENTHS(2)};
+    for (unsigned first = 0; first < 3; first++) {
+        const uint64_t had[] = {own[first], own[(first + 1) % 3], own[(first + 2) % 3]};
+        uint64_t kept;
+        tokens_beside(&(struct allocation_node){.tokens = others, .token_count = 3},
+                      &(struct allocation_node){.tokens = had, .token_count = 3}, 1, 1, &kept);
+        assert_int_equal(kept, SIXTEENTHS(7)); /* a quarter, for one token of four */
+    }
+}
+
+static void a_gap_is_cut_if_one_token_fits_and_as_near_to_what_is_wanted_as_may_be(void **state)
+{
+    (void)state;
+    static const uint64_t tokens[] = {0, 1, 3, SIXTEENTHS(1)};
+    const struct allocation_node nodes[] = {{.tokens = tokens, .token_count = 4}, {.rack = 1}};
+    const struct allocation_request request = {
+        .nodes = nodes, .node_count = 2, .tokens_per_node = 4};
+    struct arena arena;
+    struct join join;
+    struct cut cut;
+    arena_init(&arena, memory_system(), 1u << 20);
+    assert_true(join_init(&join, &request, &(struct allocation_node){0}, &arena));
+    assert_int_equal(join.node_count, 2); /* not the one without tokens */
+    assert_false(join_rate(&join, 1, 0, &cut));
+    assert_true(join_rate(&join, 2, 0, &cut));
+    assert_true(join_rate(&join, 3, 1, &cut));
+    check_near(cut.part, 0.9);
+    arena_clear(&arena);
+}
+
+static void alone_in_a_rack_that_must_keep_a_copy_a_node_is_to_hold_everything(void **state)
+{
+    (void)state;
+    struct growing *growing = growing_create(6, 1, 3);
+    struct arena arena;
+    struct join join;
+    arena_init(&arena, memory_system(), 1u << 20);
+    growing_start(growing, 6);
+    assert_true(join_init(&join, &growing->request, &(struct allocation_node){.rack = 1}, &arena));
+    check_near(join.target, 1);
+    arena_clear(&arena);
+    growing_destroy(growing);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -425,6 +536,11 @@ int main(void)
         cmocka_unit_test(numbers_out_of_their_limits_are_refused),
         cmocka_unit_test(memory_may_run_out_at_any_point),
         cmocka_unit_test(tokens_of_small_and_uneven_clusters_never_change_either),
+        cmocka_unit_test(a_join_reckons_with_the_loads_that_the_ring_will_have),
+        cmocka_unit_test(who_holds_everything_anyway_begins_in_the_middle_of_the_widest_gap),
+        cmocka_unit_test(who_is_to_have_fewer_tokens_keeps_those_that_leave_the_loads_even),
+        cmocka_unit_test(a_gap_is_cut_if_one_token_fits_and_as_near_to_what_is_wanted_as_may_be),
+        cmocka_unit_test(alone_in_a_rack_that_must_keep_a_copy_a_node_is_to_hold_everything),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -21,6 +21,7 @@
 static unsigned data_syncs;
 static bool next_sync_fails;
 static int read_errno;
+static bool has_no_memory;
 
 int __real_fsync(int fd);
 int __wrap_fsync(int fd);
@@ -48,6 +49,13 @@ ssize_t __wrap_pread(int fd, void *bytes, size_t size, off_t at)
 {
     errno = read_errno;
     return read_errno != 0 ? -1 : __real_pread(fd, bytes, size, at);
+}
+
+void *__real_aligned_alloc(size_t alignment, size_t size);
+void *__wrap_aligned_alloc(size_t alignment, size_t size);
+void *__wrap_aligned_alloc(size_t alignment, size_t size)
+{
+    return has_no_memory ? NULL : __real_aligned_alloc(alignment, size);
 }
 
 #define assert_said(part) assert_non_null(strstr(text, part))
@@ -205,7 +213,10 @@ static void a_message_that_was_compacted_before_its_end_is_forgotten_all_the_sam
     struct slice row;
     arena_init(&arena, memory_system(), MIB);
     engine->table->batch_merge(batch, key_slice(&key), row_build(&arena, cells, 2));
-    assert_int_equal(engine->table->commit(engine, batch, false), COLUMBA_OK);
+    for (unsigned table = 0; table < 2; table++) { /* which become one whole value */
+        assert_int_equal(engine->table->commit(engine, batch, false), COLUMBA_OK);
+        assert_int_equal(engine->table->flush(engine), COLUMBA_OK);
+    }
     for (unsigned round = 0; round < 3; round++) {
         engine->table->forget(engine, round == 2 ? UINT64_MAX : 0);
         assert_int_equal(engine->table->compact(engine, NULL), COLUMBA_OK);
@@ -387,6 +398,12 @@ static void every_table_is_read_to_its_end_and_what_stops_that_is_told(void **st
     read_errno = ENOMEM;
     assert_int_equal(files_checked(engine), ERR_IO);
     read_errno = 0;
+    has_no_memory = true;
+    assert_int_equal(files_checked(engine), ERR_NO_MEMORY);
+    has_no_memory = false;
+    assert_int_equal(truncate(path_of("*.sst"), 0), 0);
+    assert_int_equal(files_checked(engine), COLUMBA_OK);
+    assert_int_equal(seen.damages, 1);
 
     /* Those that have gone meanwhile are passed over. */
     snprintf(first, sizeof first, "%s", path_at("*.sst", 0));
@@ -426,6 +443,11 @@ static void the_log_is_read_from_one_end_to_the_other_and_no_further(void **stat
         assert_int_equal(engine->table->log->read(engine, &scan), COLUMBA_OK);
         assert_int_equal(count, 2 - after);
     }
+    static const uint8_t of_nothing[12];
+    struct engine_commit commit = {.first = 3, .bytes = slice_of(of_nothing, sizeof of_nothing)};
+    assert_int_equal(engine->table->log->apply(engine, &commit), COLUMBA_OK);
+    commit.bytes.size--;
+    assert_int_equal(engine->table->log->apply(engine, &commit), ERR_CORRUPT);
     engine->table->close(engine);
 }
 
@@ -514,6 +536,29 @@ static void deep_rows_that_are_worth_writing_anew_are_noted_once_and_only_so_man
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, make_directory, remove_directory)
 
+static void without_a_standard_input_the_first_descriptor_is_one_like_all(void **state)
+{
+    (void)state;
+    const int input = dup(STDIN_FILENO);
+    close(STDIN_FILENO);
+    struct engine *engine = opened();
+    table_write(engine, "a", 100);
+    engine->table->close(engine);
+    assert_int_equal(engine_rocksdb_open_to_read(directory, NULL, READING_TO_CHECK, &engine, text),
+                     COLUMBA_OK);
+    engine->table->close(engine);
+    assert_int_equal(open("/dev/null", O_RDONLY), STDIN_FILENO);
+
+    engine = opened();
+    close(STDIN_FILENO);
+    assert_int_equal(files_checked(engine), COLUMBA_OK);
+    assert_true(seen.bytes > 0);
+    engine->table->close(engine);
+    assert_int_equal(fcntl(STDIN_FILENO, F_GETFD), -1);
+    dup2(input, STDIN_FILENO);
+    close(input);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -533,6 +578,7 @@ int main(void)
         TEST(a_scan_that_may_pass_over_damage_does_so_for_a_single_key_too),
         TEST(a_gap_ends_at_the_least_key_that_can_be_read_before_the_end),
         TEST(deep_rows_that_are_worth_writing_anew_are_noted_once_and_only_so_many),
+        TEST(without_a_standard_input_the_first_descriptor_is_one_like_all),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

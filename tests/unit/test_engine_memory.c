@@ -1,4 +1,5 @@
 /* What only the engine in memory can do: lose what was not synced, fail on demand. */
+#include "node/store/sorted_map.h"
 #include "rows.h"
 
 #include <stdlib.h>
@@ -329,6 +330,24 @@ static void behind_a_lock_it_tells_of_its_state_as_it_does_by_itself(void **stat
     assert_string_equal(text, "a commit failed");
 }
 
+/* Without them every search would walk all entries. */
+static void a_quarter_of_a_maps_entries_are_short_cuts_and_it_serves_again_when_cleared(
+    void **state)
+{
+    (void)state;
+    struct sorted_map map;
+    sorted_map_init(&map, memory_system());
+    for (unsigned round = 0; round < 2; round++) {
+        unsigned high = 0;
+        for (uint32_t i = 0; i < 1000; i++) {
+            high += sorted_map_insert(&map, slice_of(&i, sizeof i))->height > 1;
+        }
+        assert_in_range(high, 200, 300);
+        sorted_map_clear(&map);
+        assert_int_equal(map.count, 0);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -345,6 +364,8 @@ int main(void)
         TEST(a_restart_forgets_a_failure_that_was_to_come),
         TEST(a_batch_that_ran_out_of_memory_serves_again_once_it_is_cleared),
         TEST(behind_a_lock_it_tells_of_its_state_as_it_does_by_itself),
+        cmocka_unit_test(
+            a_quarter_of_a_maps_entries_are_short_cuts_and_it_serves_again_when_cleared),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

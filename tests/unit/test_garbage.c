@@ -58,7 +58,7 @@ static struct slice row_of(enum fate fate, uint8_t buffer[256])
 }
 
 /* Two hours ago. */
-static void messages_put(uint16_t node, const enum fate fates[FATES])
+static void messages_put(uint16_t node, const enum fate fates[FATES], uint32_t each)
 {
     struct engine *engine = race_engine(world, node);
     struct engine_batch *batch = engine->table->batch_create(engine);
@@ -67,7 +67,7 @@ static void messages_put(uint16_t node, const enum fate fates[FATES])
                           .partition = conversation,
                           .table = TABLE_MESSAGE,
                           .clustering_size = ID_BYTES};
-    for (uint32_t i = 0; i < FATES * EACH; i++) {
+    for (uint32_t i = 0; i < FATES * each; i++) {
         struct id message = message_id_make(RACE_START_UNIX_MS - 2 * HOUR_MS + i, i, &sender);
         clustering_of_id(TABLE_MESSAGE, &message, key.clustering);
         struct key_bytes bytes = row_key_encode(&key);
@@ -115,7 +115,7 @@ static void world_make(const enum fate fates_of_away[FATES])
     static const enum fate fates[] = {ALIVE, DELETED, OVER};
     world_begin();
     for (uint16_t i = 0; i < RACE_NODES; i++) {
-        messages_put(i, i == AWAY ? fates_of_away : fates);
+        messages_put(i, i == AWAY ? fates_of_away : fates, EACH);
     }
 }
 
@@ -541,6 +541,82 @@ static void a_late_hint_leaves_no_text_of_what_is_over(void **state)
     }
 }
 
+/* ---- a round ---- */
+
+#define ROUND_MS 60000u
+#define CONVERSATIONS 150u
+
+/* Many of a few messages, and a long one. */
+static void conversations_put(void)
+{
+    static const enum fate fates[] = {OVER, OVER, OVER};
+    for (uint16_t i = 0; i < RACE_NODES; i++) {
+        for (uint32_t number = 0; number < CONVERSATIONS; number++) {
+            conversation = id_of_name(ID_CONVERSATION, slice_of(&number, sizeof number));
+            messages_put(i, fates, number == 0 ? EACH : 1);
+        }
+    }
+}
+
+/* All was compared long ago, and is no more. No round has begun. */
+static void rounds_prepare(void)
+{
+    conversations_put();
+    for (uint16_t i = 0; i < RACE_NODES; i++) {
+        race_core(world, i)->config.garbage_round_ms = race_core(world, i)->garbage.due_ms = 0;
+    }
+    days_pass(31);
+    comparisons_begin_at(UINT64_MAX);
+    for (uint16_t i = 0; i < RACE_NODES; i++) {
+        race_core(world, i)->config.garbage_round_ms = ROUND_MS;
+    }
+}
+
+static void round_pass(bool loses_all)
+{
+    for (uint32_t ms = 0; ms < ROUND_MS + 5000; ms += 100) {
+        race_wait(world, 100);
+        while (loses_all && race_parcels(world) > 0) {
+            if (!race_lose(world, 0)) {
+                race_deliver(world, 0);
+            }
+        }
+        race_settle(world);
+    }
+}
+
+static void one_round_takes_all_and_looks_at_each_row_about_once(void **state)
+{
+    (void)state;
+    rounds_prepare();
+    race_wait(world, 1);
+    assert_int_equal(race_parcels(world), 0);
+    race_wait(world, (uint32_t)(2 * race_core(world, 0)->config.repair_pause_ms));
+    round_pass(false);
+    for (uint16_t i = 0; i < RACE_NODES; i++) {
+        /* Where a page begins, its first message is taken for the newest. */
+        assert_in_range(rows_count(i, message_count), CONVERSATIONS, CONVERSATIONS + 5);
+    }
+    round_pass(false);
+    const uint64_t looked = race_looked(world);
+    round_pass(false);
+    assert_in_range(race_looked(world) - looked, CONVERSATIONS, 2 * CONVERSATIONS);
+}
+
+static void a_removal_that_nobody_answers_holds_up_no_later_round(void **state)
+{
+    (void)state;
+    rounds_prepare();
+    race_wait(world, 1);
+    race_wait(world, (uint32_t)(2 * race_core(world, 0)->config.repair_pause_ms));
+    round_pass(true);
+    conversations_put(); /* as a comparison would bring them back */
+    for (unsigned i = 0; i < 3; i++) {
+        round_pass(false);
+    }
+    assert_int_equal(rows_count(AWAY, message_count), CONVERSATIONS);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -559,6 +635,10 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_removal_stays_until_all_were_compared, begin_empty, end),
         cmocka_unit_test_setup_teardown(a_late_hint_leaves_no_text_of_what_is_over, begin_empty,
                                         end),
+        cmocka_unit_test_setup_teardown(one_round_takes_all_and_looks_at_each_row_about_once,
+                                        begin_empty, end),
+        cmocka_unit_test_setup_teardown(a_removal_that_nobody_answers_holds_up_no_later_round,
+                                        begin_empty, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -45,10 +45,22 @@ static void who_takes_a_forgotten_members_place_has_it_alone(void **state)
     gossip_members_clear(&members);
 }
 
+static void who_is_removed_is_found_no_more(void **state)
+{
+    (void)state;
+    static struct gossip_members table;
+    const struct id host = {{1}};
+    gossip_members_init(&table, memory_system(), 1);
+    gossip_members_remove(&table, gossip_members_add(&table, &host));
+    assert_int_equal(gossip_members_find(&table, &host), GOSSIP_NONE);
+    gossip_members_clear(&table);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(who_takes_a_forgotten_members_place_has_it_alone),
+        cmocka_unit_test(who_is_removed_is_found_no_more),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -9,6 +9,7 @@
 #include "base/cursor.h"
 #include "base/random.h"
 #include "gossip/state.h"
+#include "scarce_memory.h"
 
 struct packed {
     uint8_t bytes[GOSSIP_STATE_MAX_BYTES + 64];
@@ -178,6 +179,25 @@ static void keys_have_names_and_bounds(void **unused)
     assert_int_equal(gossip_key_max_bytes(GOSSIP_KEY_COUNT), 0);
 }
 
+static void the_largest_state_is_kept_changed_in_its_place_and_told_only_to_who_lacks_it(
+    void **state)
+{
+    (void)state;
+    /* A key that is not known, version 1, and a length of two bytes. */
+    enum { VALUE_BYTES = GOSSIP_STATE_MAX_BYTES - 4 };
+    uint8_t bytes[GOSSIP_STATE_MAX_BYTES] = {200, 1, 0x80 | (VALUE_BYTES & 0x7f), VALUE_BYTES >> 7};
+    const struct slice packed = slice_of(bytes, sizeof bytes);
+    struct scarce_memory one_block = scarce_memory(1);
+    struct gossip_state kept = {0};
+    assert_true(gossip_state_is_valid(packed, 1));
+    assert_int_equal(gossip_state_merge(&kept, &one_block.memory, packed, 1, false), COLUMBA_OK);
+    bytes[1] = 2;
+    assert_int_equal(gossip_state_merge(&kept, &one_block.memory, packed, 2, false), COLUMBA_OK);
+    assert_int_equal(gossip_state_after(&kept, 1, bytes), sizeof bytes);
+    assert_int_equal(gossip_state_after(&kept, 2, bytes), 0);
+    gossip_state_clear(&kept, &one_block.memory);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -188,6 +208,8 @@ int main(void)
         cmocka_unit_test(values_out_of_order_too_long_or_too_new_are_not_valid),
         cmocka_unit_test(a_state_of_unknown_keys_is_bounded),
         cmocka_unit_test(keys_have_names_and_bounds),
+        cmocka_unit_test(
+            the_largest_state_is_kept_changed_in_its_place_and_told_only_to_who_lacks_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

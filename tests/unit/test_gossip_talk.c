@@ -484,6 +484,13 @@ static void news_are_told_so_often_and_a_change_of_state_half_as_often(void **st
     assert_int_equal(times_told(2), 0);
     assert_int_equal(COUNTED(packets_sent), said_count);
 
+    tell(1, record_of(4, GOSSIP_SUSPECT)); /* of whom it had not heard */
+    tell(1, record_of(4, GOSSIP_DEAD));
+    assert_int_equal(times_told(4), 3);
+    tell(1, (struct gossip_record){
+                host_of(4), BORN, BORN, 0, network_address(4), GOSSIP_SUSPECT, 1, {8}});
+    assert_int_equal(times_told(4), 0);
+
     memory.left = 0;
     state_tell(3, 1);
     assert_int_equal(COUNTED(memory_refused), 1);

@@ -14,6 +14,8 @@
 #include "base/id.h"
 #include "base/random.h"
 #include "node/core/coordinator/hints.h"
+#include "node/core/state.h"
+#include "node/core/task/hint_replay.h"
 #include "node/store/engine.h"
 #include "node/store/key.h"
 #include "node/store/row.h"
@@ -37,12 +39,18 @@ struct scene {
     uint32_t acknowledged;
     uint32_t ahead_ms; /* the clocks of those who are not away */
     struct id newest;
+    struct slice mentioned; /* in what is sent */
+    uint32_t mentions;      /* in the inbox that was read last */
 };
 
 static void answered(void *context, uint64_t call, const struct message *message)
 {
     struct scene *scene = context;
     (void)call;
+    if (message->type == MESSAGE_INBOX) {
+        scene->mentions = message->inbox.rows[0].mentions;
+        return;
+    }
     assert_int_equal(message->type, MESSAGE_STATUS);
     assert_int_equal(message->status.error, scene->expected);
     scene->acknowledged++;
@@ -55,6 +63,7 @@ static void message_ask(struct scene *scene, uint32_t number)
     const struct content content = {.type = CONTENT_TYPE_TEXT,
                                     .created_at_ms = RACE_START_UNIX_MS,
                                     .sender = slice_of_text("alice"),
+                                    .mentions = scene->mentioned,
                                     .body = slice_of_text("hello")};
     content_encode(&content, buffer);
     scene->newest = message_id_make(race_unix_ms(scene->world) + scene->ahead_ms, number, &alice);
@@ -265,6 +274,7 @@ static void nothing_stays_counted_of_a_last_row_without_a_time(void **state)
     hint_spoil(&scene, &rows.keys[MESSAGES - 1], 0, HINT_ROW_HEADER_BYTES - 1);
     away_is(&scene, true);
     time_passes(&scene);
+    assert_int_equal(counters_of(&scene).hints_unreadable, 1);
     assert_int_equal(counters_of(&scene).hints, 0);
     race_world_destroy(scene.world);
 }
@@ -451,6 +461,114 @@ static void after_a_move_what_was_never_acknowledged_comes_with_its_outbox_entry
     }
 }
 
+static void no_bit_of_a_row_flips_unnoticed(void **state)
+{
+    (void)state;
+    for (size_t at = HINT_ROW_HEADER_BYTES + FRAME_HEADER_BYTES; at < 160; at += 9) {
+        struct scene scene;
+        begin(&scene);
+        const struct rows rows = hint_rows(&scene);
+        hint_spoil(&scene, &rows.keys[0], at, SIZE_MAX);
+        away_is(&scene, true);
+        race_wait(scene.world, 1);
+        race_settle(scene.world);
+        assert_int_equal(counters_of(&scene).hints_unreadable, 1);
+        assert_int_equal(counters_of(&scene).hints_delivered, HINTS - 2);
+        race_world_destroy(scene.world);
+    }
+}
+
+static void hints_come_at_the_rate_that_is_set_and_count_until_they_have_come(void **state)
+{
+    (void)state;
+    struct scene scene;
+    uint32_t passed_ms = 0;
+    begin(&scene);
+    race_core(scene.world, COORDINATOR)->config.hint_bytes_per_s =
+        counters_of(&scene).hint_bytes / 4;
+    away_is(&scene, true);
+    for (; counters_of(&scene).hints > 0 && passed_ms < 10000; passed_ms += 10) {
+        race_wait(scene.world, 10);
+        race_settle(scene.world);
+    }
+    assert_in_range(passed_ms, 3000, 4100);
+    assert_int_equal(counters_of(&scene).hints_delivered, HINTS);
+    race_world_destroy(scene.world);
+}
+
+/* Time passes in which nothing arrives anywhere. Returns the hints that are under way then. */
+static uint32_t lossy_wait(const struct scene *scene, uint32_t ms)
+{
+    race_wait(scene->world, ms);
+    while (race_parcels(scene->world) > 0) {
+        if (!race_lose(scene->world, 0)) {
+            race_deliver(scene->world, 0);
+        }
+    }
+    return race_core(scene->world, COORDINATOR)->hints.sent;
+}
+
+static void who_stays_silent_is_tried_less_often_with_less_until_it_is_heard_of_anew(void **state)
+{
+    (void)state;
+    struct scene scene;
+    begin(&scene);
+    const uint32_t timeout_ms = race_core(scene.world, COORDINATOR)->config.write_timeout_ms;
+    away_is(&scene, true);
+    assert_int_equal(lossy_wait(&scene, 1), HINTS);
+    uint32_t pause_ms = HINT_PAUSE_MS;
+    for (unsigned failures = 1; failures < 300; failures++) {
+        assert_int_equal(lossy_wait(&scene, timeout_ms), 0);
+        assert_int_equal(lossy_wait(&scene, pause_ms - 1), 0);
+        assert_int_equal(lossy_wait(&scene, 1), failures < 6 ? HINTS : HINT_WINDOW / 64);
+        pause_ms = 2 * pause_ms < HINT_PAUSE_MAX_MS ? 2 * pause_ms : HINT_PAUSE_MAX_MS;
+    }
+    assert_int_equal(lossy_wait(&scene, timeout_ms), 0);
+    away_is(&scene, false);
+    away_is(&scene, true);
+    assert_int_equal(lossy_wait(&scene, 1), HINTS);
+    race_world_destroy(scene.world);
+}
+
+static void what_is_given_up_goes_unsent_and_what_comes_afterwards_is_sent(void **state)
+{
+    (void)state;
+    struct scene scene;
+    begin(&scene);
+    for (uint32_t number = 10; number < 12; number++) {
+        hints_order(race_core(scene.world, COORDINATOR),
+                    &(struct event){.type = EVENT_HINTS, .hints.gives_up = true});
+        message_send(&scene, number);
+        time_passes(&scene);
+        assert_int_equal(hint_rows(&scene).count, 1);
+    }
+    away_is(&scene, true);
+    time_passes(&scene);
+    assert_int_equal(counters_of(&scene).hints_delivered, 2);
+    race_world_destroy(scene.world);
+}
+
+static void who_was_mentioned_is_so_where_the_hint_has_come(void **state)
+{
+    (void)state;
+    struct scene scene;
+    const struct id bob = id_of_name(ID_USER, slice_of_text("bob"));
+    const struct message inbox = {.type = MESSAGE_INBOX_READ,
+                                  .inbox_read = {.user = bob, .consistency = CONSISTENCY_ONE}};
+    begin(&scene);
+    scene.mentioned = slice_of(bob.bytes, ID_BYTES);
+    message_send(&scene, MESSAGES + 2);
+    away_is(&scene, true);
+    race_wait(scene.world, 1);
+    race_settle(scene.world);
+    race_gossip(scene.world, AWAY, COORDINATOR, false);
+    race_gossip(scene.world, AWAY, OTHER, false);
+    race_ask(scene.world, AWAY, MESSAGES + 3, &inbox);
+    race_settle(scene.world);
+    assert_int_equal(scene.mentions, 1);
+    race_world_destroy(scene.world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -463,6 +581,11 @@ int main(void)
         cmocka_unit_test(what_others_hold_is_taken_before_its_time),
         cmocka_unit_test(after_a_move_what_was_never_acknowledged_comes_with_its_outbox_entry),
         cmocka_unit_test(a_node_is_given_only_what_is_still_its_own),
+        cmocka_unit_test(no_bit_of_a_row_flips_unnoticed),
+        cmocka_unit_test(hints_come_at_the_rate_that_is_set_and_count_until_they_have_come),
+        cmocka_unit_test(who_stays_silent_is_tried_less_often_with_less_until_it_is_heard_of_anew),
+        cmocka_unit_test(what_is_given_up_goes_unsent_and_what_comes_afterwards_is_sent),
+        cmocka_unit_test(who_was_mentioned_is_so_where_the_hint_has_come),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

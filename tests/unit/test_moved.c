@@ -13,6 +13,7 @@
 
 #include "base/cursor.h"
 #include "base/id.h"
+#include "node/core/machine/tasks.h"
 #include "node/core/replica/outbox.h"
 #include "node/store/engine.h"
 #include "node/store/key.h"
@@ -377,6 +378,136 @@ static void hints_for_who_has_left_go(void **state)
     race_world_destroy(world);
 }
 
+/* ---- what an operator sees of it ---- */
+
+/* The only one of its kind; NULL: there is none. */
+static struct task *task_of(struct race_world *world, uint16_t node, enum task_kind kind)
+{
+    struct tasks *tasks = core_tasks(race_core(world, node));
+    struct task *found = NULL;
+    for (unsigned i = 0; i < TASKS_MAX; i++) {
+        if (tasks->tasks[i].id != 0 && tasks->tasks[i].kind == kind) {
+            assert_null(found);
+            found = &tasks->tasks[i];
+        }
+    }
+    return found;
+}
+
+static void a_clearing_that_finds_something_is_a_task_that_counts_it_and_cannot_be_stopped(
+    void **state)
+{
+    (void)state;
+    enum { ROWS = 200 };
+    struct race_world *world = world_make();
+    struct ring_cluster *cluster = ring_of(RACE_NODES + 1);
+    const struct id *gone = &cluster->nodes[RACE_NODES].host_id;
+    const struct key_bytes counted = local_hinted_key(gone);
+    struct engine *engine = race_engine(world, LEAVER);
+    struct engine_batch *batch = engine->table->batch_create(engine);
+    for (uint64_t i = 0; i <= ROWS; i++) {
+        const struct key_bytes key = i == 0 ? counted : local_hint_key(gone, i);
+        engine->table->batch_put(batch, key_slice(&key), slice_of_text("kept"));
+    }
+    assert_int_equal(engine->table->commit(engine, batch, true), COLUMBA_OK);
+    engine->table->batch_destroy(batch);
+    cluster->nodes[RACE_NODES].state = MEMBER_LEFT;
+    race_ring_set(world, ring_cluster_topology(cluster));
+    race_settle(world);
+
+    core_settle(race_core(world, 0));
+    core_settle(race_core(world, LEAVER));
+    race_wait(world, 100);
+    while (task_of(world, LEAVER, TASK_CLEAN) == NULL) {
+        if (!race_commit(world, LEAVER)) {
+            race_deliver(world, 0);
+        }
+    }
+    struct task *task = task_of(world, LEAVER, TASK_CLEAN);
+    task->is_aborted = true;
+    seconds_pass(world, 1);
+    assert_ptr_equal(task_of(world, LEAVER, TASK_CLEAN), task);
+    assert_true(task->state == TASK_DONE && !task->is_aborted);
+    assert_int_equal(task->done, ROWS);
+    assert_int_equal(rows_between(world, SPACE_LOCAL, key_slice(&counted),
+                                  slice_of(&(uint8_t){LOCAL_HINTED + 1}, 1)),
+                     0);
+    assert_true(core_has_settled(race_core(world, 0)));
+    assert_null(task_of(world, 0, TASK_CLEAN));
+    ring_cluster_destroy(cluster);
+    race_world_destroy(world);
+}
+
+static void a_clearing_folds_the_logs_at_once_and_waits_for_no_outbox_that_is_empty(void **state)
+{
+    (void)state;
+    struct race_world *world = world_make();
+    struct core_counters counters;
+    struct ring_cluster *cluster = ring_of(RACE_NODES);
+    race_ring_set(world, ring_cluster_topology(cluster));
+    ring_cluster_destroy(cluster);
+    seconds_pass(world, 20);
+    club_make(world);
+    message_send(world, 0);
+    race_counters(world, LEAVER, &counters);
+    assert_true(counters.log_unfolded > 0);
+    core_settle(race_core(world, LEAVER));
+    race_wait(world, 1);
+    race_settle(world);
+    assert_true(core_has_settled(race_core(world, LEAVER)));
+    race_counters(world, LEAVER, &counters);
+    assert_int_equal(counters.log_unfolded, 0);
+    race_world_destroy(world);
+}
+
+#define JOINER 2u
+
+/* The last node joins, and waits for the others, which it cannot reach. */
+static struct race_world *world_joined(void)
+{
+    struct race_world *world = world_make();
+    struct ring_cluster *cluster = ring_of(RACE_NODES);
+    cluster->nodes[JOINER].since = 3;
+    cluster->nodes[JOINER].state = MEMBER_JOINING;
+    race_ring_set(world, ring_cluster_topology(cluster));
+    ring_cluster_destroy(cluster);
+    seconds_pass(world, 10);
+    race_gossip(world, JOINER, 0, false);
+    race_gossip(world, JOINER, 1, false);
+    core_settle(race_core(world, 0));
+    core_settle(race_core(world, JOINER));
+    seconds_pass(world, 2);
+    assert_int_equal(task_of(world, JOINER, TASK_GAIN)->state, TASK_RUNNING);
+    return world;
+}
+
+static void a_gain_is_a_task_that_cannot_be_stopped_and_ends_when_the_givers_were_heard(
+    void **state)
+{
+    (void)state;
+    struct race_world *world = world_joined();
+    struct task *task = task_of(world, JOINER, TASK_GAIN);
+    assert_true(task->done < task->total);
+    task->is_aborted = true;
+    race_gossip(world, JOINER, 0, true);
+    race_gossip(world, JOINER, 1, true);
+    seconds_pass(world, 10);
+    assert_true(task->state == TASK_DONE && !task->is_aborted);
+    assert_int_equal(task->done, task->total);
+    assert_null(task_of(world, 0, TASK_GAIN));
+    race_world_destroy(world);
+}
+
+static void a_gain_that_is_taken_back_says_so(void **state)
+{
+    (void)state;
+    struct race_world *world = world_joined();
+    race_ring_set(world, ring_left());
+    seconds_pass(world, 1);
+    assert_string_equal(task_of(world, JOINER, TASK_GAIN)->text, "the change was taken back");
+    race_world_destroy(world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -386,6 +517,12 @@ int main(void)
         cmocka_unit_test(what_is_told_after_the_clearing_brings_no_row_back),
         cmocka_unit_test(no_row_comes_after_the_clearing),
         cmocka_unit_test(hints_for_who_has_left_go),
+        cmocka_unit_test(
+            a_clearing_that_finds_something_is_a_task_that_counts_it_and_cannot_be_stopped),
+        cmocka_unit_test(
+            a_gain_is_a_task_that_cannot_be_stopped_and_ends_when_the_givers_were_heard),
+        cmocka_unit_test(a_gain_that_is_taken_back_says_so),
+        cmocka_unit_test(a_clearing_folds_the_logs_at_once_and_waits_for_no_outbox_that_is_empty),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

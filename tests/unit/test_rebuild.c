@@ -10,6 +10,7 @@
 
 #include <cmocka.h>
 
+#include "node/core/replica/log_rows.h"
 #include "node/core/replica/user_log.h"
 #include "node/core/state.h"
 #include "node/core/task/givers.h"
@@ -386,6 +387,189 @@ static void many_events_come_once_as_well(void **state)
     race_world_destroy(world);
 }
 
+/* ---- who can give ---- */
+
+static uint16_t bit_of(const struct replica_set *replicas, uint16_t node)
+{
+    return (uint16_t)(1u << replica_set_position(replicas, node));
+}
+
+static void one_leaver_that_is_away_is_not_waited_for_and_one_that_is_there_loses_the_range(
+    void **state)
+{
+    two_leave(false);
+    cluster_peer_set(&core->cluster, 2, true, true);
+    const struct replica_set *replicas = placement_replicas(topology, topology->nodes[1].tokens[0]);
+    assert_int_equal(givers_of(core, replicas).gone, bit_of(replicas, 1));
+    assert_int_equal(givers_of(core, replicas).losing, bit_of(replicas, 2));
+    core->is_rebuilding = true;
+    assert_int_equal(givers_of(core, replicas).losing, 0);
+    destroy_core(state);
+}
+
+/* The first node has lost its data. Three nodes stand in its data centre, and three in another. */
+static struct givers givers_with(unsigned here, unsigned there, uint16_t *out_here)
+{
+    struct ring_cluster *cluster = ring_cluster_create(6);
+    static const uint64_t tokens[] = {1, 2, 3, 4, 5, 6};
+    struct core_config config;
+    for (unsigned i = 0; i < 6; i++) {
+        ring_cluster_tokens(cluster, i, &tokens[i], 1);
+        ring_cluster_put(cluster, i, i < 3 ? "dc1" : "dc2", "r1");
+    }
+    ring_cluster_factor(cluster, "dc1", here);
+    ring_cluster_factor(cluster, "dc2", there);
+    topology = ring_cluster_topology(cluster);
+    ring_cluster_destroy(cluster);
+    core_config_defaults(&config);
+    config.self = 0;
+    config.log_incarnation = 1;
+    config.is_rebuilding = true;
+    core = core_create(memory_system(), &config, topology);
+    const struct replica_set *replicas = placement_replicas(topology, 1);
+    const struct givers givers = givers_of(core, replicas);
+    *out_here = here == 3 ? bit_of(replicas, 1) | bit_of(replicas, 2) : 0;
+    destroy_core(NULL);
+    return givers;
+}
+
+static void what_a_quorum_here_had_is_needed_and_what_one_of_everywhere_had(void **state)
+{
+    (void)state;
+    uint16_t here;
+    struct givers givers = givers_with(3, 3, &here);
+    assert_false(givers_cover(&givers, here));
+    assert_false(givers_cover(&givers, givers.whole & (uint16_t)~here));
+    assert_true(givers_cover(&givers, givers.whole));
+    givers = givers_with(1, 0, &here);
+    assert_true(givers_cover(&givers, 0)); /* nobody else had it */
+}
+
+/* ---- the events that are taken ---- */
+
+static struct id user_of(uint32_t number)
+{
+    return id_of_name(ID_USER, slice_of(&number, sizeof number));
+}
+
+/* A row of the user's log, filed under this token, with events of so many messages from `first` on.
+ */
+static void log_put(struct engine *engine, const struct id *whose, uint64_t token, uint32_t first,
+                    uint32_t count)
+{
+    uint8_t row[5 + USER_EVENTS * LOG_EVENT_BYTES];
+    struct engine_batch *batch = engine->table->batch_create(engine);
+    struct writer writer = writer_of(row, sizeof row);
+    writer_u8(&writer, USER_LOG_ROW_FORMAT);
+    writer_u32(&writer, 1);
+    for (uint32_t at = first; at < first + count; at++) {
+        writer_u8(&writer, HAPPENED_MESSAGE);
+        writer_u8(&writer, 0);
+        writer_id(&writer, &event.conversation);
+        writer_bytes(&writer, slice_of_text("the message "));
+        writer_u32(&writer, at);
+    }
+    const struct key_bytes key = local_log_key(token, whose, 1 + first);
+    engine->table->batch_put(batch, key_slice(&key), writer_done(&writer));
+    assert_int_equal(engine->table->commit(engine, batch, true), COLUMBA_OK);
+    engine->table->batch_destroy(batch);
+}
+
+static bool messages_sum(void *context, struct slice key, struct slice row)
+{
+    struct slice events;
+    (void)key;
+    assert_true(log_row_events(row, &events));
+    for (size_t end = LOG_EVENT_BYTES; end <= events.size; end += LOG_EVENT_BYTES) {
+        *(uint64_t *)context += bytes_get_u32_be(events.data + end - 4);
+    }
+    return true;
+}
+
+/* The sum of the numbers of all messages in the logs of the node that is rebuilt. */
+static uint64_t logs_sum(struct race_world *world)
+{
+    static const uint8_t bounds[] = {LOCAL_LOG, LOCAL_LOG + 1};
+    struct engine *engine = race_engine(world, 0);
+    uint64_t sum = 0;
+    const struct engine_scan scan = {.space = SPACE_LOCAL,
+                                     .begin = slice_of(bounds, 1),
+                                     .end = slice_of(bounds + 1, 1),
+                                     .visit = messages_sum,
+                                     .context = &sum};
+    assert_int_equal(engine->table->scan(engine, &scan), COLUMBA_OK);
+    return sum;
+}
+
+/* Node i has the messages 1 + i and 2 + i of each user. Two users stand at the ends of a range. */
+static struct race_world *overlapping_logs(uint32_t users)
+{
+    struct race_world *world = lost_world(false);
+    struct ring_cluster *cluster = ring_cluster_create(RACE_NODES);
+    uint64_t tokens[RACE_NODES];
+    for (uint32_t i = 0; i < users; i++) {
+        const struct id one = user_of(i);
+        const uint64_t token = token_of_partition(PARTITION_USER, &one);
+        for (uint16_t node = 0; node < RACE_NODES; node++) {
+            log_put(race_engine(world, node), &one, token, 1u + node, 2);
+        }
+        if (i < RACE_NODES) {
+            tokens[i] = token - i;
+            ring_cluster_tokens(cluster, i, &tokens[i], 1);
+        }
+    }
+    ring_cluster_factor(cluster, "dc1", RACE_NODES);
+    race_ring_set(world, ring_cluster_topology(cluster));
+    ring_cluster_destroy(cluster);
+    return world;
+}
+
+static void every_event_that_it_lacks_comes_once_whichever_message_is_lost(void **state)
+{
+    (void)state;
+    enum { USERS = 12 };
+    for (uint32_t lost = 0; lost < 60; lost += 3) {
+        struct race_world *world = overlapping_logs(USERS);
+        const struct logs_take *take = &race_core(world, 0)->logs_take;
+        for (uint32_t steps = 0, ms = 0; !logs_take_is_done(take); ms += 100) {
+            assert_true(ms < 20000);
+            race_wait(world, 100);
+            race_settle_losing(world, &steps, lost);
+        }
+        assert_int_equal(logs_sum(world), USERS * (1 + 2 + 3 + 4));
+        race_world_destroy(world);
+    }
+}
+
+static void a_log_that_is_filed_under_another_users_token_is_not_taken(void **state)
+{
+    (void)state;
+    struct race_world *world = lost_world(false);
+    const uint64_t token = token_of_partition(PARTITION_USER, &user);
+    log_put(race_engine(world, 1), &user, token + (UINT64_C(1) << 63), 1, 1);
+    for (unsigned i = 0; i < 100; i++) {
+        race_wait(world, 100);
+        race_settle(world);
+    }
+    assert_int_equal(logs_sum(world), 0);
+    assert_true(core_is_rebuilding(race_core(world, 0)));
+    race_world_destroy(world);
+}
+
+static void a_user_with_more_events_than_it_can_remember_gets_them_all(void **state)
+{
+    (void)state;
+    enum { EVENTS = (LOGS_SEEN_MAX / USER_EVENTS + 1) * USER_EVENTS };
+    struct race_world *world = lost_world(false);
+    for (uint32_t first = 0; first < EVENTS; first += USER_EVENTS) {
+        log_put(race_engine(world, 1), &user, token_of_partition(PARTITION_USER, &user), first,
+                USER_EVENTS);
+    }
+    logs_wait(world);
+    assert_true(logs_sum(world) >= (uint64_t)EVENTS * (EVENTS - 1) / 2);
+    race_world_destroy(world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -404,6 +588,12 @@ int main(void)
         cmocka_unit_test(many_events_come_once_as_well),
         cmocka_unit_test(it_acknowledges_nothing),
         cmocka_unit_test(it_compares_nothing_while_its_old_word_may_count),
+        cmocka_unit_test(
+            one_leaver_that_is_away_is_not_waited_for_and_one_that_is_there_loses_the_range),
+        cmocka_unit_test(what_a_quorum_here_had_is_needed_and_what_one_of_everywhere_had),
+        cmocka_unit_test(every_event_that_it_lacks_comes_once_whichever_message_is_lost),
+        cmocka_unit_test(a_log_that_is_filed_under_another_users_token_is_not_taken),
+        cmocka_unit_test(a_user_with_more_events_than_it_can_remember_gets_them_all),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,4 +1,5 @@
 #include "base/limits.h"
+#include "node/store/cell.h"
 #include "rows.h"
 
 #include "base/memory.h"
@@ -373,6 +374,25 @@ static void a_row_may_be_and_grow_as_large_as_its_limit_and_no_larger(void **sta
     assert_int_equal(row_growth_judge(TABLE_WIDE, none, small, 99, &arena), ERR_TOO_LARGE);
 }
 
+static void a_floor_that_one_set_of_an_inbox_raises_holds_for_the_others(void **state)
+{
+    (void)state;
+    const struct id ids[] = {id_of_number(1), id_of_number(5), id_of_number(6), id_of_number(7)};
+    const struct cell cells[] = {{COLUMN_INBOX_UNREAD, .value = slice_of(ids, ID_BYTES)},
+                                 {COLUMN_INBOX_DELETED, .value = slice_of(ids + 1, 2 * ID_BYTES)},
+                                 {COLUMN_INBOX_DELETED, .value = slice_of(ids + 3, ID_BYTES)}};
+    const struct cell expected[] = {
+        {COLUMN_INBOX_FLOOR, .value = slice_of(ids + 1, ID_BYTES)},
+        {COLUMN_INBOX_DELETED, .value = slice_of(ids + 2, 2 * ID_BYTES)}};
+    const struct slice versions[] = {row_build(&arena, cells, 2), row_build(&arena, cells + 2, 1)};
+    struct row_limits limits = row_limits_of(TABLE_INBOX);
+    struct slice merged;
+    limits.unread_max = 2;
+    assert_int_equal(row_merge_limited(TABLE_INBOX, versions, 2, &limits, &arena, &merged),
+                     COLUMBA_OK);
+    assert_bytes_equal(merged, row_build(&arena, expected, 2));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -391,6 +411,7 @@ int main(void)
         cmocka_unit_test(without_a_deletion_a_wide_row_keeps_cells_of_the_lowest_stamp),
         cmocka_unit_test(a_reader_fails_on_what_no_writer_writes),
         cmocka_unit_test(a_row_may_be_and_grow_as_large_as_its_limit_and_no_larger),
+        cmocka_unit_test(a_floor_that_one_set_of_an_inbox_raises_holds_for_the_others),
     };
     return cmocka_run_group_tests(tests, arena_open, arena_close);
 }

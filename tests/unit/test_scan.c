@@ -375,6 +375,7 @@ static void a_check_counts_rows_then_files_and_tells_how_far_it_is(void **state)
 }
 
 static struct slice odd_key;
+static enum columba_error odd_error;
 
 /* A store of one row, which is a message's whatever its key says. */
 static enum columba_error odd_scan(struct engine *of, const struct engine_scan *scan)
@@ -383,7 +384,7 @@ static enum columba_error odd_scan(struct engine *of, const struct engine_scan *
     if (scan->space == SPACE_ROWS) {
         scan->visit(scan->context, odd_key, message_of('d'));
     }
-    return COLUMBA_OK;
+    return odd_error;
 }
 
 static void a_row_that_is_not_of_its_table_is_damage_whose_key_an_encrypted_store_keeps(
@@ -487,6 +488,62 @@ static void among_stores_read_as_one_a_key_longer_than_the_longest_is_damage(voi
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, make, destroy)
 
+static void a_salvage_that_cannot_read_on_says_so(void **state)
+{
+    (void)state;
+    struct engine odd = {.table = &(struct engine_table){.scan = odd_scan}};
+    struct salvaged salvaged;
+    odd_key = message_key(1);
+    odd_error = ERR_IO;
+    assert_int_equal(salvage_run(&(struct salvage){.damaged = &odd, .fresh = engine}, &salvaged),
+                     ERR_IO);
+    odd_error = COLUMBA_OK;
+}
+
+static bool row_tally(void *context, struct slice key, struct slice row)
+{
+    (void)key;
+    (void)row;
+    return ++*(unsigned *)context > 0;
+}
+
+static void behind_a_page_come_the_keys_that_begin_with_its_last_one(void **state)
+{
+    (void)state;
+    static const uint8_t body[60000];
+    unsigned count = 0;
+    for (uint8_t i = 0; i < LONG_ROWS; i++) {
+        const struct row_key keys[] = {
+            {.table = TABLE_WIDE, .clustering_size = 1, .clustering = {i}},
+            {.table = TABLE_WIDE, .clustering_size = 2, .clustering = {i, 1}},
+            {.table = TABLE_WIDE, .clustering_size = 2, .clustering = {i, 2}}};
+        for (size_t at = 0; at < COUNT_OF(keys); at++) {
+            const struct key_bytes key = row_key_encode(&keys[at]);
+            put(SPACE_ROWS, key_slice(&key),
+                row_of((struct cell){COLUMN_WIDE_FIRST, slice_of_text("n"),
+                                     .value = slice_of(body, at == 0 ? sizeof body : 0)}));
+        }
+    }
+    const struct union_scan scan = {&engine, 1, ALL_KEYS, .visit = row_tally, .context = &count};
+    assert_int_equal(union_run(memory_system(), &scan), COLUMBA_OK);
+    assert_int_equal(count, 3 * LONG_ROWS);
+}
+
+static void a_row_may_be_merged_any_number_of_times_and_stays_damaged_in_a_compaction(void **state)
+{
+    (void)state;
+    static const uint8_t body[60000];
+    struct kept room;
+    for (uint64_t stamp = 1; stamp <= LONG_ROWS; stamp++) {
+        put(SPACE_ROWS, message_key(1), message_row(&arena, stamp, slice_of(body, sizeof body)));
+    }
+    put(SPACE_ROWS, message_key(1), row_of(kept_cell(slice_of(body, sizeof body), 1, &room)));
+    engine_memory_damage(engine, SPACE_ROWS, message_key(1));
+    engine->table->forget(engine, UINT64_MAX);
+    assert_int_equal(engine->table->compact(engine, NULL), COLUMBA_OK);
+    assert_int_equal(run((struct read_query){.limit_rows = 1}).error, ERR_CORRUPT);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -506,6 +563,9 @@ int main(void)
         TEST(a_salvage_copies_what_can_be_read_in_a_few_batches),
         TEST(stores_read_as_one_begin_where_they_are_asked_to_and_go_on_page_by_page),
         TEST(among_stores_read_as_one_a_key_longer_than_the_longest_is_damage),
+        TEST(a_salvage_that_cannot_read_on_says_so),
+        TEST(behind_a_page_come_the_keys_that_begin_with_its_last_one),
+        TEST(a_row_may_be_merged_any_number_of_times_and_stays_damaged_in_a_compaction),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -741,6 +741,25 @@ static void a_chunk_is_held_against_its_question(void **state)
     assert_false(is_chunk(many, CHUNK_ROWS_MAX + 1, 0, &chunk));
 }
 
+static void rows_in_dispute_come_whichever_message_is_lost(void **state)
+{
+    (void)state;
+    for (uint32_t lost = 0, steps = 0; lost <= steps; lost++) {
+        steps = 0;
+        world_make(NULL);
+        others_have(2, 20);
+        messages_put(1, 0, 1, "hello", 5);
+        messages_put(2, 1, 2, "hello", 5);
+        for (unsigned i = 0; i < 600 && core_is_rebuilding(race_core(world, LOST)); i++) {
+            race_wait(world, 250);
+            race_settle_losing(world, &steps, lost);
+        }
+        assert_true(!core_is_rebuilding(race_core(world, LOST)) && has(LOST, 0, 20, "hello"));
+        assert_true(lost < steps || counted().comparison_repairs >= 2);
+        race_world_destroy(world);
+    }
+}
+
 int main(int argc, char **argv)
 {
     races_choose(argc, argv, 100);
@@ -774,6 +793,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(who_is_rebuilt_meanwhile_gives_nothing),
         cmocka_unit_test(whatever_happens_meanwhile_all_comes),
         cmocka_unit_test(a_chunk_is_held_against_its_question),
+        cmocka_unit_test(rows_in_dispute_come_whichever_message_is_lost),
     };
     return cmocka_run_group_tests(tests, NULL, NULL) == 0 ? 0 : 1;
 }
