@@ -414,6 +414,7 @@ static void a_join_reckons_with_the_loads_that_the_ring_will_have(void **state)
 {
     (void)state;
     enum { BEFORE = 9 };
+    uint64_t seed = 1;
     for (unsigned racks = 1; racks <= 4; racks++) {
         for (unsigned factor = 1; factor <= 4; factor++) {
             struct growing *growing = growing_create(BEFORE + 1, racks, factor);
@@ -421,7 +422,10 @@ static void a_join_reckons_with_the_loads_that_the_ring_will_have(void **state)
             struct join join;
             struct cut cut;
             arena_init(&arena, memory_system(), 1u << 20);
-            growing_start(growing, BEFORE);
+            for (unsigned i = 0; i < BEFORE * GROWING_TOKENS; i++) {
+                growing->tokens[i / GROWING_TOKENS][i % GROWING_TOKENS] = random_split(&seed);
+                growing_take(growing, i / GROWING_TOKENS);
+            }
             assert_true(join_init(&join, &growing->request, &growing->nodes[BEFORE], &arena));
             check_near(join.part * GROWING_TOKENS, join.target);
             for (unsigned i = 0; i < GROWING_TOKENS; i++) {
@@ -478,6 +482,10 @@ static void who_is_to_have_fewer_tokens_keeps_those_that_leave_the_loads_even(vo
                       &(struct allocation_node){.tokens = had, .token_count = 3}, 1, 1, &kept);
         assert_int_equal(kept, SIXTEENTHS(7)); /* a quarter, for one token of four */
     }
+    uint64_t same[3];
+    tokens_beside(&(struct allocation_node){.tokens = others, .token_count = 3},
+                  &(struct allocation_node){.tokens = own, .token_count = 3}, 1, 3, same);
+    assert_true(same[0] == own[2] && same[1] == own[1] && same[2] == own[0]);
 }
 
 static void a_gap_is_cut_if_one_token_fits_and_as_near_to_what_is_wanted_as_may_be(void **state)
@@ -497,6 +505,7 @@ static void a_gap_is_cut_if_one_token_fits_and_as_near_to_what_is_wanted_as_may_
     assert_true(join_rate(&join, 2, 0, &cut));
     assert_true(join_rate(&join, 3, 1, &cut));
     check_near(cut.part, 0.9);
+    assert_true(join_rate(&join, 0, 0.5, &cut) && cut.part > 0.4 && cut.part < 0.7);
     arena_clear(&arena);
 }
 

@@ -220,6 +220,7 @@ static void a_message_that_was_compacted_before_its_end_is_forgotten_all_the_sam
     for (unsigned round = 0; round < 3; round++) {
         engine->table->forget(engine, round == 2 ? UINT64_MAX : 0);
         assert_int_equal(engine->table->compact(engine, NULL), COLUMBA_OK);
+        engine->table->forget(engine, 0); /* so that the read shows what is stored */
         assert_int_equal(
             engine->table->get(engine, SPACE_ROWS, TIER_ALL, key_slice(&key), &arena, &row),
             COLUMBA_OK);

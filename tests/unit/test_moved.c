@@ -351,6 +351,8 @@ static void no_row_comes_after_the_clearing(void **state)
     race_counters(world, LEAVER, &counters);
     assert_int_equal(counters.log_unfolded, 0);
     assert_int_equal(foreign_rows(world), 0);
+    const struct key_bytes begin = tokens_begin_key(0), end = tokens_end_key(UINT64_MAX);
+    assert_true(rows_between(world, SPACE_ROWS, key_slice(&begin), key_slice(&end)) > MEMBERS / 4);
     race_world_destroy(world);
 }
 

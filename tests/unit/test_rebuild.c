@@ -14,6 +14,7 @@
 #include "node/core/replica/user_log.h"
 #include "node/core/state.h"
 #include "node/core/task/givers.h"
+#include "node/core/task/mend.h"
 #include "node/store/engine.h"
 #include "node/store/key.h"
 #include "race_world.h"
@@ -570,6 +571,46 @@ static void a_user_with_more_events_than_it_can_remember_gets_them_all(void **st
     race_world_destroy(world);
 }
 
+static void logs_come_page_after_page_without_a_pause_and_may_be_taken_anew(void **state)
+{
+    (void)state;
+    enum { USERS = 40 };
+    struct race_world *world = overlapping_logs(USERS);
+    struct core *rebuilt = race_core(world, 0);
+    rebuilt->config.is_unsettled = true;
+    for (unsigned round = 0; round < 2; round++) {
+        while (!rebuilt->logs_take.is_running) {
+            race_settle(world);
+            race_wait(world, 100);
+        }
+        race_settle(world);
+        assert_true(logs_take_is_done(&rebuilt->logs_take));
+        assert_int_equal(logs_sum(world), USERS * (1 + 2 + 3 + 4));
+        core_settle(rebuilt);
+    }
+    race_world_destroy(world);
+}
+
+static struct mended mended;
+
+static void mended_keep(struct core *of, const struct mended *told)
+{
+    (void)of;
+    mended = *told;
+}
+
+static void of_rows_that_are_to_be_mended_keys_that_are_none_are_counted_apart(void **state)
+{
+    (void)state;
+    struct race_world *world = lost_world(false);
+    const struct key_bytes keys[] = {{.size = 1}, {.size = KEY_PREFIX_BYTES}};
+    assert_true(mend_begin(race_core(world, 1), keys, 2, 0, mended_keep));
+    race_wait(world, 1);
+    race_settle(world);
+    assert_true(mended.refused == 2 && mended.reads == 0 && mended.failed == 0);
+    race_world_destroy(world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -594,6 +635,8 @@ int main(void)
         cmocka_unit_test(every_event_that_it_lacks_comes_once_whichever_message_is_lost),
         cmocka_unit_test(a_log_that_is_filed_under_another_users_token_is_not_taken),
         cmocka_unit_test(a_user_with_more_events_than_it_can_remember_gets_them_all),
+        cmocka_unit_test(logs_come_page_after_page_without_a_pause_and_may_be_taken_anew),
+        cmocka_unit_test(of_rows_that_are_to_be_mended_keys_that_are_none_are_counted_apart),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,4 +1,6 @@
 /* Flushes and compactions keep to their rate, and none of them is left waiting. */
+#include <signal.h>
+#include <sys/time.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -85,6 +87,26 @@ static void flushes_and_compactions_that_wait_side_by_side_all_end(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, make_directory, remove_directory)
 
+static void signal_pass(int number)
+{
+    (void)number;
+}
+
+static void a_signal_does_not_cut_a_wait_short(void **state)
+{
+    (void)state;
+    struct write_rate rate;
+    write_rate_init(&rate, 1000 * PIECE_BYTES);
+    sigaction(SIGALRM, &(struct sigaction){.sa_handler = signal_pass}, NULL);
+    const uint64_t began_ms = now_ms();
+    setitimer(ITIMER_REAL, &(struct itimerval){.it_value.tv_usec = 10000}, NULL);
+    write_rate_wait(&rate, 60 * PIECE_BYTES, false);
+    assert_true(now_ms() - began_ms >= 50);
+    setitimer(ITIMER_REAL, &(struct itimerval){0}, NULL);
+    signal(SIGALRM, SIG_DFL);
+    write_rate_clear(&rate);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -92,6 +114,7 @@ int main(void)
         cmocka_unit_test(a_flush_has_the_whole_rate_and_a_compaction_makes_up_for_it),
         TEST(a_store_writes_its_tables_at_that_rate),
         TEST(flushes_and_compactions_that_wait_side_by_side_all_end),
+        cmocka_unit_test(a_signal_does_not_cut_a_wait_short),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
