@@ -3,7 +3,8 @@ columba_library(columba_ring
     LIBS columba_base PkgConfig::XXHASH)
 
 columba_unit_test(token LIBS columba_ring)
-foreach(noun ring_bounds ring_change ring_factors ring_gather keyspaces consistency placement topology)
+foreach(noun ring_bounds ring_change ring_factors ring_gather keyspaces consistency placement
+        topology)
     columba_unit_test(${noun} LIBS columba_ring
         SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/ring_cluster.c)
 endforeach()

@@ -572,9 +572,9 @@ static void rounds_prepare(void)
     }
 }
 
-static void round_pass(bool loses_all)
+static void time_pass(uint32_t duration_ms, bool loses_all)
 {
-    for (uint32_t ms = 0; ms < ROUND_MS + 5000; ms += 100) {
+    for (uint32_t ms = 0; ms < duration_ms; ms += 100) {
         race_wait(world, 100);
         while (loses_all && race_parcels(world) > 0) {
             if (!race_lose(world, 0)) {
@@ -583,6 +583,11 @@ static void round_pass(bool loses_all)
         }
         race_settle(world);
     }
+}
+
+static void round_pass(bool loses_all)
+{
+    time_pass(ROUND_MS + 5000, loses_all);
 }
 
 static void one_round_takes_all_and_looks_at_each_row_about_once(void **state)
@@ -609,6 +614,11 @@ static void a_removal_that_nobody_answers_holds_up_no_later_round(void **state)
     rounds_prepare();
     race_wait(world, 1);
     race_wait(world, (uint32_t)(2 * race_core(world, 0)->config.repair_pause_ms));
+    while (rows_gone(0) + rows_gone(1) + rows_gone(2) == 0) {
+        time_pass(100, true);
+    }
+    /* Each waits with the next conversation for the others' answers, or its time. */
+    assert_in_range(rows_gone(0) + rows_gone(1) + rows_gone(2), 1, RACE_NODES * FATES);
     round_pass(true);
     conversations_put(); /* as a comparison would bring them back */
     for (unsigned i = 0; i < 3; i++) {

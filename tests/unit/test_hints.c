@@ -271,7 +271,7 @@ static void nothing_stays_counted_of_a_last_row_without_a_time(void **state)
     struct scene scene;
     begin(&scene);
     struct rows rows = hint_rows(&scene);
-    hint_spoil(&scene, &rows.keys[MESSAGES - 1], 0, HINT_ROW_HEADER_BYTES - 1);
+    hint_spoil(&scene, &rows.keys[MESSAGES - 1], 1, HINT_ROW_HEADER_BYTES - 1);
     away_is(&scene, true);
     time_passes(&scene);
     assert_int_equal(counters_of(&scene).hints_unreadable, 1);
@@ -548,25 +548,29 @@ static void what_is_given_up_goes_unsent_and_what_comes_afterwards_is_sent(void 
     race_world_destroy(scene.world);
 }
 
+/* Also where the ring has changed, and of those that a hint names only bob is still the node's. */
 static void who_was_mentioned_is_so_where_the_hint_has_come(void **state)
 {
     (void)state;
-    struct scene scene;
     const struct id bob = id_of_name(ID_USER, slice_of_text("bob"));
+    const struct id users[] = {id_of_name(ID_USER, slice_of_text("alice")), bob};
     const struct message inbox = {.type = MESSAGE_INBOX_READ,
                                   .inbox_read = {.user = bob, .consistency = CONSISTENCY_ONE}};
-    begin(&scene);
-    scene.mentioned = slice_of(bob.bytes, ID_BYTES);
-    message_send(&scene, MESSAGES + 2);
-    away_is(&scene, true);
-    race_wait(scene.world, 1);
-    race_settle(scene.world);
-    race_gossip(scene.world, AWAY, COORDINATOR, false);
-    race_gossip(scene.world, AWAY, OTHER, false);
-    race_ask(scene.world, AWAY, MESSAGES + 3, &inbox);
-    race_settle(scene.world);
-    assert_int_equal(scene.mentions, 1);
-    race_world_destroy(scene.world);
+    for (unsigned is_bob = 0; is_bob <= 1; is_bob++) {
+        struct scene scene;
+        begin(&scene);
+        scene.mentioned = slice_of(users[is_bob].bytes, ID_BYTES);
+        message_send(&scene, MESSAGES + 2);
+        race_ring_set(scene.world, ring_without_garden(3));
+        time_passes(&scene);
+        race_gossip(scene.world, AWAY, COORDINATOR, false);
+        race_gossip(scene.world, AWAY, OTHER, false);
+        race_ask(scene.world, AWAY, MESSAGES + 3, &inbox);
+        race_settle(scene.world);
+        assert_int_equal(scene.mentions, is_bob);
+        assert_int_equal(counters_of(&scene).hints_refused, 0);
+        race_world_destroy(scene.world);
+    }
 }
 
 int main(void)

@@ -17,6 +17,7 @@
 #include "node/core/replica/outbox.h"
 #include "node/store/engine.h"
 #include "node/store/key.h"
+#include "node/store/row.h"
 #include "proto/act.h"
 #include "proto/content.h"
 #include "race_world.h"
@@ -464,8 +465,22 @@ static void a_clearing_folds_the_logs_at_once_and_waits_for_no_outbox_that_is_em
 
 #define JOINER 2u
 
-/* The last node joins, and waits for the others, which it cannot reach. */
-static struct race_world *world_joined(void)
+static void users_put(struct engine *engine)
+{
+    static const uint8_t row[] = {ROW_FORMAT, COLUMN_USER_NAME, [11] = 0};
+    struct engine_batch *batch = engine->table->batch_create(engine);
+    for (uint8_t i = 1; i <= MEMBERS; i++) {
+        const struct id user = id_of_name(ID_USER, slice_of(&i, 1));
+        const struct key_bytes key = row_key_encode(&(struct row_key){
+            token_of_partition(PARTITION_USER, &user), user, .table = TABLE_USER});
+        engine->table->batch_merge(batch, key_slice(&key), slice_of(row, sizeof row));
+    }
+    assert_int_equal(engine->table->commit(engine, batch, true), COLUMBA_OK);
+    engine->table->batch_destroy(batch);
+}
+
+/* The last node is to join, and lacks rows that the others have. */
+static struct race_world *world_to_join(void)
 {
     struct race_world *world = world_make();
     struct ring_cluster *cluster = ring_of(RACE_NODES);
@@ -474,6 +489,27 @@ static struct race_world *world_joined(void)
     race_ring_set(world, ring_cluster_topology(cluster));
     ring_cluster_destroy(cluster);
     seconds_pass(world, 10);
+    users_put(race_engine(world, 0));
+    users_put(race_engine(world, 1));
+    return world;
+}
+
+static void what_is_gained_is_streamed(void **state)
+{
+    (void)state;
+    struct race_world *world = world_to_join();
+    struct core_counters counters;
+    core_settle(race_core(world, JOINER));
+    seconds_pass(world, 10);
+    race_counters(world, JOINER, &counters);
+    assert_true(counters.rows_streamed > 0);
+    race_world_destroy(world);
+}
+
+/* It waits for the others, which it cannot reach. */
+static struct race_world *world_joined(void)
+{
+    struct race_world *world = world_to_join();
     race_gossip(world, JOINER, 0, false);
     race_gossip(world, JOINER, 1, false);
     core_settle(race_core(world, 0));
@@ -525,6 +561,7 @@ int main(void)
             a_gain_is_a_task_that_cannot_be_stopped_and_ends_when_the_givers_were_heard),
         cmocka_unit_test(a_gain_that_is_taken_back_says_so),
         cmocka_unit_test(a_clearing_folds_the_logs_at_once_and_waits_for_no_outbox_that_is_empty),
+        cmocka_unit_test(what_is_gained_is_streamed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
