@@ -178,7 +178,7 @@ static void step_end(struct core *core)
     }
     while (mail_take(&core->mail, &letter)) {
         if (letter.is_answer) {
-            answer_deliver(core, core->config.self, letter.op, letter.message);
+            answer_deliver_own(core, letter.op, letter.message);
         } else {
             request_from_node(core, letter.message, core->config.self,
                               &(struct answer_to){.op = letter.op});

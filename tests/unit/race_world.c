@@ -227,6 +227,11 @@ static void step(struct race_world *world, uint16_t node, const struct event *ev
     drain(world, node);
 }
 
+void race_step(struct race_world *world, uint16_t node, const struct event *event)
+{
+    step(world, node, event);
+}
+
 /* Deliveries. */
 
 static void deliver_message(struct race_world *world, const struct parcel *parcel)
@@ -255,7 +260,10 @@ static void deliver_message(struct race_world *world, const struct parcel *parce
         event.answer.request_id = frame.request_id;
         event.answer.message = &message;
     }
-    step(world, parcel->to, &event);
+    if (event.type != EVENT_REQUEST || world->options.intercepts == NULL ||
+        !world->options.intercepts(world, parcel->to, &event)) {
+        step(world, parcel->to, &event);
+    }
     arena_clear(&arena);
 }
 

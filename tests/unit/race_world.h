@@ -39,6 +39,8 @@ struct race_options {
     bool compares_nothing;
     /* The answer to a client's call; `message` is valid until this returns. */
     void (*answered)(void *context, uint64_t call, const struct message *message);
+    /* Sees each request between nodes as it arrives. True: it does not. NULL: all do. */
+    bool (*intercepts)(struct race_world *world, uint16_t to, const struct event *request);
     void *context;
     FILE *trace; /* NULL: none */
 };
@@ -64,6 +66,8 @@ void race_restart(struct race_world *world, uint16_t node, bool tells, int32_t a
 void race_ring_set(struct race_world *world, struct topology *topology);
 /* `node` hears of `peer`. */
 void race_gossip(struct race_world *world, uint16_t node, uint16_t peer, bool is_alive);
+/* Something happens to the node that no other one's core has done. */
+void race_step(struct race_world *world, uint16_t node, const struct event *event);
 void race_wait(struct race_world *world, uint32_t ms);
 /* Everything in the order of its coming, until nothing is under way. */
 void race_settle(struct race_world *world);

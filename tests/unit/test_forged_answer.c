@@ -1,6 +1,6 @@
 /*
  * What a node answers without having been asked, or once more, or when nobody waits for it any
- * more: it stops nobody. A node that means harm can guess the numbers.
+ * more: it stops nobody, and counts for nothing. A node that means harm can guess the numbers.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -9,11 +9,15 @@
 
 #include <cmocka.h>
 
+#include "base/cursor.h"
 #include "node/core/core.h"
 #include "node/core/event.h"
+#include "node/core/replica/user_log.h"
+#include "node/core/state.h"
 #include "proto/content.h"
 #include "proto/message.h"
 #include "race_world.h"
+#include "ring/token.h"
 
 #define INDICES 4u
 #define GENERATIONS 12u
@@ -26,14 +30,46 @@ static void answered(void *context, uint64_t call, const struct message *message
     (void)message;
 }
 
-static struct race_world *world_make(void)
+/* The first node's questions of one type never arrive; the first of them is remembered. */
+static struct held {
+    enum message_type type;
+    uint16_t node; /* who was asked */
+    uint64_t request_id;
+    struct message_logs_read logs_read;
+} held;
+
+static bool holds_back(struct race_world *world, uint16_t to, const struct event *event)
 {
-    struct race_options options = {
-        .fanout_members_max = 100, .recent_messages = 1024, .answered = answered};
+    (void)world;
+    const struct message *question = event->request.message;
+    if (event->request.node != 0 || question->type != held.type) {
+        return false;
+    }
+    if (held.request_id == 0) {
+        held.node = to;
+        held.request_id = event->request.request_id;
+        held.logs_read = question->logs_read;
+    }
+    return true;
+}
+
+static struct race_world *world_of(bool is_rebuilt)
+{
+    struct race_options options = {.fanout_members_max = 100,
+                                   .recent_messages = 1024,
+                                   .are_rebuilding = {is_rebuilt},
+                                   .answered = answered,
+                                   .intercepts = holds_back};
     for (uint16_t i = 0; i < RACE_NODES; i++) {
         options.handles[i] = i;
     }
+    held = (struct held){.request_id = 0};
     return race_world_create(&options);
+}
+
+static struct race_world *world_make(void)
+{
+    return world_of(false);
 }
 
 /* To everything that may be under way on the first node. */
@@ -116,10 +152,148 @@ static void an_answer_that_nobody_waits_for_stops_nobody(void **state)
     }
 }
 
+/* ---- who was asked ---- */
+
+static void hold(struct race_world *world, enum message_type type)
+{
+    held = (struct held){.type = type};
+    race_settle(world);
+    for (unsigned i = 0; i < 3000 && held.request_id == 0; i++) {
+        race_wait(world, 10);
+        race_settle(world);
+    }
+    assert_int_not_equal(held.request_id, 0);
+}
+
+static uint16_t other_peer(void)
+{
+    return (uint16_t)(RACE_NODES - held.node);
+}
+
+static void say(struct race_world *world, uint16_t node, const struct message *answer)
+{
+    race_step(world, 0,
+              &(struct event){
+                  .type = EVENT_ANSWER,
+                  .answer = {.node = node, .request_id = held.request_id, .message = answer}});
+}
+
+static bool still_waits(const struct race_world *world)
+{
+    return op_find(race_core(world, 0), held.request_id) != NULL;
+}
+
+/* It ends the waiting when it comes from who was asked, and only then. */
+static void only_who_was_asked_says(struct race_world *world, const struct message *answer)
+{
+    say(world, other_peer(), answer);
+    assert_true(still_waits(world));
+    say(world, held.node, answer);
+    assert_false(still_waits(world));
+    race_world_destroy(world);
+}
+
+static void nobody_acknowledges_a_write_for_another(void **state)
+{
+    (void)state;
+    struct race_world *world = world_make();
+    ask_create(world);
+    ask_send(world);
+    hold(world, MESSAGE_WRITE);
+    const struct id *host = cluster_host_id(&race_core(world, 0)->cluster, held.node);
+    const struct message relayed = {.type = MESSAGE_RELAYED,
+                                    .relayed = {.operation = held.request_id, .host = *host}};
+    race_step(
+        world, 0,
+        &(struct event){.type = EVENT_REQUEST,
+                        .request = {.connection = 1, .node = other_peer(), .message = &relayed}});
+    assert_true(still_waits(world));
+    race_world_destroy(world);
+}
+
+static void nobody_takes_a_hint_for_another(void **state)
+{
+    (void)state;
+    struct race_world *world = world_make();
+    race_gossip(world, 0, 2, false);
+    ask_create(world);
+    race_gossip(world, 0, 2, true);
+    hold(world, MESSAGE_WRITE);
+    only_who_was_asked_says(world, &(struct message){.type = MESSAGE_WRITTEN});
+}
+
+static void nobody_says_that_another_has_no_logs(void **state)
+{
+    (void)state;
+    struct race_world *world = world_of(true);
+    hold(world, MESSAGE_LOGS_READ);
+    only_who_was_asked_says(world, &(struct message){.type = MESSAGE_LOGS});
+}
+
+static void nobody_is_compared_for_another(void **state)
+{
+    (void)state;
+    struct race_world *world = world_make();
+    repair_order(race_core(world, 0), 0, 0, 0);
+    hold(world, MESSAGE_COMPARE);
+    only_who_was_asked_says(world, &(struct message){.type = MESSAGE_COMPARED});
+}
+
+static void nobody_tells_a_device_where_anothers_log_ends(void **state)
+{
+    (void)state;
+    struct race_world *world = world_make();
+    const struct slice phone = slice_of_text("phone");
+    race_ask(world, 0, 3,
+             &(struct message){.type = MESSAGE_SYNC,
+                               .sync = {.user = id_of_name(ID_USER, slice_of_text("bob")),
+                                        .device = id_of_name(ID_DEVICE, phone),
+                                        .session = 1,
+                                        .name = phone}});
+    hold(world, MESSAGE_LOG_READ);
+    only_who_was_asked_says(world,
+                            &(struct message){.type = MESSAGE_LOG, .log = {.incarnation = 1}});
+}
+
+/* Both peers are asked whether bob listens, before his phone is woken. */
+static struct race_world *world_that_pushes(void)
+{
+    struct race_world *world = world_make();
+    race_core(world, 0)->config.wakes_devices = true;
+    race_ask(world, 0, 3,
+             &(struct message){.type = MESSAGE_DEVICE_SET,
+                               .device_set = {.user = slice_of_text("bob"),
+                                              .device = slice_of_text("phone"),
+                                              .push_token = slice_of_text("token")}});
+    ask_create(world);
+    ask_send(world);
+    hold(world, MESSAGE_LISTENING);
+    return world;
+}
+
+static void who_answers_twice_is_one(void **state)
+{
+    (void)state;
+    struct race_world *world = world_that_pushes();
+    const struct message nobody = {.type = MESSAGE_LISTENING};
+    say(world, held.node, &nobody);
+    say(world, held.node, &nobody);
+    assert_true(still_waits(world));
+    say(world, other_peer(), &nobody);
+    assert_false(still_waits(world));
+    race_world_destroy(world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_answer_that_nobody_waits_for_stops_nobody),
+        cmocka_unit_test(nobody_acknowledges_a_write_for_another),
+        cmocka_unit_test(nobody_takes_a_hint_for_another),
+        cmocka_unit_test(nobody_says_that_another_has_no_logs),
+        cmocka_unit_test(nobody_is_compared_for_another),
+        cmocka_unit_test(nobody_tells_a_device_where_anothers_log_ends),
+        cmocka_unit_test(who_answers_twice_is_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -194,6 +194,29 @@ static void handing_on_ends_with_the_last_answer(void **state)
     end();
 }
 
+static void who_answers_twice_or_unasked_does_not_end_it(void **state)
+{
+    (void)state;
+    const struct message written = {.type = MESSAGE_WRITTEN};
+    const uint16_t nodes[] = {4, 4, 1};
+    struct effect effect;
+    unsigned told = 0;
+    make(3);
+    const uint64_t asked = handing_on();
+    for (size_t i = 0; i < sizeof nodes / sizeof nodes[0]; i++) {
+        core_step(core,
+                  &(struct event){
+                      .type = EVENT_ANSWER,
+                      .answer = {.node = nodes[i], .request_id = asked, .message = &written}});
+    }
+    while (core_effect_next(core, &effect)) {
+        told++;
+    }
+    assert_int_equal(told, 1);
+    assert_int_equal(core_in_flight(core), 1);
+    end();
+}
+
 static unsigned heard_of;
 
 static void hear(struct core *its, struct op *op, uint16_t node, const struct message *answer)
@@ -202,31 +225,53 @@ static void hear(struct core *its, struct op *op, uint16_t node, const struct me
     (void)op;
     assert_int_equal(answer->written.error, ERR_DISK_FULL);
     assert_int_equal(answer->written.membership_version, 9);
+    assert_int_equal(heard_of >> node & 1u, 0);
     heard_of |= 1u << node;
 }
 
+/* Of whom the operation hears when `node` speaks for all others, and for a host that is none. */
+static unsigned heard_by(uint16_t node, op_ref operation)
+{
+    struct message_relayed relayed = {
+        .operation = operation, .error = ERR_DISK_FULL, .membership_version = 9};
+    heard_of = 0;
+    memset(&relayed.host, 0xee, sizeof relayed.host);
+    replica_relayed(core, &relayed, node);
+    for (uint16_t other = 0; other < NODES; other++) {
+        relayed.host = host_ids[other];
+        const struct message told = {.type = MESSAGE_RELAYED, .relayed = relayed};
+        if (other != node) {
+            core_step(core, &(struct event){
+                                .type = EVENT_REQUEST,
+                                .request = {.connection = 1, .node = node, .message = &told}});
+        }
+    }
+    return heard_of;
+}
+
 /* Else any node could acknowledge a write in the name of all. */
-static void a_node_speaks_for_those_of_its_own_data_centre_alone(void **state)
+static void a_node_speaks_once_for_those_it_was_to_hand_it_to(void **state)
 {
     (void)state;
-    const struct message write = {.type = MESSAGE_WRITE};
+    const struct id conversation = {{1}};
+    const struct message_write write = {.packed = slice_of_text("a row")};
+    struct effect effect;
+    uint16_t relay = 0;
     make(0);
+    const struct partition partition = partition_conversation(&core->cluster, &conversation);
     struct op *op = op_begin(core);
+    write_start(core, op, &partition, &write, CONSISTENCY_LOCAL_QUORUM, passed_over);
+    while (core_effect_next(core, &effect)) {
+        relay = effect.send.message->write.relay_count > 0 ? effect.send.node : relay;
+    }
+    assert_true(mail_take(&core->mail, &(struct letter){.op = 0})); /* its own stays silent */
     op->answered = hear;
     for (uint16_t node = 1; node < NODES; node++) {
-        mail_ask(core, node, op_reference(op), &write);
+        assert_true(node == relay || heard_by(node, op_reference(op)) == 0);
     }
-    struct message_relayed relayed = {
-        .operation = op_reference(op), .error = ERR_DISK_FULL, .membership_version = 9};
-    memset(&relayed.host, 0xee, sizeof relayed.host);
-    replica_relayed(core, &relayed, 3);
-    for (uint16_t node = 1; node < NODES; node++) {
-        relayed.host = host_ids[node];
-        const struct message told = {.type = MESSAGE_RELAYED, .relayed = relayed};
-        core_step(core, &(struct event){.type = EVENT_REQUEST,
-                                        .request = {.connection = 1, .node = 3, .message = &told}});
-    }
-    assert_int_equal(heard_of, 1u << 3 | 1u << 4 | 1u << 5);
+    assert_int_equal(heard_by(relay, op_reference(op)),
+                     (1u << 3 | 1u << 4 | 1u << 5) ^ 1u << relay);
+    assert_int_equal(heard_by(relay, op_reference(op)), 0);
     end();
 }
 
@@ -342,7 +387,8 @@ int main(void)
         cmocka_unit_test(it_crosses_once_where_nobody_waits_for_the_others),
         cmocka_unit_test(whoever_gets_it_hands_it_on_and_tells_what_came_of_it),
         cmocka_unit_test(handing_on_ends_with_the_last_answer),
-        cmocka_unit_test(a_node_speaks_for_those_of_its_own_data_centre_alone),
+        cmocka_unit_test(who_answers_twice_or_unasked_does_not_end_it),
+        cmocka_unit_test(a_node_speaks_once_for_those_it_was_to_hand_it_to),
         cmocka_unit_test(a_read_asks_those_of_its_own_data_centre_first),
         cmocka_unit_test(a_user_is_reached_when_a_quorum_of_the_own_data_centre_has_the_event),
         cmocka_unit_test(who_is_being_given_a_range_reads_it_from_the_others),

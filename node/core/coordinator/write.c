@@ -223,35 +223,45 @@ static uint16_t positions_in(const struct core *core, const struct partition *pa
     return (uint16_t)positions;
 }
 
+/* Operations take turns. */
+static unsigned relay_choose(const struct op *op, unsigned positions)
+{
+    for (unsigned turn = op->index % (unsigned)__builtin_popcount(positions); turn > 0; turn--) {
+        positions &= positions - 1;
+    }
+    return (unsigned)__builtin_ctz(positions);
+}
+
 /* To one of them, which hands it on to the others (replica/relay.h). False: no memory. */
-static bool relay_ask(struct core *core, const struct op *op, const struct message *message,
+static bool relay_ask(struct core *core, struct op *op, const struct message *message,
                       uint16_t positions)
 {
     const struct partition *partition = &op->write->partition;
     struct message *copy = effects_message(&core->effects, MESSAGE_WRITE);
     struct id *others = effects_allocate(&core->effects, REPLICAS_MAX * sizeof(*others));
-    unsigned turn = op->index % (unsigned)__builtin_popcount(positions);
-    unsigned first = 0;
+    const uint16_t relay = partition_node(&core->cluster, partition, relay_choose(op, positions));
     if (copy == NULL || others == NULL) {
         return false;
     }
     copy->write = message->write;
     copy->write.relay = others;
     for (unsigned i = 0; i < partition->replicas->count; i++) {
-        if ((positions >> i & 1u) != 0 && turn-- == 0) {
-            first = i;
-        } else if ((positions >> i & 1u) != 0) {
-            others[copy->write.relay_count++] =
-                *cluster_host_id(&core->cluster, partition_node(&core->cluster, partition, i));
+        uint16_t node = partition_node(&core->cluster, partition, i);
+        if ((positions >> i & 1u) == 0 || node == relay) {
+            continue;
         }
+        if (!answer_expect(op, node, relay)) {
+            return false;
+        }
+        others[copy->write.relay_count++] = *cluster_host_id(&core->cluster, node);
     }
-    mail_ask(core, partition_node(&core->cluster, partition, first), op_reference(op), copy);
+    mail_ask(core, relay, op_reference(op), copy);
     return true;
 }
 
 /* Where the level is met without the other data centres, each of them is sent it once. Else each
  * replica is asked, so that one that falls silent holds up nobody. Returns those that are left. */
-static uint16_t relays_ask(struct core *core, const struct op *op, const struct message *message,
+static uint16_t relays_ask(struct core *core, struct op *op, const struct message *message,
                            uint16_t alive)
 {
     const struct partition *partition = &op->write->partition;

@@ -1,6 +1,7 @@
 #include "node/core/machine/mail.h"
 
 #include "base/assert.h"
+#include "node/core/machine/tail.h"
 #include "node/core/state.h"
 
 struct letter_node {
@@ -49,6 +50,12 @@ void mail_ask(struct core *core, uint16_t node, op_ref op, const struct message 
     COLUMBA_ASSERT(node < core->cluster.peer_count);
     if (node == core->config.self) {
         mail_put(core, &(struct letter){.op = op, .message = message});
+        return;
+    }
+    struct op *asker = op == 0 ? NULL : op_find(core, op);
+    COLUMBA_ASSERT(op == 0 || asker != NULL);
+    if (asker != NULL && !answer_expect(asker, node, node)) {
+        core->counters.effects_dropped++;
         return;
     }
     effects_send(&core->effects, node, op, message);

@@ -27,8 +27,8 @@ void mail_init(struct mail *mail);
 /* The next letter; false: none is left. */
 bool mail_take(struct mail *mail, struct letter *out_letter);
 
-/* Asks a node's replica, this one's too; the answer comes to op->answered. A NULL message (there
- * was no memory for it) is passed over: deadlines see to it. */
+/* Asks a node's replica, this one's too; its answer comes to op->answered, once, and nobody
+ * else's. A NULL message (there was no memory for it) is passed over: deadlines see to it. */
 void mail_ask(struct core *core, uint16_t node, op_ref op, const struct message *message);
 /* The same of those replicas whose positions' bits are set. */
 void mail_ask_all(struct core *core, const struct replica_set *replicas, uint16_t which, op_ref op,

@@ -74,6 +74,24 @@ enum deadline_class {
 
 enum op_state { OP_FREE, OP_RUNNING, OP_ENDED };
 
+/* What a peer was asked and has not answered (tail.h). */
+struct op_question {
+    uint16_t node;
+    uint16_t by; /* who is to bring the answer: that node, or one that hands the question on */
+    uint16_t phase;
+};
+
+/* A write's and a fan-out's in a small cluster: they take no memory. */
+#define OP_QUESTIONS_FEW 8u
+
+struct op_questions {
+    struct op_question *open; /* `few`, or in the arena; in no order */
+    uint32_t count;
+    uint32_t capacity;
+    uint16_t phase; /* of the newest */
+    struct op_question few[OP_QUESTIONS_FEW];
+};
+
 struct op {
     uint32_t index;
     uint32_t generation;
@@ -93,6 +111,7 @@ struct op {
     op_next *parting;   /* called once in place of its end; tail.h */
     op_next *ending;    /* called once when its work is over, however that comes about */
     struct tail *tails; /* the oldest first */
+    struct op_questions questions;
 
     uint64_t connection; /* the asker; 0: nobody waits */
     uint64_t request_id;
@@ -121,7 +140,7 @@ struct op {
 };
 
 /* What an operation costs beside its arena: a node has a table of them. */
-_Static_assert(sizeof(struct op) < 400, "an operation is small");
+_Static_assert(sizeof(struct op) < 480, "an operation is small");
 
 struct op_table {
     struct op *ops;

@@ -1,5 +1,7 @@
 #include "node/core/machine/tail.h"
 
+#include <string.h>
+
 #include "base/assert.h"
 #include "node/core/state.h"
 
@@ -63,32 +65,132 @@ void tail_add(struct op *op, struct tail *tail)
     op->parting = part;
 }
 
-bool tail_answered(struct core *core, struct op *op, uint16_t phase, uint16_t node,
-                   const struct message *message)
+static struct tail *tail_of(const struct op *op, uint16_t phase)
 {
     struct tail *tail = op->tails;
     while (tail != NULL && tail->phase != phase) {
         tail = tail->next;
     }
-    if (tail == NULL) {
+    return tail;
+}
+
+/* ---- who was asked ---- */
+
+/* Those of earlier phases that nobody listens for: else silent nodes would pile them up. */
+static void questions_forget(struct op *op)
+{
+    struct op_questions *questions = &op->questions;
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < questions->count; i++) {
+        if (tail_of(op, questions->open[i].phase) != NULL) {
+            questions->open[kept++] = questions->open[i];
+        }
+    }
+    questions->count = kept;
+}
+
+static bool questions_grow(struct op *op)
+{
+    struct op_questions *questions = &op->questions;
+    if (questions->open == NULL) {
+        questions->open = questions->few;
+        questions->capacity = OP_QUESTIONS_FEW;
+        return true;
+    }
+    struct op_question *more =
+        arena_allocate_array(&op->arena, questions->capacity, 2 * sizeof(*more));
+    if (more == NULL) {
         return false;
     }
+    questions->open = memcpy(more, questions->open, questions->count * sizeof(*more));
+    questions->capacity *= 2;
+    return true;
+}
+
+bool answer_expect(struct op *op, uint16_t node, uint16_t by)
+{
+    struct op_questions *questions = &op->questions;
+    COLUMBA_ASSERT(op->state == OP_RUNNING && questions->count <= questions->capacity);
+    if (questions->phase != op->phase) {
+        questions_forget(op);
+        questions->phase = op->phase;
+    }
+    if (questions->count == questions->capacity && !questions_grow(op)) {
+        return false;
+    }
+    questions->open[questions->count++] =
+        (struct op_question){.node = node, .by = by, .phase = op->phase};
+    return true;
+}
+
+/* False: it was not asked, or has been answered. */
+static bool question_close(struct op_questions *questions, const struct op_question *question)
+{
+    for (uint32_t i = 0; i < questions->count; i++) {
+        struct op_question *open = &questions->open[i];
+        if (open->node == question->node && open->by == question->by &&
+            open->phase == question->phase) {
+            *open = questions->open[--questions->count];
+            return true;
+        }
+    }
+    return false;
+}
+
+/* ---- answers ---- */
+
+static bool stage_listens(const struct op *op, uint16_t phase)
+{
+    return op->phase == phase && op->answered != NULL;
+}
+
+/* NULL: the answer is late. */
+static struct op *listener_find(struct core *core, op_ref reference)
+{
+    struct op *op = op_find_running(core, reference);
+    const uint16_t phase = op_phase_of(reference);
+    if (op == NULL || (!stage_listens(op, phase) && tail_of(op, phase) == NULL)) {
+        core->counters.late_answers++;
+        return NULL;
+    }
+    return op;
+}
+
+static void listener_tell(struct core *core, struct op *op, uint16_t phase, uint16_t node,
+                          const struct message *message)
+{
+    COLUMBA_ASSERT(node < core->cluster.peer_count && message != NULL);
+    if (stage_listens(op, phase)) {
+        op->answered(core, op, node, message);
+        return;
+    }
+    struct tail *tail = tail_of(op, phase);
     tail->heard(core, tail, node, message);
     if (op->parting == NULL && !is_awaiting(op)) {
         parted(core, op);
     }
-    return true;
+}
+
+void answer_deliver_by(struct core *core, uint16_t node, uint16_t by, op_ref reference,
+                       const struct message *message)
+{
+    const struct op_question question = {.node = node, .by = by, .phase = op_phase_of(reference)};
+    struct op *op = listener_find(core, reference);
+    if (op != NULL && question_close(&op->questions, &question)) {
+        listener_tell(core, op, question.phase, node, message);
+    }
 }
 
 void answer_deliver(struct core *core, uint16_t node, op_ref reference,
                     const struct message *message)
 {
-    COLUMBA_ASSERT(node < core->cluster.peer_count && message != NULL);
-    struct op *op = op_find_running(core, reference);
-    uint16_t phase = op_phase_of(reference);
-    if (op != NULL && op->phase == phase && op->answered != NULL) {
-        op->answered(core, op, node, message);
-    } else if (op == NULL || !tail_answered(core, op, phase, node, message)) {
-        core->counters.late_answers++;
+    answer_deliver_by(core, node, node, reference, message);
+}
+
+void answer_deliver_own(struct core *core, op_ref reference, const struct message *message)
+{
+    struct op *op = listener_find(core, reference);
+    if (op != NULL) {
+        listener_tell(core, op, op_phase_of(reference), core->config.self, message);
     }
 }

@@ -8,6 +8,9 @@
  *
  * Whoever was silent is taken to have missed it: at once where too many operations wait like this
  * one, or memory is short. A node that hangs must not take the places of clients' requests.
+ *
+ * Every answer comes in here, and a reference is easy to guess. So an operation knows whom it has
+ * asked, and each question lets one answer through, from that node: no stage has to look at that.
  */
 #ifndef COLUMBA_NODE_CORE_MACHINE_TAIL_H
 #define COLUMBA_NODE_CORE_MACHINE_TAIL_H
@@ -32,11 +35,17 @@ struct tail {
 
 /* Before the operation goes on to its next phase. */
 void tail_add(struct op *op, struct tail *tail);
-/* An answer to an earlier phase. False: nobody listens for it. */
-bool tail_answered(struct core *core, struct op *op, uint16_t phase, uint16_t node,
-                   const struct message *message);
-/* A node has answered what an operation asked: to whoever waits for it. */
+
+/* The operation asks a peer, whose answer `by` is to bring. False: no memory; it would not be
+ * heard. */
+bool answer_expect(struct op *op, uint16_t node, uint16_t by);
+/* A peer has answered: to whoever waits for it, if that was expected. */
 void answer_deliver(struct core *core, uint16_t node, op_ref reference,
                     const struct message *message);
+/* The same where `by` says that it has. */
+void answer_deliver_by(struct core *core, uint16_t node, uint16_t by, op_ref reference,
+                       const struct message *message);
+/* This node's own replica has, by a letter. */
+void answer_deliver_own(struct core *core, op_ref reference, const struct message *message);
 
 #endif

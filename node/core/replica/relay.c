@@ -86,14 +86,6 @@ void replica_relay(struct core *core, const struct message_write *write, uint16_
 
 /* ---- what came of it ---- */
 
-/* A node speaks for those of its own data centre. */
-static bool may_speak_for(const struct core *core, uint16_t node, uint16_t other)
-{
-    const struct cluster *cluster = &core->cluster;
-    return cluster->peers[node].position != POSITION_NONE &&
-           cluster_datacenter_of(cluster, node) == cluster_datacenter_of(cluster, other);
-}
-
 void replica_relayed(struct core *core, const struct message_relayed *relayed, uint16_t node)
 {
     uint16_t position = topology_node_by_host(core->cluster.topology, &relayed->host);
@@ -104,7 +96,5 @@ void replica_relayed(struct core *core, const struct message_relayed *relayed, u
     const struct message answer = {
         .type = MESSAGE_WRITTEN,
         .written = {.error = relayed->error, .membership_version = relayed->membership_version}};
-    if (may_speak_for(core, node, other)) {
-        answer_deliver(core, other, relayed->operation, &answer);
-    }
+    answer_deliver_by(core, other, node, relayed->operation, &answer);
 }

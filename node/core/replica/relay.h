@@ -17,7 +17,8 @@
 /* `node` has asked to have the write handed on: it is, as far as there is room. */
 void replica_relay(struct core *core, const struct message_write *write, uint16_t node,
                    const struct answer_to *to);
-/* What one of them said, by `node`. */
+/* What one of them said, by `node`: it counts if `node` was asked to hand the write on to that
+ * one. */
 void replica_relayed(struct core *core, const struct message_relayed *relayed, uint16_t node);
 
 #endif

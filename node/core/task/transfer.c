@@ -101,9 +101,7 @@ static void fragment_answered(struct core *core, struct op *op, uint16_t node,
                               const struct message *message)
 {
     struct transfer *transfer = op->request;
-    if (node != core->config.self) {
-        return; /* it has guessed the number */
-    }
+    (void)node;
     COLUMBA_ASSERT(transfer->fragments > 0);
     const enum columba_error error = peer_written(message).error;
     transfer->result.is_whole &= error == COLUMBA_OK;
@@ -334,10 +332,6 @@ static void source_answered(struct core *core, struct op *op, uint16_t node,
 {
     struct transfer *transfer = op->request;
     struct slice bytes;
-    if (replicas_bit(&core->cluster, transfer->order.replicas, node) !=
-        1u << transfer->order.source) {
-        return;
-    }
     if (!answer_take(core, transfer, node, message, &bytes) || message->compared.is_rebuilding ||
         !op_keep(op, bytes, &bytes)) {
         source_failed(core, op);
