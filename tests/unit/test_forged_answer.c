@@ -284,6 +284,82 @@ static void who_answers_twice_is_one(void **state)
     race_world_destroy(world);
 }
 
+/* ---- what was asked ---- */
+
+static void that_somebody_else_listens_keeps_no_device_asleep(void **state)
+{
+    (void)state;
+    struct race_world *world = world_that_pushes();
+    const struct message alice = {
+        .type = MESSAGE_LISTENING,
+        .listening = {.user = id_of_name(ID_USER, slice_of_text("alice")), .listens = true}};
+    say(world, held.node, &alice);
+    say(world, other_peer(), &alice);
+    assert_int_equal(race_core(world, 0)->counters.pushes, 1);
+    race_world_destroy(world);
+}
+
+enum flaw {
+    FLAW_NONE,
+    FLAW_TORN,
+    FLAW_NO_KEY,
+    FLAW_NO_ROW,
+    FLAW_HALF_AN_EVENT,
+    FLAW_OTHER_RANGE,
+    FLAW_OTHER_TOKEN,
+    FLAW_TWICE,
+    FLAW_EMPTY_WITH_MORE,
+    FLAWS
+};
+
+static struct id user_find(bool is_in_range)
+{
+    for (uint32_t i = 0;; i++) {
+        const struct id user = {{(uint8_t)(i >> 8), (uint8_t)i, 1}};
+        const uint64_t token = token_of_partition(PARTITION_USER, &user);
+        assert_true(i < UINT16_MAX);
+        if ((token >= held.logs_read.first && token <= held.logs_read.last) == is_in_range) {
+            return user;
+        }
+    }
+}
+
+/* One row of one event. */
+static struct message_logs page_make(enum flaw flaw, struct writer page)
+{
+    uint8_t row[5 + LOG_EVENT_BYTES] = {USER_LOG_ROW_FORMAT, 0, 0, 0, 1, HAPPENED_MESSAGE};
+    const struct id user = user_find(flaw != FLAW_OTHER_RANGE);
+    const uint64_t token = token_of_partition(PARTITION_USER, &user);
+    struct key_bytes key = local_log_key(flaw == FLAW_OTHER_TOKEN ? UINT64_MAX : token, &user, 1);
+    key.bytes[0] = flaw == FLAW_NO_KEY ? LOCAL_HINT : key.bytes[0];
+    row[0] = flaw == FLAW_NO_ROW ? 0xff : row[0];
+    for (unsigned i = 0; i < (flaw == FLAW_TWICE ? 2u : 1u); i++) {
+        writer_sized(&page, key_slice(&key));
+        writer_sized(&page, slice_of(row, sizeof row - (flaw == FLAW_HALF_AN_EVENT ? 9 : 0)));
+    }
+    struct message_logs logs = {.packed = writer_done(&page), .more = flaw == FLAW_EMPTY_WITH_MORE};
+    logs.packed.size = logs.more ? 0 : logs.packed.size - (flaw == FLAW_TORN ? 1 : 0);
+    return logs;
+}
+
+static void who_gives_a_bad_page_of_logs_has_not_given_them(void **state)
+{
+    (void)state;
+    for (enum flaw flaw = FLAW_NONE; flaw < FLAWS; flaw++) {
+        uint8_t bytes[256];
+        struct race_world *world = world_of(true);
+        const struct logs_take *take = &race_core(world, 0)->logs_take;
+        hold(world, MESSAGE_LOGS_READ);
+        say(world, held.node,
+            &(struct message){.type = MESSAGE_LOGS,
+                              .logs = page_make(flaw, writer_of(bytes, sizeof bytes))});
+        assert_int_equal(take->given != 0 ? FLAW_NONE : flaw, flaw);
+        assert_int_equal(take->failed != 0, flaw != FLAW_NONE);
+        assert_int_equal(take->events, flaw == FLAW_NONE || flaw == FLAW_TWICE ? 1 : 0);
+        race_world_destroy(world);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -294,6 +370,8 @@ int main(void)
         cmocka_unit_test(nobody_is_compared_for_another),
         cmocka_unit_test(nobody_tells_a_device_where_anothers_log_ends),
         cmocka_unit_test(who_answers_twice_is_one),
+        cmocka_unit_test(that_somebody_else_listens_keeps_no_device_asleep),
+        cmocka_unit_test(who_gives_a_bad_page_of_logs_has_not_given_them),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -165,7 +165,8 @@ static enum columba_error page_take(struct core *core, const struct message_logs
             return ERR_BAD_ANSWER;
         }
         uint64_t token = token_of_partition(PARTITION_USER, &user);
-        if (token < take->token || token > take->last) {
+        const struct key_bytes its_key = local_log_key(token, &user, sequence);
+        if (token < take->token || token > take->last || !slice_equal(key, key_slice(&its_key))) {
             return ERR_BAD_ANSWER;
         }
         if (token > take->token && !row_fits(core, &user, events)) {
@@ -175,9 +176,7 @@ static enum columba_error page_take(struct core *core, const struct message_logs
         if (cluster_has_keyspace(&core->cluster, &user) && !row_take(core, &user, events, is_own)) {
             return ERR_NO_MEMORY;
         }
-        COLUMBA_ASSERT(key.size <= KEY_MAX_BYTES); /* it was decoded as a key */
-        take->after.size = (uint8_t)key.size;
-        memcpy(take->after.bytes, key.data, key.size);
+        take->after = its_key;
     }
     return logs->more && logs->packed.size == 0 ? ERR_BAD_ANSWER : COLUMBA_OK;
 }

@@ -116,7 +116,8 @@ static void listening_answered(struct core *core, struct op *part, uint16_t node
 {
     struct push_member *member = part->request;
     (void)node;
-    if (message->type == MESSAGE_LISTENING && message->listening.listens) {
+    if (message->type == MESSAGE_LISTENING && message->listening.listens &&
+        id_equal(&message->listening.user, &member->user)) {
         part_end(core, part);
         return;
     }
