@@ -19,7 +19,7 @@ endif()
 columba_program(columba-sim
     SOURCES actor.c actor_change.c actor_content.c actor_create.c actor_put.c actor_read.c actor_send.c agent.c audit.c caller.c channels.c club.c club_check.c actor_mark.c
             diagnosis.c forgery.c host_clock.c host_directory.c host_disk.c host_effects.c host_gossip.c host_intake.c host_life.c host_links.c host_log.c host_requests.c
-            host_turn.c importer.c lies.c listener.c main.c
+            host_turn.c importer.c impostor.c lies.c listener.c main.c
             circle.c circle_audit.c circle_end.c deceit.c handset.c member.c plaintext.c
             nemesis.c orders.c pests.c plan.c pushes.c receipts.c registers.c replicas.c retention.c ring_wishes.c rest.c rings.c told.c wide.c world.c
     LIBS columba_sim_parts columba_client columba_client_core columba_core columba_gossip columba_store
@@ -55,6 +55,8 @@ if(NOT is_slowed)
 endif()
 columba_sim_test(sim_own_replicas 1 4 1 --with ring,own-replicas)
 columba_sim_test(sim_healing 1 20 2 --with healing)
+columba_sim_test(sim_impostors 1 6 1 --with impostors,healing)
+columba_sim_test(sim_impostors_far 1 3 1 --with impostors,centres)
 columba_sim_test(sim_pests 1 6 2 --with pests)
 columba_sim_test(sim_secure 1 3 1 --with secure)
 columba_sim_test(sim_together 1 4 2 --with together)

@@ -182,6 +182,8 @@ undecided_stays with secure a text that came while nobody knew which of its ciph
 short_visit_has_no_gap with short-logs a device that was never there for long comes back after the retention, and hears of no gap
 device_given_up_early scene clocks_leap what was kept for a device goes as soon as one clock says that it was away for too long
 unlinked_comes_back with unlinking a device that was unlinked while it was away is linked again by its next session
+anybody_relays with impostors a node acknowledges a write for another one, which it was not asked to hand it to
+anybody_answers with impostors an answer counts though its node was not asked, or has answered before
 restored_counts_at_once with healing a replica that was restored or salvaged counts before it was compared
 streams_by_one_word race streaming a replica that is rebuilt takes one of two bodies from whoever sends the rows
 disputes_are_left race streaming what one giver has and another has not is not streamed, and counts as compared

@@ -28,6 +28,7 @@
 #include "node/store/engine.h"
 #include "proto/frame.h"
 #include "tests/sim/counted_memory.h"
+#include "tests/sim/impostor.h"
 #include "tests/sim/random.h"
 #include "tests/sim/rings.h"
 #include "tests/sim/world.h"
@@ -50,6 +51,7 @@ enum input_type {
     INPUT_READ_DONE,
     INPUT_UNSENT,
     INPUT_PUSHED,
+    INPUT_FORGED,
 };
 
 /* Something that came in and waits for a turn. */
@@ -57,7 +59,7 @@ struct input {
     struct list node;
     enum input_type type;
     uint64_t number; /* connection, batch, read, or the request that was not sent */
-    uint32_t from;   /* endpoint, for ACCEPTED and DATAGRAM; node, for UNSENT */
+    uint32_t from;   /* endpoint, for ACCEPTED and DATAGRAM; node, for UNSENT and FORGED */
     enum columba_error error;
     uint32_t row_count;
     bool more;
@@ -146,6 +148,7 @@ struct host {
     uint64_t turns;
     struct arena decoding;
     struct arena lying;
+    struct impostor impostor;
 
     struct host_link links[HOST_LINKS_MAX];
     uint32_t link_count;

@@ -111,7 +111,7 @@ static void carry_reply(struct host *host, const struct effect *effect)
     }
     host_intake_answered(host, effect->reply.connection, effect->reply.request_id);
     host_request_answered(host, effect->reply.connection, effect->reply.request_id);
-    if (lie(host, effect)) {
+    if (lie(host, effect) || impostor_reply(host, effect)) {
         return;
     }
     host_frame_send(host, effect->reply.connection, effect->reply.request_id,
@@ -177,6 +177,7 @@ static bool is_beyond_quorum(const struct host *host, const struct effect *effec
 static void carry_send(struct host *host, const struct effect *effect)
 {
     const struct host_link *link = host_link_to_peer(host, effect->send.node);
+    impostor_overhear(host, effect);
     if (link == NULL) {
         send_failed(host, effect);
         return;

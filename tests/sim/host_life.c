@@ -18,6 +18,7 @@ struct host *host_create(struct world *world, uint16_t index)
     host->index = index;
     random_stream(&host->random, world->options.seed, STREAM_HOST + index);
     random_stream(&host->tears, world->options.seed, STREAM_TEARS + index);
+    random_stream(&host->impostor.random, world->options.seed, STREAM_IMPOSTOR + index);
     counted_memory_init(&host->core_memory);
     counted_memory_init(&host->gossip_memory);
     host_disk_create(host);

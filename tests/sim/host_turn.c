@@ -84,6 +84,9 @@ static void take_input(struct host *host, const struct input *input)
     case INPUT_UNSENT:
         step_unsent(host, input);
         break;
+    case INPUT_FORGED:
+        impostor_step(host, input);
+        break;
     case INPUT_DATAGRAM:
         host_gossip_input(host, input);
         break;

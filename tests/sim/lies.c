@@ -165,3 +165,68 @@ bool lies_alter(struct random *random, struct message *answer, struct arena *are
     type_alter(random, answer);
     return true;
 }
+
+/* Torn; or it says that there is more, and not where to go on. */
+static void page_alter(struct random *random, struct slice *packed, bool *more)
+{
+    if (packed->size > 0 && random_chance(random, 700)) {
+        packed->size--;
+    } else {
+        packed->size = 0;
+        *more = true;
+    }
+}
+
+static void log_alter(struct random *random, struct message_log *log)
+{
+    switch (random_under(random, 4)) {
+    case 0:
+        log->incarnation = 0;
+        break;
+    case 1:
+        log->up_to = UINT64_MAX;
+        break;
+    default:
+        page_alter(random, &log->packed, &log->more);
+        break;
+    }
+}
+
+static void vote_alter(struct random *random, struct message_vote *vote)
+{
+    if (vote->state.size > 0 && random_chance(random, 500)) {
+        vote->state.size = 0;
+    } else if (random_chance(random, 500)) {
+        vote->accepted = vote->promised + 1;
+    } else { /* of a ballot that nobody has asked for */
+        vote->is_granted = true;
+        vote->promised = BALLOT_END - 1;
+    }
+}
+
+bool lies_alter_others(struct random *random, struct message *answer)
+{
+    switch (answer->type) {
+    case MESSAGE_COMPARED:
+        return lies_alter_summary(random, answer);
+    case MESSAGE_LOG:
+        log_alter(random, &answer->log);
+        break;
+    case MESSAGE_LOGS:
+        page_alter(random, &answer->logs.packed, &answer->logs.more);
+        break;
+    case MESSAGE_VOTE:
+        vote_alter(random, &answer->vote);
+        break;
+    case MESSAGE_LISTENING: /* of another user */
+        answer->listening.user.bytes[ID_BYTES - 1] ^= 1;
+        answer->listening.listens = true;
+        break;
+    default:
+        return false;
+    }
+    if (random_chance(random, 250)) {
+        type_alter(random, answer);
+    }
+    return true;
+}

@@ -17,5 +17,7 @@
 bool lies_alter(struct random *random, struct message *answer, struct arena *arena);
 /* The same of an answer to a comparison. */
 bool lies_alter_summary(struct random *random, struct message *answer);
+/* The same of the answers that lies_alter leaves alone. */
+bool lies_alter_others(struct random *random, struct message *answer);
 
 #endif

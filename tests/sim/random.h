@@ -34,6 +34,7 @@ enum random_stream {
     STREAM_LISTENER = 5000,
     STREAM_REDRAWS = 6000,
     STREAM_TEARS = 7000,
+    STREAM_IMPOSTOR = 9000,
 };
 
 void random_stream(struct random *random, uint64_t seed, uint64_t stream);

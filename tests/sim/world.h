@@ -77,6 +77,7 @@ struct rings;
     X(TOGETHER, "together", false)          /* changes, listeners and the club in each seed */     \
     X(UNLINKING, "unlinking", false)        /* devices are unlinked, and take other names */       \
     X(SHORT_LOGS, "short-logs", false)      /* devices are away for longer than logs are kept */   \
+    X(IMPOSTORS, "impostors", false)        /* nodes answer what others were asked */              \
     X(CENTRES, "centres", false)            /* two data centres, far from each other */            \
     X(SEVERAL, "several", false)            /* with ring: several at once in each seed */
 

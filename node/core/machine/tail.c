@@ -128,12 +128,18 @@ static bool question_close(struct op_questions *questions, const struct op_quest
 {
     for (uint32_t i = 0; i < questions->count; i++) {
         struct op_question *open = &questions->open[i];
+#ifdef COLUMBA_BUG_anybody_relays
+        open->by = open->node == question->node ? question->by : open->by;
+#endif
         if (open->node == question->node && open->by == question->by &&
             open->phase == question->phase) {
             *open = questions->open[--questions->count];
             return true;
         }
     }
+#ifdef COLUMBA_BUG_anybody_answers
+    return true;
+#endif
     return false;
 }
 
