@@ -62,6 +62,7 @@ struct rig {
     uint64_t request_id;
     uint64_t starts;
     bool has_failed;
+    bool is_rebuilding;
     const uint8_t *data;
     size_t size;
 };
@@ -409,6 +410,50 @@ static void log_alter(struct rig *rig, struct message_log *log)
     }
 }
 
+/* A summary, a chunk, or a page of logs. */
+static void bytes_alter(struct rig *rig, struct slice *bytes)
+{
+    uint8_t value = take_u8(rig);
+    if (value % 3 == 0) {
+        bytes->size = bytes->size * value / 256;
+    } else if (value % 3 == 1 || bytes->size == 0) {
+        *bytes = take_sized(rig);
+    } else if (arena_copy(&rig->arena, *bytes, bytes) == 0) {
+        size_t at = take_u8(rig) % bytes->size;
+        ((uint8_t *)(uintptr_t)bytes->data)[at] ^= take_u8(rig);
+    }
+}
+
+static void answer_alter(struct rig *rig, struct message *message)
+{
+    switch (message->type) {
+    case MESSAGE_ROWS:
+        rows_alter(rig, &message->rows);
+        break;
+    case MESSAGE_LOG:
+        log_alter(rig, &message->log);
+        break;
+    case MESSAGE_VOTE:
+        message->vote.is_granted = !message->vote.is_granted;
+        break;
+    case MESSAGE_COMPARED: /* the core that stands in for the peer may be rebuilt itself */
+        message->compared.is_rebuilding = take_u8(rig) == 0xff;
+        bytes_alter(rig, &message->compared.summary);
+        break;
+    case MESSAGE_LOGS:
+        message->logs.more = (take_u8(rig) & 1) != 0;
+        message->logs.is_rebuilding = false;
+        bytes_alter(rig, &message->logs.packed);
+        break;
+    case MESSAGE_LISTENING:
+        message->listening.listens = !message->listening.listens;
+        message->listening.user.bytes[0] ^= take_u8(rig);
+        break;
+    default:
+        break;
+    }
+}
+
 /* Its answer arrives, as it is or altered; once or twice, from that peer or from another. */
 static void do_answer(struct rig *rig)
 {
@@ -419,12 +464,8 @@ static void do_answer(struct rig *rig)
         !decode(rig, sent->answer, sent->answer_size, &message)) {
         return;
     }
-    if ((how & 1) != 0 && message.type == MESSAGE_ROWS) {
-        rows_alter(rig, &message.rows);
-    } else if ((how & 1) != 0 && message.type == MESSAGE_LOG) {
-        log_alter(rig, &message.log);
-    } else if ((how & 1) != 0 && message.type == MESSAGE_VOTE) {
-        message.vote.is_granted = !message.vote.is_granted;
+    if ((how & 1) != 0) {
+        answer_alter(rig, &message);
     }
     uint16_t node = (how & 2) != 0 ? (uint16_t)(NODES - sent->node) : sent->node;
     uint64_t request_id = sent->request_id + ((how & 4) != 0 ? how >> 5 : 0);
@@ -470,6 +511,21 @@ static void do_false_answer(struct rig *rig)
     }
     }
     answer(rig, sent->node, sent->request_id, &message);
+}
+
+/* A peer says what some node has answered to a question, as if it had handed that on. */
+static void do_relayed(struct rig *rig)
+{
+    const struct sent *sent = take_sent(rig);
+    uint8_t how = take_u8(rig);
+    if (sent != NULL) {
+        const struct message message = {
+            .type = MESSAGE_RELAYED,
+            .relayed = {.operation = sent->request_id,
+                        .host = rig->topology->nodes[how % NODES].host_id,
+                        .error = (enum columba_error)(how >> 4)}};
+        request(rig, (how & 8) != 0 ? 2 : 1, 1, 0, &message);
+    }
 }
 
 /* A commit fails at most once: then the shell would stop the node. */
@@ -559,6 +615,8 @@ static void core_start(struct rig *rig)
     config.self = 0;
     config.log_incarnation = 1;
     config.start_count = ++rig->starts;
+    config.is_rebuilding = rig->is_rebuilding;
+    config.wakes_devices = true;
     config.operations_max = 32;
     config.outbox_entries_max = 64;
     config.log_events_max = 64;
@@ -590,6 +648,13 @@ static void do_restart(struct rig *rig)
     }
     rig->has_failed = false;
     core_start(rig);
+}
+
+/* It starts as one whose data are old: it asks the others for their rows and logs. */
+static void do_rebuild(struct rig *rig)
+{
+    rig->is_rebuilding = true;
+    do_restart(rig);
 }
 
 struct spoiling {
@@ -644,8 +709,8 @@ static void do_repair(struct rig *rig)
 }
 
 static void (*const commands[])(struct rig *rig) = {
-    do_ask,  do_settle, do_echo, do_answer,  do_request, do_false_answer, do_commit,
-    do_read, do_time,   do_peer, do_restart, do_spoil,   do_repair,
+    do_ask,  do_settle, do_echo,    do_answer, do_request, do_false_answer, do_commit,  do_read,
+    do_time, do_peer,   do_restart, do_spoil,  do_repair,  do_relayed,      do_rebuild,
 };
 #define COMMANDS (sizeof commands / sizeof commands[0])
 

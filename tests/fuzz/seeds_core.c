@@ -9,7 +9,7 @@
 #include "tests/unit/message_samples.h"
 
 enum { ASK, SETTLE, ECHO, ANSWER, REQUEST, FALSE_ANSWER, COMMIT, READ, TIME, PEER };
-enum { RESTART = PEER + 1, SPOIL, REPAIR, HINTS = LOCAL_HINT - LOCAL_OUTBOX };
+enum { RESTART = PEER + 1, SPOIL, REPAIR, RELAYED, REBUILD, HINTS = LOCAL_HINT - LOCAL_OUTBOX };
 enum { FROM_CLIENT, FROM_PEER };
 /* As many as fuzz_core keeps of what its core has asked. */
 #define QUESTIONS 16u
@@ -105,6 +105,50 @@ static void seeds_of_row_changes(void)
     seed_of_requests(&message, 1, 0);
 }
 
+/* Time passes, and whatever was asked is answered. What cuts a summary or a page short is a
+ * harmless command where no answer takes it. */
+static void rounds_put(struct writer *writer, unsigned count, bool are_altered)
+{
+    static const uint8_t cuts[] = {COMMIT, 252};
+    for (unsigned i = 0; i < count; i++) {
+        const uint8_t at = (uint8_t)(i % QUESTIONS);
+        const uint8_t serves[] = {TIME, 0, SETTLE, 0, ECHO, at, SETTLE, 0, SETTLE, 0};
+        const uint8_t answers[] = {ANSWER, at, are_altered};
+        writer_bytes(writer, slice_of(serves, sizeof serves));
+        writer_bytes(writer, slice_of(answers, sizeof answers));
+        writer_bytes(writer, slice_of(cuts, are_altered ? sizeof cuts : 0));
+    }
+}
+
+/* What a node asks by itself: whether bob listens, and the others' rows and logs. */
+static void seeds_of_tasks(void)
+{
+    static const uint8_t sends[] = {ASK, 1, 0, SETTLE, 0, RELAYED, 0, 2};
+    static const uint8_t creates[] = {ASK, 0, 0};
+    static const uint8_t rebuilds[] = {REBUILD, TIME, 255};
+    static const uint8_t compares[] = {TIME, 255, REPAIR, 0};
+    const struct message device = {
+        .type = MESSAGE_DEVICE_SET,
+        .device_set = {.user = TEXT("bob"), .device = TEXT("phone"), .push_token = TEXT("t")}};
+    uint8_t bytes[1024];
+    struct writer writer = writer_of(bytes, sizeof bytes);
+    request_put(&writer, &device);
+    writer_bytes(&writer, slice_of(creates, sizeof creates));
+    rounds_put(&writer, QUESTIONS, false);
+    writer_bytes(&writer, slice_of(sends, sizeof sends));
+    rounds_put(&writer, 2 * QUESTIONS, false);
+    COLUMBA_ASSERT(!writer.failed);
+    seed("core", writer_done(&writer));
+    for (unsigned i = 0; i < 4; i++) {
+        writer = writer_of(bytes, sizeof bytes);
+        writer_bytes(&writer, i < 2 ? slice_of(rebuilds, sizeof rebuilds)
+                                    : slice_of(compares, sizeof compares));
+        rounds_put(&writer, 2 * QUESTIONS, i % 2 == 1);
+        COLUMBA_ASSERT(!writer.failed);
+        seed("core", writer_done(&writer));
+    }
+}
+
 /* The truth, and the truth but for a byte here or there in each answer. */
 static void seeds_of_comparisons(void)
 {
@@ -127,5 +171,6 @@ void seeds_of_the_core(void)
     seeds_of_conversations();
     seeds_of_samples();
     seeds_of_row_changes();
+    seeds_of_tasks();
     seeds_of_comparisons();
 }
