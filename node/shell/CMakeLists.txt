@@ -37,6 +37,14 @@ columba_unit_test(sandbox LIBS columba_shell)
 columba_unit_test(manifest LIBS columba_shell)
 if(COLUMBA_ROCKSDB)
     columba_unit_test(journal LIBS columba_shell)
+    # What tests/unit/call_faults.c stands in front of.
+    set(faulty_calls calloc fdopen fopen fsync ftruncate malloc mkdir open pwrite read realloc remove
+        rename renameat2 statvfs symlink write)
+    list(TRANSFORM faulty_calls PREPEND -Wl,--wrap=)
+    columba_unit_test(backup LIBS columba_shell ${faulty_calls} -Wl,--wrap=storage_open_to_fill
+        SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/call_faults.c
+                ${CMAKE_SOURCE_DIR}/tests/unit/test_backup_restore.c
+                ${CMAKE_SOURCE_DIR}/tests/unit/test_backup_sets.c)
 endif()
 columba_fuzz_target(journal LIBS columba_shell)
 columba_fuzz_target(manifest LIBS columba_shell)

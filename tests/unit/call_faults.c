@@ -1,0 +1,170 @@
+#include "tests/unit/call_faults.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include <cmocka.h>
+
+static _Thread_local struct {
+    const char *calls; /* NULL: nothing is set */
+    unsigned left;
+    int error;
+    const char *met;
+    int input; /* what descriptor 0 was */
+    char made[1024];
+} fault;
+
+_Atomic long long fault_free_bytes = -1;
+
+void fault_set(const char *calls, unsigned k, int error)
+{
+    fault.calls = calls;
+    fault.left = k;
+    fault.error = error;
+    fault.met = NULL;
+    fault.made[0] = '\0';
+}
+
+bool fault_is_due(const char *calls, unsigned k, int error)
+{
+    if (k > 1 && fault.met == NULL) {
+        assert_true(k > 2);
+        return false;
+    }
+    fault_set(calls, k, error);
+    return true;
+}
+
+const char *fault_end(void)
+{
+    fault.calls = NULL;
+    if (fault.met != NULL && fault.error == FAULT_DESCRIPTOR_0) {
+        assert_int_equal(fcntl(0, F_GETFD), -1);
+        dup2(fault.input, 0);
+        close(fault.input);
+    }
+    return fault.met;
+}
+
+const char *fault_calls_made(void)
+{
+    return fault.made;
+}
+
+static bool is_among(const char *calls, const char *call)
+{
+    const size_t size = strlen(call);
+    for (const char *at = calls; (at = strstr(at, call)) != NULL; at += size) {
+        if ((at == calls || at[-1] == ' ') && (at[size] == ' ' || at[size] == '\0')) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool fault_comes(const char *call)
+{
+    if (fault.calls == NULL || !is_among(fault.calls, call)) {
+        return false;
+    }
+    const size_t used = strlen(fault.made);
+    snprintf(fault.made + used, sizeof fault.made - used, "%s ", call);
+    if (fault.left == 0 || --fault.left > 0) {
+        return false;
+    }
+    fault.met = call;
+    errno = fault.error > 0 ? fault.error : errno;
+    return true;
+}
+
+#define WRAP(type, name, failed, parameters, arguments)                                            \
+    type __real_##name parameters;                                                                 \
+    type __wrap_##name parameters;                                                                 \
+    type __wrap_##name parameters                                                                  \
+    {                                                                                              \
+        return fault_comes(#name) ? failed : __real_##name arguments;                              \
+    }
+
+/* clang-format off */
+WRAP(void *, malloc, NULL, (size_t size), (size))
+WRAP(void *, calloc, NULL, (size_t count, size_t size), (count, size))
+WRAP(void *, realloc, NULL, (void *old, size_t size), (old, size))
+WRAP(FILE *, fopen, NULL, (const char *path, const char *mode), (path, mode))
+WRAP(FILE *, fdopen, NULL, (int file, const char *mode), (file, mode))
+WRAP(ssize_t, read, -1, (int file, void *bytes, size_t size), (file, bytes, size))
+WRAP(ssize_t, pwrite, -1, (int file, const void *bytes, size_t size, off_t at),
+     (file, bytes, size, at))
+WRAP(int, ftruncate, -1, (int file, off_t size), (file, size))
+WRAP(int, fsync, -1, (int file), (file))
+WRAP(int, rename, -1, (const char *from, const char *to), (from, to))
+WRAP(int, renameat2, -1, (int in, const char *from, int into, const char *to, unsigned flags),
+     (in, from, into, to, flags))
+WRAP(int, mkdir, -1, (const char *path, mode_t mode), (path, mode))
+WRAP(int, symlink, -1, (const char *from, const char *to), (from, to))
+WRAP(int, remove, -1, (const char *path), (path))
+/* clang-format on */
+
+ssize_t __real_write(int file, const void *bytes, size_t size);
+ssize_t __wrap_write(int file, const void *bytes, size_t size);
+ssize_t __wrap_write(int file, const void *bytes, size_t size)
+{
+    if (!fault_comes("write")) {
+        return __real_write(file, bytes, size);
+    }
+    if (fault.error == FAULT_SHORT) {
+        return __real_write(file, bytes, (size + 1) / 2);
+    }
+    return fault.error == FAULT_NOTHING ? 0 : -1;
+}
+
+int __real_open(const char *path, int flags, ...);
+int __wrap_open(const char *path, int flags, ...);
+int __wrap_open(const char *path, int flags, ...)
+{
+    va_list arguments;
+    va_start(arguments, flags);
+    const mode_t mode = (flags & O_CREAT) != 0 ? va_arg(arguments, mode_t) : 0;
+    va_end(arguments);
+    if (fault_comes("open")) {
+        if (fault.error != FAULT_DESCRIPTOR_0) {
+            return -1;
+        }
+        fault.input = dup(0);
+        close(0);
+    }
+    return __real_open(path, flags, mode);
+}
+
+int __real_statvfs(const char *path, struct statvfs *disk);
+int __wrap_statvfs(const char *path, struct statvfs *disk);
+int __wrap_statvfs(const char *path, struct statvfs *disk)
+{
+    const int failed = fault_comes("statvfs") ? -1 : __real_statvfs(path, disk);
+    const long long free_bytes = fault_free_bytes;
+    if (failed == 0 && free_bytes >= 0) {
+        disk->f_blocks *= disk->f_frsize;
+        disk->f_frsize = disk->f_bsize = 1;
+        disk->f_bavail = disk->f_bfree = (fsblkcnt_t)free_bytes;
+    }
+    return failed;
+}
+
+/* In front of the C library's, for RocksDB too. */
+__attribute__((visibility("default"))) int fsync(int file)
+{
+    return fcntl(file, F_GETFD) < 0 ? -1 : 0;
+}
+
+__attribute__((visibility("default"))) int fdatasync(int file)
+{
+    return fcntl(file, F_GETFD) < 0 ? -1 : 0;
+}

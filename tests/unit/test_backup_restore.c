@@ -1,0 +1,679 @@
+/*
+ * A data directory out of the backups of a cluster: it has what is this node's of all that any old
+ * node had, or no node starts with it. The stores are real; no node runs.
+ */
+#include "node/core/coordinator/register_state.h"
+#include "node/core/machine/recovery.h"
+#include "node/shell/backup.h"
+#include "node/shell/directory.h"
+#include "node/shell/manifest.h"
+#include "node/shell/restore.h"
+#include "node/shell/storage.h"
+#include "node/shell/tree.h"
+#include "node/store/id_bound.h"
+#include "node/store/row.h"
+#include "ring/document.h"
+#include "ring/placement.h"
+#include "ring/token.h"
+#include "tests/unit/shell_place.h"
+
+#define NODE(name, host) "  - {name: " #name ", address: 127.0.0." #host "}\n"
+#define ONE "nodes:\n" NODE(a, 1) ONE_COPY
+#define TWO "nodes:\n" NODE(a, 1) NODE(b, 2)
+#define THREE TWO NODE(c, 3)
+#define ONE_COPY "keyspace: {replication_factor: 1}\n"
+#define TOKENS 32u
+
+/* ---- stores whose calls may fail ---- */
+
+static struct engine_table real;
+
+static enum columba_error commit_or_fail(struct engine *engine, struct engine_batch *batch,
+                                         bool sync)
+{
+    return fault_comes("commit") ? ERR_IO : real.commit(engine, batch, sync);
+}
+
+static enum columba_error flush_or_fail(struct engine *engine)
+{
+    return fault_comes("flush") ? ERR_IO : real.flush(engine);
+}
+
+static bool is_full_or_not(struct engine *engine, uint64_t bytes)
+{
+    (void)engine;
+    (void)bytes;
+    return fault_comes("is_full");
+}
+
+enum columba_error __real_storage_open_to_fill(const struct config *config, const char *directory,
+                                               struct engine **out_engine, char *out_text);
+__typeof__(__real_storage_open_to_fill) __wrap_storage_open_to_fill;
+enum columba_error __wrap_storage_open_to_fill(const struct config *config, const char *directory,
+                                               struct engine **out_engine, char *out_text)
+{
+    static struct engine_table table;
+    enum columba_error error = __real_storage_open_to_fill(config, directory, out_engine, out_text);
+    if (error == COLUMBA_OK) {
+        table = real = *(*out_engine)->table;
+        table.commit = commit_or_fail;
+        table.flush = flush_or_fail;
+        table.is_full = is_full_or_not;
+        (*out_engine)->table = &table;
+    }
+    return error;
+}
+
+/* ---- a node's data, without the node ---- */
+
+static struct data {
+    struct config config;
+    struct cluster cluster;
+    struct directory directory;
+    struct engine *engine;
+} data;
+static struct data_keys *keys;
+static struct arena arena;
+static struct restore_options asked;
+
+static void config_make(struct config *config, const char *folder, const char *name,
+                        const char *yaml)
+{
+    static struct config_problem problem;
+    const char *whole = printed("data_directory: %s\nnode_name: %s\nmemtable_size: 8MiB\n"
+                                "disk_reserve: 1MiB\nbackup_journal: 1h\n%s",
+                                at(folder), name, yaml);
+    if (config_parse(config, "test", slice_of_text(whole), &problem) != COLUMBA_OK) {
+        fail_msg("%s", problem.text);
+    }
+    config->data_keys = keys;
+}
+
+static void data_close(void)
+{
+    if (data.engine != NULL) {
+        data.engine->table->close(data.engine);
+        directory_close(&data.directory);
+        cluster_clear(&data.cluster);
+        config_clear(&data.config);
+    }
+    data.engine = NULL;
+}
+
+/* As a start does. */
+static void data_open(const char *folder, const char *name, const char *yaml)
+{
+    struct ring_record ring;
+    const struct directory_options options = {
+        .config = &data.config, .cluster = &data.cluster, .ring = &ring};
+    data_close();
+    config_make(&data.config, folder, name, yaml);
+    if (ring_record_read(at(folder), &ring, text) != COLUMBA_OK ||
+        cluster_init(&data.cluster, &data.config, ring.document, text) != COLUMBA_OK ||
+        directory_open(&data.directory, &options, text) != COLUMBA_OK ||
+        storage_open(&data.config, data.directory.store_path, &data.engine, text) != COLUMBA_OK ||
+        directory_store_check(&data.directory, data.engine, text) != COLUMBA_OK) {
+        fail_msg("%s", text);
+    }
+    ring_record_clear(&ring);
+}
+
+static int begin(void **state)
+{
+    keys = NULL;
+    asked = (struct restore_options){0};
+    arena_init(&arena, memory_system(), 64 * MIB);
+    return place_make(state);
+}
+
+static int end(void **state)
+{
+    data_close();
+    arena_clear(&arena);
+    return place_remove(state);
+}
+
+static void write_one(enum engine_space space, struct key_bytes key, struct slice value)
+{
+    const struct engine_table *table = data.engine->table;
+    struct engine_batch *batch = table->batch_create(data.engine);
+    (space == SPACE_ROWS ? table->batch_merge : table->batch_put)(batch, key_slice(&key), value);
+    assert_int_equal(table->commit(data.engine, batch, true), COLUMBA_OK);
+    table->batch_destroy(batch);
+}
+
+static void cell_write(struct key_bytes key, const struct cell *cell)
+{
+    struct row_writer row;
+    const size_t size = 1 + cell_size(cell);
+    row_writer_init(&row, arena_allocate(&arena, size), size);
+    row_writer_cell(&row, cell);
+    write_one(SPACE_ROWS, key, row_writer_done(&row));
+}
+
+static uint64_t token_at(unsigned number)
+{
+    return UINT64_MAX / TOKENS * number;
+}
+
+static struct key_bytes message_key(unsigned number)
+{
+    return row_key_encode(&(struct row_key){
+        .token = token_at(number), .table = TABLE_MESSAGE, .clustering_size = ID_BYTES});
+}
+
+static void message_write(unsigned number, uint64_t stamp, const char *content)
+{
+    cell_write(message_key(number), &(struct cell){.column = COLUMN_MESSAGE_CONTENT,
+                                                   .timestamp = stamp,
+                                                   .value = slice_of_text(content)});
+}
+
+/* Empty: there is no such row. */
+static struct slice cell_read(struct key_bytes key, uint8_t column)
+{
+    struct slice row;
+    struct cell cell = {.value = slice_of_text("")};
+    if (data.engine->table->get(data.engine, SPACE_ROWS, TIER_ALL, key_slice(&key), &arena, &row) ==
+        COLUMBA_OK) {
+        assert_true(row_find(row, column, &cell));
+    }
+    return cell.value;
+}
+
+static const char *message_read(unsigned number)
+{
+    const struct slice content = cell_read(message_key(number), COLUMN_MESSAGE_CONTENT);
+    return printed("%.*s", (int)content.size, (const char *)content.data);
+}
+
+static void ids_bound_write(uint64_t unix_ms)
+{
+    uint8_t row[ID_BOUND_BYTES];
+    id_bound_encode(unix_ms, row);
+    write_one(SPACE_LOCAL, id_bound_key(), slice_of(row, sizeof row));
+}
+
+static bool go_on(void *context, uint64_t done, uint64_t total, uint64_t bytes)
+{
+    (void)context;
+    (void)done;
+    (void)total;
+    (void)bytes;
+    return true;
+}
+
+static void draft_drop(void *context, json_t *draft)
+{
+    (void)context;
+    (void)draft;
+}
+
+static void back_up(const char *label)
+{
+    struct backup_result result;
+    const struct backup_watch watch = {.progress = go_on, .drafted = draft_drop};
+    const struct backup_order order = {.engine = data.engine,
+                                       .keys = keys,
+                                       .directory = data.directory.path,
+                                       .store = data.directory.store_path,
+                                       .node = data.config.node_name,
+                                       .root = at("root"),
+                                       .label = label,
+                                       .has_journal = true};
+    assert_int_equal(backup_make(&order, &watch, &result, text), COLUMBA_OK);
+    moment_pass();
+}
+
+static enum columba_error restored(const char *name, const char *yaml)
+{
+    struct config config;
+    char root[PATH_MAX];
+    config_make(&config, "new", name, yaml);
+    asked.config = &config;
+    asked.backup = strcpy(root, at("root"));
+    asked.log = heard_log();
+    text[0] = '\0';
+    log_forget();
+    const enum columba_error error = restore_run(&asked, text);
+    config_clear(&config);
+    return error;
+}
+
+/* … into an empty directory, which is opened. */
+static void restore(const char *name, const char *yaml)
+{
+    data_close();
+    assert_true(tree_remove(at("new")));
+    if (restored(name, yaml) != COLUMBA_OK) {
+        fail_msg("%s", text);
+    }
+    assert_string_equal(names_in("new"), "lock node.json store ");
+    data_open("new", name, yaml);
+}
+
+static void assert_refused(const char *yaml, enum columba_error error, const char *pattern)
+{
+    assert_int_equal(restored("a", yaml), error);
+    assert_like(text, pattern);
+    assert_true(!is_there("new") || strcmp(names_in("new"), "lock ") == 0);
+    assert_int_equal(logged("restored: *"), 0);
+}
+
+static void manifest_change(const char *node, const char *label, const char *key, uint64_t number)
+{
+    json_t *manifest = NULL;
+    const char *folder = at(printed("root/%s", node));
+    assert_int_equal(manifest_read(folder, printed("%s.json", label), &manifest, text), COLUMBA_OK);
+    json_integer_set(member_at(manifest, key), (json_int_t)number);
+    assert_int_equal(manifest_write(folder, manifest, text), COLUMBA_OK);
+    json_decref(manifest);
+}
+
+/* ---- rows ---- */
+
+static bool is_own(unsigned number)
+{
+    const struct ring_range range = placement_range_at(data.cluster.topology, token_at(number));
+    return replica_set_position(range.replicas, data.cluster.self) >= 0;
+}
+
+static void a_node_gets_what_is_its_own_of_all_that_any_had(void **state)
+{
+    (void)state;
+    for (unsigned old = 0; old < 2; old++) {
+        data_open(old == 0 ? "a" : "b", old == 0 ? "a" : "b", TWO);
+        for (unsigned i = 0; i < TOKENS; i++) {
+            message_write(i, i % 2 == old ? 1 : 2, i % 2 == old ? "first" : "repeated");
+        }
+        assert_int_equal(data.engine->table->flush(data.engine), COLUMBA_OK);
+        back_up("monday");
+    }
+    restore("c", THREE ONE_COPY);
+    unsigned own = 0;
+    for (unsigned i = 0; i < TOKENS; i++) {
+        assert_string_equal(message_read(i), is_own(i) ? "first" : "");
+        own += is_own(i);
+    }
+    assert_in_range(own, 1, TOKENS - 1);
+    assert_int_equal(logged(printed("restored: %u rows, [1-9]* bytes: start this node now", own)),
+                     1);
+    assert_int_equal(logged("WARN*"), 0);
+    assert_null(member_at(data.directory.record, "ring"));
+    assert_false(data.directory.is_rebuilding);
+}
+
+static bool local_show(void *shown, struct slice key, struct slice value)
+{
+    struct id user;
+    uint64_t sequence;
+    if (local_sequence_key_decode(LOCAL_OUTBOX, key, &sequence) ||
+        local_sequence_key_decode(LOCAL_ARRIVAL, key, &sequence) ||
+        local_log_key_decode(key, &user, &sequence)) {
+        assert_in_range(sequence >> SEQUENCE_COUNT_BITS, 1, data.directory.start_count - 1);
+    }
+    assert_true(key.size > 0);
+    if (key.data[0] != LOCAL_META) {
+        strcat(shown, printed("%.*s ", (int)value.size, (const char *)value.data));
+    }
+    return true;
+}
+
+static const char *locals_shown(uint8_t table)
+{
+    char shown[256] = "";
+    const uint8_t next = (uint8_t)(table + 1);
+    const struct engine_scan scan = {.space = SPACE_LOCAL,
+                                     .tier = TIER_ALL,
+                                     .begin = slice_of(&table, table == 0 ? 0 : 1),
+                                     .end = slice_of(&next, 1),
+                                     .visit = local_show,
+                                     .context = shown};
+    assert_int_equal(data.engine->table->scan(data.engine, &scan), COLUMBA_OK);
+    return printed("%s", shown);
+}
+
+static void logs_and_what_was_under_way_are_as_of_earlier_starts_and_hints_are_gone(void **state)
+{
+    (void)state;
+    static const struct id user = {{7}};
+    unsigned own = 0, other = 0;
+    data_open("layout", "a", TWO ONE_COPY);
+    for (unsigned i = 0; i < TOKENS; i++) {
+        *(is_own(i) ? &own : &other) = i;
+    }
+    for (const char *const *name = (const char *const[]){"a", "b", NULL}; *name != NULL; name++) {
+        data_open(*name, *name, TWO);
+        for (uint64_t i = 1; i <= 2; i++) {
+            const struct slice value = slice_of_text(printed("%s%u", *name, (unsigned)i));
+            write_one(SPACE_LOCAL, local_sequence_key(LOCAL_OUTBOX, i), value);
+            write_one(SPACE_LOCAL, local_sequence_key(LOCAL_ARRIVAL, i), value);
+            write_one(SPACE_LOCAL, local_log_key(token_at(own), &user, i), value);
+            write_one(SPACE_LOCAL, local_log_key(token_at(other), &user, i), value);
+            write_one(SPACE_LOCAL, local_hint_key(&user, i), value);
+        }
+        ids_bound_write(**name == 'a' ? 9000 : 5000);
+        back_up("monday");
+    }
+    restore("a", TWO ONE_COPY);
+    assert_string_equal(locals_shown(LOCAL_OUTBOX), "a1 a2 b1 b2 ");
+    assert_string_equal(locals_shown(LOCAL_ARRIVAL), "a1 a2 b1 b2 ");
+    assert_string_equal(locals_shown(local_log_key(0, &user, 0).bytes[0]), "a1 a2 b1 b2 ");
+    assert_string_equal(locals_shown(local_hint_key(&user, 0).bytes[0]), "");
+    assert_string_equal(locals_shown(0), "");
+    uint64_t bound_ms = 0;
+    assert_int_equal(id_bound_get(data.engine, memory_system(), &bound_ms), COLUMBA_OK);
+    assert_int_equal(bound_ms, 9000);
+}
+
+static const char *first_file_of(const char *label)
+{
+    json_t *manifest = NULL;
+    assert_int_equal(manifest_read(at("root/a"), printed("%s.json", label), &manifest, text),
+                     COLUMBA_OK);
+    const char *name = printed("root/a/files/%s", shown_at(manifest, "files/0/hash"));
+    json_decref(manifest);
+    return name;
+}
+
+static void journals_bring_it_to_a_moment_between_two_backups(void **state)
+{
+    (void)state;
+    keys = keys_up_to(1);
+    data_open("a", "a", ONE);
+    message_write(0, 1, "before");
+    back_up("1");
+    message_write(1, 1, "in time");
+    const uint64_t until_ms = moment_pass();
+    message_write(2, 1, "too late");
+    back_up("2");
+    asked.until_ms = until_ms;
+    restore("a", ONE);
+    assert_string_equal(message_read(0), "before");
+    assert_string_equal(message_read(1), "in time");
+    assert_string_equal(message_read(2), "");
+    assert_int_equal(logged("the backup 1 of *, rolled forward by journals"), 1);
+    data_close();
+    assert_true(tree_remove(at("new")));
+
+    fault_set("flush", 1, EIO);
+    assert_refused(ONE, ERR_IO, "the journal */root/a/files/* cannot be applied: *");
+    file_put(first_file_of("2"), "another");
+    assert_refused(ONE, ERR_CORRUPT, "*/root/a/files/* was altered after it was written");
+    asked.until_ms = 0; /* then nobody needs it */
+    restore("a", ONE);
+    assert_string_equal(message_read(2), "too late");
+    data_close();
+    assert_true(tree_remove(at("new")));
+    keys = NULL;
+    assert_refused(ONE, ERR_WRONG_KEY, "the backup in */root/a cannot be opened: *");
+}
+
+/* ---- keyspaces ---- */
+
+static struct key_bytes ring_key(void)
+{
+    struct row_key key = {.partition = DOCUMENT_REGISTER, .table = TABLE_REGISTER};
+    key.token = token_of_partition(PARTITION_REGISTER, &key.partition);
+    return row_key_encode(&key);
+}
+
+/* The open node's ring, with the first so many of three further keyspaces. */
+static struct slice ring_of(uint64_t version, uint32_t retention_s, uint32_t count)
+{
+    const struct topology_factor_spec one = {slice_of_text("dc1"), 1, 0};
+    const struct topology_factor_spec two = {slice_of_text("dc1"), 2, 0};
+    const enum consistency level = CONSISTENCY_QUORUM;
+    const struct topology_keyspace others[] = {
+        {slice_of_text("thin"), 2, level, level, 60, &one, 1},
+        {slice_of_text("thick"), 3, level, level, 0, &two, 1},
+        {slice_of_text("plain"), 5, level, level, 0, NULL, 0}};
+    struct topology_spec spec;
+    struct writer writer = writer_of(arena_allocate(&arena, 4096), 4096);
+    assert_int_equal(document_of(data.cluster.topology, &arena, &spec), COLUMBA_OK);
+    spec.version = version;
+    spec.keyspace.retention_s = retention_s;
+    spec.others = others;
+    spec.other_count = count;
+    spec.keyspace_last = count > 0 ? 6 : 0;
+    assert_true(document_encode(&spec, &writer));
+    return writer_done(&writer);
+}
+
+static void ring_note(struct slice document)
+{
+    const struct ring_record record = {.document = document};
+    assert_int_equal(directory_ring_set(&data.directory, &record, text), COLUMBA_OK);
+}
+
+static void ring_agree(struct slice document)
+{
+    const struct register_state state = {.revision = 1, .is_set = true, .value = document};
+    cell_write(ring_key(), &(struct cell){.column = COLUMN_REGISTER_STATE,
+                                          .timestamp = document_version(document),
+                                          .value = register_state_write(&state, &arena)});
+}
+
+/* Name, number, retention and own factors of each; the greatest number; the nodes. */
+static const char *keyspaces_shown(void)
+{
+    struct topology_spec spec;
+    assert_int_equal(document_of(data.cluster.topology, &arena, &spec), COLUMBA_OK);
+    char *shown = printed("%u", spec.keyspace.retention_s);
+    for (uint32_t i = 0; i < spec.other_count; i++) {
+        const struct topology_keyspace *other = &spec.others[i];
+        strcat(shown, printed(", %s %u %u %u", (const char *)other->name.data, other->number,
+                              other->retention_s, other->factor_count));
+    }
+    return printed("%s; %u; %u", shown, spec.keyspace_last, spec.node_count);
+}
+
+static void the_ring_is_the_configurations_with_the_newest_keyspaces_of_the_backup(void **state)
+{
+    (void)state;
+    data_open("b", "b", TWO);
+    ring_note(ring_of(3, 0, 3));
+    back_up("noted");
+    back_up("agreed");
+    data_open("a", "a", TWO);
+    ring_note(ring_of(2, 0, 1));
+    ring_agree(ring_of(2, 0, 1));
+    back_up("noted");
+    ring_agree(ring_of(4, 3600, 0));
+    back_up("agreed");
+
+    asked.label = "noted";
+    restore("a", ONE);
+    assert_string_equal(keyspaces_shown(), "0, thin 2 60 1, thick 3 0 0, plain 5 0 0; 6; 1");
+    assert_int_equal(logged("the keyspace thick gets the cluster's replicas in place of its *"), 1);
+    assert_int_equal(logged("WARN*"), 1);
+    assert_int_equal(cell_read(ring_key(), COLUMN_REGISTER_STATE).size, 0);
+    asked.label = "agreed";
+    restore("a", ONE);
+    assert_string_equal(keyspaces_shown(), "3600; 0; 1");
+
+    asked.rebuilds = true; /* the others know the ring, and have its row */
+    restore("a", TWO);
+    assert_null(member_at(data.directory.record, "ring"));
+    assert_true(cell_read(ring_key(), COLUMN_REGISTER_STATE).size > 0);
+    assert_true(data.directory.is_rebuilding);
+}
+
+static void a_ring_that_says_nothing_of_keyspaces_is_left_and_a_damaged_one_refused(void **state)
+{
+    (void)state;
+    data_open("a", "a", ONE);
+    struct slice document = ring_of(2, 0, 0);
+    ring_note(document);
+    back_up("1");
+    document.size--;
+    ring_note(document);
+    back_up("2");
+    assert_refused(ONE, ERR_MALFORMED, "the keyspaces of the backup cannot be taken over: *");
+    asked.label = "1";
+    restore("a", ONE);
+    assert_null(member_at(data.directory.record, "ring"));
+}
+
+/* ---- what speaks against it ---- */
+
+static void what_does_not_fit_is_refused_and_leaves_nothing(void **state)
+{
+    (void)state;
+    assert_refused(ONE, ERR_IO, "cannot read */root: No such file or directory");
+    data_open("a", "a", ONE);
+    message_write(0, 1, "hello");
+    back_up("1");
+    assert_refused(ONE "cluster_name: other\n", ERR_WRONG_CLUSTER,
+                   "*/root is a backup of the cluster columba, this node is of other *");
+    assert_refused(TWO "keyspace: {name: other}\n", ERR_CONFIGURATION,
+                   "*/root is a backup of the keyspace chat, the configuration says other *");
+    assert_refused(ONE "engine: memory\n", ERR_CONFIGURATION, "engine: memory keeps nothing *");
+    assert_refused("join: 127.0.0.2:7411\nlisten: 127.0.0.1:7411\n", ERR_CONFIGURATION,
+                   "the nodes of a cluster that is restored do not join one*");
+    fault_set("is_full", 1, ENOSPC);
+    assert_refused(ONE, ERR_DISK_FULL, "the data could not be made: *");
+
+    asked.rebuilds = true;
+    manifest_change("a", "1", "taken_ms", wall_clock_ms() - 30 * CONFIG_DAY_MS - 60000);
+    assert_refused(ONE, ERR_INVALID, "this backup is more than 30 days old*");
+    manifest_change("a", "1", "taken_ms", wall_clock_ms() - 30 * CONFIG_DAY_MS + 600000);
+    assert_int_equal(restored("a", ONE), COLUMBA_OK);
+    assert_int_equal(restored("a", ONE), ERR_INVALID);
+    assert_like(text, "data directory */new: was in use; *");
+    assert_true(tree_remove(at("new/store")));
+    assert_int_equal(restored("a", ONE), ERR_INVALID);
+    assert_true(tree_remove(at("new")));
+    file_put(first_file_of("1"), "another table");
+    assert_refused(ONE, ERR_CORRUPT, "*/root/a/files/* was altered after it was written");
+}
+
+static void it_is_told_which_backup_it_is_and_what_that_lacks(void **state)
+{
+    (void)state;
+    for (unsigned old = 0; old < 2; old++) {
+        data_open(old == 0 ? "a" : "b", old == 0 ? "a" : "b", THREE);
+        back_up("1");
+        ring_note(ring_of(2, 0, 1));
+        back_up("2");
+    }
+    manifest_change("a", "1", "taken_ms", UINT64_C(1767323045000));
+    file_put("root/c/1.json", "{}");
+    restore("a", ONE);
+    assert_int_equal(logged("INFO*the backup 1 of 2026-01-02 03:04:05Z"), 1);
+    assert_int_equal(logged("WARN*/root/c/1.json was altered *"), 1);
+    assert_int_equal(logged("there is a newer one, 2, that lacks too many nodes"), 1);
+    assert_int_equal(logged("lacks c; the others have what a quorum had acknowledged"), 1);
+    asked.label = "2";
+    restore("a", ONE);
+    assert_int_equal(logged("this backup lacks c"), 1);
+    assert_int_equal(logged("the keyspace thin has too few replicas for that*"), 1);
+}
+
+static void no_node_starts_with_what_an_interrupted_restore_left(void **state)
+{
+    (void)state;
+    struct directory directory;
+    data_open("new", "a", ONE);
+    message_write(0, 1, "backed up");
+    back_up("1");
+    message_write(1, 1, "left over");
+    data_close();
+    folder_put("new/" DIRECTORY_RESTORING "/0");
+    config_make(&data.config, "new", "a", ONE);
+    assert_int_equal(
+        directory_open(&directory, &(struct directory_options){.config = &data.config}, text),
+        ERR_CORRUPT);
+    assert_like(text, "*has only a part of its data: run --restore again");
+    config_clear(&data.config);
+    assert_int_equal(restored("a", ONE), COLUMBA_OK);
+    data_open("new", "a", ONE);
+    assert_string_equal(message_read(0), "backed up");
+    assert_string_equal(message_read(1), "");
+}
+
+static void restore_sweep(const char *calls, int fault)
+{
+    data_open("a", "a", ONE);
+    message_write(0, 1, "hello");
+    ring_agree(ring_of(2, 0, 1));
+    assert_int_equal(data.engine->table->flush(data.engine), COLUMBA_OK);
+    back_up("1");
+    data_close();
+    for (unsigned k = 1; fault_is_due(calls, k, fault); k++) {
+        const enum columba_error error = restored("a", ONE);
+        const char *call = fault_end();
+        if (error == COLUMBA_OK) {
+            assert_true(call == NULL || fault != EIO || strcmp(call, "open") == 0 ||
+                        strcmp(call, "read") == 0);
+            data_open("new", "a", ONE);
+            assert_string_equal(message_read(0), "hello");
+            assert_string_equal(keyspaces_shown(), "0, thin 2 60 1; 6; 1");
+            data_close();
+        } else {
+            assert_non_null(call);
+            assert_like(text, "?*");
+            assert_true(fault != ENOMEM || error == ERR_NO_MEMORY);
+            assert_true(!is_there("new/node.json") || is_there("new/" DIRECTORY_RESTORING));
+        }
+        assert_true(tree_remove(at("new")));
+    }
+}
+
+static void whichever_write_fails_all_is_there_or_no_node_starts(void **state)
+{
+    (void)state;
+    restore_sweep("symlink mkdir rename commit flush", EIO);
+    fault_set("remove", 1, EIO);
+    assert_int_equal(restored("a", ONE), ERR_IO);
+    assert_like(text, "cannot remove */new/restoring: Input/output error");
+    assert_true(tree_remove(at("new")));
+    fault_set("write", 2, ENOSPC);
+    assert_refused(ONE, ERR_DISK_FULL, "cannot copy */root/a/files/*: No space left on device");
+    fault_set("read", 1, EIO);
+    assert_refused(ONE, ERR_IO, "cannot read */root/a/files/*: Input/output error");
+    for (unsigned k = 4; k <= 6; k++) { /* a table, and both ends of a copy */
+        fault_set("open", k, FAULT_DESCRIPTOR_0);
+        assert_int_equal(restored("a", ONE), COLUMBA_OK);
+        fault_end();
+        assert_true(tree_remove(at("new")));
+    }
+}
+
+static void much_is_written_in_parts_and_a_part_that_fails_ends_it(void **state)
+{
+    (void)state;
+    static char content[60 * KIB];
+    memset(content, 'x', sizeof content - 1);
+    data_open("a", "a", ONE);
+    for (unsigned i = 0; i < 80; i++) {
+        write_one(SPACE_LOCAL, local_sequence_key(LOCAL_OUTBOX, i), slice_of_text(content));
+    }
+    back_up("1");
+    data_close();
+    fault_set("commit", 1, EIO);
+    assert_refused(ONE, ERR_IO, "the data could not be made: *");
+    fault_set("commit flush", 0, 0);
+    assert_int_equal(restored("a", ONE), COLUMBA_OK);
+    assert_string_equal(fault_calls_made(), "commit commit flush commit ");
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
+
+int test_backup_restore(void);
+int test_backup_restore(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(a_node_gets_what_is_its_own_of_all_that_any_had),
+        TEST(logs_and_what_was_under_way_are_as_of_earlier_starts_and_hints_are_gone),
+        TEST(journals_bring_it_to_a_moment_between_two_backups),
+        TEST(the_ring_is_the_configurations_with_the_newest_keyspaces_of_the_backup),
+        TEST(a_ring_that_says_nothing_of_keyspaces_is_left_and_a_damaged_one_refused),
+        TEST(what_does_not_fit_is_refused_and_leaves_nothing),
+        TEST(it_is_told_which_backup_it_is_and_what_that_lacks),
+        TEST(no_node_starts_with_what_an_interrupted_restore_left),
+        TEST(whichever_write_fails_all_is_there_or_no_node_starts),
+        TEST(much_is_written_in_parts_and_a_part_that_fails_ends_it),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
