@@ -33,7 +33,7 @@ columba_unit_test(buffer LIBS columba_shell)
 columba_unit_test(pace LIBS columba_shell)
 columba_unit_test(shell_parts LIBS columba_shell)
 columba_unit_test(runner LIBS columba_shell)
-columba_unit_test(sandbox LIBS columba_shell)
+columba_unit_test(sandbox LIBS columba_shell -Wl,--wrap=syscall)
 columba_unit_test(manifest LIBS columba_shell)
 if(COLUMBA_ROCKSDB)
     columba_unit_test(journal LIBS columba_shell)
@@ -45,6 +45,15 @@ if(COLUMBA_ROCKSDB)
         SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/call_faults.c
                 ${CMAKE_SOURCE_DIR}/tests/unit/test_backup_restore.c
                 ${CMAKE_SOURCE_DIR}/tests/unit/test_backup_sets.c)
+    # … and tests/unit/held_nodes.c.
+    set(held_calls core_step nanosleep pthread_create recv sleep storage_open uv_hrtime)
+    list(TRANSFORM held_calls PREPEND -Wl,--wrap=)
+    set(held_sources call_faults.c held_nodes.c shell_cluster.c shell_sealed.c
+        test_shell_node_audit.c test_shell_node_connections.c test_shell_node_pushes.c
+        test_shell_node_streams.c test_shell_node_tasks.c)
+    list(TRANSFORM held_sources PREPEND ${CMAKE_SOURCE_DIR}/tests/unit/)
+    columba_unit_test(shell_node LIBS columba_shell ${faulty_calls} ${held_calls}
+        SOURCES ${held_sources})
 endif()
 columba_fuzz_target(journal LIBS columba_shell)
 columba_fuzz_target(manifest LIBS columba_shell)

@@ -135,6 +135,22 @@ static void a_commit_that_must_be_synced_is_so_in_spite_of_the_interval(void **s
     assert_int_equal(counting.syncs, 0); /* that one was the first one's too */
 }
 
+/* The second one's deadline nearly always lies in another second than its beginning. */
+static void no_sync_comes_before_the_interval_is_over(void **state)
+{
+    (void)state;
+    static const uint64_t intervals_ms[] = {3600000, 3600999};
+    for (size_t i = 0; i < 2; i++) {
+        start(false, intervals_ms[i]);
+        commit(1);
+        assert_false(committer_take_done(&committer, &told_number, &told_error)); /* once only */
+        pause_ms(20);
+        assert_int_equal(counting.syncs, 0);
+        stop();
+        assert_int_equal(counting.syncs, 1);
+    }
+}
+
 static void every_commit_is_synced_before_it_is_told(void **state)
 {
     (void)state;
@@ -212,6 +228,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_commit_that_must_be_synced_is_so_in_spite_of_the_interval),
+        cmocka_unit_test(no_sync_comes_before_the_interval_is_over),
         cmocka_unit_test(every_commit_is_synced_before_it_is_told),
         cmocka_unit_test(in_quiet_a_sync_comes_after_the_interval_and_only_one),
         cmocka_unit_test(under_load_a_sync_comes_with_every_interval),

@@ -23,6 +23,10 @@ static void lines_beyond_a_windows_worth_are_counted_and_told_later(void **state
     assert_int_equal(left_out, 1000);
     assert_true(log_limit_allows(&limit, LOG_LIMIT_WINDOW_MS, &left_out));
     assert_int_equal(left_out, 0);
+    for (unsigned i = 2; i < LOG_LIMIT_LINES; i++) {
+        assert_true(log_limit_allows(&limit, LOG_LIMIT_WINDOW_MS, &left_out));
+    }
+    assert_false(log_limit_allows(&limit, 2 * LOG_LIMIT_WINDOW_MS - 1, &left_out));
 }
 
 int main(void)

@@ -323,6 +323,136 @@ static void a_moment_is_read_with_its_zone_or_not_at_all(void **state)
     }
 }
 
+/* `line` stands so many times between the two others, with its number for each #. */
+static const char *repeated(const char *before, const char *line, unsigned count, const char *after)
+{
+    static char yaml[128 * KIB];
+    int used = sprintf(yaml, SMALLEST "%s", before);
+    for (unsigned i = 1; i <= count; i++) {
+        for (const char *at = line; *at != '\0'; at++) {
+            used += *at == '#' ? sprintf(yaml + used, "%u", i) : sprintf(yaml + used, "%c", *at);
+        }
+    }
+    strcpy(yaml + used, after);
+    return yaml;
+}
+
+static void taken(const char *yaml)
+{
+    struct config config = parsed(yaml);
+    config_clear(&config);
+}
+
+static void each_limit_may_be_reached_and_not_passed(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *before, *line, *after, *refusal;
+        unsigned most;
+    } limits[] = {
+        {"nodes:\n", "  - {name: node#, address: '127.0.0.1:#'}\n", "", "must name 1 to",
+         NODES_MAX},
+        {"nodes:\n  - {name: node1, address: 127.0.0.1, rack: ", "r",
+         "}\nkeyspace: {replication_factor: 1}\n", "must be text of 1 to", NODE_NAME_MAX_BYTES},
+    };
+    for (size_t i = 0; i < sizeof limits / sizeof *limits; i++) {
+        taken(repeated(limits[i].before, limits[i].line, limits[i].most, limits[i].after));
+        refused(repeated(limits[i].before, limits[i].line, limits[i].most + 1, limits[i].after),
+                "c.yaml", limits[i].refusal);
+    }
+
+    taken(
+        repeated("keyspace: {replication: {dc1: 2, dc2: 2, dc3: 2, dc4: 2, dc5: 2, dc6: 2, dc7: 2,"
+                 " dc8: 2}, read_consistency: ONE, write_consistency: ONE}\nnodes:\n",
+                 "  - {name: node#, address: 127.0.0.#, datacenter: dc#}\n"
+                 "  - {name: other#, address: 127.0.1.#, datacenter: dc#}\n",
+                 DATACENTERS_MAX, ""));
+    refused(repeated("keyspace:\n  replication:\n", "    dc#: 1\n", DATACENTERS_MAX + 1, ""),
+            "c.yaml", "must name 1 to 8 data centres");
+    refused(SMALLEST "keyspace: {replication: {}}\n", "c.yaml", "must name 1 to 8 data centres");
+    const char *node = "  - {name: node#, address: 127.0.0.#}\n";
+    taken(repeated("keyspace: {replication: {dc1: 16}}\nnodes:\n", node, REPLICAS_MAX, ""));
+    refused(repeated("", "k", 127, ": 1\n"), "c.yaml", "unknown key");
+    refused(repeated("", "k", 128, ": 1\n"), "c.yaml", "a key must be a word");
+    taken(SMALLEST "limits: {connection_output: 4MiB, connection_output_max: 4MiB}\n");
+}
+
+static void options_that_need_or_exclude_each_other_say_so(void **state)
+{
+    (void)state;
+    taken(SMALLEST "data_key_file: keys\n");
+    taken(SMALLEST "data_key_command: cat keys\n");
+    refused(SMALLEST "data_key_file: keys\ndata_key_command: cat keys\n", "c.yaml:4", "not both");
+    refused(SMALLEST "replace: node2\n", "c.yaml:3", "needs `join`");
+    taken(SMALLEST "replace: node2\njoin: 127.0.0.2\nlisten: 127.0.0.1\n");
+    refused(SMALLEST "nodes: [{name: ''}]\n", "c.yaml:3", "must be text of 1 to");
+    refused(SMALLEST "nodes: [{name: \"a\\tb\"}]\n", "c.yaml:3", "control characters");
+    refused(SMALLEST "nodes: [{name: \"a\\x7fb\"}]\n", "c.yaml:3", "control characters");
+    refused(SMALLEST "drain_timeout: s\n", "c.yaml:3", "drain_timeout");
+    refused(SMALLEST "drain_timeout: 0 apples\n", "c.yaml:3", "drain_timeout");
+    refused(SMALLEST "drain_timeout: 5\n", "c.yaml:3", "drain_timeout");
+}
+
+static void an_unknown_key_is_told_those_of_its_own_section(void **state)
+{
+    (void)state;
+    static const char *const cases[][2] = {
+        {SMALLEST "x: 1\n", "log_level, log_format, keyspace, limits, hints, nodes"},
+        {SMALLEST "hints: {x: 1}\n", "allowed are: window, node_max, max, rate"},
+        {SMALLEST "keyspace: {x: 1}\n", "allowed are: name, replication_factor, read_consistency, "
+                                        "write_consistency, replication"}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        refused(cases[i][0], "c.yaml:3", cases[i][1]);
+        assert_string_equal(strstr(problem.text, cases[i][1]), cases[i][1]);
+    }
+}
+
+static void a_file_is_read_up_to_its_limit(void **state)
+{
+    (void)state;
+    char path[] = "/tmp/columba-config-XXXXXX";
+    struct config config;
+    FILE *file = fdopen(mkstemp(path), "w");
+    fprintf(file, SMALLEST "#%*s", (int)(CONFIG_FILE_MAX_BYTES - sizeof SMALLEST), "");
+    fflush(file);
+    const enum columba_error at_limit = config_load(&config, path, &problem);
+    fputc(' ', file);
+    fclose(file);
+    const enum columba_error beyond = config_load(&(struct config){0}, path, &problem);
+    unlink(path);
+    assert_int_equal(at_limit, COLUMBA_OK);
+    assert_string_equal(config.node_name, "node1");
+    config_clear(&config);
+    assert_int_equal(beyond, ERR_CONFIGURATION);
+    assert_non_null(strstr(problem.text, "larger than 1048576 bytes"));
+}
+
+static void what_is_printed_has_defaults_places_and_replicas(void **state)
+{
+    (void)state;
+    static const char *const cases[][2] = {
+        {SMALLEST, "; default 16\nnum_tokens: 16\n"},
+        {SMALLEST, "without a list of nodes 1.\n  # replication: {dc1: 3}\n\n  # "},
+        {SMALLEST "keyspace: {replication: {dc1: 1}}\n", "  replication:\n    \"dc1\": 1\n\n  # "},
+        {SMALLEST "keyspace: {write_consistency: ALL}\n", "write_consistency: ALL\n"},
+        {SMALLEST "nodes: [{name: node1, address: 127.0.0.1, rack: top}, {name: b, address: "
+                  "127.0.0.2}]\n",
+         "rack: top}\n"}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct config config = parsed(cases[i][0]);
+        char *text = printed(&config);
+        if (strstr(text, cases[i][1]) == NULL) {
+            fail_msg("\"%s\" is not printed", cases[i][1]);
+        }
+        free(text);
+        config_clear(&config);
+    }
+    struct config config = parsed(SMALLEST "listen: 127.0.0.9:99\n");
+    assert_string_equal(config.nodes[0].address.host, "127.0.0.9");
+    assert_int_equal(config.nodes[0].address.port, 99);
+    config_clear(&config);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -331,6 +461,11 @@ int main(void)
         cmocka_unit_test(units_are_told_in_the_largest_that_loses_nothing),
         cmocka_unit_test(the_node_takes_its_place_from_the_list),
         cmocka_unit_test(every_mistake_is_told_with_its_line_and_with_what_is_allowed),
+        cmocka_unit_test(each_limit_may_be_reached_and_not_passed),
+        cmocka_unit_test(options_that_need_or_exclude_each_other_say_so),
+        cmocka_unit_test(an_unknown_key_is_told_those_of_its_own_section),
+        cmocka_unit_test(a_file_is_read_up_to_its_limit),
+        cmocka_unit_test(what_is_printed_has_defaults_places_and_replicas),
         cmocka_unit_test(deep_nesting_is_refused),
         cmocka_unit_test(a_missing_file_is_named),
         cmocka_unit_test(what_is_printed_loads_as_the_same),

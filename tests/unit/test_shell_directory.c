@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -17,6 +18,7 @@
 
 #include "node/shell/directory.h"
 #include "node/shell/store_mark.h"
+#include "node/store/key.h"
 #include "tests/unit/directory.h"
 
 /* In front of the C library's: what is asked of the disk, in its order. */
@@ -53,6 +55,7 @@ static int make_place(void **state)
 /* Of the next openings: the store they find (NULL: none is looked at), and --accept-data-loss. */
 static struct engine *store;
 static bool accepts_loss;
+static struct ring_record ring;
 
 static int remove_place(void **state)
 {
@@ -62,6 +65,7 @@ static int remove_place(void **state)
     }
     store = NULL;
     accepts_loss = false;
+    ring = (struct ring_record){0};
     directory_destroy(place);
     return 0;
 }
@@ -85,7 +89,7 @@ static uint64_t open_as(const char *yaml, enum columba_error expected, struct di
     }
     assert_int_equal(cluster_init(&cluster, &config, slice_of(NULL, 0), text), COLUMBA_OK);
     const struct directory_options options = {
-        .config = &config, .cluster = &cluster, .accepts_loss = accepts_loss};
+        .config = &config, .cluster = &cluster, .accepts_loss = accepts_loss, .ring = &ring};
     enum columba_error error = directory_open(&directory, &options, text);
     if (error == COLUMBA_OK && store != NULL) {
         error = directory_store_check(&directory, store, text);
@@ -128,9 +132,14 @@ static void two_processes_cannot_share_it(void **state)
     struct directory first;
     open_as("node_name: a\n" NODES, COLUMBA_OK, &first);
     open_as("node_name: a\n" NODES, ERR_IN_USE, NULL);
-    assert_non_null(strstr(text, "in use by another node (process "));
+    char holder[64];
+    snprintf(holder, sizeof holder, "in use by another node (process %ld);", (long)getpid());
+    assert_non_null(strstr(text, holder));
     assert_non_null(strstr(text, "data_directory of its own"));
     directory_close(&first);
+    const int next = dup(STDERR_FILENO); /* has the lock's number */
+    directory_close(&first);
+    assert_int_equal(close(next), 0);
     assert_int_equal(open_as("node_name: a\n" NODES, COLUMBA_OK, NULL), 2);
 }
 
@@ -331,6 +340,29 @@ static void an_older_node_json_is_noticed(void **state)
     refused("node.json is older than the store");
 }
 
+static void a_node_json_that_is_one_start_behind_is_noticed(void **state)
+{
+    (void)state;
+    store = engine_memory_open(memory_system());
+    open_as(A, COLUMBA_OK, NULL);
+    json_t *older = record_load();
+    open_as(A, COLUMBA_OK, NULL);
+    record_save(older);
+    refused("node.json is older than the store (start 2 after start 2)");
+}
+
+static void a_mark_that_is_none_is_damage(void **state)
+{
+    (void)state;
+    const struct key_bytes key = local_meta_key("directory");
+    store = engine_memory_open(memory_system());
+    struct engine_batch *batch = store->table->batch_create(store);
+    store->table->batch_put(batch, key_slice(&key), slice_of_text("\1short"));
+    assert_int_equal(store->table->commit(store, batch, true), COLUMBA_OK);
+    store->table->batch_destroy(batch);
+    refused("cannot read its store");
+}
+
 static void an_older_store_is_noticed(void **state)
 {
     (void)state;
@@ -376,6 +408,56 @@ static void the_other_nodes_directories_are_remembered(void **state)
     assert_int_equal(meet(&directory, &other, 2000, false), IDENTITY_FIRST);
     assert_int_equal(meet(&directory, &host, 1000, false), IDENTITY_KNOWN);
     directory_close(&directory);
+}
+
+static const char *known_of(const struct directory *directory, const struct id *host)
+{
+    char name[ID_TEXT_BYTES];
+    id_to_text(host, name);
+    return json_string_value(json_object_get(json_object_get(directory->record, "known"), name));
+}
+
+static void what_cannot_be_written_down_is_not_remembered_nor_forgotten(void **state)
+{
+    (void)state;
+    const struct id host = id_of_name(ID_HOST, slice_of_text("b"));
+    const struct id other = id_of_name(ID_HOST, slice_of_text("c"));
+    const struct data_identity told = {.id = message_id_make(1000, 7, &other)};
+    struct directory directory;
+    enum identity_verdict verdict;
+    char beside[DIRECTORY_PATH_BYTES + 16];
+    open_as(A, COLUMBA_OK, &directory);
+    assert_int_equal(meet(&directory, &host, 1000, false), IDENTITY_FIRST);
+    snprintf(beside, sizeof beside, "%s/node.json.new", directory.path);
+    assert_int_equal(mkdir(beside, 0700), 0);
+    assert_int_equal(directory_forget(&directory, &host), ERR_IO);
+    assert_int_equal(meet(&directory, &host, 1000, false), IDENTITY_KNOWN);
+    assert_int_equal(directory_meet(&directory, &other, &told,
+                                    &(struct identity_witness){.unix_ms = 5000}, &verdict),
+                     ERR_IO);
+    assert_null(known_of(&directory, &other));
+    directory_close(&directory);
+}
+
+static void with_an_agreed_ring_it_is_kept_and_only_its_nodes_are_remembered(void **state)
+{
+    (void)state;
+    const struct id host = id_of_name(ID_HOST, slice_of_text("b"));
+    const struct id gone = id_of_name(ID_HOST, slice_of_text("c"));
+    struct directory directory;
+    open_as(A, COLUMBA_OK, &directory);
+    meet(&directory, &host, 1000, false);
+    meet(&directory, &gone, 1000, false);
+    directory_close(&directory);
+    ring = (struct ring_record){.document = slice_of_text("ring"), .settled = 4};
+    open_as(A, COLUMBA_OK, &directory);
+    assert_non_null(known_of(&directory, &host));
+    assert_null(known_of(&directory, &gone));
+    assert_int_equal(ring_record_read(directory.path, &ring, text), COLUMBA_OK);
+    assert_int_equal(ring.settled, 4);
+    directory_close(&directory);
+    open_as(A, COLUMBA_OK, NULL); /* in the format that says so */
+    ring_record_clear(&ring);
 }
 
 /* On purpose is for once: the directory before, and the one between, stay refused. */
@@ -517,7 +599,11 @@ int main(void)
         TEST(a_first_start_that_ended_early_is_no_damage),
         TEST(another_directorys_store_is_noticed),
         TEST(an_older_node_json_is_noticed),
+        TEST(a_node_json_that_is_one_start_behind_is_noticed),
+        TEST(a_mark_that_is_none_is_damage),
         TEST(an_older_store_is_noticed),
+        TEST(what_cannot_be_written_down_is_not_remembered_nor_forgotten),
+        TEST(with_an_agreed_ring_it_is_kept_and_only_its_nodes_are_remembered),
         TEST(the_other_nodes_directories_are_remembered),
         TEST(a_lost_directory_is_replaced_on_purpose_only),
         TEST(a_directory_in_use_or_of_the_future_changes_nothing),

@@ -1,0 +1,201 @@
+/* The audit log: each line says all that audit.h promises, and follows from the one before it,
+ * whatever became of the file meanwhile. */
+#include "tests/unit/held_world.h"
+
+#define ZERO_ID "-0000-0000-0000-000000000000"
+
+static struct node *node;
+
+static void node_begin(const char *options)
+{
+    configure(1, ENGINE_MEMORY, printed("audit_log: %s\n%s", at("audit"), options));
+    node = start(0);
+}
+
+/* Without what every line has. */
+static const char *last_line(void)
+{
+    char now[LOG_TIME_BYTES];
+    const char *all = file_text("audit");
+    const char *before = memrchr(all, '\n', strlen(all) - 1);
+    json_t *line = json_loads(before == NULL ? all : before + 1, 0, NULL);
+    log_time(wall_clock_ms(), now);
+    assert_string_equal(shown_at(line, "node"), "node0");
+    assert_like(shown_at(line, "time"), "20?\?-?\?-??T??:??:??.???Z");
+    assert_true(strcmp(shown_at(line, "time"), now) <= 0);
+    json_object_del(line, "node");
+    json_object_del(line, "time");
+    json_object_del(line, "previous");
+    const char *shown = printed("%s", shown_at(line, ""));
+    json_decref(line);
+    return shown;
+}
+
+/* What the check says of these lines, behind its verdict. */
+static const char *chain_checked(const char *lines)
+{
+    char *said = printed("%s", "");
+    file_put("checked", lines);
+    FILE *log = fopen(at("checked"), "r"), *out = fmemopen(said, PATH_MAX, "w");
+    const bool is_chain = audit_chain_check(log, out);
+    fclose(log);
+    fclose(out);
+    return printed("%s %s", is_chain ? "yes" : "no", said);
+}
+
+static void a_chain_breaks_at_every_line_that_does_not_follow(void **state)
+{
+    (void)state;
+    const char *one = "{\"previous\":\"any\"}";
+    char two[128];
+    snprintf(two, sizeof two, "{\"previous\":\"%s\"}", hash_of(one));
+    assert_string_equal(
+        chain_checked(printed("%s\n%s", one, two)),
+        printed("yes 2 lines, one chain; the last one's hash is %s\n", hash_of(two)));
+    assert_like(chain_checked("{\"previous\":null}\n"), "yes 1 lines, one chain*");
+    assert_string_equal(chain_checked(""), "no there is no line\n");
+    assert_like(chain_checked(printed("%s\n%s\n%s\n{\"previous\":null}\n{\"prev", one, two, two)),
+                "no line 3: it does not follow the line before*\nline 4: the node began with an "
+                "empty file here*\nline 5: it is cut off*\n5 lines, the chain is broken; *");
+    FILE *folder = fopen(place, "r"), *out = fmemopen(text, sizeof text, "w");
+    assert_false(audit_chain_check(folder, out));
+    fclose(folder);
+    fclose(out);
+    assert_string_equal(text, "line 1: it cannot be read: Is a directory\n");
+
+    struct audit_chain chain = {.last = ""};
+    assert_int_equal(mkfifo(at("pipe"), 0600), 0);
+    assert_false(audit_chain_resume(&chain, at("pipe"))); /* and it does not wait */
+    assert_string_equal(chain.last, "");
+}
+
+static void refusal_cause(void)
+{
+    assert_int_equal(shell_client_ask(connected(), &(struct message){.type = MESSAGE_STATUS}).type,
+                     MESSAGE_STATUS);
+}
+
+static void commands_and_refusals_say_from_where_and_what(void **state)
+{
+    (void)state;
+    struct sockaddr_in own;
+    socklen_t size = sizeof own;
+    node_begin("");
+    assert_int_equal(getsockname(connected()->socket, (struct sockaddr *)&own, &size), 0);
+    command("hints pause");
+    assert_string_equal(
+        last_line(),
+        printed("{act:hints,arguments:(pause),from:127.0.0.1:%u,who:null}", ntohs(own.sin_port)));
+    shell_client_command(&client, "snapshot create ../x");
+    assert_like(last_line(),
+                "{act:snapshot,error:INVALID,from:*,text:a name has up to *,who:null}");
+    const size_t size_before = strlen(file_text("audit"));
+    command("hints list"); /* it only asks */
+    shell_client_command(&client, "nonsense");
+    assert_int_equal(strlen(file_text("audit")), size_before);
+
+    held_leap(LOG_LIMIT_WINDOW_MS);
+    for (unsigned i = 0; i < LOG_LIMIT_LINES + 5; i++) {
+        refusal_cause();
+    }
+    assert_like(last_line(), "{act:STATUS,error:NOT_SUPPORTED,from:*[0-9],text:this is not a *}");
+    held_leap(LOG_LIMIT_WINDOW_MS);
+    refusal_cause();
+    assert_like(last_line(), "{*,left_out:5,*}");
+    assert_int_equal(node->counters.requests_forbidden, 0);
+    assert_like(chain_checked(file_text("audit")),
+                printed("yes %u lines*", 3 + LOG_LIMIT_LINES + 1));
+
+    struct message hello = shell_hello(ROLE_CLIENT, 0);
+    hello.hello.cluster_name = slice_of_text("other");
+    client_leave();
+    shell_client_open(&client, cluster.nodes[0].port);
+    shell_client_ask(&client, &hello);
+    assert_like(last_line(), "{act:connect,error:WRONG_CLUSTER,*}");
+}
+
+static void changes_of_members_say_who_gave_whom_what(void **state)
+{
+    (void)state;
+    struct id users[2] = {{{0xb0}}, {{0xc0}}};
+    struct act_note note = {
+        .conversation = {{0x11}},
+        .version = 0xabc,
+        .is_new = true,
+        .record = {.kind = ACT_ADD, .role = MEMBER_PLAIN, .users = users[0].bytes, .user_count = 2},
+        .owner = {{0xa0}}};
+    id_keyspace_set(&users[1], 3); /* certificates know none */
+    node_begin("audit_members: true");
+    audit_act(node, &note);
+    assert_string_equal(last_line(),
+                        "{act:create,by:null,conversation:11000000" ZERO_ID
+                        ",members:(b0000000" ZERO_ID ",c0000000" ZERO_ID "),owner:a0000000" ZERO_ID
+                        ",role:member,version:0000000000000abc}");
+    note.is_new = false;
+    note.actor = note.owner;
+    note.owner = (struct id){{0}};
+    note.record.kind = ACT_ROLE;
+    note.record.role = MEMBER_ADMIN;
+    audit_act(node, &note);
+    assert_like(last_line(), "{act:role,by:a0000000*),role:admin,version:*}");
+    note.record.kind = ACT_REMOVE;
+    note.status = (struct message_status){.error = ERR_TIMEOUT, .outcome_unknown = true};
+    audit_act(node, &note);
+    assert_like(last_line(),
+                "{act:remove,*,error:TIMEOUT,may_be_applied:true,members:(*),version:*}");
+
+    struct list requests; /* of somebody who has hung up */
+    list_init(&requests);
+    struct request *request = requests_take(&node->requests, NULL, &requests, 1, MESSAGE_SEND, 0);
+    request->asker_kind = CERTIFICATE_OPERATOR;
+    request->asker = (struct id){{0xd0}};
+    note.request_id = requests_id(&node->requests, request);
+    audit_act(node, &note);
+    requests_release(&node->requests, request);
+    assert_like(last_line(), "{act:remove,*,id:d0000000" ZERO_ID ",*,who:operator}");
+    shell_conversation_create(connected(), "chat", "alice", "bob");
+    assert_like(last_line(), "{act:create,*,from:127.0.0.1:*,who:null}");
+}
+
+static void the_chain_goes_on_over_starts_rotations_and_a_full_disk(void **state)
+{
+    (void)state;
+    node_begin("");
+    command("hints pause");
+    stop(0);
+    node = start(0);
+    assert_int_equal(rename(at("audit"), at("first")), 0);
+    fault_set("open", 1, EMFILE);
+    held_leap(NODE_SWEEP_MAX_MS);
+    assert_int_equal(logged("/audit cannot be written: Too many open files; *"), 1);
+    command("hints resume");
+    fault_set("open", 1, FAULT_DESCRIPTOR_0);
+    held_leap(NODE_SWEEP_MAX_MS);
+    assert_string_equal(last_line(), "{act:rotated}");
+    held_leap(NODE_SWEEP_MAX_MS);
+    char *first = strdup(file_text("first"));
+    assert_like(chain_checked(printed("%s%s", first, file_text("audit"))), "yes 3 lines*");
+    free(first);
+
+    file_put("audit", "{\"previous\":null}\n"); /* another file in its place */
+    held_leap(NODE_SWEEP_MAX_MS);
+    fault_end();
+    assert_like(chain_checked(file_text("audit")), "yes 2 lines*");
+    fault_set("write", 1, FAULT_SHORT);
+    command("hints pause");
+    assert_int_equal(logged("/audit cannot be written: No space left on device; *"), 1);
+    command("hints resume");
+    assert_like(chain_checked(file_text("audit")), "no line 3: it is cut off*chain\n4 lines, *");
+}
+
+int test_shell_node_audit(void);
+int test_shell_node_audit(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(a_chain_breaks_at_every_line_that_does_not_follow),
+        TEST(commands_and_refusals_say_from_where_and_what),
+        TEST(changes_of_members_say_who_gave_whom_what),
+        TEST(the_chain_goes_on_over_starts_rotations_and_a_full_disk),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

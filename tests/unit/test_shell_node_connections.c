@@ -1,0 +1,423 @@
+/* A request's way through a node that is held: its connection, the turns, the threads that read and
+ * commit, and the pace of all that under load. */
+#include <netinet/tcp.h>
+#include <poll.h>
+
+#include "node/store/key.h"
+#include "tests/unit/held_world.h"
+#include "tests/unit/shell_sealed.h"
+
+static struct node *node;
+
+static void node_begin(const char *options)
+{
+    configure(1, ENGINE_MEMORY, options);
+    node = start(0);
+    chat_begin();
+}
+
+static void message_give(const char *body)
+{
+    static uint8_t content[BODY_MAX_BYTES + KIB];
+    const struct message send = shell_send_make("chat", "alice", body, content);
+    shell_client_send(connected(), &send, 77);
+}
+
+static struct message answer_take(void)
+{
+    struct message answer;
+    assert_true(shell_client_receive(&client, &answer, NULL));
+    return answer;
+}
+
+static const char *long_text(size_t size)
+{
+    static char body[BODY_MAX_BYTES];
+    memset(body, 'x', size);
+    body[size] = '\0';
+    return body;
+}
+
+static struct message history_read(void)
+{
+    return (struct message){
+        .type = MESSAGE_HISTORY_READ,
+        .history_read = {.conversation = id_of_name(ID_CONVERSATION, slice_of_text("chat")),
+                         .limit = 100}};
+}
+
+static struct connection *newest_connection(void)
+{
+    return container_of(node->connections.all.previous, struct connection, link);
+}
+
+/* ---- connections ---- */
+
+static int option_of(int level, int name)
+{
+    int socket, value = 0;
+    socklen_t size = sizeof value;
+    assert_int_equal(uv_fileno((uv_handle_t *)&newest_connection()->stream.tcp, &socket), 0);
+    assert_int_equal(getsockopt(socket, level, name, &value, &size), 0);
+    return value;
+}
+
+static void a_connection_has_its_options_and_from_its_coming_its_time_to_greet(void **state)
+{
+    (void)state;
+    node_begin("handshake_timeout: 10s");
+    assert_true(option_of(IPPROTO_TCP, TCP_NODELAY));
+    assert_int_equal(option_of(IPPROTO_TCP, TCP_NOTSENT_LOWAT), LISTENER_UNSENT_BYTES);
+    assert_true(option_of(SOL_SOCKET, SO_KEEPALIVE));
+    assert_int_equal(option_of(IPPROTO_TCP, TCP_KEEPIDLE), NODE_KEEPALIVE_SECONDS);
+
+    struct shell_client silent;
+    held_leap(0);
+    held.is_still = true;
+    held_leap(20);
+    shell_client_open(&silent, cluster.nodes[0].port);
+    held_leap(1);
+    UNTIL(node->counters.connections_accepted == 2);
+    assert_int_equal(newest_connection()->stream.deadline_ms, uv_hrtime() / 1000000 + 10000);
+    assert_int_equal(node->intake.greetings, 1);
+    held_pass(10000 + 2 * NODE_SWEEP_MAX_MS);
+    assert_int_equal(node->counters.handshakes_timed_out, 1); /* not he who has greeted */
+    shell_client_close(&silent);
+    UNTIL(node->intake.greetings == 0);
+}
+
+static void deadlines_are_looked_at_four_times_in_the_shortest(void **state)
+{
+    (void)state;
+    configure(1, ENGINE_MEMORY, "");
+    uint64_t *const timeouts[] = {&config_of(0)->handshake_timeout_ms,
+                                  &config_of(0)->frame_timeout_ms,
+                                  &config_of(0)->output_timeout_ms};
+    for (size_t i = 0; i < LENGTH_OF(timeouts); i++) {
+        *timeouts[i] = 400 >> i;
+        assert_in_range(uv_timer_get_repeat(&start(0)->sweep), 100u >> i, (100u >> i) + 1);
+        stop(0);
+    }
+}
+
+static void what_is_no_request_is_counted_by_its_kind(void **state)
+{
+    (void)state;
+    static uint8_t frame[FRAME_HEADER_BYTES + 2000], many[2000];
+    for (size_t i = 0; i < sizeof many; i += 2) {
+        many[i] = 2 << 3 | 2; /* an empty argument */
+    }
+    node_begin("");
+    const struct {
+        bool greets;
+        uint8_t type;
+        struct slice payload;
+        enum columba_error error;
+        uint64_t *counter;
+    } cases[] = {
+        {true, 255, slice_of(many, 0), ERR_NOT_SUPPORTED, &node->counters.frames_unexpected},
+        {false, MESSAGE_PING, slice_of(many, 0), ERR_INVALID, &node->counters.frames_unexpected},
+        {true, MESSAGE_PING, slice_of(many, 1), ERR_MALFORMED, &node->counters.frames_malformed},
+        {true, MESSAGE_ADMIN, slice_of(many, 2000), ERR_TOO_LARGE,
+         &node->counters.frames_too_large}};
+    for (size_t i = 0; i < LENGTH_OF(cases); i++) {
+        client_leave();
+        (cases[i].greets ? shell_client_connect : shell_client_open)(&client,
+                                                                     cluster.nodes[0].port);
+        *cases[i].counter = 0;
+        shell_frame_header(frame, cases[i].type, cases[i].payload);
+        shell_client_write(&client, frame, FRAME_HEADER_BYTES + cases[i].payload.size);
+        assert_int_equal(answer_take().status.error, cases[i].error);
+        assert_int_equal(*cases[i].counter, 1);
+    }
+    client_leave();
+    command("drain");
+    assert_int_equal(message_send("late"), ERR_SHUTTING_DOWN);
+    assert_int_equal(node->counters.requests_draining, 1);
+    node_stop(node);
+}
+
+static void the_answer_of_one_who_has_hung_up_is_dropped_and_its_place_is_free(void **state)
+{
+    (void)state;
+    node_begin("limits: {requests: 2}");
+    held.stops_commits = true;
+    message_give("one");
+    message_give("two");
+    assert_int_equal(message_send("three"), ERR_OVERLOADED);
+    assert_int_equal(node->counters.requests_refused, 1);
+    client_leave();
+    UNTIL(list_is_empty(&node->connections.all));
+    connected();
+    held.stops_commits = false;
+    UNTIL(node->counters.replies_dropped == 2);
+    assert_int_equal(message_send("four"), COLUMBA_OK);
+}
+
+static void one_who_has_too_much_under_way_is_read_from_when_it_is_answered(void **state)
+{
+    (void)state;
+    uint64_t id = 0;
+    struct message answer;
+    node_begin("limits: {connection_requests: 1}");
+    held.stops_commits = true;
+    message_give("one");
+    shell_client_send(&client, &(struct message){.type = MESSAGE_PING}, 78);
+    held_pass(100);
+    assert_int_equal(poll(&(struct pollfd){.fd = client.socket, .events = POLLIN}, 1, 0), 0);
+    held.stops_commits = false;
+    for (uint64_t expected = 77; expected <= 78; expected++) {
+        assert_true(shell_client_receive(&client, &answer, &id));
+        assert_int_equal(id, expected);
+    }
+}
+
+static void answer_make(size_t size)
+{
+    static const uint8_t json[FRAME_PAYLOAD_MAX_BYTES];
+    connection_answer(newest_connection(), 5,
+                      &(struct message){.type = MESSAGE_ADMIN_REPLY,
+                                        .admin_reply = {.json = slice_of(json, size)}});
+}
+
+static void an_answer_that_cannot_leave_becomes_one_that_says_why(void **state)
+{
+    (void)state;
+    node_begin("");
+    struct intake_side_limits *limits = &node->intake.limits.sides[INTAKE_CLIENTS];
+    answer_make(FRAME_PAYLOAD_MAX_BYTES);
+    assert_true(stream_unsent_bytes(&newest_connection()->stream) > 0); /* until the turn ends */
+    turn_begin(node);
+    struct message_status status = answer_take().status;
+    assert_int_equal(status.error, ERR_TOO_LARGE);
+    assert_true(
+        slice_equal(status.text, slice_of_text("the answer could not be sent; ask for less")));
+
+    limits->unsent_bytes = 2 * INTAKE_SMALL_ANSWER_BYTES;
+    answer_make(2 * INTAKE_SMALL_ANSWER_BYTES);
+    assert_int_equal(stream_unsent_bytes(&newest_connection()->stream), 0); /* memory is short */
+    status = answer_take().status;
+    assert_int_equal(status.error, ERR_OVERLOADED);
+    assert_non_null(memmem(status.text.data, status.text.size, "limits.output_max", 17));
+    assert_int_equal(node->counters.answers_refused, 1);
+
+    limits->unsent_bytes = MIB;
+    limits->asker_unsent_max_bytes = 100;
+    answer_make(100);
+    assert_int_equal(node->counters.output_overruns, 1);
+    assert_false(shell_client_receive(&client, &(struct message){0}, NULL));
+}
+
+static void one_who_is_slow_to_take_is_read_from_again_when_he_has(void **state)
+{
+    (void)state;
+    node_begin("limits: {connection_output: 64KiB}");
+    for (unsigned i = 0; i < 8; i++) {
+        answer_make(MIB - KIB);
+    }
+    shell_client_send(&client, &(struct message){.type = MESSAGE_PING}, 1);
+    shell_client_send(&client, &(struct message){.type = MESSAGE_PING}, 2);
+    UNTIL(node->counters.reads_paused > 0);
+    for (unsigned i = 0; i < 10; i++) {
+        assert_int_equal(answer_take().type, i < 8 ? MESSAGE_ADMIN_REPLY : MESSAGE_PING);
+    }
+}
+
+static void each_side_has_limits_of_its_own(void **state)
+{
+    (void)state;
+    node_begin("");
+    const struct intake_side_limits *limits = &node->intake.limits.sides[INTAKE_ADMINISTRATION];
+    assert_int_equal(limits->connections, INTAKE_ADMINISTRATION_CONNECTIONS);
+    assert_int_equal(limits->requests, INTAKE_ADMINISTRATION_REQUESTS);
+    assert_int_equal(limits->unsent_bytes, NODE_ADMINISTRATION_OUTPUT_BYTES);
+    client_leave();
+    shell_client_connect_as(&client, cluster.nodes[0].port, ROLE_ADMINISTRATOR);
+    answer_make(100);
+    assert_true(node->intake.sides[INTAKE_ADMINISTRATION].unsent_bytes > 0);
+}
+
+static void a_node_that_joins_may_ask_for_that_and_nothing_else(void **state)
+{
+    (void)state;
+    static const char *const others[] = {"topology join node6",  "topology join",   "topology",
+                                         "topology abort node5", "move join node5", "status"};
+    const struct identity newcomer = sealed_node("node5");
+    const struct message hello = shell_hello(ROLE_NEWCOMER, 5);
+    configure(1, ENGINE_MEMORY, printed("identity: %s", at("identity")));
+    sealed_node_make("node0", at("identity"));
+    start(0);
+    shell_client_open_plainly(&client, cluster.nodes[0].port);
+    client.sealed = sealed_begin(client.socket, &newcomer);
+    assert_int_equal(shell_client_ask(&client, &hello).type, MESSAGE_WELCOME);
+    for (size_t i = 0; i < LENGTH_OF(others); i++) {
+        assert_int_equal(shell_client_command(&client, others[i]).status.error, ERR_NOT_SUPPORTED);
+    }
+    assert_int_equal(shell_client_command(&client, "topology join node5").status.error,
+                     ERR_INVALID);
+}
+
+/* ---- turns ---- */
+
+static void the_cores_timeouts_come_without_any_other_event(void **state)
+{
+    (void)state;
+    node_begin("write_timeout: 70ms");
+    for (unsigned round = 0; round < 2; round++) {
+        held.stops_commits = held.is_still = true;
+        message_give("stuck");
+        UNTIL(node->requests.count == 1);
+        held_leap(69);
+        assert_int_equal(node->requests.count, 1);
+        held_leap(2);
+        assert_int_equal(node->requests.count, 0);
+        assert_int_not_equal(answer_take().status.error, COLUMBA_OK);
+        held.stops_commits = held.is_still = false;
+        assert_int_equal(message_send("on again"), COLUMBA_OK);
+    }
+}
+
+static void what_is_not_in_memory_is_read_by_other_threads_and_is_the_same(void **state)
+{
+    (void)state;
+    const struct message read = history_read();
+    node_begin("limits: {reads_queued: 1}");
+    for (unsigned i = 0; i < 3; i++) {
+        assert_int_equal(message_send(long_text(60000)), COLUMBA_OK);
+    }
+    held_pass(200);
+    const struct shell_counters before = node->counters;
+    for (unsigned i = 0; i < 60; i++) { /* more than there is room for at once */
+        assert_int_equal(shell_client_ask(&client, &read).history.row_count, 4);
+    }
+    assert_true(node->counters.reads_memory >= before.reads_memory + 60);
+    assert_true(node->counters.reads_disk < before.reads_disk + 5);
+    node->intake.limits.reads = 100;
+    held.is_on_disk = true;
+    const uint64_t from_disk = node->counters.reads_disk;
+    assert_int_equal(shell_client_ask(&client, &read).history.row_count, 4);
+    assert_true(node->counters.reads_disk > from_disk);
+    UNTIL(node->intake.reads == 0);
+    assert_int_equal(node->readers.finished_bytes, 0);
+    node->intake.limits.reads = 0;
+    assert_int_equal(shell_client_ask(&client, &read).type, MESSAGE_STATUS);
+    assert_true(node->counters.reads_refused > before.reads_refused);
+}
+
+static bool row_count(void *count, struct slice key, struct slice value)
+{
+    (void)key;
+    (void)value;
+    ++*(unsigned *)count;
+    return true;
+}
+
+static unsigned outbox_rows(void)
+{
+    unsigned count = 0;
+    const struct key_bytes first = local_sequence_key(LOCAL_OUTBOX, 0);
+    const struct key_bytes last = local_sequence_key(LOCAL_OUTBOX, UINT64_MAX);
+    const struct engine_scan scan = {.space = SPACE_LOCAL,
+                                     .tier = TIER_ALL,
+                                     .begin = key_slice(&first),
+                                     .end = key_slice(&last),
+                                     .visit = row_count,
+                                     .context = &count};
+    assert_int_equal(node->engine->table->scan(node->engine, &scan), COLUMBA_OK);
+    return count;
+}
+
+static void quiet_wait(void)
+{
+    UNTIL((held_leap(10),
+           outbox_rows() == 0 && !node->committer.is_busy && !core_has_writes(node->core)));
+}
+
+static void what_waits_for_the_disk_is_counted_until_it_is_there(void **state)
+{
+    (void)state;
+    node_begin("");
+    quiet_wait();
+    held.stops_commits = true;
+    message_give(long_text(30000));
+    UNTIL(node->committer.is_busy);
+    message_give(long_text(20000));
+    held_pass(DISK_LOOK_MS);
+    assert_true(held.coming_bytes >= DISK_COPIES * (DISK_LOOK_BYTES + 50000));
+    held.stops_commits = false;
+    answer_take();
+    answer_take();
+    quiet_wait();
+    assert_int_equal(number_at(command("info"), "shell/batch_bytes"), 0);
+    assert_in_range(number_at(report, "latencies/commit/max_us"), DISK_LOOK_MS * 900, 30000000);
+    assert_true(number_at(report, "shell/turns") > 0);
+    assert_true(number_at(report, "threads_cpu_us/commit") > 0);
+}
+
+/* Whether a batch that has gathered during a commit waits beyond its end. */
+static bool commit_waits(uint64_t more_bytes)
+{
+    quiet_wait();
+    held_leap(PACE_COMMIT_MAX_NS / 1000000);
+    held.is_still = held.stops_commits = true;
+    message_give("first");
+    UNTIL(node->committer.is_busy);
+    const uint64_t commits = node->counters.commits, frames = node->counters.frames_received;
+    intake_write(&node->intake, more_bytes);
+    message_give("second");
+    UNTIL(node->counters.frames_received > frames);
+    held.stops_commits = false;
+    UNTIL(node->counters.commits > commits);
+    const bool waits = !node->committer.is_busy && node->counters.commits == commits + 1;
+    assert_int_equal(uv_is_active((uv_handle_t *)&node->turn.hand), waits);
+    if (waits) {
+        held_leap(PACE_COMMIT_MAX_NS / 1000000 - 1);
+        assert_false(node->committer.is_busy);
+        held_leap(1);
+        assert_true(node->committer.is_busy || node->counters.commits > commits + 1);
+    }
+    held.is_still = false;
+    answer_take();
+    answer_take();
+    return waits;
+}
+
+static void only_a_busy_node_rests_between_turns_and_lets_small_batches_grow(void **state)
+{
+    (void)state;
+    node_begin("");
+    held_pass(1000);
+    held.rested_ns = 0;
+    assert_false(commit_waits(0));
+    assert_int_equal(held.rested_ns, 0);
+
+    held.cpu_permille = 900;
+    held_pass(1000);
+    assert_in_range(node->counters.load_permille, 850, 1000);
+    held.rested_ns = 0;
+    held_turn();
+    assert_int_equal(held.rested_ns, PACE_TURN_MAX_NS);
+    assert_true(commit_waits(0));
+    assert_false(commit_waits(PACE_BATCH_BYTES));
+}
+
+int test_shell_node_connections(void);
+int test_shell_node_connections(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(a_connection_has_its_options_and_from_its_coming_its_time_to_greet),
+        TEST(deadlines_are_looked_at_four_times_in_the_shortest),
+        TEST(what_is_no_request_is_counted_by_its_kind),
+        TEST(the_answer_of_one_who_has_hung_up_is_dropped_and_its_place_is_free),
+        TEST(one_who_has_too_much_under_way_is_read_from_when_it_is_answered),
+        TEST(an_answer_that_cannot_leave_becomes_one_that_says_why),
+        TEST(one_who_is_slow_to_take_is_read_from_again_when_he_has),
+        TEST(each_side_has_limits_of_its_own),
+        TEST(a_node_that_joins_may_ask_for_that_and_nothing_else),
+        TEST(the_cores_timeouts_come_without_any_other_event),
+        TEST(what_is_not_in_memory_is_read_by_other_threads_and_is_the_same),
+        TEST(what_waits_for_the_disk_is_counted_until_it_is_there),
+        TEST(only_a_busy_node_rests_between_turns_and_lets_small_batches_grow),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

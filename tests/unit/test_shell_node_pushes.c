@@ -1,0 +1,292 @@
+/* What wakes devices, on its way to the operator's service: each line comes at least once, and the
+ * core hears that a message is done only when all of its lines were taken. */
+#include <poll.h>
+
+#include "tests/unit/held_world.h"
+
+static struct node *node;
+static struct runner runner;
+static int service = -1;
+static char ends[256]; /* what the core was told: each message's letter, and + or - */
+static char request[512 * KIB];
+
+static void end_hear(const struct event *event)
+{
+    if (event->type == EVENT_PUSHED) {
+        assert_int_equal(event->pushed.conversation.bytes[0], 0xc0);
+        strcat(ends, printed("%c%c", event->pushed.message.bytes[0], "-+"[event->pushed.is_done]));
+    }
+}
+
+static void node_begin(const char *options)
+{
+    configure(1, ENGINE_MEMORY, options);
+    const bool runs = *config_of(0)->push_command != '\0';
+    assert_true(!runs || runner_start(&runner, config_of(0)->push_command));
+    node = start_with(0, (struct node_options){.runner = runs ? &runner : NULL});
+    held.stepped = end_hear;
+}
+
+static void command_begin(const char *script)
+{
+    node_begin(printed("push_command: \"cd %s; %s\"", place, script));
+}
+
+static void service_begin(void)
+{
+    struct sockaddr_in address;
+    socklen_t size = sizeof address;
+    service = shell_socket_bound(INADDR_LOOPBACK, 0);
+    assert_int_equal(listen(service, 4), 0);
+    assert_int_equal(getsockname(service, (struct sockaddr *)&address, &size), 0);
+    node_begin(printed("push_url: http://127.0.0.1:%u/wake", ntohs(address.sin_port)));
+}
+
+static int begin(void **state)
+{
+    ends[0] = '\0';
+    runner.socket = service = -1;
+    return world_begin(state);
+}
+
+static int end(void **state)
+{
+    if (service >= 0) {
+        close(service);
+    }
+    const int failed = world_end(state);
+    if (runner.socket >= 0) {
+        runner_stop(&runner);
+    }
+    return failed;
+}
+
+static struct push_target target_of(char message, const char *token)
+{
+    return (struct push_target){.conversation = {{0xc0}},
+                                .message = {{(uint8_t)message}},
+                                .user = slice_of_text("bob"),
+                                .device = slice_of_text("phone"),
+                                .token = slice_of_text(token)};
+}
+
+static void lines_add(char message, unsigned count)
+{
+    const struct push_target target = target_of(message, "t");
+    for (unsigned i = 0; i < count; i++) {
+        pusher_add(node, &target);
+    }
+}
+
+static void end_add(char message)
+{
+    const struct push_target target = target_of(message, "");
+    pusher_add(node, &target);
+}
+
+/* Answers the next request, which stays in `request`. Returns how many lines it had. */
+static unsigned serve(int status)
+{
+    UNTIL(poll(&(struct pollfd){.fd = service, .events = POLLIN}, 1, 0) > 0);
+    const int asker = accept(service, NULL, NULL);
+    const char *body = NULL;
+    size_t used = 0;
+    while (body == NULL ||
+           strlen(body + 4) < strtoul(strstr(request, "Content-Length: ") + 16, NULL, 10)) {
+        const ssize_t size = read(asker, request + used, sizeof request - 1 - used);
+        assert_true(size > 0);
+        request[used += (size_t)size] = '\0';
+        body = strstr(request, "\r\n\r\n");
+    }
+    dprintf(asker, "HTTP/1.1 %d So\r\nContent-Length: 0\r\n\r\n", status);
+    close(asker);
+    unsigned lines = 0;
+    for (body += 4; (body = strchr(body, '\n')) != NULL; body++) {
+        lines++;
+    }
+    return lines;
+}
+
+static bool is_handing(void)
+{
+    return node->pusher.handing > 0;
+}
+
+static void assert_hands_after(uint64_t ms)
+{
+    held_leap(ms - 1);
+    assert_false(is_handing());
+    held_leap(1);
+    assert_true(is_handing());
+}
+
+static void lines_gather_and_are_posted_together(void **state)
+{
+    (void)state;
+    service_begin();
+    struct push_target urgent = target_of('a', "to\"ken"), dropped = urgent;
+    urgent.is_urgent = true;
+    id_keyspace_set(&dropped.conversation, 9);
+    pusher_add(node, &urgent);
+    held_leap(10);
+    lines_add('b', 1);
+    end_add('a');
+    assert_hands_after(PUSHER_GATHER_MS - 10);
+    lines_add('b', 1);
+    end_add('b');
+    held_leap(PUSHER_GATHER_MS);
+    assert_string_equal(ends, "");
+    assert_int_equal(serve(204), 2);
+    assert_like(request, "POST /wake HTTP/1.1\r\n*Content-Type: application/x-ndjson\r\n*\r\n\r\n"
+                         "{\"keyspace\":\"chat\",\"user\":\"bob\",\"device\":\"phone\","
+                         "\"token\":\"to\\\\\"ken\",\"priority\":\"high\","
+                         "\"conversation\":\"c0000000-0000-0000-0000-000000000000\","
+                         "\"message\":\"61000000-0000-0000-0000-000000000000\"}\n"
+                         "{*\"priority\":\"normal\",*\"message\":\"62*\"}\n");
+    assert_int_equal(serve(200), 1);
+    UNTIL(strcmp(ends, "a+b+") == 0);
+
+    pusher_add(node, &dropped); /* of a keyspace that is there no more */
+    end_add('c');
+    held_leap(PUSHER_GATHER_MS);
+    assert_string_equal(ends, "a+b+c+");
+    assert_int_equal(logged("WARN*"), 0);
+}
+
+static void what_is_not_taken_comes_again_ever_later_and_is_told_once(void **state)
+{
+    (void)state;
+    static const uint64_t waits_s[] = {1, 2, 4, 8, 16, 32, 60, 60};
+    service_begin();
+    for (unsigned round = 0; round < 2; round++) {
+        lines_add('a', 3);
+        end_add('a');
+        assert_hands_after(PUSHER_GATHER_MS);
+        for (size_t i = 0; i < (round == 0 ? LENGTH_OF(waits_s) : 1); i++) {
+            assert_int_equal(serve(i == 0 ? 503 : 302), 3);
+            UNTIL(!is_handing());
+            assert_hands_after(1000 * waits_s[i]);
+        }
+        assert_int_equal(serve(200), 3);
+        UNTIL(!is_handing());
+        assert_int_equal(logged("not taken by push_url: it answered with HTTP status 503. *"),
+                         round + 1);
+        assert_int_equal(logged("push: *"), round + 1);
+    }
+    assert_string_equal(ends, "a+a+");
+    assert_int_equal(node->counters.pushes_failed, LENGTH_OF(waits_s) + 1);
+}
+
+static void only_http_is_spoken(void **state)
+{
+    (void)state;
+    file_put("file", "");
+    node_begin(printed("push_url: file://%s", at("file")));
+    lines_add('a', 1);
+    held_leap(PUSHER_GATHER_MS);
+    UNTIL(logged("not taken by push_url: Unsupported protocol*") == 1);
+}
+
+static void a_message_whose_lines_found_no_room_is_not_done(void **state)
+{
+    (void)state;
+    service_begin();
+    lines_add('a', PUSHER_LINES_MAX - 1);
+    end_add('a');
+    lines_add('b', 1);
+    end_add('b');
+    lines_add('c', 1);
+    lines_add('d', 2);
+    lines_add('e', 1);
+
+    end_add('c');
+    end_add('d');
+    end_add('d');
+    end_add('e');
+    held_leap(PUSHER_GATHER_MS);
+    unsigned lines = 0;
+    for (unsigned left = PUSHER_LINES_MAX; left > 0; left -= lines) {
+        lines = serve(200);
+        assert_int_equal(lines, left < PUSHER_BATCH_LINES ? left : PUSHER_BATCH_LINES);
+    }
+    UNTIL(!is_handing());
+    lines_add('f', 1);
+    end_add('f');
+    assert_int_equal(serve(200), 1);
+    UNTIL(!is_handing());
+    assert_string_equal(ends, "a+b+c-d-d+e-f+");
+}
+
+/* ---- a program ---- */
+
+static void a_program_that_fails_is_told_by_how_it_ended(void **state)
+{
+    (void)state;
+    command_begin("cat >given; . ./ending");
+    static const char *const endings[][2] = {
+        {"exit 3", "it ended with 3"},
+        {"kill -9 $$", "it was ended by signal 9"},
+        {"touch waits; exec sleep 600", "it did not end within 30 s"}};
+    for (size_t i = 0; i < LENGTH_OF(endings); i++) {
+        file_put("ending", endings[i][0]);
+        lines_add('a', 1);
+        end_add('a');
+        assert_hands_after(PUSHER_GATHER_MS);
+        UNTIL(!is_handing() || is_there("waits"));
+        if (is_handing()) {
+            held_leap(PUSHER_TIMEOUT_MS);
+            UNTIL(!is_handing());
+        }
+        assert_int_equal(logged(printed("not taken by push_command: %s. *", endings[i][1])), 1);
+        file_put("ending", "exit 0");
+        unlink(at("given"));
+        assert_hands_after(1000);
+        UNTIL(!is_handing());
+        assert_like(file_text("given"), "{*\"message\":\"61*\"}\n");
+        assert_int_equal(strlen(ends), 2 * (i + 1));
+        assert_false(uv_is_active((uv_handle_t *)&node->pusher.patience));
+    }
+    assert_int_equal(node->counters.pushes_failed, LENGTH_OF(endings));
+}
+
+static void a_runner_that_has_gone_is_told(void **state)
+{
+    (void)state;
+    command_begin("kill -9 $PPID");
+    lines_add('a', 1);
+    held_leap(PUSHER_GATHER_MS);
+    UNTIL(logged("push_command: the process that runs it has ended: start the node again*") == 1);
+    held_leap(1000);
+    UNTIL(node->counters.pushes_failed == 2);
+    assert_like(node->pusher.call.problem, "it cannot be started: *");
+}
+
+static void a_program_does_not_keep_the_node_from_ending(void **state)
+{
+    (void)state;
+    command_begin("touch waits; exec sleep 600");
+    lines_add('a', 1);
+    end_add('a');
+    held_leap(PUSHER_GATHER_MS);
+    UNTIL(is_there("waits"));
+    stop(0);
+    assert_string_equal(ends, "");
+    assert_int_equal(logged("push: *"), 0);
+}
+
+#define PUSH_TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
+
+int test_shell_node_pushes(void);
+int test_shell_node_pushes(void)
+{
+    const struct CMUnitTest tests[] = {
+        PUSH_TEST(lines_gather_and_are_posted_together),
+        PUSH_TEST(what_is_not_taken_comes_again_ever_later_and_is_told_once),
+        PUSH_TEST(only_http_is_spoken),
+        PUSH_TEST(a_message_whose_lines_found_no_room_is_not_done),
+        PUSH_TEST(a_program_that_fails_is_told_by_how_it_ended),
+        PUSH_TEST(a_runner_that_has_gone_is_told),
+        PUSH_TEST(a_program_does_not_keep_the_node_from_ending),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,311 @@
+/* Snapshots, backups and checks as an operator has them done: what their tasks say, and that they
+ * go on after the node's end. And the check of data that no node uses. */
+#include <fcntl.h>
+
+#include "node/core/machine/tasks.h"
+#include "node/shell/check_data.h"
+#include "node/shell/copying.h"
+#include "node/shell/key_source.h"
+#include "node/shell/task_report.h"
+#include "tests/unit/held_world.h"
+
+static char task[32];
+
+static void node_begin(const char *options)
+{
+    configure(1, ENGINE_ROCKSDB, printed("backup_directory: %s\n%s", at("backups"), options));
+    config_of(0)->background_bytes_per_s = 1000; /* every job has to pause */
+    start(0);
+    chat_begin();
+    command("flush");
+}
+
+static void task_give(const char *words)
+{
+    snprintf(task, sizeof task, "%s", shown_at(command(words), "task"));
+}
+
+static const char *task_says(const char *way)
+{
+    return shown_at(command(printed("tasks show %s", task)), way);
+}
+
+/* Its state and its text. */
+static const char *task_end_wait(void)
+{
+    UNTIL(list_is_empty(&held.nodes[0]->jobs));
+    const char *state = printed("%s", task_says("state"));
+    return printed("%s: %s", state, shown_at(report, "text"));
+}
+
+static const char *outcome_of(const char *words)
+{
+    task_give(words);
+    return task_end_wait();
+}
+
+static void task_give_and_stop(const char *words)
+{
+    held.jobs_stopped = 0;
+    held.stops_jobs = true;
+    task_give(words);
+    UNTIL(held.jobs_stopped > 0);
+}
+
+static const char *backup(const char *label)
+{
+    return printed("backup make %s %s 0", at("backups"), label);
+}
+
+static void a_snapshots_task_says_what_came_of_it(void **state)
+{
+    (void)state;
+    node_begin("");
+    assert_string_equal(outcome_of("snapshot create one"), "done: one");
+    assert_string_equal(outcome_of("snapshot create one"),
+                        "failed: there is a snapshot one already");
+    assert_like(outcome_of(printed("backup snapshot %s one", at("backups/own"))),
+                "failed: cannot *");
+    assert_like(outcome_of(printed("backup snapshot %s one", at("backups"))), "done: one: *");
+    assert_like(shown_at(command("datakeys"), "keys"), "{plain:{backups:(one),*snapshots:(one),*");
+    assert_string_equal(outcome_of("snapshot delete one"), "done: null");
+    assert_string_equal(outcome_of("snapshot delete one"),
+                        "failed: there is no snapshot of that name");
+}
+
+static void a_backups_task_says_what_was_new_and_whether_a_journal_is_missing(void **state)
+{
+    (void)state;
+    node_begin("backup_journal: 1h");
+    assert_like(outcome_of(backup("a")), "done: a: * files, * bytes; * of them, * bytes, were new");
+    assert_in_range(held.job_pause_ms, 1, number_at(report, "total"));
+    assert_int_equal(number_at(report, "done"), number_at(report, "total"));
+    assert_false(is_there("node0/" DIRECTORY_BACKUP));
+    assert_int_equal(message_send("more"), COLUMBA_OK);
+    assert_like(outcome_of(backup("b")), "done: b: * were new");
+    const struct task *second =
+        task_find(core_tasks(held.nodes[0]->core), task_id_read(slice_of_text(task)));
+    assert_in_range(second->passed, 1, second->done - 1); /* what was there is no work */
+    assert_like(outcome_of(backup("b")), "failed: there is a backup b in * already");
+    assert_int_equal(logged("backup_failed: the backup b was not made: there is a backup b *"), 1);
+    assert_int_equal(logged("backup_*"), 1);
+
+    file_put("node0/store/IDENTITY", "0123-abcd"); /* as if it was written anew */
+    assert_like(outcome_of(backup("c")), "done: c: * were new; no journal");
+    assert_int_equal(logged("backup_gap: no moment between the backup c and the one before *"), 1);
+}
+
+static void a_backup_goes_on_after_the_nodes_end_but_not_after_an_abort(void **state)
+{
+    (void)state;
+    node_begin("");
+    task_give_and_stop(backup("a"));
+    stop(0);
+    assert_false(is_there("backups/node0/a.json"));
+    start(0);
+    assert_like(task_end_wait(), "done: a: *");
+    assert_true(is_there("backups/node0/a.json"));
+    assert_int_equal(logged("backup_failed*"), 0);
+
+    task_give_and_stop(backup("b"));
+    command(printed("tasks abort %s", task));
+    held_leap(NODE_SWEEP_MAX_MS);
+    held.stops_jobs = false;
+    assert_like(task_end_wait(), "aborted: *");
+    assert_false(is_there("node0/" DIRECTORY_BACKUP));
+    assert_false(is_there("backups/node0/b.json"));
+}
+
+static void a_note_that_does_not_fit_the_configuration_starts_nothing(void **state)
+{
+    (void)state;
+    static const char *const notes[][2] = {
+        {"/elsewhere", "a"}, {NULL, "../a"}, {NULL, ""}, {NULL, "without-draft"}};
+    node_begin("");
+    for (size_t i = 0; i < LENGTH_OF(notes); i++) {
+        json_t *note =
+            json_pack("{s:s, s:s, s:i, s:b, s:o*}", "root",
+                      notes[i][0] != NULL ? notes[i][0] : at("backups"), "name", notes[i][1],
+                      "keep", 0, "of_snapshot", 0, "draft", i < 3 ? json_object() : NULL);
+        assert_false(copying_backup_resume(held.nodes[0], note));
+        assert_true(i >= 2 || !copying_backup_check_resume(held.nodes[0], note));
+        assert_true(list_is_empty(&held.nodes[0]->jobs));
+        json_decref(note);
+    }
+}
+
+static void a_check_of_backups_counts_all_that_is_wrong_and_tells_a_hundred(void **state)
+{
+    (void)state;
+    node_begin("");
+    assert_like(outcome_of(backup("a")), "done: *");
+    for (unsigned i = 0; i < 101; i++) {
+        file_put(printed("backups/other/%u.json", i), "{}");
+    }
+    assert_like(outcome_of(printed("backup verify %s", at("backups/none"))),
+                "failed: cannot read *");
+    task_give_and_stop(printed("backup verify %s", at("backups")));
+    stop(0);
+    start(0);
+    assert_like(task_end_wait(), "done: *");
+    assert_int_equal(number_at(report, "found"), 101);
+    assert_like(shown_at(command("backup result"), ""),
+                "{backups:({*label:a*}),*,problems:(*/other/0.json was altered*");
+    assert_int_equal(json_array_size(member_at(report, "problems")), 100);
+}
+
+static void a_check_of_the_store_goes_on_after_the_nodes_end(void **state)
+{
+    (void)state;
+    node_begin("");
+    const uint64_t before_ms = wall_clock_ms();
+    task_give_and_stop("verify");
+    assert_string_equal(shown_at(command("verify"), "task"), task);
+    stop(0);
+    start(0);
+    assert_like(task_end_wait(), "done: [1-9]* rows, 0 damaged places");
+    assert_false(is_there("node0/" DIRECTORY_VERIFIED));
+    assert_like(shown_at(command("verify result"), ""), "{*damaged:0,*places:(),rows:[1-9]*");
+    assert_in_range(number_at(report, "ended_ms"), before_ms, wall_clock_ms());
+}
+
+static void rot_is_named_by_the_stores_own_files(void **state)
+{
+    (void)state;
+    node_begin("");
+    rot("node0/store/*.sst", 10);
+    assert_like(outcome_of("verify"), "done: * rows, [1-9]* damaged places");
+    const uint64_t found = number_at(report, "found");
+    assert_int_equal(number_at(command("verify result"), "damaged"), found);
+    assert_int_equal(json_array_size(member_at(report, "places")), found);
+    assert_like(shown_at(report, "places/0"), "*/node0/store/0*.sst*");
+    assert_int_equal(logged("damaged_data: found by a check: */node0/store/0*.sst*"), found);
+}
+
+/* ---- without a node ---- */
+
+/* Standard output goes to the file "out", standard error to `errors`. */
+static enum columba_error checked(const char *name, int errors)
+{
+    const int out = open(at("out"), O_WRONLY | O_CREAT | O_TRUNC, 0600);
+    const int saved[] = {dup(STDOUT_FILENO), dup(STDERR_FILENO)};
+    const size_t open_before = files_open();
+    fflush(NULL);
+    dup2(out, STDOUT_FILENO);
+    dup2(errors < 0 ? out : errors, STDERR_FILENO);
+    const enum columba_error error = check_data(at(name), NULL);
+    fflush(NULL);
+    dup2(saved[0], STDOUT_FILENO);
+    dup2(saved[1], STDERR_FILENO);
+    assert_int_equal(files_open(), open_before);
+    close(saved[0]);
+    close(saved[1]);
+    close(out);
+    return error;
+}
+
+static void data_that_no_node_uses_are_checked_from_outside(void **state)
+{
+    (void)state;
+    node_begin("");
+    assert_int_equal(checked("node0", -1), ERR_IN_USE);
+    assert_like(file_text("out"), "columbad: a node is running in */node0: *");
+    stop(0);
+    assert_int_equal(checked("node0", -1), COLUMBA_OK);
+    assert_like(file_text("out"), "[1-9]* rows, [1-9]* bytes, 0 damaged places\n");
+    assert_int_equal(checked("node0/store", -1), COLUMBA_OK);
+    assert_int_not_equal(checked("none", -1), COLUMBA_OK);
+    assert_like(file_text("out"), "*columbad: */none*");
+
+    rot("node0/store/*.sst", 10);
+    assert_int_equal(checked("node0", -1), ERR_CORRUPT);
+    assert_like(file_text("out"), "damaged: */node0/store/0*.sst* bytes, [1-9]* damaged places\n");
+}
+
+static void what_keeps_a_store_from_opening_is_damage_like_any_other(void **state)
+{
+    (void)state;
+    node_begin("");
+    stop(0);
+    rot("node0/store/*.sst", -1);
+    assert_int_equal(checked("node0", -1), ERR_CORRUPT);
+    unsigned told = 0;
+    const char *said = file_text("out");
+    for (const char *line = said; (line = strstr(line, "damaged: ")) != NULL; line++) {
+        told++;
+    }
+    assert_like(said, printed("damaged: * bytes, %u damaged places\n", told));
+}
+
+static void a_terminal_is_shown_how_far_the_check_is_and_is_left_clean(void **state)
+{
+    (void)state;
+    static char shown[16 * KIB];
+    const int terminal = posix_openpt(O_RDWR | O_NOCTTY);
+    if (terminal < 0 || unlockpt(terminal) != 0) {
+        skip();
+    }
+    const int screen = open(ptsname(terminal), O_WRONLY | O_NOCTTY | O_NONBLOCK);
+    node_begin("");
+    stop(0);
+    assert_int_equal(checked("node0", screen), COLUMBA_OK);
+    close(screen);
+    for (ssize_t size = 0, used = 0;
+         (size = read(terminal, shown + used, sizeof shown - 1 - (size_t)used)) > 0;) {
+        used += size;
+    }
+    close(terminal);
+    assert_like(shown, "\r*%, * rows\033\\[K\r100%, * rows\033\\[K\r\033\\[K");
+    assert_ptr_equal(strstr(shown, "\r\033"), strrchr(shown, '\r'));
+}
+
+static void data_keys_come_from_a_file_or_a_command_that_ends_well(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *file, *command;
+        const char *problem; /* NULL: two keys */
+    } cases[] = {{"keys", "", NULL},
+                 {NULL, "cat", NULL},
+                 {"none", "", "data_key_file */none: No such file or directory"},
+                 {"wrong", "", "data_key_file */wrong: ?*"},
+                 {NULL, "trap 'exit 3' EXIT; cat", "data_key_command: it failed (exit code 3)"},
+                 {NULL, "kill -9 $$; cat", "data_key_command: it failed (signal 9)"},
+                 {NULL, "echo", "data_key_command: ?*"}};
+    struct config config = {.data_key_file = "", .data_key_command = ""};
+    assert_true(key_source_read(&config, text));
+    assert_null(config.data_keys);
+    file_put("keys", printed("01%062d\n02%062d\n", 0, 0));
+    file_put("wrong", "secret");
+    for (size_t i = 0; i < LENGTH_OF(cases); i++) {
+        config.data_key_file = cases[i].file == NULL ? "" : at(cases[i].file);
+        config.data_key_command =
+            cases[i].file == NULL ? printed("%s %s", cases[i].command, at("keys")) : "";
+        assert_int_equal(key_source_read(&config, text), cases[i].problem == NULL);
+        if (cases[i].problem == NULL) {
+            assert_memory_equal(config.data_keys, keys_up_to(2), 4 + 2 * sizeof(struct data_key));
+        } else {
+            assert_like(text, cases[i].problem);
+        }
+        key_source_forget(&config);
+    }
+}
+
+int test_shell_node_tasks(void);
+int test_shell_node_tasks(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(a_snapshots_task_says_what_came_of_it),
+        TEST(a_backups_task_says_what_was_new_and_whether_a_journal_is_missing),
+        TEST(a_backup_goes_on_after_the_nodes_end_but_not_after_an_abort),
+        TEST(a_note_that_does_not_fit_the_configuration_starts_nothing),
+        TEST(a_check_of_backups_counts_all_that_is_wrong_and_tells_a_hundred),
+        TEST(a_check_of_the_store_goes_on_after_the_nodes_end),
+        TEST(rot_is_named_by_the_stores_own_files),
+        TEST(data_that_no_node_uses_are_checked_from_outside),
+        TEST(what_keeps_a_store_from_opening_is_damage_like_any_other),
+        TEST(a_terminal_is_shown_how_far_the_check_is_and_is_left_clean),
+        TEST(data_keys_come_from_a_file_or_a_command_that_ends_well),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
