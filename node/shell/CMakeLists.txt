@@ -41,12 +41,14 @@ if(COLUMBA_ROCKSDB)
     set(faulty_calls calloc fdopen fopen fsync ftruncate malloc mkdir open pwrite read realloc remove
         rename renameat2 statvfs symlink write)
     list(TRANSFORM faulty_calls PREPEND -Wl,--wrap=)
-    columba_unit_test(backup LIBS columba_shell ${faulty_calls} -Wl,--wrap=storage_open_to_fill
+    columba_unit_test(backup LIBS columba_shell ${faulty_calls}
+        -Wl,--wrap=ring_record_make,--wrap=storage_open_to_fill
         SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/call_faults.c
                 ${CMAKE_SOURCE_DIR}/tests/unit/test_backup_restore.c
                 ${CMAKE_SOURCE_DIR}/tests/unit/test_backup_sets.c)
     # … and tests/unit/held_nodes.c.
-    set(held_calls core_step nanosleep pthread_create recv sleep storage_open uv_hrtime)
+    set(held_calls core_step nanosleep pthread_create pthread_join recv sleep storage_open
+        uv_hrtime)
     list(TRANSFORM held_calls PREPEND -Wl,--wrap=)
     set(held_sources call_faults.c held_nodes.c shell_cluster.c shell_sealed.c
         test_shell_node_audit.c test_shell_node_connections.c test_shell_node_pushes.c

@@ -184,8 +184,18 @@ WRAP(pthread_create)
 int __wrap_pthread_create(pthread_t *thread, const pthread_attr_t *attributes, void *(*run)(void *),
                           void *context)
 {
-    return fault_comes("pthread_create") ? EAGAIN
-                                         : __real_pthread_create(thread, attributes, run, context);
+    const int failed = fault_comes("pthread_create")
+                           ? EAGAIN
+                           : __real_pthread_create(thread, attributes, run, context);
+    held.threads += failed == 0;
+    return failed;
+}
+
+WRAP(pthread_join)
+int __wrap_pthread_join(pthread_t thread, void **out_result)
+{
+    held.threads--;
+    return __real_pthread_join(thread, out_result);
 }
 
 /* ---- stores ---- */
@@ -212,7 +222,7 @@ static enum columba_error commit(struct engine *engine, struct engine_batch *bat
         usleep(200);
     }
     const enum columba_error error = held.commit_error;
-    held.syncs += sync;
+
     return error != COLUMBA_OK ? error : real_of(engine)->commit(engine, batch, sync);
 }
 

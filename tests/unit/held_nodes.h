@@ -19,6 +19,7 @@ extern struct held {
     bool is_still;                      /* time does not pass by waiting */
     unsigned cpu_permille;              /* that the core thread is told to have used */
     uint64_t rested_ns;                 /* by the core thread, which does not really */
+    _Atomic int threads;                /* that were made and not joined yet */
     void (*slept)(void);                /* in place of sleep() */
     void (*stepped)(const struct event *event);
     /* A job that keeps to its pace does not wait, or else until this is false again. */
@@ -29,7 +30,7 @@ extern struct held {
     _Atomic bool stops_commits;
     _Atomic enum columba_error commit_error;
     _Atomic bool is_on_disk; /* nothing is in memory */
-    _Atomic unsigned syncs;  /* commits with one */
+
     bool is_full;
     uint64_t coming_bytes; /* when that was asked last */
     unsigned room_looks;

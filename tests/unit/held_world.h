@@ -4,6 +4,7 @@
 
 #include <glob.h>
 
+#include "ring/document.h"
 #include "tests/unit/held_nodes.h"
 #include "tests/unit/shell_place.h"
 
@@ -104,6 +105,28 @@ static inline void start_both(void)
     meet();
 }
 
+/* The first node starts anew, by a ring that has the keyspace "other" too. */
+static inline struct node *keyspace_add(void)
+{
+    const enum consistency level = CONSISTENCY_QUORUM;
+    const struct topology_keyspace other = {slice_of_text("other"), 1, level, level, 0, NULL, 0};
+    uint8_t bytes[4096];
+    struct writer writer = writer_of(bytes, sizeof bytes);
+    struct topology_spec spec;
+    struct arena arena;
+    arena_init(&arena, memory_system(), MIB);
+    assert_int_equal(document_of(held.nodes[0]->topology, &arena, &spec), COLUMBA_OK);
+    spec.version++;
+    spec.others = &other;
+    spec.other_count = spec.keyspace_last = 1;
+    assert_true(document_encode(&spec, &writer));
+    const struct ring_record ring = {.document = writer_done(&writer), .settled = spec.version};
+    assert_int_equal(directory_ring_set(&held.nodes[0]->directory, &ring, text), COLUMBA_OK);
+    arena_clear(&arena);
+    stop(0);
+    return start(0);
+}
+
 static inline struct shell_client *connected(void)
 {
     if (client.bytes == NULL) {
@@ -170,6 +193,7 @@ static inline int world_end(void **state)
     }
     json_decref(report);
     report = NULL;
+    assert_int_equal(held.threads, 0);
     return place_remove(state);
 }
 

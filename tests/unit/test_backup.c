@@ -362,6 +362,20 @@ static void a_journal_leads_from_the_backup_before_or_the_gap_is_told(void **sta
     assert_whole("f", 0);
 }
 
+static void a_commit_of_any_size_is_journaled_whole(void **state)
+{
+    (void)state;
+    static const uint8_t bytes[64 * KIB + 1];
+    for (size_t size = sizeof bytes - 2; size <= sizeof bytes; size++) {
+        struct journal journal = {.file = tmpfile()};
+        assert_true(journal_begin(&journal, NULL));
+        assert_int_equal(journal_replay(&journal, &engine, UINT64_MAX), COLUMBA_OK); /* none yet */
+        assert_true(journal_append(&journal, &(struct engine_commit){1, 1, slice_of(bytes, size)}));
+        assert_int_equal(ftell(journal.file), JOURNALED_BYTES - COMMIT_BYTES + size);
+        fclose(journal.file);
+    }
+}
+
 /* One backup is there, and the next has a journal and tables to copy. */
 static void second_prepare(void)
 {
@@ -462,6 +476,9 @@ static void whichever_call_fails_it_is_told_and_no_half_backup_has_a_name(void *
     fault_set("write", 1, ENOSPC);
     assert_int_equal(made("b"), ERR_DISK_FULL);
     assert_like(text, "cannot copy */data/backup/000002.sst: No space left on device");
+    fault_set("fopen", 3, EIO); /* behind node.json and IDENTITY: whose key a table is under */
+    assert_int_equal(made("b"), ERR_IO);
+    assert_like(text, "cannot read */data/backup: Input/output error");
     fault_set("remove", 1, EIO);
     assert_int_equal(made("b"), ERR_IO);
     assert_like(text, "cannot remove */data/backup: Input/output error");
@@ -603,8 +620,9 @@ static void it_is_told_what_lies_under_which_key(void **state)
     make("b");
     order.node = "n2";
     make("b");
-    assert_int_equal(rename(at("root/n1/a.json"), at("root/n2/a.json")), 0);
-    assert_int_equal(link(at("root/n2/a.json"), at("root/no backup.json")), 0);
+    make("stray"); /* a manifest without files beside it is no backup */
+    assert_int_equal(rename(at("root/n2/stray.json"), at("root/stray.json")), 0);
+
     unlink(at("data/store/000003.sst"));
     table_put("data/store/000004.sst", 2);
     table_put("data/store/000005.sst", 2);
@@ -648,6 +666,7 @@ int main(void)
         TEST(only_so_many_stay_and_the_files_that_they_name),
         TEST(the_newest_that_enough_nodes_have_stays_however_old),
         TEST(a_journal_leads_from_the_backup_before_or_the_gap_is_told),
+        TEST(a_commit_of_any_size_is_journaled_whole),
         TEST(one_that_is_stopped_anywhere_goes_on_and_is_of_its_own_moment),
         TEST(one_goes_on_only_with_what_is_still_there),
         TEST(whichever_call_fails_it_is_told_and_no_half_backup_has_a_name),

@@ -23,6 +23,7 @@
 #define THREE TWO NODE(c, 3)
 #define ONE_COPY "keyspace: {replication_factor: 1}\n"
 #define TOKENS 32u
+#define OF_THIN TOKENS /* a further one, in the keyspace of that name */
 
 /* ---- stores whose calls may fail ---- */
 
@@ -62,6 +63,13 @@ enum columba_error __wrap_storage_open_to_fill(const struct config *config, cons
         (*out_engine)->table = &table;
     }
     return error;
+}
+
+__typeof__(ring_record_make) __real_ring_record_make, __wrap_ring_record_make;
+enum columba_error __wrap_ring_record_make(struct slice document, struct ring_record *out_record)
+{
+    return fault_comes("ring_record_make") ? ERR_NO_MEMORY
+                                           : __real_ring_record_make(document, out_record);
 }
 
 /* ---- a node's data, without the node ---- */
@@ -153,7 +161,8 @@ static void cell_write(struct key_bytes key, const struct cell *cell)
 
 static uint64_t token_at(unsigned number)
 {
-    return UINT64_MAX / TOKENS * number;
+    return number == OF_THIN ? token_stretch_first(token_stretch(2)) + 1
+                             : UINT64_MAX / TOKENS * number;
 }
 
 static struct key_bytes message_key(unsigned number)
@@ -249,6 +258,9 @@ static void restore(const char *name, const char *yaml)
         fail_msg("%s", text);
     }
     assert_string_equal(names_in("new"), "lock node.json store ");
+    json_t *record = json_load_file(at("new/node.json"), 0, NULL);
+    assert_int_equal(number_at(record, "store_start"), number_at(record, "start_count"));
+    json_decref(record);
     data_open("new", name, yaml);
 }
 
@@ -298,7 +310,7 @@ static void a_node_gets_what_is_its_own_of_all_that_any_had(void **state)
     assert_in_range(own, 1, TOKENS - 1);
     assert_int_equal(logged(printed("restored: %u rows, [1-9]* bytes: start this node now", own)),
                      1);
-    assert_int_equal(logged("WARN*"), 0);
+    assert_int_equal(logged("WARN*") + logged(" GiB"), 0);
     assert_null(member_at(data.directory.record, "ring"));
     assert_false(data.directory.is_rebuilding);
 }
@@ -473,6 +485,7 @@ static void the_ring_is_the_configurations_with_the_newest_keyspaces_of_the_back
     (void)state;
     data_open("b", "b", TWO);
     ring_note(ring_of(3, 0, 3));
+    message_write(OF_THIN, 1, "thin");
     back_up("noted");
     back_up("agreed");
     data_open("a", "a", TWO);
@@ -487,6 +500,7 @@ static void the_ring_is_the_configurations_with_the_newest_keyspaces_of_the_back
     assert_string_equal(keyspaces_shown(), "0, thin 2 60 1, thick 3 0 0, plain 5 0 0; 6; 1");
     assert_int_equal(logged("the keyspace thick gets the cluster's replicas in place of its *"), 1);
     assert_int_equal(logged("WARN*"), 1);
+    assert_string_equal(message_read(OF_THIN), "thin");
     assert_int_equal(cell_read(ring_key(), COLUMN_REGISTER_STATE).size, 0);
     asked.label = "agreed";
     restore("a", ONE);
@@ -592,7 +606,7 @@ static void no_node_starts_with_what_an_interrupted_restore_left(void **state)
     assert_string_equal(message_read(1), "");
 }
 
-static void restore_sweep(const char *calls, int fault)
+static void restore_sweep(const char *calls)
 {
     data_open("a", "a", ONE);
     message_write(0, 1, "hello");
@@ -600,12 +614,11 @@ static void restore_sweep(const char *calls, int fault)
     assert_int_equal(data.engine->table->flush(data.engine), COLUMBA_OK);
     back_up("1");
     data_close();
-    for (unsigned k = 1; fault_is_due(calls, k, fault); k++) {
+    for (unsigned k = 1; fault_is_due(calls, k, EIO); k++) {
         const enum columba_error error = restored("a", ONE);
         const char *call = fault_end();
         if (error == COLUMBA_OK) {
-            assert_true(call == NULL || fault != EIO || strcmp(call, "open") == 0 ||
-                        strcmp(call, "read") == 0);
+            assert_null(call);
             data_open("new", "a", ONE);
             assert_string_equal(message_read(0), "hello");
             assert_string_equal(keyspaces_shown(), "0, thin 2 60 1; 6; 1");
@@ -613,7 +626,7 @@ static void restore_sweep(const char *calls, int fault)
         } else {
             assert_non_null(call);
             assert_like(text, "?*");
-            assert_true(fault != ENOMEM || error == ERR_NO_MEMORY);
+
             assert_true(!is_there("new/node.json") || is_there("new/" DIRECTORY_RESTORING));
         }
         assert_true(tree_remove(at("new")));
@@ -623,7 +636,9 @@ static void restore_sweep(const char *calls, int fault)
 static void whichever_write_fails_all_is_there_or_no_node_starts(void **state)
 {
     (void)state;
-    restore_sweep("symlink mkdir rename commit flush", EIO);
+    restore_sweep("symlink mkdir rename commit flush");
+    fault_set("ring_record_make", 1, ENOMEM);
+    assert_refused(ONE, ERR_NO_MEMORY, "the keyspaces of the backup cannot be taken over: *");
     fault_set("remove", 1, EIO);
     assert_int_equal(restored("a", ONE), ERR_IO);
     assert_like(text, "cannot remove */new/restoring: Input/output error");

@@ -124,7 +124,9 @@ static const char *problem_inside(void)
     if (!can_write("others")) {
         return "nothing can be written";
     }
-    if (chdir(folder) != 0 || system("mkdir -p etc keys lists log") != 0 || chdir("etc") != 0) {
+    if (chdir(folder) != 0 ||
+        system("mkdir -p etc keys lists log disk far && ln -sfn ../far disk/backups") != 0 ||
+        chdir("etc") != 0) {
         return "there are no folders";
     }
     sandbox_enter(&config, "columbad.yaml", &log);

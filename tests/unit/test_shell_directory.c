@@ -276,6 +276,7 @@ static void what_cannot_be_right_in_node_json_is_refused(void **state)
         {"known", NULL},
         {"known", "[]"},
         {"known", "{\"x\": \"y\"}"},
+        {"known", "{\"x\": \"01000000-0000-0000-0000-000000000000\"}"},
     };
     for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++) {
         open_as(A, COLUMBA_OK, NULL);

@@ -162,7 +162,60 @@ static void replicas_that_are_not_what_one_may_think_are_told(void **state)
     }
 }
 
+static void a_configuration_that_the_ring_overrules_is_told(void **state)
+{
+    (void)state;
+    configure(1, ENGINE_MEMORY, "");
+    start(0);
+    keyspace_add();
+    stop(0);
+    config_of(0)->has_replication = true;
+    config_of(0)->factors[0].factor = 2;
+    start(0);
+    assert_int_equal(logged("keeps 1 replicas, as the nodes have agreed; the configuration's 2 *"),
+                     1);
+}
+
+static void want_of_memory_is_named(void **state)
+{
+    (void)state;
+    static struct config_problem problem;
+    const char *lack = printed("*%s", error_text(ERR_NO_MEMORY));
+    struct config config = {.engine = ENGINE_MEMORY};
+    struct engine *engine = NULL;
+    fault_set(MEMORY_CALLS, 1, ENOMEM);
+    assert_int_equal(storage_open(&config, "", &engine, text), ERR_NO_MEMORY);
+    assert_like(text, lack);
+    fault_set(MEMORY_CALLS, 1, ENOMEM);
+    assert_int_equal(config_parse(&config, "c", slice_of_text("num_tokens: 1"), &problem),
+                     ERR_NO_MEMORY);
+    assert_like(problem.text, lack);
+}
+
 /* ---- data that are lost ---- */
+
+static void another_nodes_new_directory_is_told_whether_it_is_taken_or_not(void **state)
+{
+    (void)state;
+    const char *why = NULL;
+    char id[ID_TEXT_BYTES];
+    configure(2, ENGINE_MEMORY, "");
+    struct node *node = start(0);
+    const uint16_t other = node->self == 0;
+    struct data_identity told = {.id = shell_directory_id("node1", 0)};
+    assert_int_equal(admission_check(node, other, &told, &why), COLUMBA_OK);
+    told.id = shell_directory_id("node1", 1);
+    assert_int_equal(admission_check(node, other, &told, &why), ERR_WIPED);
+    assert_int_equal(logged("peer_wiped: node1 is not counted as a replica: its data directory *"),
+                     1);
+    assert_int_equal(logged("peer_replaced*"), 0);
+    told.accepts_loss = true;
+    assert_int_equal(admission_check(node, other, &told, &why), COLUMBA_OK);
+    assert_int_equal(logged("peer_replaced: node1 has lost its data directory and has a new one*"),
+                     1);
+    id_to_text(&told.id, id);
+    assert_string_equal(shown_at(command("directories"), "directories/0/directory_id"), id);
+}
 
 static void a_directory_that_is_not_the_one_it_had_is_refused_until_that_is_accepted(void **state)
 {
@@ -409,6 +462,7 @@ static void a_store_is_written_anew_with_all_that_can_be_read(void **state)
     stop(0);
     const uint64_t bound_ms = core_config_of(start(0)->core)->ids_bound_ms;
     stop(0);
+    held_leap(1234);
     const char *identity = strdup(file_text("node0/store/IDENTITY"));
     fault_set("renameat2", 1, EIO);
     assert_int_equal(created(0, (struct node_options){.mends = true}), ERR_IO);
@@ -463,6 +517,9 @@ int main(void)
         TEST(a_port_that_cannot_be_had_is_named),
         TEST(open_files_that_are_too_few_are_told_with_what_would_do),
         TEST(replicas_that_are_not_what_one_may_think_are_told),
+        TEST(a_configuration_that_the_ring_overrules_is_told),
+        TEST(want_of_memory_is_named),
+        TEST(another_nodes_new_directory_is_told_whether_it_is_taken_or_not),
         TEST(a_directory_that_is_not_the_one_it_had_is_refused_until_that_is_accepted),
         TEST(a_node_that_is_stopped_while_it_asks_the_others_does_not_start),
         TEST(a_rebuild_outlasts_a_start_and_ends_when_all_is_there),

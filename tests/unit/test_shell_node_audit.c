@@ -99,6 +99,7 @@ static void commands_and_refusals_say_from_where_and_what(void **state)
         refusal_cause();
     }
     assert_like(last_line(), "{act:STATUS,error:NOT_SUPPORTED,from:*[0-9],text:this is not a *}");
+    assert_null(strstr(file_text("audit"), "left_out"));
     held_leap(LOG_LIMIT_WINDOW_MS);
     refusal_cause();
     assert_like(last_line(), "{*,left_out:5,*}");

@@ -4,6 +4,8 @@
 #include <poll.h>
 
 #include "node/store/key.h"
+#include "tests/unit/trust_cast.h"
+
 #include "tests/unit/held_world.h"
 #include "tests/unit/shell_sealed.h"
 
@@ -257,6 +259,59 @@ static void a_node_that_joins_may_ask_for_that_and_nothing_else(void **state)
                      ERR_INVALID);
 }
 
+static void user_connect(struct shell_client *user, const char *name, const char *keyspace,
+                         uint64_t until_ms)
+{
+    const struct identity signer = trust_cluster(1);
+    const struct identity identity = trust_somebody(&signer, CERTIFICATE_USER, name, until_ms);
+    struct message hello = shell_hello(ROLE_CLIENT, 0);
+    hello.hello.keyspace = slice_of_text(keyspace);
+    shell_client_open_plainly(user, cluster.nodes[0].port);
+    user->sealed = sealed_begin(user->socket, &identity);
+    assert_int_equal(shell_client_ask(user, &hello).type, MESSAGE_WELCOME);
+}
+
+static void assert_is_sent_away(struct shell_client *user, enum columba_error error)
+{
+    struct message answer;
+    assert_true(shell_client_receive(user, &answer, NULL));
+    assert_int_equal(answer.status.error, error);
+    assert_false(shell_client_receive(user, &answer, NULL));
+    shell_client_close(user);
+}
+
+static void a_users_connection_is_in_its_keyspace_until_it_gives_way_or_has_had_its_time(
+    void **state)
+{
+    (void)state;
+    struct shell_client first, second;
+    const struct message_member members[] = {{slice_of_text("alice")}, {slice_of_text("bob")}};
+    const struct message create = {.type = MESSAGE_CONVERSATION_CREATE,
+                                   .conversation_create = {.name = slice_of_text("chat"),
+                                                           .members = members,
+                                                           .member_count = 2,
+                                                           .by = members[0].name}};
+    struct message read = history_read();
+    read.history_read.reader = id_of_name(ID_USER, members[0].name);
+    configure(1, ENGINE_MEMORY,
+              printed("identity: %s\nlimits: {user_connections: 2}", at("identity")));
+    sealed_node_make("node0", at("identity"));
+    start(0);
+    node = keyspace_add();
+    user_connect(&first, "alice", "", 0);
+    user_connect(&second, "alice", "other", wall_clock_ms() + 3600000);
+    assert_int_equal(shell_client_ask(&second, &create).status.error, COLUMBA_OK);
+    assert_int_equal(shell_client_ask(&second, &read).type, MESSAGE_HISTORY);
+    assert_int_equal(shell_client_ask(&first, &read).type, MESSAGE_STATUS);
+    user_connect(&client, "alice", "", 0);
+    assert_is_sent_away(&first, ERR_OVERLOADED);
+    assert_int_equal(shell_client_ask(&second, &read).type, MESSAGE_HISTORY);
+    held_leap(2 * CONFIG_DAY_MS);
+    assert_is_sent_away(&second, ERR_UNTRUSTED);
+    assert_int_equal(shell_client_ask(&client, &(struct message){.type = MESSAGE_PING}).type,
+                     MESSAGE_PING);
+}
+
 /* ---- turns ---- */
 
 static void the_cores_timeouts_come_without_any_other_event(void **state)
@@ -414,6 +469,7 @@ int test_shell_node_connections(void)
         TEST(one_who_is_slow_to_take_is_read_from_again_when_he_has),
         TEST(each_side_has_limits_of_its_own),
         TEST(a_node_that_joins_may_ask_for_that_and_nothing_else),
+        TEST(a_users_connection_is_in_its_keyspace_until_it_gives_way_or_has_had_its_time),
         TEST(the_cores_timeouts_come_without_any_other_event),
         TEST(what_is_not_in_memory_is_read_by_other_threads_and_is_the_same),
         TEST(what_waits_for_the_disk_is_counted_until_it_is_there),

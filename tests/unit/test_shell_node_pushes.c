@@ -32,14 +32,20 @@ static void command_begin(const char *script)
     node_begin(printed("push_command: \"cd %s; %s\"", place, script));
 }
 
-static void service_begin(void)
+/* Returns its URL. */
+static const char *service_open(void)
 {
     struct sockaddr_in address;
     socklen_t size = sizeof address;
     service = shell_socket_bound(INADDR_LOOPBACK, 0);
     assert_int_equal(listen(service, 4), 0);
     assert_int_equal(getsockname(service, (struct sockaddr *)&address, &size), 0);
-    node_begin(printed("push_url: http://127.0.0.1:%u/wake", ntohs(address.sin_port)));
+    return printed("http://127.0.0.1:%u/wake", ntohs(address.sin_port));
+}
+
+static void service_begin(void)
+{
+    node_begin(printed("push_url: %s", service_open()));
 }
 
 static int begin(void **state)
@@ -177,6 +183,18 @@ static void what_is_not_taken_comes_again_ever_later_and_is_told_once(void **sta
     assert_int_equal(node->counters.pushes_failed, LENGTH_OF(waits_s) + 1);
 }
 
+static void a_line_names_its_keyspace_and_the_id_that_clients_know(void **state)
+{
+    (void)state;
+    struct push_target target = target_of('a', "t");
+    service_begin();
+    node = keyspace_add();
+    id_keyspace_set(&target.conversation, 1);
+    pusher_add(node, &target);
+    assert_int_equal(serve(200), 1);
+    assert_like(request, "*{\"keyspace\":\"other\",*:\"c0000000-0000-0000-0000-000000000000\",*");
+}
+
 static void only_http_is_spoken(void **state)
 {
     (void)state;
@@ -274,6 +292,22 @@ static void a_program_does_not_keep_the_node_from_ending(void **state)
     assert_int_equal(logged("push: *"), 0);
 }
 
+static void a_node_ends_whether_or_not_a_call_is_under_way(void **state)
+{
+    (void)state;
+    static char url[64];
+    command_begin("true");
+    stop(0);
+    config_of(0)->push_command = "";
+    config_of(0)->push_url = strcpy(url, service_open());
+    node = start(0);
+    lines_add('a', 1);
+    assert_hands_after(PUSHER_GATHER_MS);
+    node->end(node);
+    assert_int_equal(serve(200), 1);
+    stop(0);
+}
+
 #define PUSH_TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int test_shell_node_pushes(void);
@@ -283,6 +317,8 @@ int test_shell_node_pushes(void)
         PUSH_TEST(lines_gather_and_are_posted_together),
         PUSH_TEST(what_is_not_taken_comes_again_ever_later_and_is_told_once),
         PUSH_TEST(only_http_is_spoken),
+        PUSH_TEST(a_line_names_its_keyspace_and_the_id_that_clients_know),
+        PUSH_TEST(a_node_ends_whether_or_not_a_call_is_under_way),
         PUSH_TEST(a_message_whose_lines_found_no_room_is_not_done),
         PUSH_TEST(a_program_that_fails_is_told_by_how_it_ended),
         PUSH_TEST(a_runner_that_has_gone_is_told),

@@ -471,9 +471,11 @@ static void last_words_leave_and_it_stays_until_the_other_side_has_closed(void *
     assert_is_told_after(STREAM_LINGER_MS, "closed ");
 
     reopen();
+    send_from(end, LARGE_BYTES);
+    run();
     send_from(end, 100);
     stream_close(stream);
-    assert_true(list_is_empty(&shared.dirty));
+    assert_true(list_is_empty(&shared.dirty) && list_is_empty(&shared.stalled));
 }
 
 /* ---- sealed ---- */
