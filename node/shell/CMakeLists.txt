@@ -38,8 +38,8 @@ columba_unit_test(manifest LIBS columba_shell)
 if(COLUMBA_ROCKSDB)
     columba_unit_test(journal LIBS columba_shell)
     # What tests/unit/call_faults.c stands in front of.
-    set(faulty_calls calloc fdopen fopen fsync ftruncate malloc mkdir open pwrite read realloc remove
-        rename renameat2 statvfs symlink write)
+    set(faulty_calls calloc fdopen fopen fsync ftruncate malloc mkdir open open_memstream pwrite
+        read realloc remove rename renameat2 statvfs symlink write)
     list(TRANSFORM faulty_calls PREPEND -Wl,--wrap=)
     columba_unit_test(backup LIBS columba_shell ${faulty_calls}
         -Wl,--wrap=ring_record_make,--wrap=storage_open_to_fill

@@ -100,6 +100,7 @@ WRAP(void *, calloc, NULL, (size_t count, size_t size), (count, size))
 WRAP(void *, realloc, NULL, (void *old, size_t size), (old, size))
 WRAP(FILE *, fopen, NULL, (const char *path, const char *mode), (path, mode))
 WRAP(FILE *, fdopen, NULL, (int file, const char *mode), (file, mode))
+WRAP(FILE *, open_memstream, NULL, (char **bytes, size_t *size), (bytes, size))
 WRAP(ssize_t, read, -1, (int file, void *bytes, size_t size), (file, bytes, size))
 WRAP(ssize_t, pwrite, -1, (int file, const void *bytes, size_t size, off_t at),
      (file, bytes, size, at))

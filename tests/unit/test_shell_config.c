@@ -407,6 +407,18 @@ static void an_unknown_key_is_told_those_of_its_own_section(void **state)
     }
 }
 
+static void a_name_that_fills_the_text_is_all_of_it(void **state)
+{
+    (void)state;
+    static struct config_problem problems[2];
+    char name[CONFIG_PROBLEM_BYTES + 100] = "";
+    memset(name, 'n', sizeof name - 1);
+    assert_int_equal(config_parse(&(struct config){0}, name, slice_of_text("x: 1"), problems),
+                     ERR_CONFIGURATION);
+    assert_int_equal(strlen(problems[0].text), CONFIG_PROBLEM_BYTES - 1);
+    assert_memory_equal(&problems[1], &(struct config_problem){{0}}, sizeof problems[1]);
+}
+
 static void a_file_is_read_up_to_its_limit(void **state)
 {
     (void)state;
@@ -464,6 +476,7 @@ int main(void)
         cmocka_unit_test(each_limit_may_be_reached_and_not_passed),
         cmocka_unit_test(options_that_need_or_exclude_each_other_say_so),
         cmocka_unit_test(an_unknown_key_is_told_those_of_its_own_section),
+        cmocka_unit_test(a_name_that_fills_the_text_is_all_of_it),
         cmocka_unit_test(a_file_is_read_up_to_its_limit),
         cmocka_unit_test(what_is_printed_has_defaults_places_and_replicas),
         cmocka_unit_test(deep_nesting_is_refused),

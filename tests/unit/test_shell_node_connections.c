@@ -161,17 +161,23 @@ static void one_who_has_too_much_under_way_is_read_from_when_it_is_answered(void
     (void)state;
     uint64_t id = 0;
     struct message answer;
-    node_begin("limits: {connection_requests: 1}");
+    node_begin("limits: {connection_requests: 8}");
     held.stops_commits = true;
-    message_give("one");
+    for (unsigned i = 0; i < 8; i++) {
+        message_give("one");
+    }
     shell_client_send(&client, &(struct message){.type = MESSAGE_PING}, 78);
+    UNTIL(node->counters.reads_paused == 1);
     held_pass(100);
     assert_int_equal(poll(&(struct pollfd){.fd = client.socket, .events = POLLIN}, 1, 0), 0);
     held.stops_commits = false;
-    for (uint64_t expected = 77; expected <= 78; expected++) {
+    unsigned pongs = 0;
+    for (unsigned i = 0; i < 9; i++) {
         assert_true(shell_client_receive(&client, &answer, &id));
-        assert_int_equal(id, expected);
+        assert_true(id == 77 || i >= 8 / 4); /* some way below the limit */
+        pongs += id == 78;
     }
+    assert_int_equal(pongs, 1);
 }
 
 static void answer_make(size_t size)
@@ -294,7 +300,8 @@ static void a_users_connection_is_in_its_keyspace_until_it_gives_way_or_has_had_
     struct message read = history_read();
     read.history_read.reader = id_of_name(ID_USER, members[0].name);
     configure(1, ENGINE_MEMORY,
-              printed("identity: %s\nlimits: {user_connections: 2}", at("identity")));
+              printed("identity: %s\naudit_log: %s\nlimits: {user_connections: 2}", at("identity"),
+                      at("audit")));
     sealed_node_make("node0", at("identity"));
     start(0);
     node = keyspace_add();
@@ -303,6 +310,9 @@ static void a_users_connection_is_in_its_keyspace_until_it_gives_way_or_has_had_
     assert_int_equal(shell_client_ask(&second, &create).status.error, COLUMBA_OK);
     assert_int_equal(shell_client_ask(&second, &read).type, MESSAGE_HISTORY);
     assert_int_equal(shell_client_ask(&first, &read).type, MESSAGE_STATUS);
+    shell_client_command(&first, "status");
+    assert_like(file_text("audit"), "*\"who\":\"user\",\"id\":\"*\",\"key\":\"*\",\"act\":*");
+    connections_review(node); /* nothing speaks against any */
     user_connect(&client, "alice", "", 0);
     assert_is_sent_away(&first, ERR_OVERLOADED);
     assert_int_equal(shell_client_ask(&second, &read).type, MESSAGE_HISTORY);
@@ -310,6 +320,40 @@ static void a_users_connection_is_in_its_keyspace_until_it_gives_way_or_has_had_
     assert_is_sent_away(&second, ERR_UNTRUSTED);
     assert_int_equal(shell_client_ask(&client, &(struct message){.type = MESSAGE_PING}).type,
                      MESSAGE_PING);
+}
+
+static unsigned told_count;
+
+static void told_hear(const struct event *event)
+{
+    told_count +=
+        event->type == EVENT_REQUEST && event->request.message->type == MESSAGE_OUTBOX_DONE;
+}
+
+static void what_another_node_tells_reaches_the_core(void **state)
+{
+    (void)state;
+    const struct message_outbox_entry entry = {.conversation = {{1}}, .message = {{2}}};
+    const struct message done = {.type = MESSAGE_OUTBOX_DONE,
+                                 .outbox_done = {.entries = &entry, .entry_count = 1}};
+    configure(2, ENGINE_MEMORY, "");
+    start_both();
+    told_count = 0;
+    held.stepped = told_hear;
+    turn_begin(held.nodes[1]);
+    assert_int_equal(peer_send(held.nodes[1], held.nodes[0]->self, 0, &done), COLUMBA_OK);
+    UNTIL(told_count == 1);
+    assert_int_equal(connections_of_node(held.nodes[0], held.nodes[1]->self), 1);
+    assert_int_equal(connections_of_node(held.nodes[0], held.nodes[0]->self), 0);
+}
+
+static void a_stopping_node_says_goodbye_before_it_closes(void **state)
+{
+    (void)state;
+    node_begin("");
+    node_stop(node);
+    assert_false(shell_client_receive(&client, &(struct message){0}, NULL));
+    assert_int_not_equal(node->mode, NODE_STOPPING);
 }
 
 /* ---- turns ---- */
@@ -357,6 +401,38 @@ static void what_is_not_in_memory_is_read_by_other_threads_and_is_the_same(void 
     node->intake.limits.reads = 0;
     assert_int_equal(shell_client_ask(&client, &read).type, MESSAGE_STATUS);
     assert_true(node->counters.reads_refused > before.reads_refused);
+}
+
+static void reads_of_one_turn_each_get_their_own_rows(void **state)
+{
+    (void)state;
+    char room[SHELL_ROOM_BYTES];
+    uint8_t content[256];
+    node_begin("");
+    shell_rooms_create(&client, 4);
+    for (unsigned i = 0; i < 4; i++) {
+        const struct message send = shell_send_make(shell_room(i, room), "alice", room, content);
+        assert_int_equal(shell_client_ask(&client, &send).status.error, COLUMBA_OK);
+    }
+    assert_int_equal(setsockopt(client.socket, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int)),
+                     0);
+    for (unsigned on_disk = 0; on_disk < 2; on_disk++) {
+        held.is_on_disk = on_disk;
+        for (unsigned i = 0; i < 4; i++) {
+            struct message read = history_read();
+            read.history_read.conversation =
+                id_of_name(ID_CONVERSATION, slice_of_text(shell_room(i, room)));
+            shell_client_send(&client, &read, i);
+        }
+        for (unsigned i = 0; i < 4; i++) {
+            struct message answer;
+            uint64_t id;
+            assert_true(shell_client_receive(&client, &answer, &id));
+            assert_int_equal(answer.history.row_count, 1);
+            const struct slice said = answer.history.rows[0].content;
+            assert_non_null(memmem(said.data, said.size, shell_room((unsigned)id, room), 6));
+        }
+    }
 }
 
 static bool row_count(void *count, struct slice key, struct slice value)
@@ -472,6 +548,9 @@ int test_shell_node_connections(void)
         TEST(a_users_connection_is_in_its_keyspace_until_it_gives_way_or_has_had_its_time),
         TEST(the_cores_timeouts_come_without_any_other_event),
         TEST(what_is_not_in_memory_is_read_by_other_threads_and_is_the_same),
+        TEST(reads_of_one_turn_each_get_their_own_rows),
+        TEST(what_another_node_tells_reaches_the_core),
+        TEST(a_stopping_node_says_goodbye_before_it_closes),
         TEST(what_waits_for_the_disk_is_counted_until_it_is_there),
         TEST(only_a_busy_node_rests_between_turns_and_lets_small_batches_grow),
     };

@@ -1,5 +1,6 @@
 /* What wakes devices, on its way to the operator's service: each line comes at least once, and the
  * core hears that a message is done only when all of its lines were taken. */
+#include <fcntl.h>
 #include <poll.h>
 
 #include "tests/unit/held_world.h"
@@ -104,7 +105,7 @@ static unsigned serve(int status)
         request[used += (size_t)size] = '\0';
         body = strstr(request, "\r\n\r\n");
     }
-    dprintf(asker, "HTTP/1.1 %d So\r\nContent-Length: 0\r\n\r\n", status);
+    dprintf(asker, "HTTP/1.1 %d So\r\nContent-Length: 3\r\n\r\nso.", status);
     close(asker);
     unsigned lines = 0;
     for (body += 4; (body = strchr(body, '\n')) != NULL; body++) {
@@ -142,7 +143,7 @@ static void lines_gather_and_are_posted_together(void **state)
     end_add('b');
     held_leap(PUSHER_GATHER_MS);
     assert_string_equal(ends, "");
-    assert_int_equal(serve(204), 2);
+    assert_int_equal(serve(202), 2);
     assert_like(request, "POST /wake HTTP/1.1\r\n*Content-Type: application/x-ndjson\r\n*\r\n\r\n"
                          "{\"keyspace\":\"chat\",\"user\":\"bob\",\"device\":\"phone\","
                          "\"token\":\"to\\\\\"ken\",\"priority\":\"high\","
@@ -193,6 +194,34 @@ static void a_line_names_its_keyspace_and_the_id_that_clients_know(void **state)
     pusher_add(node, &target);
     assert_int_equal(serve(200), 1);
     assert_like(request, "*{\"keyspace\":\"other\",*:\"c0000000-0000-0000-0000-000000000000\",*");
+}
+
+static void without_memory_for_a_call_the_lines_wait_a_minute(void **state)
+{
+    (void)state;
+    service_begin();
+    lines_add('a', 1);
+    fault_set("open_memstream", 1, ENOMEM);
+    held_leap(PUSHER_GATHER_MS);
+    assert_hands_after(PUSHER_WAIT_MAX_MS);
+    assert_int_equal(serve(200), 1);
+}
+
+static void what_the_service_says_does_not_reach_standard_output(void **state)
+{
+    (void)state;
+    service_begin();
+    lines_add('a', 1);
+    fflush(stdout);
+    const int saved = dup(STDOUT_FILENO), out = open(at("out"), O_WRONLY | O_CREAT, 0600);
+    dup2(out, STDOUT_FILENO);
+    serve(200);
+    UNTIL(!is_handing());
+    fflush(stdout);
+    dup2(saved, STDOUT_FILENO);
+    close(saved);
+    close(out);
+    assert_string_equal(file_text("out"), "");
 }
 
 static void only_http_is_spoken(void **state)
@@ -316,6 +345,8 @@ int test_shell_node_pushes(void)
     const struct CMUnitTest tests[] = {
         PUSH_TEST(lines_gather_and_are_posted_together),
         PUSH_TEST(what_is_not_taken_comes_again_ever_later_and_is_told_once),
+        PUSH_TEST(without_memory_for_a_call_the_lines_wait_a_minute),
+        PUSH_TEST(what_the_service_says_does_not_reach_standard_output),
         PUSH_TEST(only_http_is_spoken),
         PUSH_TEST(a_line_names_its_keyspace_and_the_id_that_clients_know),
         PUSH_TEST(a_node_ends_whether_or_not_a_call_is_under_way),
