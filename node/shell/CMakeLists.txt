@@ -42,6 +42,7 @@ if(COLUMBA_ROCKSDB)
         read realloc remove rename renameat2 statvfs symlink write)
     list(TRANSFORM faulty_calls PREPEND -Wl,--wrap=)
     columba_unit_test(backup LIBS columba_shell ${faulty_calls}
+        -Wl,--wrap=json_array_append_new,--wrap=json_array_insert_new,--wrap=json_object_set_new
         -Wl,--wrap=ring_record_make,--wrap=storage_open_to_fill
         SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/call_faults.c
                 ${CMAKE_SOURCE_DIR}/tests/unit/test_backup_restore.c

@@ -194,6 +194,14 @@ static enum columba_error file_copy(struct backup *backup, const char *from, con
     return error;
 }
 
+/* Takes the entry. A manifest that lacked it would pass for whole. */
+static enum columba_error entry_add(struct backup *backup, json_t *files, json_t *entry)
+{
+    return json_array_append_new(files, entry) == 0
+               ? COLUMBA_OK
+               : backup_fail(backup, ERR_NO_MEMORY, "out of memory");
+}
+
 /* What was written last gets its name. */
 static enum columba_error copy_keep(struct backup *backup, const char *name, uint64_t bytes,
                                     const char *hash, json_t *files)
@@ -207,9 +215,9 @@ static enum columba_error copy_keep(struct backup *backup, const char *name, uin
     }
     backup->result.copied_files++;
     backup->result.copied_bytes += bytes;
-    json_array_append_new(files, json_pack("{s:s, s:I, s:s}", "name", name, "bytes",
-                                           (json_int_t)bytes, "hash", hash));
-    return COLUMBA_OK;
+    return entry_add(
+        backup, files,
+        json_pack("{s:s, s:I, s:s}", "name", name, "bytes", (json_int_t)bytes, "hash", hash));
 }
 
 static enum columba_error file_add(struct backup *backup, const char *name, uint64_t bytes,
@@ -220,9 +228,9 @@ static enum columba_error file_add(struct backup *backup, const char *name, uint
     char hash[FILE_HASH_TEXT_BYTES];
     json_t *before = file_before(backup, name, bytes);
     if (before != NULL) {
-        json_array_append(files, before);
         backup->done += bytes;
-        return part_copied(backup, 0) ? COLUMBA_OK : ERR_CANCELLED;
+        return part_copied(backup, 0) ? entry_add(backup, files, json_incref(before))
+                                      : ERR_CANCELLED;
     }
     path_print(from, "%s/%s", backup->store, name);
     path_print(beside, "%s/" COPY_NAME, backup->files);
@@ -446,7 +454,8 @@ static void old_remove(const struct backup *backup)
     struct dirent **entries;
     old_manifests_remove(backup, manifests);
     json_t *named = manifests_files(manifests);
-    int count = is_unreadable ? -1 : scandir(backup->files, &entries, is_file, alphasort);
+    int count =
+        is_unreadable || named == NULL ? -1 : scandir(backup->files, &entries, is_file, alphasort);
     for (int i = 0; i < count; i++) {
         char path[PATH_MAX];
         path_print(path, "%s/%s", backup->files, entries[i]->d_name);

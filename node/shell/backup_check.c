@@ -128,7 +128,7 @@ static enum columba_error node_check(struct check *check, const char *name)
     json_t *files = manifests_files(manifests);
     const char *hash;
     json_t *bytes;
-    enum columba_error error = COLUMBA_OK;
+    enum columba_error error = files == NULL ? ERR_NO_MEMORY : COLUMBA_OK;
     json_object_foreach(files, hash, bytes)
     {
         check->result.files++;

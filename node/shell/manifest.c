@@ -148,8 +148,8 @@ static int is_manifest(const struct dirent *entry)
            strcmp(entry->d_name + size - (sizeof SUFFIX - 1), SUFFIX) == 0;
 }
 
-/* Behind those that are no newer. */
-static void manifest_insert(json_t *list, json_t *manifest)
+/* Behind those that are no newer. False: no memory; it is let go. */
+static bool manifest_insert(json_t *list, json_t *manifest)
 {
     json_int_t taken_ms = json_integer_value(json_object_get(manifest, "taken_ms"));
     size_t place = json_array_size(list);
@@ -157,7 +157,7 @@ static void manifest_insert(json_t *list, json_t *manifest)
                                                            "taken_ms")) > taken_ms) {
         place--;
     }
-    json_array_insert_new(list, place, manifest);
+    return json_array_insert_new(list, place, manifest) == 0;
 }
 
 json_t *manifests_of(const char *folder, void (*wrong)(void *context, const char *text),
@@ -168,10 +168,10 @@ json_t *manifests_of(const char *folder, void (*wrong)(void *context, const char
     int count = scandir(folder, &entries, is_manifest, alphasort);
     for (int i = 0; i < count; i++) {
         json_t *manifest;
-        char text[MANIFEST_TEXT_BYTES];
-        if (manifest_read(folder, entries[i]->d_name, &manifest, text) == COLUMBA_OK) {
-            manifest_insert(list, manifest);
-        } else if (wrong != NULL) {
+        char text[MANIFEST_TEXT_BYTES] = "out of memory";
+        bool is_listed = manifest_read(folder, entries[i]->d_name, &manifest, text) == COLUMBA_OK &&
+                         manifest_insert(list, manifest);
+        if (!is_listed && wrong != NULL) {
             wrong(context, text);
         }
         free(entries[i]);
@@ -212,8 +212,11 @@ json_t *manifests_files(const json_t *manifests)
     {
         json_array_foreach(json_object_get(manifest, "files"), j, file)
         {
-            json_object_set(named, json_string_value(json_object_get(file, "hash")),
-                            json_object_get(file, "bytes"));
+            if (json_object_set(named, json_string_value(json_object_get(file, "hash")),
+                                json_object_get(file, "bytes")) != 0) {
+                json_decref(named);
+                return NULL;
+            }
         }
     }
     return named;

@@ -50,7 +50,7 @@ json_t *manifest_file(const json_t *manifest, const char *name);
 /* 0: it has no such number. */
 uint64_t manifest_number(const json_t *manifest, const char *key);
 
-/* What they name: {hash: bytes, …}. */
+/* What they name: {hash: bytes, …}. NULL: no memory. */
 json_t *manifests_files(const json_t *manifests);
 
 /* Hashes a file; with `copy` above -1 its bytes go there as well. `step` is told of every part and

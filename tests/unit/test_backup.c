@@ -484,6 +484,37 @@ static void whichever_call_fails_it_is_told_and_no_half_backup_has_a_name(void *
     assert_like(text, "cannot remove */data/backup: Input/output error");
 }
 
+/* A JSON array or object that cannot grow. */
+#define GROWTH_WRAP(name, parameters, arguments)                                                   \
+    int __real_##name parameters;                                                                  \
+    int __wrap_##name parameters;                                                                  \
+    int __wrap_##name parameters                                                                   \
+    {                                                                                              \
+        return fault_comes("growth") ? (json_decref(value), -1) : __real_##name arguments;         \
+    }
+
+/* clang-format off */
+GROWTH_WRAP(json_array_append_new, (json_t *to, json_t *value), (to, value))
+GROWTH_WRAP(json_array_insert_new, (json_t *to, size_t where, json_t *value), (to, where, value))
+GROWTH_WRAP(json_object_set_new, (json_t *to, const char *key, json_t *value), (to, key, value))
+/* clang-format on */
+
+static void want_of_memory_costs_no_backup_a_file(void **state)
+{
+    (void)state;
+    second_prepare();
+    order.has_journal = false;
+    for (unsigned k = 1; fault_is_due("growth", k, ENOMEM); k++) {
+        const enum columba_error error = made("b");
+        fault_end();
+        if (error == COLUMBA_OK) {
+            assert_whole("b", 0);
+        }
+        assert_true(is_there(copy_of("first table")));
+        unlink(at("root/n1/b.json"));
+    }
+}
+
 static void neither_a_short_write_nor_descriptor_0_is_a_failure(void **state)
 {
     (void)state;
@@ -670,6 +701,7 @@ int main(void)
         TEST(one_that_is_stopped_anywhere_goes_on_and_is_of_its_own_moment),
         TEST(one_goes_on_only_with_what_is_still_there),
         TEST(whichever_call_fails_it_is_told_and_no_half_backup_has_a_name),
+        TEST(want_of_memory_costs_no_backup_a_file),
         TEST(neither_a_short_write_nor_descriptor_0_is_a_failure),
         TEST(a_snapshot_is_like_a_data_directory_until_it_is_deleted),
         TEST(a_snapshot_that_has_a_name_is_whole_whichever_call_fails),
