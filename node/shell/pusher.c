@@ -153,8 +153,17 @@ static struct push_line *line_make(const struct topology *topology,
     return line;
 }
 
+/* Once, however many of its lines are cut: they would take the places of other messages. */
 static void cut_remember(struct pusher *pusher, const struct id *message)
 {
+    for (uint32_t i = 0; i < PUSHER_CUT_MAX; i++) {
+        if (id_equal(&pusher->cut[i], message)) {
+            return;
+        }
+    }
+    for (uint32_t i = 0; i < PUSHER_CUT_MAX && !id_is_zero(&pusher->cut[pusher->cut_next]); i++) {
+        pusher->cut_next = (pusher->cut_next + 1) % PUSHER_CUT_MAX;
+    }
     pusher->cut[pusher->cut_next] = *message;
     pusher->cut_next = (pusher->cut_next + 1) % PUSHER_CUT_MAX;
 }

@@ -5,6 +5,9 @@
 
 #include "tests/unit/held_world.h"
 
+/* The letter of messages that come and go beside those that are looked at. */
+#define PASSING 'z'
+
 static struct node *node;
 static struct runner runner;
 static int service = -1;
@@ -13,7 +16,7 @@ static char request[512 * KIB];
 
 static void end_hear(const struct event *event)
 {
-    if (event->type == EVENT_PUSHED) {
+    if (event->type == EVENT_PUSHED && event->pushed.message.bytes[0] != PASSING) {
         assert_int_equal(event->pushed.conversation.bytes[0], 0xc0);
         strcat(ends, printed("%c%c", event->pushed.message.bytes[0], "-+"[event->pushed.is_done]));
     }
@@ -243,9 +246,13 @@ static void a_message_whose_lines_found_no_room_is_not_done(void **state)
     lines_add('b', 1);
     end_add('b');
     lines_add('c', 1);
-    lines_add('d', 2);
+    lines_add('d', 2 * PUSHER_CUT_MAX); /* a large group's, between those of others */
     lines_add('e', 1);
 
+    for (unsigned i = 0; i < PUSHER_CUT_MAX; i++) {
+        lines_add(PASSING, 1);
+        end_add(PASSING);
+    }
     end_add('c');
     end_add('d');
     end_add('d');
