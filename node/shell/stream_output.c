@@ -135,6 +135,7 @@ static bool output_seal(struct stream *stream)
     }
     uint8_t *bytes = buffer_reserve(&sealed, pool, size);
     if (bytes == NULL) {
+        buffer_release(&sealed, pool);
         stream_fail(stream, UV_ENOMEM);
         return false;
     }
