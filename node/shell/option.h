@@ -28,7 +28,8 @@ struct option {
 
 extern const struct option options[CONFIG_OPTION_COUNT];
 
-#define OPTION_TEXT_BYTES 1200u
+/* The longest text that an option may have, each byte escaped, and in quotes. */
+#define OPTION_TEXT_BYTES (2u * 4096u + 3u)
 
 /* ERR_CONFIGURATION: not one of the values it allows. ERR_NO_MEMORY. */
 enum columba_error option_set(const struct option *option, struct config *config,

@@ -268,6 +268,20 @@ static void what_is_printed_loads_as_the_same(void **state)
     config_clear(&again);
 }
 
+static void the_longest_text_is_printed_whole(void **state)
+{
+    (void)state;
+    static char yaml[8192] = SMALLEST "push_command: '";
+    memset(yaml + strlen(yaml), '"', 4096);
+    struct config config = parsed(strcat(yaml, "'\n"));
+    char *text = printed(&config);
+    struct config again = parsed(text);
+    assert_int_equal(strlen(again.push_command), 4096);
+    free(text);
+    config_clear(&config);
+    config_clear(&again);
+}
+
 /* The example that is installed is the defaults, printed: node2's differs by its name only. */
 static void the_example_with_its_nodes_keeps_three_replicas(void **state)
 {
@@ -482,6 +496,7 @@ int main(void)
         cmocka_unit_test(deep_nesting_is_refused),
         cmocka_unit_test(a_missing_file_is_named),
         cmocka_unit_test(what_is_printed_loads_as_the_same),
+        cmocka_unit_test(the_longest_text_is_printed_whole),
         cmocka_unit_test(the_example_with_its_nodes_keeps_three_replicas),
         cmocka_unit_test(units_of_a_thousand_and_of_1024_are_not_the_same),
         cmocka_unit_test(a_moment_is_read_with_its_zone_or_not_at_all),
