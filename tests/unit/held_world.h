@@ -181,7 +181,8 @@ static inline int world_begin(void **state)
 static inline int world_end(void **state)
 {
     fault_set(NULL, 0, 0);
-    held.stops_commits = held.is_still = false;
+    held.stops_commits = false;
+    held.is_still = false;
     held.stepped = NULL;
     for (unsigned i = 0; i < HELD_NODES_MAX; i++) {
         stop(i);

@@ -363,7 +363,8 @@ static void the_cores_timeouts_come_without_any_other_event(void **state)
     (void)state;
     node_begin("write_timeout: 70ms");
     for (unsigned round = 0; round < 2; round++) {
-        held.stops_commits = held.is_still = true;
+        held.stops_commits = true;
+        held.is_still = true;
         message_give("stuck");
         UNTIL(node->requests.count == 1);
         held_leap(69);
@@ -371,7 +372,8 @@ static void the_cores_timeouts_come_without_any_other_event(void **state)
         held_leap(2);
         assert_int_equal(node->requests.count, 0);
         assert_int_not_equal(answer_take().status.error, COLUMBA_OK);
-        held.stops_commits = held.is_still = false;
+        held.stops_commits = false;
+        held.is_still = false;
         assert_int_equal(message_send("on again"), COLUMBA_OK);
     }
 }
@@ -490,7 +492,8 @@ static bool commit_waits(uint64_t more_bytes)
 {
     quiet_wait();
     held_leap(PACE_COMMIT_MAX_NS / 1000000);
-    held.is_still = held.stops_commits = true;
+    held.is_still = true;
+    held.stops_commits = true;
     message_give("first");
     UNTIL(node->committer.is_busy);
     const uint64_t commits = node->counters.commits, frames = node->counters.frames_received;
