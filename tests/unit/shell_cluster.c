@@ -84,6 +84,13 @@ static void ports_find(struct shell_cluster *cluster)
     }
 }
 
+uint16_t shell_port_find(void)
+{
+    struct shell_cluster one = {.count = 1};
+    ports_find(&one);
+    return one.nodes[0].port;
+}
+
 static void config_make(struct shell_cluster *cluster, unsigned index, const char *options)
 {
     char yaml[8192];

@@ -54,6 +54,8 @@ void shell_cluster_start(struct shell_cluster *cluster, unsigned count, const ch
 /* Only the first `started` of them, and without waiting; the others' ports are free. */
 void shell_cluster_start_first(struct shell_cluster *cluster, unsigned count, unsigned started,
                                const char *options);
+/* One that is free, and that no other test takes. */
+uint16_t shell_port_find(void);
 /* Makes the configuration of a node that does not run anew. */
 void shell_config_make(struct shell_cluster *cluster, unsigned index, const char *options);
 /* One node whose k-th commit fails. */

@@ -12,6 +12,7 @@
 
 #include <cmocka.h>
 
+#include "tests/unit/admin_answers.h"
 #include "tests/unit/directory.h"
 #include "tests/unit/shell_cluster.h"
 
@@ -19,98 +20,11 @@
 
 struct expected {
     const char *command;
-    /* JSON with ' for ". '+': a number above 0, or some text. Or an error's name, and how the text
-     * begins. */
-    const char *answer;
+    const char *answer; /* admin_answers.h */
 };
 
 static struct shell_cluster cluster;
 static struct shell_client administrator;
-
-static bool fits(const json_t *said, const json_t *expected);
-
-static bool members_fit(const json_t *said, const json_t *expected)
-{
-    const char *name;
-    json_t *member;
-    json_object_foreach((json_t *)(uintptr_t)expected, name, member)
-    {
-        if (!fits(json_object_get(said, name), member)) {
-            return false;
-        }
-    }
-    return json_is_object(said);
-}
-
-/* Behind '...' there may be more. */
-static bool elements_fit(const json_t *said, const json_t *expected)
-{
-    size_t count = json_array_size(expected);
-    const char *last = json_string_value(json_array_get(expected, count - 1));
-    bool is_open = last != NULL && strcmp(last, "...") == 0;
-    count -= is_open ? 1 : 0;
-    bool fit = json_is_array(said) &&
-               (is_open ? json_array_size(said) >= count : json_array_size(said) == count);
-    for (size_t i = 0; fit && i < count; i++) {
-        fit = fits(json_array_get(said, i), json_array_get(expected, i));
-    }
-    return fit;
-}
-
-static bool fits(const json_t *said, const json_t *expected)
-{
-    if (json_is_object(expected)) {
-        return members_fit(said, expected);
-    }
-    if (json_is_array(expected)) {
-        return elements_fit(said, expected);
-    }
-    if (json_is_string(expected) && strcmp(json_string_value(expected), "+") == 0) {
-        return json_number_value(said) > 0 || json_string_length(said) > 0;
-    }
-    return json_equal(said, expected);
-}
-
-static json_t *json_of(const char *quoted)
-{
-    char text[2048];
-    size_t size = strlen(quoted);
-    assert_true(size < sizeof text);
-    for (size_t i = 0; i <= size; i++) {
-        text[i] = quoted[i] == '\'' ? '"' : quoted[i];
-    }
-    json_t *json = json_loads(text, JSON_DECODE_ANY, NULL);
-    assert_non_null(json);
-    return json;
-}
-
-static bool report_fits(const struct message *answer, const char *expected)
-{
-    json_t *said = json_loadb((const char *)answer->admin_reply.json.data,
-                              answer->admin_reply.json.size, 0, NULL);
-    json_t *json = json_of(expected);
-    assert_non_null(said);
-    bool fit = fits(said, json);
-    json_decref(json);
-    json_decref(said);
-    return fit;
-}
-
-static bool refusal_fits(const struct message_status *status, const char *expected)
-{
-    char text[1024];
-    snprintf(text, sizeof text, "%s: %.*s", error_name(status->error), (int)status->text.size,
-             (const char *)status->text.data);
-    return strncmp(text, expected, strlen(expected)) == 0;
-}
-
-static bool answer_fits(const struct message *answer, const char *expected)
-{
-    if (expected[0] != '{') {
-        return answer->type == MESSAGE_STATUS && refusal_fits(&answer->status, expected);
-    }
-    return answer->type == MESSAGE_ADMIN_REPLY && report_fits(answer, expected);
-}
 
 /* Nodes hear of each other, and jobs end, a little later: then it is asked again. */
 static void assert_answers(const struct expected *all, size_t count)

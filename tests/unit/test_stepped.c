@@ -1,0 +1,399 @@
+/* Nodes by a clock of the test's (stepped_cluster.h). Here: what administrators ask and are told.
+ */
+#include <inttypes.h>
+#include <sodium.h>
+#include <sys/stat.h>
+
+#include "base/bytes.h"
+#include "ring/token.h"
+#include "tests/unit/stepped_cluster.h"
+
+static void words_that_mean_nothing_are_answered_with_the_usage(void **state)
+{
+    (void)state;
+    static const char *const commands[] = {"ring chat chat",
+                                           "getendpoints user",
+                                           "getendpoints user a chat x",
+                                           "getendpoints x a",
+                                           "hints list x",
+                                           "tasks",
+                                           "tasks x",
+                                           "tasks list x",
+                                           "tasks show",
+                                           "tasks x 1.1",
+                                           "tasks show 1.1 x",
+                                           "repair x",
+                                           "repair 5",
+                                           "repair 5:",
+                                           "repair 5:6x",
+                                           "repair status x",
+                                           "repair progress x",
+                                           "repair keyspace",
+                                           "repair x chat",
+                                           "repair --table",
+                                           "repair 1:18446744073709551616",
+                                           "verify x",
+                                           "verify result x",
+                                           "snapshot x",
+                                           "snapshot",
+                                           "snapshot list x",
+                                           "snapshot x y",
+                                           "snapshot create",
+                                           "snapshot create a b",
+                                           "backup x",
+                                           "backup result x",
+                                           "backup x y",
+                                           "backup x y z",
+                                           "backup verify",
+                                           "backup snapshot a",
+                                           "keyspace x",
+                                           "keyspace list x",
+                                           "keyspace x chat",
+                                           "keyspace describe",
+                                           "keyspace create",
+                                           "keyspace drop",
+                                           "keyspace drop a b",
+                                           "keyspace alter chat",
+                                           "topology x",
+                                           "topology show x",
+                                           "topology agreed x",
+                                           "topology history x",
+                                           "move node0 1 2",
+                                           "move node0 x1",
+                                           "move node0 1x",
+                                           "alter replication dc1=1,",
+                                           "alter replication =1",
+                                           "alter replication dc1",
+                                           "alter replication dc1,dc2=1",
+                                           "alter replication dc1=",
+                                           "alter replication dc1=/",
+                                           "alter replication dc1=:",
+                                           "alter replication dc1=100",
+                                           "alter replication a=1,b=1,c=1,d=1,e=1,f=1,g=1,h=1,i=1",
+                                           "alter consistency read=ONE,",
+                                           "alter consistency read",
+                                           "alter consistency read=SOME",
+                                           "alter consistency other=ONE",
+                                           "flush x"};
+    stepped_cluster(1, 1, "");
+    for (size_t i = 0; i < sizeof commands / sizeof *commands; i++) {
+        expect(0, commands[i],
+               text_of("INVALID: usage: %.*s", (int)strcspn(commands[i], " "), commands[i]));
+    }
+}
+
+static void what_cannot_be_done_is_refused_for_its_reason(void **state)
+{
+    (void)state;
+    static const char *const refusals[][2] = {
+        {"ring other", "UNKNOWN_KEYSPACE: there is no keyspace ~chat"},
+        {"repair keyspace other", "UNKNOWN_KEYSPACE: "},
+        {"repair --table nothing", "INVALID: tables are ~ MESSAGE"},
+        {"repair --table MESSAGE,", "INVALID: tables are"},
+        {"repair --table ,MESSAGE", "INVALID: tables are"},
+        {"repair", "NOT_SUPPORTED: repair_rate is 0"},
+        {"forgetdirectory node0", "NOT_FOUND: no data directory of that node is remembered"},
+        {"keyspace create \t", "INVALID: a keyspace's name is"},
+        {"keyspace drop \t", "INVALID: ~is not there"},
+        {"keyspace create a retention 3661d", "INVALID: a retention is"},
+        {"keyspace create a retention 000000000000000000000000000001ms", "INVALID: a retention is"},
+        {"keyspace create a retention 00000000000000000000000000000000", "INVALID: a retention is"},
+        {"alter replication dc1=90 --dry-run", "INVALID: "},
+        {"tasks show 1.1x", "NOT_FOUND: "},
+        {"backup verify /", "INVALID: ~backup_directory"},
+        {"backup make / a 0", "INVALID: ~backup_directory"},
+        {"backup snapshot / a", "INVALID: ~backup_directory"},
+        {"backup snapshot / .a", "INVALID: a name has"},
+        {"snapshot create .a", "INVALID: a name has"},
+    };
+    stepped_cluster(1, 1, "repair_rate: 0");
+    for (size_t i = 0; i < sizeof refusals / sizeof *refusals; i++) {
+        expect(0, refusals[i][0], refusals[i][1]);
+        assert_int_equal(number_in(0, "info", "shell.requests"), 1); /* answered once, and over */
+    }
+    expect(0, "tasks list", "{'tasks': []}");
+    expect(0, "alter replication dc1=09 --dry-run", "INVALID: data centre");
+}
+
+static void nodes_are_told_with_their_addresses_and_ids(void **state)
+{
+    (void)state;
+    char host[ID_TEXT_BYTES], user[ID_TEXT_BYTES];
+    const struct id host_id = id_of_name(ID_HOST, slice_of_text("node1"));
+    struct id user_id = id_of_name(ID_USER, slice_of_text("alice"));
+    id_keyspace_set(&user_id, 0);
+    id_to_text(&host_id, host);
+    id_to_text(&user_id, user);
+    stepped.nodes[0].datacenter = "dc2";
+    stepped_cluster(3, 1, "");
+    stepped_pass(GOSSIPER_LOAD_MS);
+    const unsigned port = stepped.nodes[1].port;
+    expect(0, "status",
+           text_of("{'nodes': [{'name': 'node1', 'address': '127.0.0.1:%u', 'host_id': '%s',"
+                   " 'load_bytes': '+', 'clock_offset_ms': null}, {'name': 'node2'},"
+                   " {'name': 'node0', 'datacenter': 'dc2'}]}",
+                   port, host));
+    expect(0, "describecluster",
+           "{'datacenters': [{'racks': ['r1', 'r2']}, {'racks': ['r0']}], 'keyspaces': [{}],"
+           " 'versions': {'" COLUMBA_VERSION "': ['+', '+', '+']}}");
+    expect(0, "netstats",
+           text_of("{'repairs': 0, 'peers': ['among',"
+                   " {'address': '127.0.0.1:%u', 'hints': 0}]}",
+                   port));
+    expect(0, "gossipinfo",
+           text_of("{'nodes': ['among', {'name': 'node1', 'address': '127.0.0.1:%u', 'values':"
+                   " {'name': 'node1', 'datacenter': 'dc1', 'rack': 'r1', 'status': 'NORMAL',"
+                   " 'address': '127.0.0.1:%u', 'topology_version': '1', 'topology_refuses': '1',"
+                   " 'topology_settled': '1', 'tokens_hash': '%016" PRIx64 "'}}]}",
+                   port, port, bytes_get_u64_be(stepped.nodes[0].node->cluster.tokens_id.bytes)));
+    assert_true(number_in(0, "gossipinfo", "nodes.0.incarnation") > INT64_C(1700000000000));
+    expect(0, "getendpoints user alice",
+           text_of("{'kind': 'user', 'id': '%s', 'token': '%" PRIu64 "'}", user,
+                   token_of_partition(PARTITION_USER, &user_id)));
+    expect(0, text_of("getendpoints user %s", user), text_of("{'id': '%s'}", user));
+    expect(0, "info",
+           "{'connections': {'nodes': 2, 'administrators': 1}, 'engine': {'name':"
+           " 'rocksdb'}, 'cpu_us': '+', 'latencies': {'send': {'up_to_us':"
+           " {'1000': 0, '5000000': 0}}}, 'shell': {'peer_connects': 2,"
+           " 'gossip_sent': '+', 'gossip_received': '+', 'gossip_unsent': 0}}");
+    struct timespec used;
+    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
+    const int64_t used_us = used.tv_sec * 1000000 + used.tv_nsec / 1000;
+    assert_in_range(number_in(0, "info", "threads_cpu_us.core"), used_us, used_us + 10000000);
+    assert_in_range(number_in(0, "info", "cpu_us"), used_us / 2, used_us + 600000000);
+}
+
+static void sends(unsigned count)
+{
+    struct shell_client client;
+    uint8_t buffer[256];
+    shell_client_connect(&client, stepped.nodes[0].port);
+    for (unsigned i = 0; i < count; i++) {
+        const struct message send = shell_send_make("chat", "alice", "hello", buffer);
+        assert_int_equal(shell_client_ask(&client, &send).status.error, COLUMBA_OK);
+    }
+    shell_client_close(&client);
+}
+
+static void chat_create(void)
+{
+    struct shell_client client;
+    shell_client_connect(&client, stepped.nodes[0].port);
+    shell_conversation_create(&client, "chat", "alice", "bob");
+    shell_client_close(&client);
+}
+
+static void hints_that_are_given_up_are_told_once_a_minute(void **state)
+{
+    (void)state;
+    stepped_cluster(3, 3, "");
+    chat_create();
+    stepped_pass(1000);
+    stepped_stop(2);
+    for (unsigned round = 0; round < 2; round++) {
+        sends(1);
+        await(0, "status", "{'nodes': [{'hints': 0}, {'hints': 0}, {'hints': '+'}]}");
+        expect(0, "hints pause", "{'nodes': [{'name': 'node2'}]}");
+        expect(0, "hints truncate", "{'paused': true}");
+        stepped_pass(3000);
+        assert_int_equal(logged(0, "are not kept for them"), 1);
+    }
+    stepped_pass(HINTS_TOLD_MS);
+    assert_int_equal(logged(0, "are not kept for them"), 2);
+    assert_int_equal(logged(0, "hints_spoilt"), 0);
+}
+
+static int64_t repair_finds(const char *command)
+{
+    const int64_t before = number_in(0, "repair progress", "differences");
+    expect(0, command, "{'task': '+'}");
+    await(0, "repair progress", "{'task': null}");
+    return number_in(0, "repair progress", "differences") - before;
+}
+
+static _Atomic bool third_loses;
+
+static enum columba_error losing_commit(struct engine *engine, struct engine_batch *batch,
+                                        bool sync)
+{
+    if (third_loses && engine == stepped.nodes[2].engine) {
+        stepped.plain.batch_clear(batch);
+    }
+    return stepped.plain.commit(engine, batch, sync);
+}
+
+static void a_repair_compares_what_it_is_told_to(void **state)
+{
+    (void)state;
+    stepped.engines.commit = losing_commit;
+    stepped_cluster(3, 3, "repair_pause: 24h");
+    expect(0, "keyspace create other", "{'version': 2}");
+    await(0, "topology", "{'version': 2, 'waits_for': null}");
+    assert_int_equal(repair_finds("repair"), 0);
+    third_loses = true;
+    chat_create();
+    sends(3);
+    stepped_pass(1000);
+    third_loses = false;
+    assert_int_equal(repair_finds("repair keyspace other"), 0);
+    assert_int_equal(repair_finds("repair 5:18446744"), 0);
+    assert_int_equal(repair_finds("repair --table PIN"), 0);
+    assert_int_equal(repair_finds("repair keyspace chat --table PIN,MESSAGE,CHANGE"), 3);
+    assert_true(repair_finds("repair") > 0);
+    expect(0, "netstats", "{'tasks': []}");
+}
+
+static void the_ranges_of_a_node_are_told_with_when_they_were_repaired(void **state)
+{
+    (void)state;
+    stepped_cluster(3, 2, "");
+    (void)repair_finds("repair");
+    json_t *ring = report_of(0, "ring"), *status = report_of(0, "repair status"), *range;
+    json_t *own = json_of("{'replicas': ['among', 'node0']}"), *expected = json_array();
+    size_t i;
+    json_array_foreach(json_object_get(ring, "ranges"), i, range)
+    {
+        if (fits(range, own)) {
+            json_object_del(range, "node");
+            json_object_set_new(range, "through_ms", json_string("+"));
+            json_array_append(expected, range);
+        }
+    }
+    const bool fit =
+        json_array_size(expected) > 0 && fits(json_object_get(status, "ranges"), expected);
+    json_decref(json_pack("[o, o, o, o]", ring, status, own, expected));
+    assert_true(fit);
+}
+
+static void comparisons_that_are_refused_are_told_every_ten_minutes(void **state)
+{
+    (void)state;
+    struct shell_client client;
+    const struct message hello = shell_hello(ROLE_NODE, 1);
+    const struct message compare = {.type = MESSAGE_COMPARE, .compare = {.topology_version = 1}};
+    stepped.listed = 2;
+    stepped_configure(0, "");
+    stepped.nodes[0].config.probe_interval_ms = 60000;
+    assert_int_equal(stepped_start(0), COLUMBA_OK);
+    shell_client_open(&client, stepped.nodes[0].port);
+    assert_int_equal(shell_client_ask(&client, &hello).type, MESSAGE_WELCOME);
+    stepped_pass(2000);
+    for (unsigned i = 0; i < 3; i++) {
+        assert_int_equal(logged(0, "comparison_refused"), i > 0);
+        shell_client_ask(&client, &compare);
+        stepped_pass(2000);
+    }
+    shell_client_close(&client);
+    stepped_pass(600000);
+    assert_int_equal(logged(0, "comparison_refused: 1 comparisons"), 1);
+    assert_int_equal(logged(0, "comparison_refused: 2 comparisons"), 1);
+}
+
+static void gibibyte_stats(struct engine *engine, struct engine_stats *out_stats)
+{
+    (void)engine;
+    *out_stats = (struct engine_stats){.bytes_on_disk = 1024 * MIB};
+}
+
+static void a_plan_tells_how_much_would_move_and_for_how_long(void **state)
+{
+    (void)state;
+    stepped.engines.stats = gibibyte_stats;
+    stepped_cluster(3, 2, "");
+    /* Of two copies, 3 GiB, each node lacks a third. A GiB takes 51.2 s, and a start 0.7 s. */
+    assert_in_range(number_in(0, "alter replication dc1=3 --dry-run", "bytes") >> 20, 1535, 1536);
+    int64_t most = 0;
+    for (unsigned i = 0; i < 3; i++) {
+        const int64_t bytes =
+            number_in(0, "alter replication dc1=3 --dry-run", text_of("moves.%u.bytes", i));
+        most = bytes > most ? bytes : most;
+    }
+    const int64_t moving_s = most / (20 * MIB);
+    assert_in_range(number_in(0, "alter replication dc1=3 --dry-run", "seconds"), moving_s + 4,
+                    moving_s + 5);
+    expect(0, "alter replication dc1=1 --dry-run", "{'moves': [], 'bytes': 0, 'seconds': 4}");
+}
+
+static void what_changes_something_is_written_down_and_questions_are_not(void **state)
+{
+    (void)state;
+    char lines[8192] = "";
+    const char *path = strdupa(text_of("%s/audit", stepped.directory));
+    stepped_cluster(1, 1, text_of("audit_log: %s", path));
+    expect(0, "status", "{}");
+    expect(0, "topology", "{}");
+    expect(0, "topology history", "{}");
+    expect(0, "repair status", "{}");
+    expect(0, "hints list", "{}");
+    expect(0, "hints pause", "{}");
+    expect(0, "forgetdirectory node0", "NOT_FOUND: ");
+    stepped_stop(0);
+    FILE *file = fopen(path, "r");
+    assert_true(file != NULL && fread(lines, 1, sizeof lines - 1, file) > 0 && fclose(file) == 0);
+    assert_non_null(strstr(lines, "\"pause\""));
+    assert_non_null(strstr(strstr(lines, "\"forgetdirectory\"") + 1, "\"forgetdirectory\""));
+    assert_true(!strstr(lines, "status") && !strstr(lines, "topology") && !strstr(lines, "list"));
+}
+
+static void data_keys_are_told_if_the_files_can_be_read(void **state)
+{
+    (void)state;
+    stepped_cluster(1, 1, "");
+    const char *store = stepped.nodes[0].node->directory.store_path;
+    expect(0, "datakeys", "{'keys': {'plain': {'writes': true}}}");
+    (void)mkdir(store, 0700);
+    assert_int_equal(symlink("nowhere", text_of("%s/000001.sst", store)), 0);
+    assert_int_equal(mkdir(text_of("%s/000002.sst", store), 0700), 0);
+    expect(0, "datakeys", "IO: not all files of the store");
+}
+
+/* Each allocation fails in turn. */
+static void without_memory_a_command_is_refused_and_not_forgotten(void **state)
+{
+    (void)state;
+    static const char *const commands[] = {"flush", "datakeys", "keyspace drop other",
+                                           "move node9 1"};
+    stepped_cluster(1, 1, "");
+    stepped.has_errors = true;
+    for (size_t i = 0; i < sizeof commands / sizeof *commands; i++) {
+        for (unsigned k = 1; k == 1 || stepped.failing_allocation == 0; k++) {
+            struct shell_client client;
+            stepped.failing_allocation = 0;
+            stepped_pass(0);
+            if (stepped.nodes[0].node == NULL) { /* a commit has failed */
+                stepped_wipe(0);
+                assert_int_equal(stepped_start(0), COLUMBA_OK);
+            }
+            shell_client_connect_as(&client, stepped.nodes[0].port, ROLE_ADMINISTRATOR);
+            stepped_pass(0);
+            stepped.failing_allocation = k;
+            stepped_command_send(&client, commands[i]);
+            shell_client_receive(&client, &(struct message){0}, NULL); /* or it is closed */
+            shell_client_close(&client);
+        }
+    }
+    stepped.failing_allocation = 0;
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        STEPPED_TEST(words_that_mean_nothing_are_answered_with_the_usage),
+        STEPPED_TEST(what_cannot_be_done_is_refused_for_its_reason),
+        STEPPED_TEST(nodes_are_told_with_their_addresses_and_ids),
+        STEPPED_TEST(hints_that_are_given_up_are_told_once_a_minute),
+        STEPPED_TEST(a_repair_compares_what_it_is_told_to),
+        STEPPED_TEST(the_ranges_of_a_node_are_told_with_when_they_were_repaired),
+        STEPPED_TEST(comparisons_that_are_refused_are_told_every_ten_minutes),
+        STEPPED_TEST(a_plan_tells_how_much_would_move_and_for_how_long),
+        STEPPED_TEST(what_changes_something_is_written_down_and_questions_are_not),
+        STEPPED_TEST(data_keys_are_told_if_the_files_can_be_read),
+        STEPPED_TEST(without_memory_a_command_is_refused_and_not_forgotten),
+    };
+    if (sodium_init() < 0) {
+        return 1;
+    }
+    const int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    return failed + test_stepped_changes() + test_stepped_joins() + test_stepped_neighbours() +
+           test_stepped_jobs();
+}

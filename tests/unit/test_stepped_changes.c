@@ -1,0 +1,462 @@
+/* Changes of the ring that an administrator orders, from the order to their end or refusal. */
+#include <sys/stat.h>
+
+#include "node/shell/ring_history.h"
+#include "tests/unit/stepped_cluster.h"
+
+#define NO_QUORUM "what the nodes have agreed on about the ring cannot be read now"
+#define AS_DONE                                                                                    \
+    {                                                                                              \
+        .is_there = true, .version = 9, .refuses = 9, .settled = 9                                 \
+    }
+
+static void await_rest(unsigned index, unsigned version)
+{
+    await(index, "topology",
+          text_of("{'version': %u, 'changing': false, 'waits_for': null}", version));
+}
+
+static void await_version(unsigned index, unsigned version)
+{
+    STEPPED_UNTIL(stepped.nodes[index].node != NULL &&
+                  stepped.nodes[index].node->topology->version == version)
+}
+
+static void await_down(unsigned index, unsigned gone)
+{
+    await(index, "status",
+          text_of("{'nodes': ['among', {'name': 'node%u', 'state': 'down'}]}", gone));
+}
+
+/* What node0 says that the ring waits for, were one node like that and all others done. */
+static void waits_for(const char *name, struct member_view view, const char *expected)
+{
+    const struct node *node = stepped.nodes[0].node;
+    struct member_view views[NODES_MAX];
+    char text[NODE_FILE_TEXT_BYTES] = "";
+    for (uint16_t i = 0; i < node->topology->node_count; i++) {
+        views[i] = (struct member_view)AS_DONE;
+    }
+    views[topology_node_by_name(node->topology, slice_of_text(name))] = view;
+    assert_true(ring_awaits(node, views, text, sizeof text));
+    if (strncmp(text, name, strlen(name)) != 0 || strstr(text, expected) == NULL) {
+        fail_msg("expected \"%s\", got \"%s\"", expected, text);
+    }
+}
+
+static const struct member_view away = {.is_there = false};
+static const struct member_view unsettled = {.is_there = true, .version = 9, .refuses = 9};
+
+static void a_node_leaves_step_by_step_and_for_good(void **state)
+{
+    (void)state;
+    struct shell_client client;
+    struct message answer;
+    stepped_cluster(4, 3, "");
+    waits_for("node1", away, "cannot be reached: start it again. If it is gone for good, have");
+    stepped_order(&client, 3, "decommission");
+    await(3, "topology", "{'version': 1, 'waits_for': 'node3 is about to propose a change'}");
+    stepped_answer_is(&client, "{'version': 2, 'document': '+'}");
+    expect(3, "topology", "{'waits_for': 'node3 starts again with version 2 when it is its turn'}");
+    const uint64_t begun_ms = stepped_now_ms();
+
+    await_version(0, 2);
+    waits_for("node1", (struct member_view){.is_there = true}, "does not work by version 2 yet");
+    waits_for("node1", (struct member_view){.is_there = true, .version = 2}, "still takes what");
+    waits_for("node1", unsettled, "has not got everything yet");
+    waits_for("node1", away, "`columbactl topology abort`, and have another node take its place");
+    expect(0, "topology",
+           "{'changing': true, 'nodes': ['among', {'name': 'node3', 'state': 'leaving'},"
+           " {'name': 'node0', 'state': 'normal', 'there': true, 'version': 2}]}");
+    expect(0, "status", "{'nodes': [{'leaving': false}, {}, {}, {'leaving': true}]}");
+    expect(0, "move node1 5", "UNAVAILABLE: ~is leaving: one change at a time");
+
+    await_version(0, 3);
+    waits_for("node1", unsettled, "is removing what is not its own any more");
+    waits_for("node3", unsettled, "holds nothing any more, and ends what it had begun");
+    waits_for("node3", away, "After a minute the others go on without it");
+    expect(0, "topology", "{'changing': true}");
+    expect(0, "move node1 5", "UNAVAILABLE: ~one change at a time");
+
+    await_rest(0, 4);
+    assert_in_range(stepped_now_ms() - begun_ms, 0, KEEPER_GONE_MS); /* nobody was waited for */
+    expect(0, "topology", "{'left': ['node3'], 'nodes': [{}, {}, {}]}");
+    expect(0, "topology history",
+           "{'history': [{'version': 2, 'unix_ms': '+', 'text': '~leaves'},"
+           " {'version': 3, 'text': '~has handed over'}, {'version': 4, 'text': '~has left'}]}");
+    STEPPED_UNTIL(stepped.nodes[3].node == NULL)
+    assert_int_equal(logged(3, "this node has left the cluster (version 4), and ends"), 1);
+    assert_int_equal(stepped_start(3), ERR_CONFIGURATION);
+    assert_non_null(strstr(stepped.nodes[3].problem, "node node3 has left the cluster"));
+    assert_int_equal(logged(0, "cannot be written"), 0);
+
+    const struct message hello = shell_hello(ROLE_NODE, 3);
+    shell_client_open(&client, stepped.nodes[0].port);
+    answer = shell_client_ask(&client, &hello);
+    assert_true(answer.type == MESSAGE_WELCOME && answer.welcome.document.size > 0);
+    const uint64_t told_ms = stepped_now_ms();
+    assert_false(shell_client_receive(&client, &answer, NULL));
+    assert_int_equal(stepped_now_ms(), told_ms);
+    shell_client_close(&client);
+}
+
+static void a_node_that_was_taken_out_hears_of_it_and_ends(void **state)
+{
+    (void)state;
+    stepped_cluster(4, 3, "");
+    expect(0, "removenode node0", "INVALID: the node is alive");
+    expect(0, "removenode node9", "INVALID: node \"node9\" is not part");
+    stepped_kill(3);
+    expect(0, "removenode node3", "UNAVAILABLE: whether the node is gone is not known yet");
+    await_down(0, 3);
+    expect(0, "decommission node3", "UNAVAILABLE: the ring cannot be changed now: node3 cannot be");
+    expect(0, "removenode node3 --accept-data-loss --dry-run", "{'moves': [{}, '...']}");
+    stepped_pass(KEEPER_GONE_MS);
+    const uint64_t begun_ms = stepped_now_ms();
+    expect(0, "removenode node3", "{'version': 2}");
+    await(0, "topology", "{'left': ['node3'], 'changing': false, 'waits_for': null}");
+    assert_in_range(stepped_now_ms() - begun_ms, 0, KEEPER_GONE_MS); /* it is not waited for anew */
+
+    assert_int_equal(stepped_start(3), COLUMBA_OK);
+    STEPPED_UNTIL(stepped.nodes[3].node == NULL)
+    assert_true(logged(3, "it works without this node now") > 0);
+    assert_int_equal(logged(3, "this node has left the cluster"), 1);
+}
+
+static void a_node_that_has_just_started_takes_nobody_for_gone(void **state)
+{
+    (void)state;
+    stepped_cluster(3, 2, "");
+    stepped_kill(0);
+    stepped_kill(1);
+    stepped_kill(2);
+    assert_int_equal(stepped_start(0), COLUMBA_OK);
+    expect(0, "removenode node2 --dry-run", "UNAVAILABLE: whether the node is gone");
+    expect(0, "describecluster", "{'live': 1, 'versions': {'" COLUMBA_VERSION "': ['node0']}}");
+    expect(0, "status", "{'nodes': [{}, {'state': 'unknown', 'version': null}, {}]}");
+    stepped_pass(KEEPER_GONE_MS);
+    expect(0, "removenode node2 --dry-run", "UNAVAILABLE: the ring cannot be changed now: node1");
+}
+
+static void factors_and_levels_are_altered(void **state)
+{
+    (void)state;
+    stepped_cluster(3, 2, "");
+    expect(0, "alter replication dc1=03", "{'version': 2}");
+    await_version(0, 2);
+    expect(0, "topology", "{'replication': {'dc1': 2}, 'becomes': {'dc1': 3}}");
+    await_rest(0, 3);
+    expect(0, "topology", "{'replication': {'dc1': 3}, 'becomes': null}");
+    expect(1, "alter consistency read=ONE,write=ALL", "{'version': 4}");
+    await(2, "keyspace describe chat", "{'read_consistency': 'ONE', 'write_consistency': 'ALL'}");
+    await_rest(0, 4);
+    await(0, "topology agreed", "{'version': 4}");
+}
+
+static struct message welcome_in(struct shell_client *client, const char *keyspace)
+{
+    struct message hello = shell_hello(ROLE_CLIENT, 0);
+    hello.hello.keyspace = slice_of_text(keyspace);
+    shell_client_open(client, stepped.nodes[0].port);
+    return shell_client_ask(client, &hello);
+}
+
+static void a_keyspace_comes_changes_and_goes(void **state)
+{
+    (void)state;
+    struct shell_client client;
+    stepped_cluster(3, 3, "");
+    expect(0, "keyspace create other retention 30d consistency write=ALL replication dc1=2",
+           "{'version': 2}");
+    await_rest(0, 2);
+    expect(0, "keyspace list",
+           "{'keyspaces': [{'name': 'chat', 'replication': {'dc1': 3}}, {'name': 'other',"
+           " 'number': 1, 'default': false, 'retention_s': 2592000, 'write_consistency': 'ALL',"
+           " 'replication': {'dc1': 2}}]}");
+    expect(0, "ring other", "{'keyspace': 'other', 'ranges': [{'replicas': ['+', '+']}, '...']}");
+    expect(0, "ring", "{'keyspace': 'chat'}");
+    expect(0, "getendpoints conversation x other",
+           "{'kind': 'conversation', 'replicas': [{}, {}]}");
+    struct message answer = welcome_in(&client, "other");
+    assert_int_equal(answer.welcome.keyspace_number, 1);
+    assert_int_equal(answer.welcome.factors[0].factor, 2);
+    shell_client_close(&client);
+
+    /* What moves no range does not wait for a node that is away. */
+    stepped_stop(2);
+    expect(0, "keyspace alter other replication dc1=3", "UNAVAILABLE: the ring cannot be changed");
+    expect(0, "keyspace alter other retention 3650d --dry-run", "{'moves': []}");
+    expect(0, "keyspace alter other retention 0", "{'version': 3}");
+    await(0, "keyspace describe other", "{'retention_s': 0, 'write_consistency': 'ALL'}");
+    await(0, "keyspace drop other", "{'version': 4}");
+    await(0, "keyspace list", "{'keyspaces': [{'name': 'chat'}]}");
+    answer = welcome_in(&client, "other");
+    assert_true(answer_fits(&answer, "UNKNOWN_KEYSPACE: there is no keyspace ~chat"));
+    shell_client_close(&client);
+}
+
+static void what_is_asked_for_within_a_second_begins_together(void **state)
+{
+    (void)state;
+    struct shell_client moves, leaves, cannot, reads;
+    stepped_cluster(4, 2, "");
+    stepped_order(&moves, 0, "move node1 6");
+    stepped_pass(RING_GATHER_MS / 2);
+    stepped_order(&leaves, 0, "decommission node2");
+    stepped_order(&cannot, 0, "move node2 5");
+    stepped_order(&reads, 0, "topology agreed");
+    expect(0, "alter consistency read=ONE", "UNAVAILABLE: ~being proposed just now");
+    stepped_answer_is(&reads, "UNAVAILABLE: ~being read just now");
+    stepped_answer_is(&cannot, "UNAVAILABLE: ~one change at a time");
+    stepped_answer_is(&moves, "{'version': 2}");
+    stepped_answer_is(&leaves, "{'version': 2}");
+    expect(0, "topology abort", "UNAVAILABLE: ~this node does not work by that yet");
+    expect(0, "keyspace create other", "UNAVAILABLE: ");
+
+    /* One's part is taken back, and the other one goes on. */
+    await_version(0, 2);
+    stepped.nodes[2].is_frozen = true;
+    expect(0, "topology",
+           "{'nodes': ['among', {'name': 'node1', 'state': 'moving'},"
+           " {'name': 'node2', 'state': 'leaving'}]}");
+    expect(0, "topology abort ", "INVALID: usage: topology");
+    expect(0, "topology abort node2 node3 --dry-run", "INVALID: ~\"node3\" does not join");
+    expect(0, "topology abort node2 --dry-run",
+           "{'moves': [{'node': 'node1'}, '...'], 'seconds': 8}");
+    expect(0, "topology abort --dry-run", "{'moves': [], 'seconds': 3}");
+    expect(0, "topology abort node2", "{'version': 3}");
+    stepped.nodes[2].is_frozen = false;
+    await_version(0, 3);
+    expect(0, "topology",
+           "{'nodes': ['among', {'name': 'node1', 'state': 'moving'},"
+           " {'name': 'node2', 'state': 'normal'}]}");
+    await_rest(0, 5);
+    expect(0, "status", "{'nodes': [{'tokens': 4}, {'tokens': 6}, {'tokens': 4}, {}]}");
+}
+
+static void one_that_goes_on_leaving_is_shown_so(void **state)
+{
+    (void)state;
+    stepped_cluster(4, 2, "");
+    expect(0, "decommission node2 node3", "{'version': 2}");
+    await_version(0, 2);
+    waits_for("node2", unsettled, "has not got everything yet");
+    stepped.nodes[2].is_frozen = true;
+    expect(0, "topology abort node2", "{'version': 3}");
+    stepped.nodes[2].is_frozen = false;
+    await_version(0, 3);
+    expect(0, "topology",
+           "{'nodes': ['among', {'name': 'node3', 'state': 'leaving'},"
+           " {'name': 'node2', 'state': 'normal'}]}");
+    waits_for("node3", unsettled, "is removing what is not its own");
+}
+
+static void no_more_are_gathered_than_there_is_room_for(void **state)
+{
+    (void)state;
+    struct shell_client clients[RING_WISHES_MAX];
+    stepped_cluster(1, 1, "");
+    stepped_order(&clients[0], 0, "move node0 5");
+    for (unsigned i = 1; i < RING_WISHES_MAX; i++) {
+        stepped_pass(0);
+        ring_propose(stepped.nodes[0].node,
+                     &(struct ring_change){.kind = RING_LEAVE, .name = slice_of_text("node9")},
+                     NULL);
+    }
+    expect(0, "move node0 6", "UNAVAILABLE: ~being proposed just now");
+    stepped_answer_is(&clients[0], "{'version': 2}");
+}
+
+static void of_two_changes_at_once_one_is_made(void **state)
+{
+    (void)state;
+    struct shell_client first, second, third;
+    stepped_cluster(3, 3, "");
+    stepped_order(&first, 0, "move node0 5");
+    stepped_pass(50);
+    stepped_order(&second, 1, "move node1 5");
+    stepped_pass(50);
+    stepped_order(&third, 2, "move node2 5");
+    stepped_pass(0);
+    stepped_answer_is(&first, "{'version': 2}");
+    stepped_answer_is(&second, "UNAVAILABLE: another change of the ring came first");
+    expect(1, "topology", "{'waits_for': '~node1 starts again with version 2'}");
+    assert_true(
+        ring_learn(stepped.nodes[2].node, stepped.nodes[0].node->ring.newer.document, false));
+    stepped_answer_is(&third, "UNAVAILABLE: the ring has just been changed: wait until");
+}
+
+static void a_change_that_nobody_was_told_of_is_found(void **state)
+{
+    (void)state;
+    stepped_cluster(3, 3, "");
+    expect(0, "keyspace create other", "{'version': 2}");
+    stepped_kill(0);
+    expect(1, "keyspace create third", "UNAVAILABLE: the ring has just been changed: wait until");
+    await(1, "keyspace list", "{'keyspaces': [{}, {'name': 'other'}]}");
+    await(1, "topology", "{'nodes': ['among', {'name': 'node2', 'version': 2, 'refuses': 2}]}");
+}
+
+static void what_the_nodes_have_agreed_on_is_read_once_a_minute(void **state)
+{
+    (void)state;
+    stepped_cluster(3, 3, "");
+    expect(0, "keyspace create other", "{'version': 2}");
+    stepped_kill(0);
+    stepped_pass(RING_READ_MS / 2);
+    expect(2, "topology", "{'version': 1}");
+    stepped_pass(RING_READ_MS);
+    expect(2, "topology", "{'version': 2}");
+}
+
+static void without_a_quorum_nothing_is_changed_and_the_missing_are_named(void **state)
+{
+    (void)state;
+    struct shell_client client;
+    stepped_cluster(3, 3, "");
+    stepped_order(&client, 0, "move node0 5");
+    stepped_pass(RING_GATHER_MS / 2);
+    stepped.nodes[1].is_frozen = stepped.nodes[2].is_frozen = true;
+    stepped_answer_is(&client, "OUTCOME_UNKNOWN: whether the ring was changed is not known yet");
+    await_down(0, 1);
+    await_down(0, 2);
+    await(0, "topology agreed", "UNAVAILABLE: " NO_QUORUM "~needed. Missing: node");
+    expect(0, "topology abort", "UNAVAILABLE: " NO_QUORUM "~, node");
+    expect(0, "topology", "{'waits_for': '~cannot be reached, nor most of those who keep who is'}");
+    stepped.nodes[1].is_frozen = stepped.nodes[2].is_frozen = false;
+    await(0, "topology agreed", "{}");
+}
+
+static void half_of_the_replicas_are_no_quorum(void **state)
+{
+    (void)state;
+    stepped_cluster(2, 2, "");
+    stepped_stop(1);
+    expect(0, "topology", "{'waits_for': '~node1 cannot be reached, nor most of those'}");
+    expect(0, "topology agreed", "UNAVAILABLE: " NO_QUORUM "~needed. Missing: node1. If");
+}
+
+static void a_node_that_is_drained_proposes_nothing_more(void **state)
+{
+    (void)state;
+    struct shell_client client;
+    stepped_cluster(1, 1, "");
+    stepped_order(&client, 0, "move node0 5");
+    expect(0, "drain", "{'done': true}");
+    stepped_answer_is(&client, "SHUTTING_DOWN: ");
+}
+
+/* A directory in the place of the file that is written first. */
+static void a_version_that_cannot_be_written_down_waits(void **state)
+{
+    (void)state;
+    char path[STEPPED_PATH_BYTES], aside[STEPPED_PATH_BYTES];
+    stepped_cluster(1, 1, "");
+    stepped.has_errors = true;
+    assert_int_equal(rename(stepped_path(0, "node.json", path), stepped_path(0, "aside", aside)),
+                     0);
+    assert_int_equal(mkdir(path, 0700), 0);
+    expect(0, "keyspace create other", "{'version': 2}");
+    STEPPED_UNTIL(logged(0, "the newer version of the ring waits") > 0)
+    expect(0, "topology", "{'version': 1}");
+    assert_true(rmdir(path) == 0 && rename(aside, path) == 0);
+    assert_int_equal(mkdir(stepped_path(0, RING_HISTORY_FILE, path), 0700), 0);
+    await_rest(0, 2);
+    assert_int_equal(logged(0, RING_HISTORY_FILE " cannot be written"), 1);
+}
+
+static void record_is(unsigned index, uint64_t refuses, uint64_t settled)
+{
+    struct ring_record record;
+    char why[NODE_FILE_TEXT_BYTES];
+    assert_int_equal(ring_record_read(stepped.nodes[index].config.data_directory, &record, why),
+                     COLUMBA_OK);
+    const struct ring_record read = record;
+    ring_record_clear(&record);
+    assert_int_equal(read.refuses, refuses);
+    assert_int_equal(read.settled, settled);
+}
+
+static void how_far_a_node_is_outlives_it(void **state)
+{
+    (void)state;
+    char path[STEPPED_PATH_BYTES];
+    stepped_cluster(2, 2, "");
+    expect(0, "keyspace create other", "{'version': 2}");
+    await_version(0, 2);
+    record_is(0, 1, 1);
+    await_rest(0, 2);
+    record_is(0, 2, 2);
+    stepped_kill(1);
+    stepped_kill(0);
+    assert_int_equal(stepped_start(0), COLUMBA_OK);
+    expect(0, "topology",
+           text_of("{'version': 2, 'nodes': ['among', {'name': 'node0', 'refuses': 2, 'settled': 2,"
+                   " 'address': '127.0.0.1:%u'}]}",
+                   stepped.nodes[0].port));
+    stepped_kill(0);
+
+    stepped.nodes[0].config.cluster_name = "best";
+    assert_int_equal(stepped_start(0), ERR_CONFIGURATION);
+    assert_string_equal(stepped.nodes[0].problem, "the node belongs to cluster test, not to best");
+    json_t *file = json_load_file(stepped_path(1, "node.json", path), 0, NULL);
+    json_object_set_new(json_object_get(file, "ring"), "document", json_string("0g"));
+    assert_int_equal(json_dump_file(file, path, 0), 0);
+    json_decref(file);
+    assert_int_equal(stepped_start(1), ERR_CORRUPT);
+    assert_non_null(strstr(stepped.nodes[1].problem, "node.json is damaged (ring)"));
+}
+
+static void a_document_is_as_long_as_it_may_be_and_not_empty(void **state)
+{
+    (void)state;
+    struct ring_record record;
+    char *hex = calloc(2 * DOCUMENT_MAX_BYTES + 3, 1);
+    assert_false(ring_record_of_text(NULL, &record));
+    assert_false(ring_record_of_text(hex, &record));
+    memset(hex, 'a', 2 * DOCUMENT_MAX_BYTES + 2);
+    assert_false(ring_record_of_text(hex, &record));
+    assert_true(ring_record_of_text(hex + 2, &record));
+    assert_int_equal(record.document.size, DOCUMENT_MAX_BYTES);
+    ring_record_clear(&record);
+    free(hex);
+}
+
+static void the_history_has_the_newest_versions(void **state)
+{
+    (void)state;
+    stepped_file_write(text_of("%s/" RING_HISTORY_FILE, stepped.directory), "{\"cut off\n");
+    for (unsigned i = 0; i <= RING_HISTORY_MAX; i++) {
+        assert_true(ring_history_add(stepped.directory, i, 7, "something"));
+    }
+    json_t *told = ring_history_tell(stepped.directory);
+    const json_t *history = json_object_get(told, "history");
+    assert_int_equal(json_array_size(history), RING_HISTORY_MAX);
+    assert_int_equal(json_integer_value(json_object_get(json_array_get(history, 0), "version")), 1);
+    json_decref(told);
+}
+
+int test_stepped_changes(void)
+{
+    const struct CMUnitTest tests[] = {
+        STEPPED_TEST(a_node_leaves_step_by_step_and_for_good),
+        STEPPED_TEST(a_node_that_was_taken_out_hears_of_it_and_ends),
+        STEPPED_TEST(a_node_that_has_just_started_takes_nobody_for_gone),
+        STEPPED_TEST(factors_and_levels_are_altered),
+        STEPPED_TEST(a_keyspace_comes_changes_and_goes),
+        STEPPED_TEST(what_is_asked_for_within_a_second_begins_together),
+        STEPPED_TEST(one_that_goes_on_leaving_is_shown_so),
+        STEPPED_TEST(no_more_are_gathered_than_there_is_room_for),
+        STEPPED_TEST(of_two_changes_at_once_one_is_made),
+        STEPPED_TEST(a_change_that_nobody_was_told_of_is_found),
+        STEPPED_TEST(what_the_nodes_have_agreed_on_is_read_once_a_minute),
+        STEPPED_TEST(without_a_quorum_nothing_is_changed_and_the_missing_are_named),
+        STEPPED_TEST(half_of_the_replicas_are_no_quorum),
+        STEPPED_TEST(a_node_that_is_drained_proposes_nothing_more),
+        STEPPED_TEST(a_version_that_cannot_be_written_down_waits),
+        STEPPED_TEST(how_far_a_node_is_outlives_it),
+        STEPPED_TEST(a_document_is_as_long_as_it_may_be_and_not_empty),
+        STEPPED_TEST(the_history_has_the_newest_versions),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,303 @@
+/* Long work of a node: as operators see and stop it, across the node's end; and that end itself. */
+#include <sys/stat.h>
+
+#include "node/shell/job.h"
+#include "tests/unit/stepped_cluster.h"
+
+static enum columba_error outcome; /* of flushes and compactions */
+static _Atomic unsigned flushes;
+
+static enum columba_error flush_counted(struct engine *engine)
+{
+    (void)engine;
+    flushes++;
+    return outcome;
+}
+
+static enum columba_error flush_held(struct engine *engine)
+{
+    stepped_stand();
+    return flush_counted(engine);
+}
+
+/* Stands at a quarter. */
+static enum columba_error compact_held(struct engine *engine,
+                                       const struct engine_compact_watch *watch)
+{
+    (void)engine;
+    (void)watch->written(watch->context, 1000, 4000);
+    stepped_stand();
+    return watch->written(watch->context, 5000, 4000) ? outcome : ERR_CANCELLED;
+}
+
+static void node_begin(const char *options)
+{
+    outcome = COLUMBA_OK;
+    flushes = 0;
+    stepped.engines.flush = flush_counted;
+    stepped.engines.compact = compact_held;
+    stepped_cluster(1, 1, options);
+}
+
+static bool has_file(const char *name)
+{
+    char path[STEPPED_PATH_BYTES];
+    return access(stepped_path(0, name, path), F_OK) == 0;
+}
+
+/* Its job ends when the node has told it to. */
+static void stop_while_it_stands(void)
+{
+    node_stop(stepped.nodes[0].node);
+    STEPPED_UNTIL(stepped.nodes[0].node->mode == NODE_STOPPING)
+    stepped_release();
+    assert_null(stepped.nodes[0].node);
+}
+
+static void a_task_shows_how_far_it_is_and_how_it_ended(void **state)
+{
+    (void)state;
+    node_begin("");
+    expect(0, "compact", "{'task': '1.1'}");
+    stepped_pass(0);
+    expect(0, "tasks show 1.1",
+           "{'state': 'running', 'done': 1000, 'total': 4000, 'left_s': null}");
+    stepped_pass(2000);
+    expect(0, "compact", "{'task': '1.1'}");
+    expect(0, "tasks show 1.1",
+           "{'kind': 'compact', 'per_s': 500.0, 'left_s': 6, 'ended_ms': null,"
+           " 'waits_for': null, 'text': null}");
+    expect(0, "netstats", "{'tasks': []}");
+    stepped_pass(2000);
+    stepped_release();
+    stepped_pass(4000);
+    expect(0, "tasks show 1.1", "{'state': 'done', 'done': 4000, 'total': 4000, 'per_s': 1000.0}");
+    assert_false(has_file("compact.task"));
+
+    expect(0, "compact", "{'task': '1.2'}");
+    expect(0, "tasks abort 1.2", "{'state': 'aborting'}");
+    stepped_pass(1000);
+    stepped_release();
+    expect(0, "tasks show 1.2", "{'state': 'aborted'}");
+
+    outcome = ERR_DISK_FULL;
+    expect(0, "compact", "{'task': '1.3'}");
+    stepped_release();
+    expect(0, "tasks show 1.3",
+           "{'state': 'failed', 'error': 'DISK_FULL', 'text': '~no room to write the tables'}");
+    expect(0, "flush", "DISK_FULL: the storage engine could not do it");
+    expect(0, "tasks list", "{'tasks': [{'id': '1.4', 'total': null}, {'id': '1.3'}, {}, {}]}");
+}
+
+static enum columba_error counting_work(struct job *job)
+{
+    job->found = 3;
+    job->mended = 2;
+    job->passed = 600;
+    (void)job_advance(job, 1000, 0);
+    job_pace(job, 3 * job->node->config->background_bytes_per_s);
+    stepped_stand();
+    return COLUMBA_OK;
+}
+
+static void work_is_paced_and_counted_and_one_of_a_kind_at_a_time(void **state)
+{
+    (void)state;
+    node_begin(text_of("backup_directory: %s", stepped.directory));
+    turn_begin(stepped.nodes[0].node);
+    static const enum task_kind kinds[] = {TASK_SNAPSHOT, TASK_BACKUP, TASK_BACKUP_CHECK};
+    for (unsigned i = 0; i < 3; i++) {
+        assert_non_null(
+            job_start(stepped.nodes[0].node, kinds[i], counting_work, NULL, NULL, NULL));
+        stepped_pass(0);
+        assert_int_equal(stepped.slept_ms, 3000 * (i + 1));
+    }
+    stepped_pass(2000);
+    expect(0, "tasks show 1.1", "{'found': 3, 'mended': 2, 'done': 1000, 'per_s': 200.0}");
+    expect(0, "snapshot create a", "IN_USE: a snapshot is under way");
+    expect(0, text_of("backup make %s a 0", stepped.directory), "IN_USE: a backup is under way");
+    expect(0, text_of("backup snapshot %s a", stepped.directory), "IN_USE: a backup is under way");
+    expect(0, text_of("backup verify %s", stepped.directory), "IN_USE: a backup-verify is under");
+}
+
+static void a_task_goes_on_after_the_nodes_end_unless_it_was_aborted(void **state)
+{
+    (void)state;
+    node_begin("");
+    expect(0, "compact", "{'task': '1.1'}");
+    for (unsigned i = 0; i <= JOB_CRASHES_MAX; i++) { /* an end in order is no crash */
+        stop_while_it_stands();
+        assert_int_equal(stepped_start(0), COLUMBA_OK);
+        expect(0, "tasks list", "{'tasks': [{'id': '1.1', 'state': 'running', 'done': 1000}]}");
+    }
+    expect(0, "tasks abort 1.1", "{'state': 'aborting'}");
+    stop_while_it_stands();
+    assert_false(has_file("compact.task"));
+    char path[STEPPED_PATH_BYTES];
+    assert_int_equal(mkdir(stepped_path(0, DIRECTORY_BACKUP, path), 0700), 0);
+    stepped_file_write(stepped_path(0, DIRECTORY_BACKUP "/CURRENT", path), "");
+    assert_int_equal(stepped_start(0), COLUMBA_OK);
+    expect(0, "tasks show 1.1",
+           "{'error': 'CANCELLED', 'text': '~it cannot go on: give it again'}");
+    assert_false(has_file(DIRECTORY_BACKUP)); /* of a backup that is not under way */
+}
+
+static json_int_t noted(void)
+{
+    struct job_note note = {.directory = stepped.directory, .kind = "some", .task = 7};
+    const json_int_t state = job_note_read(&note) ? json_integer_value(note.state) : -1;
+    json_decref(note.state);
+    return state;
+}
+
+static void a_note_is_written_once_a_second_and_given_up_after_five_crashes(void **state)
+{
+    (void)state;
+    const struct job_note fresh = {.directory = stepped.directory, .kind = "some", .task = 7};
+    struct job_note note = fresh;
+    job_note_set(&note, json_integer(1), 5);
+    job_note_set(&note, json_integer(2), 1004);
+    assert_int_equal(noted(), 1);
+    job_note_set(&note, json_integer(3), 1005);
+    assert_int_equal(noted(), 3);
+    job_note_set(&note, json_integer(4), 1006);
+    job_note_close(&note, true);
+    assert_int_equal(noted(), 4);
+    for (unsigned i = 0; i < JOB_CRASHES_MAX; i++) {
+        note = fresh;
+        assert_true(job_note_read(&note));
+        job_note_set(&note, json_integer(5), 5);
+        json_decref(note.state);
+    }
+    assert_int_equal(noted(), -1);
+}
+
+static void a_node_does_not_wait_for_ever_for_a_task(void **state)
+{
+    (void)state;
+    static jmp_buf exited;
+    static uint64_t begun_ms;
+    node_begin("");
+    expect(0, "compact", "{'task': '1.1'}");
+    begun_ms = stepped_now_ms();
+    node_stop(stepped.nodes[0].node);
+    stepped.on_exit = &exited;
+    if (setjmp(exited) == 0) {
+        stepped_pass(2 * JOBS_END_MS);
+        fail_msg("it still waits");
+    }
+    stepped.on_exit = NULL;
+    assert_int_equal(stepped.exit_code, EXIT_DONE);
+    assert_in_range(stepped_now_ms() - begun_ms, JOBS_END_MS, JOBS_END_MS + 1000);
+    assert_int_equal(logged(0, "job_left"), 1);
+}
+
+/* ---- draining ---- */
+
+static void a_node_is_drained_once_and_says_how_long_that_took(void **state)
+{
+    (void)state;
+    struct shell_client client;
+    stepped.engines.flush = flush_held;
+    flushes = 0;
+    outcome = COLUMBA_OK;
+    stepped_cluster(2, 2, "");
+    stepped_order(&client, 0, "flush");
+    stepped_pass(700);
+    stepped_release();
+    stepped_answer_is(&client, "{'done': true, 'elapsed_ms': 700}");
+
+    stepped_order(&client, 0, "drain");
+    stepped_pass(300);
+    expect(0, "drain", "INVALID: the node is being drained already");
+    expect(0, "hints list", "{'paused': true}");
+    expect(1, "status", "{'nodes': [{'state': 'left'}, {}]}");
+    expect(0, "gossipinfo", "{'nodes': ['among', {'values': {'status': 'DRAINING'}}]}");
+    stepped_release();
+    stepped_answer_is(&client, "{'done': true, 'elapsed_ms': 300, 'requests_left': 0}");
+    expect(0, "drain", "{'done': true}");
+    assert_int_equal(flushes, 2);
+    const uint64_t begun_ms = stepped_now_ms();
+    stepped_stop(0); /* nobody is connected who does not close */
+    assert_in_range(stepped_now_ms() - begun_ms, 0, DRAIN_OUTPUT_MS / 2);
+}
+
+static void a_drain_waits_for_requests_no_longer_than_it_may(void **state)
+{
+    (void)state;
+    struct shell_client client;
+    uint8_t buffer[256];
+    stepped_cluster(2, 2, "drain_timeout: 300ms");
+    shell_client_connect(&client, stepped.nodes[0].port);
+    shell_conversation_create(&client, "chat", "alice", "bob");
+    stepped.nodes[1].is_frozen = true;
+    const struct message send = shell_send_make("chat", "alice", "hello", buffer);
+    shell_client_send(&client, &send, 1);
+    expect(0, "drain", "{'elapsed_ms': '+', 'requests_left': '+'}");
+    shell_client_close(&client);
+}
+
+static void who_stops_a_node_twice_does_not_wait(void **state)
+{
+    (void)state;
+    struct shell_client client;
+    struct message answer;
+    node_begin("");
+    shell_client_connect(&client, stepped.nodes[0].port);
+    expect(0, "version", "{}");
+    node_stop(stepped.nodes[0].node);
+    assert_false(shell_client_receive(&client, &answer, NULL));
+    stepped_pass(DRAIN_OUTPUT_MS / 2);
+    assert_non_null(stepped.nodes[0].node); /* the client is given time to close */
+    node_stop(stepped.nodes[0].node);
+    stepped_pass(0);
+    assert_null(stepped.nodes[0].node);
+    assert_int_equal(logged(0, "asked twice"), 1);
+    assert_int_equal(flushes, 1);
+    shell_client_close(&client);
+}
+
+static void a_node_that_only_starts_again_does_not_flush(void **state)
+{
+    (void)state;
+    node_begin("");
+    expect(0, "keyspace create other", "{'version': 2}");
+    await(0, "info", "{'start_count': 2}");
+    assert_int_equal(flushes, 0);
+    expect(0, "drain", "{'done': true}");
+    assert_int_equal(flushes, 1);
+}
+
+static void what_came_for_users_is_folded_before_the_end(void **state)
+{
+    (void)state;
+    struct shell_client client;
+    uint8_t buffer[256];
+    node_begin("");
+    shell_client_connect(&client, stepped.nodes[0].port);
+    shell_conversation_create(&client, "chat", "alice", "bob");
+    const struct message send = shell_send_make("chat", "alice", "hello", buffer);
+    assert_int_equal(shell_client_ask(&client, &send).status.error, COLUMBA_OK);
+    shell_client_close(&client);
+    stepped_pass(100);
+    assert_true(core_unfolded(stepped.nodes[0].node->core) > 0);
+    expect(0, "drain", "{'requests_left': 0}");
+    assert_int_equal(core_unfolded(stepped.nodes[0].node->core), 0);
+}
+
+int test_stepped_jobs(void)
+{
+    const struct CMUnitTest tests[] = {
+        STEPPED_TEST(a_task_shows_how_far_it_is_and_how_it_ended),
+        STEPPED_TEST(work_is_paced_and_counted_and_one_of_a_kind_at_a_time),
+        STEPPED_TEST(a_task_goes_on_after_the_nodes_end_unless_it_was_aborted),
+        STEPPED_TEST(a_note_is_written_once_a_second_and_given_up_after_five_crashes),
+        STEPPED_TEST(a_node_does_not_wait_for_ever_for_a_task),
+        STEPPED_TEST(a_node_is_drained_once_and_says_how_long_that_took),
+        STEPPED_TEST(a_drain_waits_for_requests_no_longer_than_it_may),
+        STEPPED_TEST(who_stops_a_node_twice_does_not_wait),
+        STEPPED_TEST(a_node_that_only_starts_again_does_not_flush),
+        STEPPED_TEST(what_came_for_users_is_folded_before_the_end),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,314 @@
+/* How a node becomes part of a cluster that runs, and what it says where it cannot. */
+#include <arpa/inet.h>
+#include <poll.h>
+
+#include "node/shell/ring_join.h"
+#include "proto/codec.h"
+#include "ring/placement.h"
+#include "tests/unit/shell_sealed.h"
+#include "tests/unit/stepped_cluster.h"
+
+static void assert_has(const char *text, const char *words)
+{
+    if (strstr(text, words) == NULL) {
+        fail_msg("expected \"%s\", got \"%s\"", words, text);
+    }
+}
+
+static void start_fails(unsigned index, enum columba_error error, const char *words)
+{
+    const enum columba_error result = stepped_start(index);
+    assert_has(stepped.nodes[index].problem, words);
+    assert_int_equal(result, error);
+}
+
+static void plan_is(unsigned index, enum columba_error error, const char *words)
+{
+    char text[CONFIG_PROBLEM_BYTES] = "";
+    const enum columba_error result = ring_join_plan(&stepped.nodes[index].config, false, text);
+    assert_has(text, words);
+    assert_int_equal(result, error);
+}
+
+static void await_down(unsigned gone)
+{
+    await(0, "status", text_of("{'nodes': ['among', {'name': 'node%u', 'state': 'down'}]}", gone));
+}
+
+static void joins(void)
+{
+    stepped_cluster(2, 2, "");
+    stepped_configure(2, text_of("join: \"127.0.0.1:%u, 127.0.0.1:%u\"\nnum_tokens: 3",
+                                 stepped.nodes[4].port, stepped.nodes[0].port));
+    plan_is(2, COLUMBA_OK, "nothing was changed. node2 would be given ");
+    expect(0, "topology", "{'version': 1, 'waits_for': null}");
+    stepped.piece_bytes = 7;
+    assert_int_equal(stepped_start(2), COLUMBA_OK);
+    expect(2, "topology",
+           "{'version': 2, 'nodes': ['among', {'name': 'node2', 'state': 'joining',"
+           " 'since': 2, 'refuses': 2}]}");
+    expect(2, "topology abort", "INVALID: this node is still joining");
+    await(0, "topology", "{'version': 3, 'changing': false, 'waits_for': null}");
+    expect(0, "status",
+           text_of("{'nodes': [{}, {}, {'name': 'node2', 'address': '127.0.0.1:%u', 'rack': 'r2',"
+                   " 'tokens': 3, 'joining': false, 'connected': true}]}",
+                   stepped.nodes[2].port));
+    assert_int_equal(logged(0, "greeting_refused") + logged(1, "greeting_refused"), 0);
+    stepped_stop(0);
+    stepped_stop(2);
+    assert_int_equal(stepped_start(2), COLUMBA_OK); /* it asks nobody any more */
+}
+
+static void a_node_joins_through_whoever_can_be_reached(void **state)
+{
+    (void)state;
+    joins();
+}
+
+static void a_node_with_an_identity_joins_likewise(void **state)
+{
+    (void)state;
+    setenv("COLUMBA_TEST_SEALED", "1", 1);
+    joins();
+}
+
+static void a_node_waits_for_its_turn_however_long_that_takes(void **state)
+{
+    (void)state;
+    struct shell_client client;
+    stepped_cluster(1, 1, "");
+    stepped_order(&client, 0,
+                  text_of("topology join node1 127.0.0.1 %u dc1 r1 4", stepped.nodes[1].port));
+    stepped_answer_is(&client, "{'version': 2}");
+    await(0, "topology", "{'version': 2, 'waits_for': '~node1 cannot be reached'}");
+    /* Who was taken in, and has not heard of it, is told again. */
+    expect(0, text_of("topology join node1 127.0.0.1 %u dc1 r1 4", stepped.nodes[1].port),
+           "{'version': 2, 'document': '+'}");
+    expect(0, "topology join node1 127.0.0.1 9 dc1 r1 4",
+           "INVALID: ~is part of the cluster already");
+    expect(0, text_of("topology join node1 127.0.0.2 %u dc1 r1 4", stepped.nodes[1].port),
+           "INVALID: ~is part of the cluster already");
+    stepped_configure_joining(1, 0, "");
+    plan_is(1, ERR_BAD_ANSWER, "it is part of the cluster already");
+
+    stepped_configure(2, text_of("join: \"127.0.0.1:%u,127.0.0.1:%u\"\nnum_tokens: 4",
+                                 stepped.nodes[0].port, stepped.nodes[4].port));
+
+    const uint64_t begun_ms = stepped_now_ms();
+    assert_int_equal(stepped_start(2), COLUMBA_OK);
+    assert_true(stepped_now_ms() - begun_ms > KEEPER_JOINER_MS - RING_JOIN_WAIT_MS);
+    assert_int_equal(logged(2, "is joining: one change at a time; trying again until it may"), 1);
+}
+
+static void a_join_is_taken_back_without_the_node_that_was_to_join(void **state)
+{
+    (void)state;
+    stepped_cluster(2, 3, "");
+    expect(0, "topology join node2 127.0.0.1 9 dc1 r2 4", "{'version': 2}");
+    await(1, "topology", "{'version': 2}");
+    await(0, "topology", "{'waits_for': '~That it joins is taken back after ten minutes'}");
+    stepped_stop(1);
+    await(0, "topology abort", "UNAVAILABLE: what the nodes have agreed on~Missing: node");
+    assert_int_equal(stepped_start(1), COLUMBA_OK);
+    await(0, "topology abort", "{'version': 3}");
+}
+
+static void the_only_node_takes_a_join_back_alone(void **state)
+{
+    (void)state;
+    stepped_cluster(1, 1, "");
+    expect(0, "topology join node1 127.0.0.1 9 dc1 r1 256", "{'version': 2}");
+    await(0, "topology", "{'version': 2}");
+    await(0, "topology abort", "{'version': 3}");
+    await(0, "topology", "{'changing': false, 'nodes': [{'name': 'node0'}]}");
+}
+
+static void a_node_takes_the_place_of_one_that_is_gone(void **state)
+{
+    (void)state;
+    stepped_cluster(3, 3, "");
+    stepped.nodes[3].rack = 2;
+    stepped_configure_joining(3, 0, "replace: node2");
+    start_fails(3, ERR_CONFIGURATION, "the node whose place is to be taken is alive");
+    expect(0, "topology join node3 127.0.0.1 9 dc1 r2 4 node9", "INVALID: ~is not part of the");
+    expect(0, "topology join node0 127.0.0.1 9 dc1 r0 4 node0", "UNAVAILABLE: a node of this name");
+    stepped_kill(2);
+    await_down(2);
+    expect(0, text_of("topology join node2 127.0.0.1 %u dc1 r2 4 node2", stepped.nodes[2].port),
+           "INVALID: the ring is still the one of the configuration");
+    expect(0, "topology join node3 127.0.0.1 9 dc1 r2 4 node2 --dry-run",
+           "{'moves': [{'node': 'node3', 'share': 1.0}]}");
+    assert_int_equal(stepped_start(3), COLUMBA_OK);
+    expect(3, "status", "{'nodes': [{}, {}, {'name': 'node3', 'rebuilding': true}]}");
+    await(0, "topology", "{'version': 2, 'left': ['node2'], 'waits_for': null}");
+    await(0, "status", "{'nodes': [{}, {}, {'name': 'node3', 'rebuilding': false}]}");
+
+    /* … or its own, when it has lost its data. */
+    stepped_kill(3);
+    stepped_wipe(3);
+    stepped.nodes[3].rebuilds = true;
+    assert_int_equal(stepped_start(3), COLUMBA_OK);
+    stepped.nodes[1].is_frozen = true;
+    expect(3, "topology", "{'version': 2}");
+    expect(3, "netstats", "{'tasks': [{'kind': 'rebuild'}]}");
+    await(0, "status", "{'nodes': [{}, {}, {'name': 'node3', 'rebuilding': true}]}");
+    stepped.nodes[1].is_frozen = false;
+    await(0, "status", "{'nodes': [{}, {}, {'name': 'node3', 'rebuilding': false}]}");
+}
+
+static void the_last_copy_is_given_up_only_on_purpose(void **state)
+{
+    (void)state;
+    stepped_cluster(3, 1, "");
+    const struct topology *topology = stepped.nodes[0].node->topology;
+    const struct slice keeper = topology->nodes[ring_document_replicas(topology)->node[0]].name;
+    const unsigned gone = keeper.data[4] == '2' ? 1 : 2;
+    stepped_kill(gone);
+    await_down(gone);
+    stepped.nodes[3].rack = gone;
+    stepped_configure_joining(3, 0, text_of("replace: node%u", gone));
+    start_fails(3, ERR_CONFIGURATION, "has the last copy of");
+    stepped.nodes[3].accepts_loss = true;
+    assert_int_equal(stepped_start(3), COLUMBA_OK);
+}
+
+static void where_nobody_answers_a_node_tries_for_a_minute(void **state)
+{
+    (void)state;
+    const uint64_t begun_ms = stepped_now_ms();
+    stepped_configure_joining(0, 1, "");
+    start_fails(0, ERR_NO_NODE,
+                text_of("cannot join the cluster of 127.0.0.1:%u: Connection refused",
+                        stepped.nodes[1].port));
+    assert_in_range(stepped_now_ms() - begun_ms, RING_JOIN_WAIT_MS, RING_JOIN_WAIT_MS + 1000);
+    assert_int_equal(logged(0, "trying again for a minute"), 1);
+    stepped_configure(0, "join: somewhere:x");
+    start_fails(0, ERR_CONFIGURATION, "is not an address and port");
+}
+
+static void who_only_joins_may_not_administer(void **state)
+{
+    (void)state;
+    struct shell_client client;
+    const struct message hello = shell_hello(ROLE_NEWCOMER, 1);
+    stepped_cluster(1, 1, "");
+    shell_client_open(&client, stepped.nodes[0].port);
+    assert_int_equal(shell_client_ask(&client, &hello).type, MESSAGE_WELCOME);
+    assert_int_equal(shell_client_command(&client, "drain").type, MESSAGE_STATUS);
+    shell_client_close(&client);
+    expect(0, "info", "{'mode': 'normal'}");
+}
+
+/* ---- somebody else at the address ---- */
+
+static struct {
+    int listening;
+    int connected;
+    uint8_t says[2 * FRAME_PAYLOAD_MAX_BYTES];
+    size_t size;
+    size_t said;
+    bool is_mute;
+    uint8_t heard[32]; /* the first of what the node says */
+} other;
+
+static void other_answers(void)
+{
+    if (other.connected < 0) {
+        other.connected = accept(other.listening, NULL, NULL);
+        assert_true(read(other.connected, other.heard, sizeof other.heard) > 0);
+    }
+    const ssize_t sent = send(other.connected, other.says + other.said, other.size - other.said,
+                              MSG_DONTWAIT | MSG_NOSIGNAL);
+    other.said += sent > 0 ? (size_t)sent : 0;
+    if (other.said == other.size && !other.is_mute) {
+        shutdown(other.connected, SHUT_WR);
+    }
+}
+
+static void other_says(struct message message)
+{
+    struct codec_encoding encoding;
+    assert_int_equal(codec_prepare(&message, &encoding), COLUMBA_OK);
+    codec_encode(&encoding, 1, 0, other.says + other.size);
+    other.size += FRAME_HEADER_BYTES + encoding.payload_bytes;
+}
+
+static void other_makes(enum columba_error error, const char *words)
+{
+    other.listening = shell_socket_bound(INADDR_LOOPBACK, stepped.nodes[1].port);
+    other.connected = -1;
+    assert_int_equal(listen(other.listening, 1), 0);
+    stepped.meanwhile = other_answers;
+    plan_is(0, error, words);
+    close(other.connected);
+    close(other.listening);
+    other.size = other.said = 0;
+    other.is_mute = false;
+}
+
+static void what_is_no_node_is_not_joined(void **state)
+{
+    (void)state;
+    const struct message welcome = {.type = MESSAGE_WELCOME};
+    stepped_configure_joining(0, 1, "");
+    other_makes(ERR_DISCONNECTED, "it did not answer");
+    other.is_mute = true;
+    other_makes(ERR_DISCONNECTED, "it did not answer");
+    other.size =
+        (size_t)sprintf((char *)other.says, "HTTP/1.1 400 Bad Request\r\nServer: some\r\n");
+    other_makes(ERR_MALFORMED, "what answers there is no node of Columba");
+    other_says((struct message){.type = MESSAGE_PING, .ping = {.token = 1}});
+    other.says[other.size - 1] ^= 1;
+    other_makes(ERR_MALFORMED, "what answers there is no node of Columba");
+    other_says((struct message){.type = MESSAGE_STATUS});
+    other_makes(ERR_MALFORMED, "it does not greet as a node does");
+    other_says((struct message){.type = MESSAGE_STATUS, .status = {.error = ERR_OVERLOADED}});
+    other_makes(ERR_OVERLOADED, error_text(ERR_OVERLOADED));
+    other_says(welcome);
+    other_says(welcome);
+    other_makes(ERR_BAD_ANSWER, "nothing would move");
+
+    /* The longest frame there may be is read, and found to mean nothing. */
+    static const uint8_t zeros[FRAME_PAYLOAD_MAX_BYTES];
+    shell_frame_header(other.says, MESSAGE_WELCOME, slice_of(zeros, sizeof zeros));
+    other.size = FRAME_HEADER_BYTES + sizeof zeros;
+    other_makes(ERR_MALFORMED, "its answer cannot be read");
+}
+
+static void a_node_with_an_identity_joins_nobody_without(void **state)
+{
+    (void)state;
+    uint8_t first[sizeof other.heard];
+    stepped_cluster(1, 1, "");
+    setenv("COLUMBA_TEST_SEALED", "1", 1);
+    stepped_configure_joining(2, 0, "");
+    start_fails(2, ERR_CONFIGURATION, "it has no encrypted connections");
+
+    stepped.listed = 0;
+    stepped_kill(0);
+    stepped_configure_joining(0, 1, "");
+    other_makes(ERR_DISCONNECTED, "the connection ended before it was open");
+    memcpy(first, other.heard, sizeof first);
+    other.size = CHANNEL_HEADER_BYTES;
+    memset(other.says, 0, other.size);
+    other_makes(ERR_UNTRUSTED, "it has no encrypted connections");
+    assert_memory_not_equal(first, other.heard, sizeof first); /* no key is used twice */
+}
+
+int test_stepped_joins(void)
+{
+    const struct CMUnitTest tests[] = {
+        STEPPED_TEST(a_node_joins_through_whoever_can_be_reached),
+        STEPPED_TEST(a_node_with_an_identity_joins_likewise),
+        STEPPED_TEST(a_node_waits_for_its_turn_however_long_that_takes),
+        STEPPED_TEST(a_join_is_taken_back_without_the_node_that_was_to_join),
+        STEPPED_TEST(the_only_node_takes_a_join_back_alone),
+        STEPPED_TEST(a_node_takes_the_place_of_one_that_is_gone),
+        STEPPED_TEST(the_last_copy_is_given_up_only_on_purpose),
+        STEPPED_TEST(where_nobody_answers_a_node_tries_for_a_minute),
+        STEPPED_TEST(who_only_joins_may_not_administer),
+        STEPPED_TEST(what_is_no_node_is_not_joined),
+        STEPPED_TEST(a_node_with_an_identity_joins_nobody_without),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
