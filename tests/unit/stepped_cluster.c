@@ -11,8 +11,6 @@
 #include "tests/unit/shell_sealed.h"
 
 #define NS_A_MS UINT64_C(1000000)
-/* A connection that is given no limit waits no longer than this, and fails the test. */
-#define BLOCKED_MAX_MS 120000u
 
 struct stepped stepped;
 
@@ -89,7 +87,7 @@ void stepped_configure(unsigned index, const char *options)
                 "probe_interval: %ums\nreader_threads: 1\n"
                 "limits: {requests: 256, operations: 256, sessions: 16, connections_max: 64,"
                 " outbox_entries: 256, conversations_cached: 64}\n%s\n",
-                index, stepped.directory, index, STEPPED_PROBE_MS, options);
+                index, stepped.directory, index, stepped.probe_ms, options);
     if (sealed_is_on()) {
         const char *path = text_of("%s/node%u.identity", stepped.directory, index);
         sealed_node_make(text_of("node%u", index), path);
@@ -120,6 +118,17 @@ void stepped_configure_joining(unsigned index, unsigned contact, const char *opt
 static void engine_stays(struct engine *engine)
 {
     (void)engine;
+}
+
+static enum columba_error engine_commit(struct engine *engine, struct engine_batch *batch,
+                                        bool sync)
+{
+    for (unsigned i = 0; i < STEPPED_NODES_MAX; i++) {
+        if (stepped.nodes[i].loses_commits && stepped.nodes[i].engine == engine) {
+            stepped.plain.batch_clear(batch);
+        }
+    }
+    return stepped.plain.commit(engine, batch, sync);
 }
 
 static enum columba_error node_make(struct stepped_node *one, bool goes_on)
@@ -313,6 +322,14 @@ int __wrap_uv_run(uv_loop_t *loop, uv_run_mode mode)
     return 1;
 }
 
+/* 0: it would block for ever, as no node may. */
+static uint64_t patience_ms(int socket, int option)
+{
+    struct timeval patience = {0};
+    getsockopt(socket, SOL_SOCKET, option, &patience, &(socklen_t){sizeof patience});
+    return (uint64_t)patience.tv_sec * 1000;
+}
+
 static size_t piece_of(size_t size)
 {
     const bool is_cut = is_stepper && acting != NULL && stepped.piece_bytes != 0;
@@ -323,23 +340,22 @@ WRAPPED(ssize_t, send, int socket, const void *bytes, size_t size, int flags)
 {
     const int yes = 1; /* else the system would wait, by its own clock */
     setsockopt(socket, IPPROTO_TCP, TCP_NODELAY, &yes, sizeof yes);
+    assert_true(!is_stepper || acting == NULL || patience_ms(socket, SO_SNDTIMEO) != 0);
     return __real_send(socket, bytes, piece_of(size), flags);
 }
 
 WRAPPED(ssize_t, recv, int socket, void *out, size_t size, int flags)
 {
     struct pollfd awaited = {socket, POLLIN, 0};
-    struct timeval patience = {0};
-    getsockopt(socket, SOL_SOCKET, SO_RCVTIMEO, &patience, &(socklen_t){sizeof patience});
-    const uint64_t until_ms =
-        now_ms + (patience.tv_sec == 0 ? BLOCKED_MAX_MS : (uint64_t)patience.tv_sec * 1000);
+    const uint64_t until_ms = now_ms + patience_ms(socket, SO_RCVTIMEO);
+    assert_true(until_ms > now_ms || (flags & MSG_DONTWAIT) != 0);
     while ((flags & MSG_DONTWAIT) == 0 && poll(&awaited, 1, 0) == 0) {
         if (stepped.meanwhile != NULL) {
             stepped.meanwhile();
         }
         const uint64_t due_ms = settle();
         if (now_ms == until_ms) {
-            assert_true(patience.tv_sec != 0);
+
             errno = EAGAIN;
             return -1;
         }
@@ -420,8 +436,8 @@ void stepped_cluster(unsigned count, unsigned factor, const char *options)
 {
     stepped.listed = count;
     for (unsigned i = 0; i < count; i++) {
-        stepped_configure(
-            i, text_of("num_tokens: 4\nkeyspace: {replication_factor: %u}\n%s", factor, options));
+        stepped_configure(i, text_of("num_tokens: %u\nkeyspace: {replication_factor: %u}\n%s",
+                                     stepped.tokens, factor, options));
         if (stepped_start(i) != COLUMBA_OK) {
             fail_msg("%s", stepped.nodes[i].problem);
         }
@@ -454,7 +470,9 @@ void stepped_wipe(unsigned index)
 {
     char path[STEPPED_PATH_BYTES];
     engine_end(&stepped.nodes[index]);
-    directory_destroy(strdup(stepped_path(index, "", path)));
+    if (access(stepped_path(index, "", path), F_OK) == 0) {
+        directory_destroy(strdup(path));
+    }
 }
 
 int stepped_open(void **state)
@@ -467,9 +485,13 @@ int stepped_open(void **state)
     is_stepper = true;
     is_over = false;
     sem_init(&gate, 0, 0);
-    stepped = (struct stepped){
-        .directory = directory_create(), .engines = *engine->table, .plain = *engine->table};
+    stepped = (struct stepped){.tokens = 4,
+                               .probe_ms = STEPPED_PROBE_MS,
+                               .directory = directory_create(),
+                               .engines = *engine->table,
+                               .plain = *engine->table};
     stepped.engines.close = engine_stays;
+    stepped.engines.commit = engine_commit;
     stepped.plain.close(engine);
     for (unsigned i = 0; i < STEPPED_NODES_MAX; i++) {
         struct stepped_node *one = &stepped.nodes[i];

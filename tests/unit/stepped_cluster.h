@@ -19,9 +19,10 @@ struct stepped_node {
     const char *datacenter; /* dc1 */
     unsigned rack;          /* its own number */
     uint16_t port;
-    int64_t ahead_ms; /* its wall clock */
-    bool is_frozen;   /* it does nothing, and its sockets stay open */
-    bool rebuilds;    /* at its next start */
+    int64_t ahead_ms;           /* its wall clock */
+    bool is_frozen;             /* it does nothing, and its sockets stay open */
+    _Atomic bool loses_commits; /* its store says that it has them */
+    bool rebuilds;              /* at its next start */
     bool accepts_loss;
     struct node *node; /* NULL: it does not run */
     struct config config;
@@ -37,6 +38,8 @@ struct stepped_node {
 struct stepped {
     struct stepped_node nodes[STEPPED_NODES_MAX];
     unsigned listed; /* so many are in the configurations' list; the others join */
+    unsigned tokens; /* of each node of stepped_cluster */
+    unsigned probe_ms;
     char *directory;
     struct engine_table engines; /* of all nodes: a test may put in what it likes … */
     struct engine_table plain;   /* … and call this */

@@ -61,10 +61,59 @@ static void a_number_of_replicas_that_counts_no_more_is_told(void **state)
     config_clear(&silent);
 }
 
+static void fewer_nodes_than_replicas_are_told(void **state)
+{
+    (void)state;
+    for (unsigned factor = 2; factor <= 3; factor++) {
+        struct cluster cluster;
+        struct config config =
+            configured(factor == 2 ? TWO "keyspace: {replication: {dc1: 2}}\n" : TWO, &cluster);
+        assert_int_equal(cluster_lacks_nodes(&cluster, 0, text), factor == 3);
+        cluster_clear(&cluster);
+        config_clear(&config);
+    }
+    assert_non_null(strstr(text, "dc1 keeps 3 replicas but has 2 nodes"));
+}
+
+static void a_list_that_makes_no_ring_is_refused_for_its_reason(void **state)
+{
+    (void)state;
+    struct cluster cluster;
+    struct config config = configured(TWO, &cluster);
+    cluster_clear(&cluster);
+    config.keyspace_name = "\t";
+    assert_int_equal(cluster_init(&cluster, &config, slice_of(NULL, 0), text), ERR_CONFIGURATION);
+    assert_non_null(strstr(text, "keyspace"));
+    config_clear(&config);
+}
+
+/* A node refuses the directory that it filled under other tokens. */
+static void a_list_gives_the_tokens_that_it_always_gave(void **state)
+{
+    (void)state;
+    struct cluster cluster;
+    struct config config =
+        configured(SELF "nodes:\n"
+                        "  - {name: a, address: 127.0.0.1}\n  - {name: b, address: 127.0.0.2}\n"
+                        "  - {name: c, address: 127.0.0.3}\n  - {name: d, address: 127.0.0.4}\n"
+                        "  - {name: e, address: 127.0.0.5, datacenter: far}\n"
+                        "  - {name: f, address: 127.0.0.6, datacenter: far}\n"
+                        "  - {name: g, address: 127.0.0.7, datacenter: far}\n"
+                        "keyspace: {replication: {dc1: 3, far: 1}}\n",
+                   &cluster);
+    id_to_text(&cluster.tokens_id, text);
+    cluster_clear(&cluster);
+    config_clear(&config);
+    assert_string_equal(text, "a7696a85-d168-ac76-b226-3dbd828b3a8d");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(several_nodes_and_one_copy_are_told),
+        cmocka_unit_test(fewer_nodes_than_replicas_are_told),
+        cmocka_unit_test(a_list_that_makes_no_ring_is_refused_for_its_reason),
+        cmocka_unit_test(a_list_gives_the_tokens_that_it_always_gave),
         cmocka_unit_test(a_number_of_replicas_that_counts_no_more_is_told),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

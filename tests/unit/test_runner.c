@@ -1,4 +1,5 @@
 /* The runner: programs get their input and are told of when they end, whatever became of them. */
+#include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <setjmp.h>
@@ -6,6 +7,8 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -61,11 +64,137 @@ static void one_that_takes_too_long_is_ended(void **state)
     runner_stop(&runner);
 }
 
+/* A program that tells its runner's process id through a pipe, which both keep open. */
+struct watched {
+    struct runner runner;
+    int input;
+    int output; /* ends when the program has */
+    pid_t runner_pid;
+};
+
+static struct watched watched_begin(const char *then)
+{
+    struct watched made;
+    int in[2], out[2];
+    char command[256], line[32] = "";
+    assert_true(pipe2(out, O_CLOEXEC) == 0 && dup2(out[1], 9) == 9);
+    close(out[1]);
+    snprintf(command, sizeof command, "echo $PPID >&9; %s", then);
+    assert_true(runner_start(&made.runner, command));
+    close(9);
+    assert_int_equal(pipe2(in, O_CLOEXEC), 0);
+    assert_true(runner_begin(&made.runner, in[0]));
+    close(in[0]);
+    assert_true(read(out[0], line, sizeof line - 1) > 0);
+    made.input = in[1];
+    made.output = out[0];
+    made.runner_pid = atoi(line);
+    return made;
+}
+
+static enum runner_state state_at_last(struct runner *runner, int *out_status)
+{
+    enum runner_state state;
+    while ((state = runner_look(runner, out_status)) == RUNNER_BUSY) {
+        assert_true(poll(&(struct pollfd){runner->socket, POLLIN, 0}, 1, 60000) > 0);
+    }
+    return state;
+}
+
+/* Nothing is left of the runner or its program. Returns how the runner ended. */
+static int watched_end(struct watched *watched)
+{
+    int status;
+    char byte;
+    runner_stop(&watched->runner);
+    assert_int_equal(waitpid(watched->runner_pid, &status, 0), watched->runner_pid);
+    assert_int_equal(read(watched->output, &byte, 1), 0);
+    close(watched->output);
+    close(watched->input);
+    return status;
+}
+
+static void the_runner_ends_with_the_node_and_not_by_its_signals(void **state)
+{
+    (void)state;
+    static const int signals[] = {SIGTERM, SIGINT, SIGHUP};
+    char path[32], name[32] = "";
+    struct watched watched = watched_begin("read line");
+    snprintf(path, sizeof path, "/proc/%d/comm", watched.runner_pid);
+    FILE *file = fopen(path, "r");
+    assert_true(file != NULL && fgets(name, sizeof name, file) != NULL && fclose(file) == 0);
+    assert_string_equal(name, "columbad-runner\n");
+    for (unsigned i = 0; i < 3; i++) {
+        assert_int_equal(kill(watched.runner_pid, signals[i]), 0);
+    }
+    assert_int_equal(watched_end(&watched), 0);
+}
+
+static void a_runner_that_was_killed_is_gone(void **state)
+{
+    (void)state;
+    int status;
+    struct watched watched = watched_begin("exit 0");
+    assert_int_equal(state_at_last(&watched.runner, &status), RUNNER_ENDED);
+    assert_int_equal(kill(watched.runner_pid, SIGKILL), 0);
+    assert_true(poll(&(struct pollfd){watched.runner.socket, POLLIN, 0}, 1, 60000) > 0);
+    errno = EAGAIN; /* of something else */
+    assert_int_equal(runner_look(&watched.runner, &status), RUNNER_GONE);
+    assert_false(runner_begin(&watched.runner, watched.output));
+    (void)watched_end(&watched);
+}
+
+static void a_program_has_the_signals_that_programs_usually_have(void **state)
+{
+    (void)state;
+    struct runner runner;
+    sigset_t blocked, before;
+    sigemptyset(&blocked);
+    sigaddset(&blocked, SIGUSR1);
+    sigprocmask(SIG_BLOCK, &blocked, &before);
+    assert_true(runner_start(&runner, "read name; kill -$name $$"));
+    sigprocmask(SIG_SETMASK, &before, NULL);
+    assert_int_equal(WTERMSIG(status_after(&runner, "TERM\n")), SIGTERM);
+    assert_int_equal(WTERMSIG(status_after(&runner, "HUP\n")), SIGHUP);
+    assert_int_equal(WTERMSIG(status_after(&runner, "USR1\n")), SIGUSR1);
+    runner_stop(&runner);
+}
+
+static void the_end_of_an_earlier_program_is_not_taken_for_this_ones(void **state)
+{
+    (void)state;
+    struct runner runner;
+    assert_true(runner_start(&runner, "read code; exit ${code:-1}"));
+    const int nothing = open("/dev/null", O_RDONLY | O_CLOEXEC);
+    assert_true(runner_begin(&runner, nothing));
+    close(nothing);
+    assert_true(poll(&(struct pollfd){runner.socket, POLLIN, 0}, 1, 60000) > 0);
+    assert_int_equal(WEXITSTATUS(status_after(&runner, "7\n")), 7);
+    runner_stop(&runner);
+}
+
+/* No single argument may be so long. */
+static void a_program_that_cannot_be_started_ends_as_in_a_shell(void **state)
+{
+    (void)state;
+    static char command[4 << 20];
+    struct runner runner;
+    memset(command, ' ', sizeof command - 1);
+    assert_true(runner_start(&runner, command));
+    assert_int_equal(WEXITSTATUS(status_after(&runner, "")), 127);
+    runner_stop(&runner);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_program_has_its_input_and_its_end),
         cmocka_unit_test(one_that_takes_too_long_is_ended),
+        cmocka_unit_test(the_runner_ends_with_the_node_and_not_by_its_signals),
+        cmocka_unit_test(a_runner_that_was_killed_is_gone),
+        cmocka_unit_test(a_program_has_the_signals_that_programs_usually_have),
+        cmocka_unit_test(the_end_of_an_earlier_program_is_not_taken_for_this_ones),
+        cmocka_unit_test(a_program_that_cannot_be_started_ends_as_in_a_shell),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

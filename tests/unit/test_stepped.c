@@ -211,30 +211,19 @@ static int64_t repair_finds(const char *command)
     return number_in(0, "repair progress", "differences") - before;
 }
 
-static _Atomic bool third_loses;
-
-static enum columba_error losing_commit(struct engine *engine, struct engine_batch *batch,
-                                        bool sync)
-{
-    if (third_loses && engine == stepped.nodes[2].engine) {
-        stepped.plain.batch_clear(batch);
-    }
-    return stepped.plain.commit(engine, batch, sync);
-}
-
 static void a_repair_compares_what_it_is_told_to(void **state)
 {
     (void)state;
-    stepped.engines.commit = losing_commit;
+
     stepped_cluster(3, 3, "repair_pause: 24h");
     expect(0, "keyspace create other", "{'version': 2}");
     await(0, "topology", "{'version': 2, 'waits_for': null}");
     assert_int_equal(repair_finds("repair"), 0);
-    third_loses = true;
+    stepped.nodes[2].loses_commits = true;
     chat_create();
     sends(3);
     stepped_pass(1000);
-    third_loses = false;
+    stepped.nodes[2].loses_commits = false;
     assert_int_equal(repair_finds("repair keyspace other"), 0);
     assert_int_equal(repair_finds("repair 5:18446744"), 0);
     assert_int_equal(repair_finds("repair --table PIN"), 0);
@@ -272,8 +261,8 @@ static void comparisons_that_are_refused_are_told_every_ten_minutes(void **state
     const struct message hello = shell_hello(ROLE_NODE, 1);
     const struct message compare = {.type = MESSAGE_COMPARE, .compare = {.topology_version = 1}};
     stepped.listed = 2;
+    stepped.probe_ms = 60000;
     stepped_configure(0, "");
-    stepped.nodes[0].config.probe_interval_ms = 60000;
     assert_int_equal(stepped_start(0), COLUMBA_OK);
     shell_client_open(&client, stepped.nodes[0].port);
     assert_int_equal(shell_client_ask(&client, &hello).type, MESSAGE_WELCOME);
@@ -375,6 +364,30 @@ static void without_memory_a_command_is_refused_and_not_forgotten(void **state)
     stepped.failing_allocation = 0;
 }
 
+static void without_memory_a_node_starts_or_says_why_not(void **state)
+{
+    (void)state;
+    const char *path = strdupa(text_of("%s/revoked", stepped.directory));
+    unsigned of_gossip = 0, of_revoked = 0;
+    setenv("COLUMBA_TEST_SEALED", "1", 1);
+    stepped_file_write(path, "service gone 1001\n");
+    stepped_cluster(1, 1, text_of("revoked: %s", path));
+    stepped.has_errors = true;
+    for (unsigned k = 1; stepped.failing_allocation == 0; k++) {
+        stepped_kill(0);
+        stepped_wipe(0);
+        stepped.failing_allocation = k;
+        if (stepped_start(0) != COLUMBA_OK) {
+            const char *problem = stepped.nodes[0].problem;
+            of_gossip += strstr(problem, "gossip cannot start: ") == problem;
+            of_revoked +=
+                strcmp(problem, text_of("revoked %s: %s", path, error_text(ERR_NO_MEMORY))) == 0;
+        }
+    }
+    stepped.failing_allocation = 0;
+    assert_true(of_gossip > 0 && of_revoked > 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -389,6 +402,7 @@ int main(void)
         STEPPED_TEST(what_changes_something_is_written_down_and_questions_are_not),
         STEPPED_TEST(data_keys_are_told_if_the_files_can_be_read),
         STEPPED_TEST(without_memory_a_command_is_refused_and_not_forgotten),
+        STEPPED_TEST(without_memory_a_node_starts_or_says_why_not),
     };
     if (sodium_init() < 0) {
         return 1;

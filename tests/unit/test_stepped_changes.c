@@ -145,6 +145,10 @@ static void factors_and_levels_are_altered(void **state)
     expect(0, "alter replication dc1=03", "{'version': 2}");
     await_version(0, 2);
     expect(0, "topology", "{'replication': {'dc1': 2}, 'becomes': {'dc1': 3}}");
+    for (unsigned i = 0; i < 3; i++) { /* a refusal does not keep its end from being proposed */
+        await_version(i, 2);
+        await(i, "topology abort node9", "INVALID: ");
+    }
     await_rest(0, 3);
     expect(0, "topology", "{'replication': {'dc1': 3}, 'becomes': null}");
     expect(1, "alter consistency read=ONE,write=ALL", "{'version': 4}");
@@ -238,7 +242,10 @@ static void one_that_goes_on_leaving_is_shown_so(void **state)
 {
     (void)state;
     stepped_cluster(4, 2, "");
-    expect(0, "decommission node2 node3", "{'version': 2}");
+    struct shell_client client;
+    stepped_order(&client, 0, "decommission node2 node3");
+    expect(0, "getendpoints user somebody-else-meanwhile", "{}");
+    stepped_answer_is(&client, "{'version': 2}");
     await_version(0, 2);
     waits_for("node2", unsettled, "has not got everything yet");
     stepped.nodes[2].is_frozen = true;
@@ -336,11 +343,21 @@ static void half_of_the_replicas_are_no_quorum(void **state)
     expect(0, "topology agreed", "UNAVAILABLE: " NO_QUORUM "~needed. Missing: node1. If");
 }
 
+static void only_those_who_are_away_are_named_as_missing(void **state)
+{
+    (void)state;
+    stepped_cluster(4, 4, "");
+    stepped_stop(2);
+    stepped_stop(3);
+    expect(0, "topology agreed", "UNAVAILABLE: " NO_QUORUM "~Missing: node3, node2. If");
+}
+
 static void a_node_that_is_drained_proposes_nothing_more(void **state)
 {
     (void)state;
     struct shell_client client;
     stepped_cluster(1, 1, "");
+    expect(0, "move node0 5 --dry-run", "{'seconds': 2}"); /* two starts, and the gathering */
     stepped_order(&client, 0, "move node0 5");
     expect(0, "drain", "{'done': true}");
     stepped_answer_is(&client, "SHUTTING_DOWN: ");
@@ -387,6 +404,7 @@ static void how_far_a_node_is_outlives_it(void **state)
     record_is(0, 1, 1);
     await_rest(0, 2);
     record_is(0, 2, 2);
+    assert_false(id_is_zero(&stepped.nodes[0].node->cluster.tokens_id));
     stepped_kill(1);
     stepped_kill(0);
     assert_int_equal(stepped_start(0), COLUMBA_OK);
@@ -436,6 +454,48 @@ static void the_history_has_the_newest_versions(void **state)
     json_decref(told);
 }
 
+static void a_change_does_not_wait_for_the_pace_of_gossip(void **state)
+{
+    (void)state;
+    stepped.probe_ms = 10000;
+    stepped_cluster(3, 3, "");
+    stepped_pass(30000);
+    const uint64_t begun_ms = stepped_now_ms();
+    expect(0, "alter replication dc1=2", "{'version': 2}");
+    for (unsigned i = 0; i < 3; i++) {
+        await_rest(i, 3);
+    }
+    assert_in_range(stepped_now_ms() - begun_ms, 0, 6000);
+    stepped_pass(1000);
+    const int64_t sent = number_in(0, "info", "shell.gossip_sent");
+    stepped_pass(10000); /* … and then it is quiet again */
+    assert_in_range(number_in(0, "info", "shell.gossip_sent") - sent, 0, 30);
+}
+
+static void a_node_that_is_rebuilt_is_what_the_ring_waits_for(void **state)
+{
+    (void)state;
+    stepped_cluster(3, 3, "");
+    stepped_kill(2);
+    stepped_wipe(2);
+    stepped.nodes[2].rebuilds = true;
+    stepped.nodes[1].is_frozen = true;
+    assert_int_equal(stepped_start(2), COLUMBA_OK);
+    await(0, "status", "{'nodes': [{}, {}, {'rebuilding': true}]}");
+    waits_for("node2", unsettled, "is given what its place had, or it had lost");
+}
+
+static void nothing_is_built_on_an_agreement_that_is_lost(void **state)
+{
+    (void)state;
+    stepped_cluster(1, 1, "");
+    stepped.nodes[0].loses_commits = true;
+    expect(0, "keyspace create other", "{'version': 2}");
+    stepped.nodes[0].loses_commits = false;
+    await_rest(0, 2);
+    await(0, "keyspace drop other", "CORRUPT: the nodes' agreement about the ring is lost");
+}
+
 int test_stepped_changes(void)
 {
     const struct CMUnitTest tests[] = {
@@ -452,11 +512,15 @@ int test_stepped_changes(void)
         STEPPED_TEST(what_the_nodes_have_agreed_on_is_read_once_a_minute),
         STEPPED_TEST(without_a_quorum_nothing_is_changed_and_the_missing_are_named),
         STEPPED_TEST(half_of_the_replicas_are_no_quorum),
+        STEPPED_TEST(only_those_who_are_away_are_named_as_missing),
         STEPPED_TEST(a_node_that_is_drained_proposes_nothing_more),
         STEPPED_TEST(a_version_that_cannot_be_written_down_waits),
         STEPPED_TEST(how_far_a_node_is_outlives_it),
         STEPPED_TEST(a_document_is_as_long_as_it_may_be_and_not_empty),
         STEPPED_TEST(the_history_has_the_newest_versions),
+        STEPPED_TEST(a_change_does_not_wait_for_the_pace_of_gossip),
+        STEPPED_TEST(a_node_that_is_rebuilt_is_what_the_ring_waits_for),
+        STEPPED_TEST(nothing_is_built_on_an_agreement_that_is_lost),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

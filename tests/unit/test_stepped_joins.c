@@ -96,7 +96,7 @@ static void a_node_waits_for_its_turn_however_long_that_takes(void **state)
 
     const uint64_t begun_ms = stepped_now_ms();
     assert_int_equal(stepped_start(2), COLUMBA_OK);
-    assert_true(stepped_now_ms() - begun_ms > KEEPER_JOINER_MS - RING_JOIN_WAIT_MS);
+    assert_true(stepped_now_ms() - begun_ms > RING_JOIN_WAIT_MS);
     assert_int_equal(logged(2, "is joining: one change at a time; trying again until it may"), 1);
 }
 
@@ -295,6 +295,49 @@ static void a_node_with_an_identity_joins_nobody_without(void **state)
     assert_memory_not_equal(first, other.heard, sizeof first); /* no key is used twice */
 }
 
+static void contact_dies(void)
+{
+    if (logged(2, "until it may") > 0) {
+        stepped.meanwhile = NULL;
+        stepped_kill(0);
+    }
+}
+
+static void a_node_does_not_wait_for_its_turn_at_one_that_has_died(void **state)
+{
+    (void)state;
+    stepped_cluster(1, 1, "");
+    expect(0, "topology join node1 127.0.0.1 9 dc1 r1 4", "{'version': 2}");
+    await(0, "topology", "{'version': 2}");
+    stepped_configure_joining(2, 0, "");
+    stepped.meanwhile = contact_dies;
+    start_fails(2, ERR_NO_NODE, "Connection refused");
+}
+
+static void a_ring_that_is_longer_than_a_record_is_received(void **state)
+{
+    (void)state;
+    setenv("COLUMBA_TEST_SEALED", "1", 1);
+    stepped.tokens = TOKENS_PER_NODE_MAX;
+    stepped_cluster(4, 1, "");
+    stepped_configure_joining(4, 0, "");
+    assert_int_equal(stepped_start(4), COLUMBA_OK);
+    assert_true(2 * stepped.nodes[4].node->ring.record.document.size > CHANNEL_RECORD_MAX_BYTES);
+}
+
+static void a_node_without_standard_input_asks_all_the_same(void **state)
+{
+    (void)state;
+    char text[CONFIG_PROBLEM_BYTES];
+    stepped_configure_joining(0, 1, "");
+    const int input = dup(STDIN_FILENO);
+    close(STDIN_FILENO);
+    const enum columba_error error = ring_join_plan(&stepped.nodes[0].config, false, text);
+    dup2(input, STDIN_FILENO);
+    close(input);
+    assert_int_equal(error, ERR_NO_NODE);
+}
+
 int test_stepped_joins(void)
 {
     const struct CMUnitTest tests[] = {
@@ -309,6 +352,9 @@ int test_stepped_joins(void)
         STEPPED_TEST(who_only_joins_may_not_administer),
         STEPPED_TEST(what_is_no_node_is_not_joined),
         STEPPED_TEST(a_node_with_an_identity_joins_nobody_without),
+        STEPPED_TEST(a_node_does_not_wait_for_its_turn_at_one_that_has_died),
+        STEPPED_TEST(a_ring_that_is_longer_than_a_record_is_received),
+        STEPPED_TEST(a_node_without_standard_input_asks_all_the_same),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
