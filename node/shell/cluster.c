@@ -186,8 +186,10 @@ static enum columba_error listed_init(struct cluster *cluster, const struct conf
     if (work.members != NULL && work.places != NULL && work.specs != NULL && work.tokens != NULL) {
         members_sort(&work);
         error = tokens_allocate(&work);
-        snprintf(out_text, CONFIG_PROBLEM_BYTES, "tokens cannot be allocated: %s",
-                 error_text(error));
+        if (error != COLUMBA_OK) {
+            snprintf(out_text, CONFIG_PROBLEM_BYTES, "tokens cannot be allocated: %s",
+                     error_text(error));
+        }
     }
     if (error == COLUMBA_OK) {
         specs_fill(&work);

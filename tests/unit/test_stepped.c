@@ -379,6 +379,7 @@ static void without_memory_a_node_starts_or_says_why_not(void **state)
         stepped.failing_allocation = k;
         if (stepped_start(0) != COLUMBA_OK) {
             const char *problem = stepped.nodes[0].problem;
+            assert_non_null(strstr(problem, error_text(ERR_NO_MEMORY)));
             of_gossip += strstr(problem, "gossip cannot start: ") == problem;
             of_revoked +=
                 strcmp(problem, text_of("revoked %s: %s", path, error_text(ERR_NO_MEMORY))) == 0;
