@@ -173,6 +173,39 @@ static void the_end_of_an_earlier_program_is_not_taken_for_this_ones(void **stat
     runner_stop(&runner);
 }
 
+static void an_earlier_program_goes_when_the_next_begins(void **state)
+{
+    (void)state;
+    int status;
+    char line[32];
+    struct watched watched = watched_begin("exec sleep 600");
+    assert_true(runner_begin(&watched.runner, watched.output));
+    assert_true(read(watched.output, line, sizeof line) > 0);
+    runner_end(&watched.runner);
+    assert_int_equal(state_at_last(&watched.runner, &status), RUNNER_ENDED);
+    assert_int_equal(watched_end(&watched), 0);
+}
+
+static void what_a_program_prints_is_not_the_nodes_output(void **state)
+{
+    (void)state;
+    struct runner runner;
+    const pid_t node = getpid();
+    const int output = dup(STDOUT_FILENO), other = open("/dev/zero", O_WRONLY | O_CLOEXEC);
+    fflush(stdout);
+    dup2(other, STDOUT_FILENO);
+    const bool is_started = runner_start(&runner, "[ /dev/stdout -ef /dev/null ]");
+    if (getpid() != node) { /* a failure here would not be seen by whoever waits for the test */
+        kill(node, SIGKILL);
+    }
+    dup2(output, STDOUT_FILENO);
+    close(output);
+    close(other);
+    assert_true(is_started);
+    assert_int_equal(status_after(&runner, ""), 0);
+    runner_stop(&runner);
+}
+
 /* No single argument may be so long. */
 static void a_program_that_cannot_be_started_ends_as_in_a_shell(void **state)
 {
@@ -192,6 +225,8 @@ int main(void)
         cmocka_unit_test(one_that_takes_too_long_is_ended),
         cmocka_unit_test(the_runner_ends_with_the_node_and_not_by_its_signals),
         cmocka_unit_test(a_runner_that_was_killed_is_gone),
+        cmocka_unit_test(an_earlier_program_goes_when_the_next_begins),
+        cmocka_unit_test(what_a_program_prints_is_not_the_nodes_output),
         cmocka_unit_test(a_program_has_the_signals_that_programs_usually_have),
         cmocka_unit_test(the_end_of_an_earlier_program_is_not_taken_for_this_ones),
         cmocka_unit_test(a_program_that_cannot_be_started_ends_as_in_a_shell),

@@ -244,12 +244,15 @@ static int end_on_disk(void **state)
 static void of_what_is_on_the_disk(void **state)
 {
     (void)state;
-    char make[128], verify[128];
+    char make[128], verify[128], of_snapshot[128], second[128], third[128];
     struct shell_client client;
     shell_client_connect(&client, cluster.nodes[0].port);
     shell_conversation_create(&client, "chat", "alice", "bob");
     shell_client_close(&client);
     snprintf(make, sizeof make, "backup make %s first 0", backups);
+    snprintf(of_snapshot, sizeof of_snapshot, "backup snapshot %s before", backups);
+    snprintf(second, sizeof second, "backup make %s second 2", backups);
+    snprintf(third, sizeof third, "backup make %s third 2", backups);
     snprintf(verify, sizeof verify, "backup verify %s", backups);
     const struct expected expected[] = {
         {"flush", "{'done': true}"},
@@ -271,6 +274,13 @@ static void of_what_is_on_the_disk(void **state)
         {"backup result", "{'files': '+', 'bytes': '+', 'problems': [], 'backups': ["
                           "{'label': 'first', 'cluster': 'test', 'nodes': ['node0'], 'lacks': [],"
                           " 'damaged': 0, 'taken_ms': '+'}]}"},
+        {of_snapshot, "{'task': '+'}"}, /* it was deleted */
+        {"tasks show 1.7", "{'kind': 'backup', 'state': 'failed'}"},
+        {second, "{'task': '+'}"},
+        {third, "{'task': '+'}"},
+        {"tasks show 1.9", "{'state': 'done'}"},
+        {verify, "{'task': '+'}"},
+        {"backup result", "{'backups': [{'label': 'second'}, {'label': 'third'}]}"},
     };
     ASSERT_ANSWERS(expected);
 }

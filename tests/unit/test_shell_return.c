@@ -105,6 +105,7 @@ static void who_comes_back_is_welcomed_in_one_round_trip_and_once(void **state)
     come(&client, &app, &hello, NOISE_IK);
     assert_true(shell_client_receive(&client, &answer, NULL));
     assert_int_equal(answer.type, MESSAGE_WELCOME);
+    assert_int_equal(counter("welcomes_early"), 1);
     shell_client_send(&client, &hello, 1);
     assert_int_equal(shell_client_ask(&client, &ping).type, MESSAGE_PING);
     shell_client_close(&client);

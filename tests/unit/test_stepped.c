@@ -91,7 +91,10 @@ static void what_cannot_be_done_is_refused_for_its_reason(void **state)
         {"repair --table nothing", "INVALID: tables are ~ MESSAGE"},
         {"repair --table MESSAGE,", "INVALID: tables are"},
         {"repair --table ,MESSAGE", "INVALID: tables are"},
-        {"repair", "NOT_SUPPORTED: repair_rate is 0"},
+        {"repair 1:18446744073709551616", "INVALID: usage"},
+        {"repair 1:18446744073709551615", "NOT_SUPPORTED: repair_rate is 0"},
+        {"verify result", "NOT_FOUND: "},
+        {"backup result", "NOT_FOUND: "},
         {"forgetdirectory node0", "NOT_FOUND: no data directory of that node is remembered"},
         {"keyspace create \t", "INVALID: a keyspace's name is"},
         {"keyspace drop \t", "INVALID: ~is not there"},
@@ -112,6 +115,7 @@ static void what_cannot_be_done_is_refused_for_its_reason(void **state)
         assert_int_equal(number_in(0, "info", "shell.requests"), 1); /* answered once, and over */
     }
     expect(0, "tasks list", "{'tasks': []}");
+    expect(0, "keyspace create a retention 3660d --dry-run", "{}");
     expect(0, "alter replication dc1=09 --dry-run", "INVALID: data centre");
 }
 
@@ -156,6 +160,12 @@ static void nodes_are_told_with_their_addresses_and_ids(void **state)
            " 'rocksdb'}, 'cpu_us': '+', 'latencies': {'send': {'up_to_us':"
            " {'1000': 0, '5000000': 0}}}, 'shell': {'peer_connects': 2,"
            " 'gossip_sent': '+', 'gossip_received': '+', 'gossip_unsent': 0}}");
+    expect(0, "forgetdirectory node1", "{'done': true}");
+    char path[STEPPED_PATH_BYTES];
+    json_t *file = json_load_file(stepped_path(1, "node.json", path), 0, NULL);
+
+    assert_string_equal(json_string_value(json_object_get(file, "host_id")), host);
+    json_decref(file);
     struct timespec used;
     clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
     const int64_t used_us = used.tv_sec * 1000000 + used.tv_nsec / 1000;
@@ -340,10 +350,11 @@ static void data_keys_are_told_if_the_files_can_be_read(void **state)
 static void without_memory_a_command_is_refused_and_not_forgotten(void **state)
 {
     (void)state;
-    static const char *const commands[] = {"flush", "datakeys", "keyspace drop other",
-                                           "move node9 1"};
+    static const char *const commands[] = {
+        "version", "topology", "flush", "datakeys", "keyspace drop other", "move node9 1"};
     stepped_cluster(1, 1, "");
     stepped.has_errors = true;
+    json_set_alloc_funcs(malloc, free); /* this program's */
     for (size_t i = 0; i < sizeof commands / sizeof *commands; i++) {
         for (unsigned k = 1; k == 1 || stepped.failing_allocation == 0; k++) {
             struct shell_client client;
@@ -389,6 +400,66 @@ static void without_memory_a_node_starts_or_says_why_not(void **state)
     assert_true(of_gossip > 0 && of_revoked > 0);
 }
 
+static void the_load_is_told_every_five_seconds(void **state)
+{
+    (void)state;
+    stepped_cluster(1, 1, "");
+    stepped.engines.stats = gibibyte_stats;
+    stepped_pass(GOSSIPER_LOAD_MS / 4);
+    assert_true(number_in(0, "status", "nodes.0.load_bytes") < 1024 * MIB);
+    stepped_pass(GOSSIPER_LOAD_MS);
+    assert_int_equal(number_in(0, "status", "nodes.0.load_bytes"), 1024 * MIB);
+}
+
+static enum columba_error commit_held(struct engine *engine, struct engine_batch *batch, bool sync)
+{
+    stepped_stand();
+    return stepped.plain.commit(engine, batch, sync);
+}
+
+static void what_waits_for_the_disk_is_shown(void **state)
+{
+    (void)state;
+    struct shell_client client;
+    uint8_t buffer[256];
+    char room[SHELL_ROOM_BYTES];
+    stepped_cluster(1, 1, "");
+    shell_client_connect(&client, stepped.nodes[0].port);
+    shell_rooms_create(&client, 2);
+    stepped_pass(1000);
+    stepped.engines.commit = commit_held;
+    for (unsigned i = 0; i < 2; i++) {
+        const struct message send = shell_send_make(shell_room(i, room), "alice", "hello", buffer);
+        shell_client_send(&client, &send, 1 + i);
+        stepped_pass(20);
+    }
+    expect(0, "info",
+           "{'counters': {'sends': 2}, 'shell': {'batch_bytes': '+'}, 'rss_bytes': '+'}");
+    shell_client_close(&client);
+}
+
+/* Until the system takes no more. */
+static void what_others_do_not_take_is_shown(void **state)
+{
+    (void)state;
+    static char text[30000];
+    static uint8_t buffer[sizeof text + 256];
+    struct shell_client client;
+    stepped_cluster(3, 3, "");
+    chat_create();
+    stepped.nodes[2].is_frozen = true;
+    memset(text, 'a', sizeof text - 1);
+    shell_client_connect(&client, stepped.nodes[0].port);
+    for (unsigned i = 0; i % 16 != 0 || number_in(0, "info", "shell.peers_output_bytes") == 0;
+         i++) {
+        const struct message send = shell_send_make("chat", "alice", text, buffer);
+        assert_true(i < 1000);
+        assert_int_equal(shell_client_ask(&client, &send).status.error, COLUMBA_OK);
+    }
+    expect(0, "netstats", "{'peers': ['among', {'name': 'node2', 'unsent_bytes': '+'}]}");
+    shell_client_close(&client);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -404,6 +475,9 @@ int main(void)
         STEPPED_TEST(data_keys_are_told_if_the_files_can_be_read),
         STEPPED_TEST(without_memory_a_command_is_refused_and_not_forgotten),
         STEPPED_TEST(without_memory_a_node_starts_or_says_why_not),
+        STEPPED_TEST(the_load_is_told_every_five_seconds),
+        STEPPED_TEST(what_waits_for_the_disk_is_shown),
+        STEPPED_TEST(what_others_do_not_take_is_shown),
     };
     if (sodium_init() < 0) {
         return 1;

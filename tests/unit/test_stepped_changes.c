@@ -149,6 +149,8 @@ static void factors_and_levels_are_altered(void **state)
         await_version(i, 2);
         await(i, "topology abort node9", "INVALID: ");
     }
+    await(0, "topology", "{'version': 3, 'waits_for': '~is removing'}");
+    expect(0, "keyspace create other --dry-run", "{}"); /* no range would move */
     await_rest(0, 3);
     expect(0, "topology", "{'replication': {'dc1': 3}, 'becomes': null}");
     expect(1, "alter consistency read=ONE,write=ALL", "{'version': 4}");

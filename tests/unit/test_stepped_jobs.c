@@ -91,7 +91,7 @@ static void a_task_shows_how_far_it_is_and_how_it_ended(void **state)
 
 static enum columba_error counting_work(struct job *job)
 {
-    job->found = 3;
+    job->found = *(const unsigned *)job->context;
     job->mended = 2;
     job->passed = 600;
     (void)job_advance(job, 1000, 0);
@@ -104,11 +104,12 @@ static void work_is_paced_and_counted_and_one_of_a_kind_at_a_time(void **state)
 {
     (void)state;
     node_begin(text_of("backup_directory: %s", stepped.directory));
+    static unsigned found = 3;
     turn_begin(stepped.nodes[0].node);
     static const enum task_kind kinds[] = {TASK_SNAPSHOT, TASK_BACKUP, TASK_BACKUP_CHECK};
     for (unsigned i = 0; i < 3; i++) {
         assert_non_null(
-            job_start(stepped.nodes[0].node, kinds[i], counting_work, NULL, NULL, NULL));
+            job_start(stepped.nodes[0].node, kinds[i], counting_work, &found, NULL, NULL));
         stepped_pass(0);
         assert_int_equal(stepped.slept_ms, 3000 * (i + 1));
     }
@@ -212,11 +213,15 @@ static void a_node_is_drained_once_and_says_how_long_that_took(void **state)
     expect(0, "drain", "INVALID: the node is being drained already");
     expect(0, "hints list", "{'paused': true}");
     expect(1, "status", "{'nodes': [{'state': 'left'}, {}]}");
+    gossiper_status_set(stepped.nodes[0].node); /* as when its disk is full just then */
     expect(0, "gossipinfo", "{'nodes': ['among', {'values': {'status': 'DRAINING'}}]}");
     stepped_release();
     stepped_answer_is(&client, "{'done': true, 'elapsed_ms': 300, 'requests_left': 0}");
     expect(0, "drain", "{'done': true}");
     assert_int_equal(flushes, 2);
+    const int64_t turns = number_in(0, "info", "shell.turns");
+    stepped_pass(100 * DRAIN_POLL_MS); /* it rests */
+    assert_in_range(number_in(0, "info", "shell.turns") - turns, 0, 50);
     const uint64_t begun_ms = stepped_now_ms();
     stepped_stop(0); /* nobody is connected who does not close */
     assert_in_range(stepped_now_ms() - begun_ms, 0, DRAIN_OUTPUT_MS / 2);
@@ -227,13 +232,13 @@ static void a_drain_waits_for_requests_no_longer_than_it_may(void **state)
     (void)state;
     struct shell_client client;
     uint8_t buffer[256];
-    stepped_cluster(2, 2, "drain_timeout: 300ms");
+    stepped_cluster(2, 2, "drain_timeout: 330ms");
     shell_client_connect(&client, stepped.nodes[0].port);
     shell_conversation_create(&client, "chat", "alice", "bob");
     stepped.nodes[1].is_frozen = true;
     const struct message send = shell_send_make("chat", "alice", "hello", buffer);
     shell_client_send(&client, &send, 1);
-    expect(0, "drain", "{'elapsed_ms': '+', 'requests_left': '+'}");
+    expect(0, "drain", "{'elapsed_ms': 330, 'requests_left': '+'}");
     shell_client_close(&client);
 }
 

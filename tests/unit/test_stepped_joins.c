@@ -119,6 +119,12 @@ static void the_only_node_takes_a_join_back_alone(void **state)
     stepped_cluster(1, 1, "");
     expect(0, "topology join node1 127.0.0.1 9 dc1 r1 256", "{'version': 2}");
     await(0, "topology", "{'version': 2}");
+    struct shell_client client;
+    const struct message hello = shell_hello(ROLE_CLIENT, 0);
+    shell_client_open(&client, stepped.nodes[0].port);
+    const struct message_node *nodes = shell_client_ask(&client, &hello).welcome.nodes;
+    assert_int_equal(nodes[0].since + nodes[1].since, 2); /* clients are told since when */
+    shell_client_close(&client);
     await(0, "topology abort", "{'version': 3}");
     await(0, "topology", "{'changing': false, 'nodes': [{'name': 'node0'}]}");
 }
@@ -136,6 +142,7 @@ static void a_node_takes_the_place_of_one_that_is_gone(void **state)
     await_down(2);
     expect(0, text_of("topology join node2 127.0.0.1 %u dc1 r2 4 node2", stepped.nodes[2].port),
            "INVALID: the ring is still the one of the configuration");
+    expect(0, "topology join node2 127.0.0.1 9 dc1 r2 4 node2", "INVALID: ~it has to listen there");
     expect(0, "topology join node3 127.0.0.1 9 dc1 r2 4 node2 --dry-run",
            "{'moves': [{'node': 'node3', 'share': 1.0}]}");
     assert_int_equal(stepped_start(3), COLUMBA_OK);

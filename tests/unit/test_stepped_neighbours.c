@@ -29,6 +29,12 @@ static void a_clock_that_stays_away_is_told_to_all(void **state)
     }
     assert_int_equal(logged(2, "clock_"), 0);
     stepped.nodes[2].ahead_ms = 2300;
+    for (unsigned ms = 0; logged(2, "clock_away") == 0 && ms < 5000; ms += 10) {
+        stepped_pass(10);
+    }
+    stepped.nodes[2].ahead_ms = 0; /* nor is it near by a moment */
+    stepped_pass(STEPPED_PROBE_MS);
+    stepped.nodes[2].ahead_ms = 2300;
     offset_is_seen(2300);
     assert_int_equal(logged(2, "clock is 2.3 s ahead of most of the other nodes' (2 compared)"), 1);
     stepped.nodes[2].ahead_ms = 3000;
@@ -203,6 +209,45 @@ static void gossip_of_another_cluster_is_not_heard(void **state)
     assert_int_equal(logged(1, "it refused the greeting: the node that was asked belongs to"), 1);
 }
 
+static void a_node_is_called_as_soon_as_it_greets_or_gossips(void **state)
+{
+    (void)state;
+    struct shell_client client;
+    const struct message hello = shell_hello(ROLE_NODE, 1);
+    stepped.listed = 2;
+    stepped_configure(0, "");
+    assert_int_equal(stepped_start(0), COLUMBA_OK);
+    stepped_pass(3 * PEER_BACKOFF_MAX_MS);
+    const int listening = shell_socket_bound(INADDR_LOOPBACK, stepped.nodes[1].port);
+    assert_int_equal(listen(listening, 1), 0);
+    shell_client_open(&client, stepped.nodes[0].port);
+    assert_int_equal(shell_client_ask(&client, &hello).type, MESSAGE_WELCOME);
+    assert_int_equal(poll(&(struct pollfd){listening, POLLIN, 0}, 1, 1000), 1);
+    shell_client_close(&client);
+    close(listening);
+    expect(0, "forgetdirectory node1", "{}");
+
+    stepped_pass(3 * PEER_BACKOFF_MAX_MS);
+    stepped.nodes[0].host = "127.0.0.9"; /* where node1 looks for it in vain */
+    stepped_configure(1, "");
+    assert_int_equal(stepped_start(1), COLUMBA_OK);
+    STEPPED_UNTIL(logged(0, "node1 is up") > 0)
+    assert_true(logged(1, "greeting_refused") > 0);
+}
+
+static void an_empty_packet_is_counted(void **state)
+{
+    (void)state;
+    stepped_cluster(1, 1, "");
+    const struct sockaddr_in to = {.sin_family = AF_INET,
+                                   .sin_port = htons(stepped.nodes[0].port),
+                                   .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    const int udp = socket(AF_INET, SOCK_DGRAM, 0);
+    assert_int_equal(sendto(udp, "", 0, 0, (const struct sockaddr *)&to, sizeof to), 0);
+    close(udp);
+    await(0, "info", "{'shell': {'gossip_received': 1}}");
+}
+
 /* ---- somebody else at a node's address ---- */
 
 static void impostor_says(int listening, const void *bytes, size_t size, const char *told)
@@ -364,6 +409,8 @@ static void the_clusters_key_is_changed_without_a_lost_packet(void **state)
     identity_write(0, &next, 0);
     identity_write(1, &next, 0);
     stepped.nodes[1].ahead_ms = -400;
+    stepped_kill(1); /* one that starts meanwhile speaks as the others do */
+    assert_int_equal(stepped_start(1), COLUMBA_OK);
     stepped_pass(4000);
     assert_int_equal(logged(0, "read anew"), 1);
     assert_int_equal(logged(0, "counts no more"), 0);
@@ -397,6 +444,17 @@ static void nodes_stay_together_when_their_certificates_end(void **state)
     assert_int_equal(logged(0, "peer_lost") + logged(1, "peer_lost"), 0);
 }
 
+static void no_key_is_left_in_the_memory_of_a_node(void **state)
+{
+    (void)state;
+    static struct node node;
+    const struct identity signer = trust_cluster(1);
+    const struct identity own = trust_somebody(&signer, CERTIFICATE_NODE, "node0", 0);
+    node.passport.identities[0] = node.passport.identities[1] = own;
+    passport_clear(&node);
+    assert_null(memmem(&node.passport, sizeof node.passport, own.gossip, sizeof own.gossip));
+}
+
 int test_stepped_neighbours(void)
 {
     const struct CMUnitTest tests[] = {
@@ -410,6 +468,8 @@ int test_stepped_neighbours(void)
         STEPPED_TEST(a_node_that_the_system_cannot_send_to_is_told_and_counted),
         STEPPED_TEST(other_tokens_from_the_same_list_are_told_once),
         STEPPED_TEST(gossip_of_another_cluster_is_not_heard),
+        STEPPED_TEST(a_node_is_called_as_soon_as_it_greets_or_gossips),
+        STEPPED_TEST(an_empty_packet_is_counted),
         STEPPED_TEST(a_node_that_says_what_is_no_frame_is_left),
         STEPPED_TEST(a_stranger_is_named_unless_it_knows_a_newer_ring),
         STEPPED_TEST(a_node_that_has_lost_its_data_is_not_counted_and_ends),
@@ -417,6 +477,7 @@ int test_stepped_neighbours(void)
         STEPPED_TEST(a_node_that_is_revoked_is_left_at_once),
         STEPPED_TEST(the_clusters_key_is_changed_without_a_lost_packet),
         STEPPED_TEST(nodes_stay_together_when_their_certificates_end),
+        STEPPED_TEST(no_key_is_left_in_the_memory_of_a_node),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
