@@ -417,6 +417,22 @@ static enum columba_error commit_held(struct engine *engine, struct engine_batch
     return stepped.plain.commit(engine, batch, sync);
 }
 
+static enum columba_error scan_held(struct engine *engine, const struct engine_scan *scan)
+{
+    if (scan->tier == TIER_MEMORY) {
+        return ERR_OVERLOADED;
+    }
+    stepped_stand();
+    return stepped.plain.scan(engine, scan);
+}
+
+static struct message history_of(const char *name)
+{
+    return (struct message){.type = MESSAGE_HISTORY_READ,
+                            .history_read.conversation =
+                                id_of_name(ID_CONVERSATION, slice_of_text(name))};
+}
+
 static void what_waits_for_the_disk_is_shown(void **state)
 {
     (void)state;
@@ -435,6 +451,12 @@ static void what_waits_for_the_disk_is_shown(void **state)
     }
     expect(0, "info",
            "{'counters': {'sends': 2}, 'shell': {'batch_bytes': '+'}, 'rss_bytes': '+'}");
+    stepped.engines.commit = stepped.plain.commit;
+    stepped_release();
+    stepped.engines.scan = scan_held;
+    const struct message read = history_of("another");
+    shell_client_send(&client, &read, 3);
+    expect(0, "info", "{'shell': {'reads_queued': 1}}");
     shell_client_close(&client);
 }
 
@@ -457,6 +479,12 @@ static void what_others_do_not_take_is_shown(void **state)
         assert_int_equal(shell_client_ask(&client, &send).status.error, COLUMBA_OK);
     }
     expect(0, "netstats", "{'peers': ['among', {'name': 'node2', 'unsent_bytes': '+'}]}");
+    const struct message read = history_of("chat");
+    for (unsigned i = 0; number_in(0, "info", "shell.output_bytes") == 0; i++) {
+        assert_true(i < 100);
+        shell_client_send(&client, &read, 1 + i);
+        stepped_pass(100);
+    }
     shell_client_close(&client);
 }
 

@@ -498,6 +498,21 @@ static void nothing_is_built_on_an_agreement_that_is_lost(void **state)
     await(0, "keyspace drop other", "CORRUPT: the nodes' agreement about the ring is lost");
 }
 
+static void a_newer_version_is_taken_up_without_a_pause(void **state)
+{
+    (void)state;
+    stepped.probe_ms = 10000;
+    stepped_cluster(3, 3, "");
+    stepped_pass(20500); /* the nodes have just looked, as they do once a second */
+    expect(0, "keyspace create other", "{'version': 2}");
+    stepped.nodes[0].is_frozen = true;
+    turn_begin(stepped.nodes[1].node);
+    assert_true(
+        ring_learn(stepped.nodes[1].node, stepped.nodes[0].node->ring.newer.document, true));
+    stepped_pass(KEEPER_QUIET_MS + 2 * KEEPER_LOOK_MS);
+    expect(1, "topology", "{'version': 2}");
+}
+
 int test_stepped_changes(void)
 {
     const struct CMUnitTest tests[] = {
@@ -523,6 +538,7 @@ int test_stepped_changes(void)
         STEPPED_TEST(a_change_does_not_wait_for_the_pace_of_gossip),
         STEPPED_TEST(a_node_that_is_rebuilt_is_what_the_ring_waits_for),
         STEPPED_TEST(nothing_is_built_on_an_agreement_that_is_lost),
+        STEPPED_TEST(a_newer_version_is_taken_up_without_a_pause),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -101,6 +101,8 @@ static void who_comes_and_goes_is_in_the_log(void **state)
     expect(0, "info", "{'shell': {'peer_connects': 2, 'peer_disconnects': 0}}");
     stepped_kill(1);
     assert_int_equal(logged(0, "the connection to node1 is lost"), 1);
+    assert_int_equal(logged(1, "peer_lost"), 0); /* who ends does not miss the others */
+    expect(0, "status", "{'nodes': [{}, {'connected': false}, {'connected': true}]}");
     await(0, "status", "{'nodes': [{}, {'state': 'down'}, {}]}");
     assert_int_equal(logged(0, "node1 does not answer yet"), 1);
     assert_int_equal(logged(0, "WARN  member: node1 is down: it does not answer"), 1);
