@@ -81,15 +81,17 @@ struct op_question {
     uint16_t phase;
 };
 
-/* A write's and a fan-out's in a small cluster: they take no memory. */
-#define OP_QUESTIONS_FEW 8u
+/* A write's and a fan-out's, of three replicas: they take no memory. */
+#define OP_QUESTIONS_FEW 4u
 
+/* In no order. */
 struct op_questions {
-    struct op_question *open; /* `few`, or in the arena; in no order */
+    union {
+        struct op_question few[OP_QUESTIONS_FEW];
+        struct op_question *many; /* in the arena */
+    };
     uint32_t count;
-    uint32_t capacity;
-    uint16_t phase; /* of the newest */
-    struct op_question few[OP_QUESTIONS_FEW];
+    uint32_t capacity; /* of `many`; 0: they are few */
 };
 
 struct op {
@@ -140,7 +142,7 @@ struct op {
 };
 
 /* What an operation costs beside its arena: a node has a table of them. */
-_Static_assert(sizeof(struct op) < 480, "an operation is small");
+_Static_assert(sizeof(struct op) < 400, "an operation is small");
 
 struct op_table {
     struct op *ops;

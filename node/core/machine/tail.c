@@ -76,49 +76,53 @@ static struct tail *tail_of(const struct op *op, uint16_t phase)
 
 /* ---- who was asked ---- */
 
+static struct op_question *questions_open(struct op_questions *questions)
+{
+    return questions->capacity == 0 ? questions->few : questions->many;
+}
+
+static bool questions_are_full(const struct op_questions *questions)
+{
+    return questions->count == (questions->capacity == 0 ? OP_QUESTIONS_FEW : questions->capacity);
+}
+
 /* Those of earlier phases that nobody listens for: else silent nodes would pile them up. */
 static void questions_forget(struct op *op)
 {
-    struct op_questions *questions = &op->questions;
+    struct op_question *open = questions_open(&op->questions);
     uint32_t kept = 0;
-    for (uint32_t i = 0; i < questions->count; i++) {
-        if (tail_of(op, questions->open[i].phase) != NULL) {
-            questions->open[kept++] = questions->open[i];
+    for (uint32_t i = 0; i < op->questions.count; i++) {
+        if (open[i].phase == op->phase || tail_of(op, open[i].phase) != NULL) {
+            open[kept++] = open[i];
         }
     }
-    questions->count = kept;
+    op->questions.count = kept;
 }
 
 static bool questions_grow(struct op *op)
 {
     struct op_questions *questions = &op->questions;
-    if (questions->open == NULL) {
-        questions->open = questions->few;
-        questions->capacity = OP_QUESTIONS_FEW;
-        return true;
-    }
     struct op_question *more =
-        arena_allocate_array(&op->arena, questions->capacity, 2 * sizeof(*more));
+        arena_allocate_array(&op->arena, questions->count, 2 * sizeof(*more));
     if (more == NULL) {
         return false;
     }
-    questions->open = memcpy(more, questions->open, questions->count * sizeof(*more));
-    questions->capacity *= 2;
+    questions->many = memcpy(more, questions_open(questions), questions->count * sizeof(*more));
+    questions->capacity = 2 * questions->count;
     return true;
 }
 
 bool answer_expect(struct op *op, uint16_t node, uint16_t by)
 {
     struct op_questions *questions = &op->questions;
-    COLUMBA_ASSERT(op->state == OP_RUNNING && questions->count <= questions->capacity);
-    if (questions->phase != op->phase) {
+    COLUMBA_ASSERT(op->state == OP_RUNNING);
+    if (questions_are_full(questions)) {
         questions_forget(op);
-        questions->phase = op->phase;
     }
-    if (questions->count == questions->capacity && !questions_grow(op)) {
+    if (questions_are_full(questions) && !questions_grow(op)) {
         return false;
     }
-    questions->open[questions->count++] =
+    questions_open(questions)[questions->count++] =
         (struct op_question){.node = node, .by = by, .phase = op->phase};
     return true;
 }
@@ -126,14 +130,15 @@ bool answer_expect(struct op *op, uint16_t node, uint16_t by)
 /* False: it was not asked, or has been answered. */
 static bool question_close(struct op_questions *questions, const struct op_question *question)
 {
+    struct op_question *all = questions_open(questions);
     for (uint32_t i = 0; i < questions->count; i++) {
-        struct op_question *open = &questions->open[i];
+        struct op_question *open = &all[i];
 #ifdef COLUMBA_BUG_anybody_relays
         open->by = open->node == question->node ? question->by : open->by;
 #endif
         if (open->node == question->node && open->by == question->by &&
             open->phase == question->phase) {
-            *open = questions->open[--questions->count];
+            *open = all[--questions->count];
             return true;
         }
     }
