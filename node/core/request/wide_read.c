@@ -53,13 +53,13 @@ static bool page_fill(struct core *core, const struct op *op, struct message_wid
     struct message_wide_row *rows =
         effects_allocate(&core->effects, (read->row_count + 1) * sizeof(rows[0]));
     uint8_t *buffer = effects_allocate(&core->effects, read->packed.size + 1);
-    struct writer columns = writer_of(buffer, read->packed.size + 1);
     struct packed_reader reader;
     struct packed_row packed;
     *out_page = (struct message_wide_page){.rows = rows, .more = read->more};
     if (rows == NULL || buffer == NULL) {
         return false;
     }
+    struct writer columns = writer_of(buffer, read->packed.size + 1);
     packed_reader_init(&reader, read->packed);
     while (packed_reader_next(&reader, &packed)) {
         COLUMBA_ASSERT(out_page->row_count < read->row_count);
