@@ -74,9 +74,11 @@ static void marks_tell(struct delivered *delivered)
     columba_future_set_callback(future, marks_told, delivered);
     if (call_is_begun(future)) {
         uint32_t count = marks->count < DELIVERED_MARKS_MAX ? marks->count : DELIVERED_MARKS_MAX;
-        marks->count -= count;
-        call_mark_delivered(future, slice_of_text(delivered->user), marks->marks + marks->count,
-                            count);
+        call_mark_delivered(future, slice_of_text(delivered->user),
+                            marks->marks + marks->count - count, count);
+        if (future->first.request.message.type == MESSAGE_MARK_DELIVERED) { /* it had memory */
+            marks->count -= count;
+        }
     }
     call_end(future);
 }

@@ -45,6 +45,7 @@ static void future_reset(struct columba_future *future, struct columba_client *c
     future->first.index = 0;
     future->first.is_under_way = false;
     future->first.request.state = 0;
+    future->first.request.message.type = 0; /* that of its last use points into nothing */
     list_init(&future->done_link);
     if (client != NULL) {
         list_append(&client->futures, &future->link);
