@@ -31,6 +31,14 @@ struct id id_of_name(enum id_kind kind, struct slice name)
     return id;
 }
 
+struct id id_of_bytes(struct slice bytes)
+{
+    struct id id;
+    int failed = crypto_generichash_blake2b(id.bytes, ID_BYTES, bytes.data, bytes.size, NULL, 0);
+    COLUMBA_ASSERT(failed == 0);
+    return id;
+}
+
 struct id id_of_name_beside(const struct id *other, enum id_kind kind, struct slice name)
 {
     struct id id = id_of_name(kind, name);

@@ -94,6 +94,8 @@ static inline void id_keyspace_set(struct id *id, uint16_t keyspace)
 struct id id_of_name(enum id_kind kind, struct slice name);
 /* The same in the keyspace of another id. */
 struct id id_of_name_beside(const struct id *other, enum id_kind kind, struct slice name);
+/* Plain BLAKE2b with 16 bytes of output: what stands for bytes that somebody else has chosen. */
+struct id id_of_bytes(struct slice bytes);
 
 /* out_text: ID_TEXT_BYTES, always terminated. */
 void id_to_text(const struct id *id, char *out_text);

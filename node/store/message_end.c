@@ -1,9 +1,10 @@
 #include "node/store/message_end.h"
 
-#include <xxhash.h>
+#include <string.h>
 
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "base/id.h"
 #include "node/store/key.h"
 
 static const uint8_t passed[] = {ROW_FORMAT};
@@ -11,7 +12,8 @@ static const struct slice none = {0};
 
 static void body_name(struct slice content, uint8_t out_name[SUBKEY_BODY_BYTES])
 {
-    bytes_put_u64_be(out_name, XXH3_64bits(content.data, content.size));
+    const struct id id = id_of_bytes(content);
+    memcpy(out_name, id.bytes, SUBKEY_BODY_BYTES);
 }
 
 struct cell kept_cell(struct slice content, uint32_t lifetime_s, struct kept *room)

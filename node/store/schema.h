@@ -190,7 +190,7 @@ enum inbox_membership {
 
 enum subkey_kind { SUBKEY_NONE = 0, SUBKEY_ID, SUBKEY_NAME, SUBKEY_BODY, SUBKEY_ELEMENT };
 #define SUBKEY_NAME_MAX_BYTES 64u
-/* Which body of a message: the XXH3-64 of its content. */
+/* Which body of a message: the first bytes of id_of_bytes of its content. */
 #define SUBKEY_BODY_BYTES 8u
 /* [name's size u8][name][element]: the elements of a set are cells side by side. */
 #define SUBKEY_ELEMENT_MAX_BYTES (1u + SUBKEY_NAME_MAX_BYTES + WIDE_ELEMENT_MAX_BYTES)

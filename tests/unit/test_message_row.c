@@ -161,6 +161,18 @@ static void what_is_left_of_one_body_takes_no_other(void **state)
     assert_false(is_over(lasting, UINT32_MAX));
 }
 
+/* These two have one XXH3: its first step multiplies by zero. */
+static void no_body_is_made_to_pass_for_another(void **state)
+{
+    (void)state;
+    const uint8_t one[32] = {0xb8, 0xfe, 0x6c, 0x39, 0x23, 0xa4, 0x4b, 0xbe, 'y', 'e', 's'};
+    const uint8_t other[32] = {0xb8, 0xfe, 0x6c, 0x39, 0x23, 0xa4, 0x4b, 0xbe, 'n', 'o'};
+    struct kept room;
+    const struct cell kept = kept_cell(slice_of(one, sizeof(one)), 20, &room);
+    assert_int_equal(kept_decode(slice_of(one, sizeof(one)), &kept), 20);
+    assert_int_equal(kept_decode(slice_of(other, sizeof(other)), &kept), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -172,6 +184,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(what_is_left_of_one_body_takes_no_other, set_up, tear_down),
         cmocka_unit_test_setup_teardown(what_is_left_tells_which_body_it_was, set_up, tear_down),
         cmocka_unit_test_setup_teardown(no_attempt_lengthens_it, set_up, tear_down),
+        cmocka_unit_test(no_body_is_made_to_pass_for_another),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
