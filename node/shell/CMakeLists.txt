@@ -53,7 +53,7 @@ if(COLUMBA_ROCKSDB)
     columba_unit_test(journal LIBS columba_shell)
     # What tests/unit/call_faults.c stands in front of.
     set(faulty_calls calloc fdopen fopen fsync ftruncate malloc mkdir open open_memstream pwrite
-        read realloc remove rename renameat2 statvfs symlink write)
+        read realloc remove rename renameat2 scandir statvfs symlink write)
     list(TRANSFORM faulty_calls PREPEND -Wl,--wrap=)
     columba_unit_test(backup LIBS columba_shell ${faulty_calls}
         -Wl,--wrap=json_array_append_new,--wrap=json_array_insert_new,--wrap=json_object_set_new

@@ -432,7 +432,10 @@ static void old_manifests_remove(const struct backup *backup, json_t *manifests)
     struct backup_set whole = {0};
     size_t count = json_array_size(manifests);
     size_t keep = backup->order->keep == 1 ? KEPT_MIN : backup->order->keep;
-    (void)backup_set_find(backup->order->root, NULL, &whole, why);
+    enum columba_error error = backup_set_find(backup->order->root, NULL, &whole, why);
+    if (error != COLUMBA_OK && error != ERR_NOT_FOUND) {
+        return; /* any of them may be that one */
+    }
     const char *kept =
         label_of(json_object_get(json_array_get(whole.members, 0), "manifest")); /* "": none */
     for (size_t i = keep > 0 && count > keep ? count - keep : 0; i-- > 0;) {

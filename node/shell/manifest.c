@@ -166,6 +166,11 @@ json_t *manifests_of(const char *folder, void (*wrong)(void *context, const char
     struct dirent **entries;
     json_t *list = json_array();
     int count = scandir(folder, &entries, is_manifest, alphasort);
+    if (count < 0 && errno != ENOENT && errno != ENOTDIR && wrong != NULL) {
+        char text[MANIFEST_TEXT_BYTES];
+        snprintf(text, sizeof(text), "cannot read %s: %s", folder, strerror(errno));
+        wrong(context, text);
+    }
     for (int i = 0; i < count; i++) {
         json_t *manifest;
         char text[MANIFEST_TEXT_BYTES] = "out of memory";

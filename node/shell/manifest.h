@@ -41,7 +41,7 @@ enum columba_error manifest_read(const char *folder, const char *file, json_t **
                                  char *out_text);
 
 /* All manifests of a node's folder that can be read, the newest last; NULL: no memory. `wrong` is
- * told of the others; it may be NULL. */
+ * told of the others, and of a folder that is there and cannot be read; it may be NULL. */
 json_t *manifests_of(const char *folder, void (*wrong)(void *context, const char *text),
                      void *context);
 

@@ -1,6 +1,7 @@
 #include "tests/unit/call_faults.h"
 
 #include <dirent.h>
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <setjmp.h>
@@ -111,6 +112,9 @@ WRAP(int, renameat2, -1, (int in, const char *from, int into, const char *to, un
      (in, from, into, to, flags))
 WRAP(int, mkdir, -1, (const char *path, mode_t mode), (path, mode))
 WRAP(int, symlink, -1, (const char *from, const char *to), (from, to))
+WRAP(int, scandir, -1, (const char *path, struct dirent ***out, int (*is_wanted)(const struct dirent *),
+                        int (*order)(const struct dirent **, const struct dirent **)),
+     (path, out, is_wanted, order))
 WRAP(int, remove, -1, (const char *path), (path))
 /* clang-format on */
 

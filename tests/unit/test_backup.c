@@ -326,6 +326,13 @@ static void the_newest_that_enough_nodes_have_stays_however_old(void **state)
     make("c");
     make("d");
     assert_string_equal(names_in("root/n1"), "a.json c.json d.json files lock ");
+    /* What cannot be listed is not taken for nothing. */
+    for (unsigned k = 1; fault_is_due("scandir", k, EIO); k++) {
+        (void)made("e");
+        fault_end();
+        assert_whole("a", 0);
+        unlink(at("root/n1/e.json"));
+    }
 }
 
 static void a_journal_leads_from_the_backup_before_or_the_gap_is_told(void **state)
