@@ -135,8 +135,8 @@ struct message_read {
     uint32_t table_last; /* … to this one, read as one range; 0: only `table` */
     struct slice begin;  /* clustering, inclusive; empty: from the start of `table` */
     struct slice end;    /* clustering in the last table, exclusive; empty: to its end */
-    /* Of `table`, just the rows with these clusterings: [clustering sized]*, ascending; then no
-     * bounds. Empty: the range. */
+    /* Of `table`, just the rows with these clusterings: [clustering sized]*, in the order in
+     * which they are read; then no bounds. Empty: the range. */
     struct slice keys;
     uint32_t limit_rows;
     uint32_t limit_bytes;

@@ -61,7 +61,7 @@ struct core {
     bool clock_is_wrong;       /* machine/clock.h */
     bool clock_is_unconfirmed; /* not compared yet, or disputed */
     char clock_text[CLOCK_TEXT_BYTES];
-    struct clock_watch clock_watch;
+    struct clock_record clock_watch;
     struct fastest_clock fastest_clock;
     bool disk_is_full;  /* EVENT_DISK */
     bool is_rebuilding; /* task/rebuild.h: this replica counts for nothing yet */

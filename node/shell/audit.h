@@ -18,10 +18,10 @@
  *   {"time": …, "node": …, "act": "rotated"}          the first line of a file that was begun anew
  *   { …, "previous": "64 hex"}                        in each: audit_chain.h
  *
- * Neither what people write nor keys are in it, and no command that only asks. Whoever can reach
- * the port can be refused as often as he likes: of that the log takes as much as log_limit.h says,
- * and as much again of those who are let in, so that no stranger hides what they try.
- * The file is begun anew when it was renamed or removed, as logrotate does it.
+ * Neither what people write nor keys are in it, and no command that only asks, unless it is
+ * refused. Whoever can reach the port can be refused as often as he likes: of that the log takes as
+ * much as log_limit.h says, and as much again of those who are let in, so that no stranger hides
+ * what they try. The file is begun anew when it was renamed or removed, as logrotate does it.
  *
  * Belongs to the core thread: a line is one write, without a sync.
  */

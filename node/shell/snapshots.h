@@ -23,7 +23,7 @@
 /* Letters, digits, and - _ . (not first). */
 bool snapshot_name_is_valid(struct slice name);
 
-/* On any thread. ERR_EXISTS, ERR_IO, …: out_text (ENGINE_TEXT_MAX_BYTES) says why, and there is
+/* On any thread. ERR_INVALID, ERR_IO, …: out_text (ENGINE_TEXT_MAX_BYTES) says why, and there is
  * nothing of it. */
 enum columba_error snapshot_make(struct engine *engine, const char *directory, const char *name,
                                  char *out_text);

@@ -109,7 +109,7 @@ static bool is_jump(uint64_t one_ms, uint64_t other_ms)
 /* Did the wall clock go on as the monotonic one, in the period that is being proved? */
 static bool clock_is_steady(const struct core *core)
 {
-    const struct clock_watch *watch = &core->clock_watch;
+    const struct clock_record *watch = &core->clock_watch;
     COLUMBA_ASSERT(watch->since_ms != 0 && core->now_ms >= watch->since_ms);
     return !is_jump(watch->unix_ms + (core->now_ms - watch->since_ms), core->unix_ms);
 }
@@ -118,7 +118,7 @@ static bool clock_is_steady(const struct core *core)
  * adds up here, and a clock stays settled from one period to the next. */
 static void jumps_watch(struct core *core)
 {
-    struct clock_watch *watch = &core->clock_watch;
+    struct clock_record *watch = &core->clock_watch;
     uint64_t ahead_ms = core->unix_ms - core->now_ms;
     if (core->clock_is_wrong || is_jump(ahead_ms, watch->ahead_ms)) {
         watch->ahead_ms = ahead_ms;
@@ -134,7 +134,7 @@ bool clock_has_settled(const struct core *core)
 
 void clock_prove(struct core *core)
 {
-    struct clock_watch *watch = &core->clock_watch;
+    struct clock_record *watch = &core->clock_watch;
     jumps_watch(core);
     bool is_watched = watch->since_ms != 0 && !core->clock_is_wrong && clock_is_steady(core);
     if (is_watched && core->now_ms - watch->since_ms >= CLOCK_WRONG_MS &&

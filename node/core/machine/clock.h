@@ -43,7 +43,7 @@ bool clock_doubts_row(const struct core *core, const struct packed_row *row);
 
 /* A time that this clock told, and that nobody and no step of the clock has contradicted for
  * forget_after_ms: what was over by then is so for good. */
-struct clock_watch {
+struct clock_record {
     uint64_t since_ms; /* monotonic; 0: nothing is watched */
     uint64_t unix_ms;  /* told then */
     uint64_t proved_ms;
