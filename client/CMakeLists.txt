@@ -153,6 +153,8 @@ columba_unit_test(roster LIBS columba_client)
 columba_unit_test(secure LIBS columba_client
     SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/test_secure_rosters.c
         ${CMAKE_SOURCE_DIR}/tests/unit/test_secure_commits.c
+        ${CMAKE_SOURCE_DIR}/tests/unit/test_secure_keeping.c
+        ${CMAKE_SOURCE_DIR}/tests/unit/test_secure_turns.c
         ${CMAKE_SOURCE_DIR}/tests/unit/test_secure_withheld.c)
 columba_unit_test(secure_crowd LIBS columba_client)
 columba_unit_test(secure_random LIBS columba_client)

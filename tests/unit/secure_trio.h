@@ -35,7 +35,9 @@ static inline int end(void **state)
 
 /* The other files of the program: each runs its tests, and says how many have failed. */
 int test_secure_commits(void);
+int test_secure_keeping(void);
 int test_secure_rosters(void);
+int test_secure_turns(void);
 int test_secure_withheld(void);
 
 #endif

@@ -66,8 +66,9 @@ static char members[MEMBERS_MAX][32];
 static size_t member_count;
 static uint64_t members_version;
 static uint32_t retention_s;
-static bool has_more_members; /* or so the nodes say */
-static uint64_t clock_looks;  /* world_now_s */
+static bool has_more_members;               /* or so the nodes say */
+static uint64_t clock_looks;                /* world_now_s */
+static unsigned world_asked[ASK_INBOX + 1]; /* questions that were carried out */
 static char folder[64];
 static uint64_t ids;
 
@@ -340,11 +341,21 @@ static inline void rows_clear(const struct columba_row_range *range)
     free(start);
 }
 
+/* Until the next call. */
+static inline const char *roster_name(const char *user)
+{
+    static char name[80] = "mls roster ";
+    const struct id id = id_of_name(ID_USER, slice_of_text(user));
+    id_to_text(&id, name + strlen("mls roster "));
+    return name;
+}
+
 static inline struct told world_carry_out(const struct ask *ask)
 {
     struct told told = {
         .conversation = {.membership_version = members_version, .retention_s = retention_s}};
     answer_page = (struct columba_row_page){.rows = answer_rows};
+    world_asked[ask->type]++;
     switch (ask->type) {
     case ASK_NOTHING:
         break;
@@ -352,6 +363,7 @@ static inline struct told world_carry_out(const struct ask *ask)
     case ASK_INBOX:
         break;
     case ASK_REGISTER:
+        assert_string_not_equal(ask->of.name, roster_name("")); /* it names nobody */
         told.value = register_answer(ask->of.name, false);
         break;
     case ASK_REGISTER_CHANGE: {
@@ -423,6 +435,43 @@ static inline struct told world_do(const struct device *device)
     return told;
 }
 
+/* An answer lives no longer than the call that brings it. */
+static inline void answer_lend(struct device *device, struct answer answer)
+{
+    struct columba_cas_value value = *answer.value;
+    struct columba_row_column *columns = answer_columns[0];
+    const size_t count = answer_page.row_count == 1 ? answer_rows[0].column_count : 0;
+    value.value = value.value == NULL ? NULL : copy_of(value.value, value.value_bytes);
+    for (size_t i = 0; i < count; i++) {
+        columns[i].value = copy_of(columns[i].value, columns[i].value_bytes);
+    }
+    answer.value = &value;
+    device_answer(device, &answer);
+    for (size_t i = 0; i < count; i++) {
+        sodium_memzero((void *)columns[i].value, columns[i].value_bytes);
+        free((void *)columns[i].value);
+    }
+    if (value.value != NULL) {
+        sodium_memzero((void *)value.value, value.value_bytes);
+        free((void *)value.value);
+    }
+}
+
+/* Nothing is carried out, and the device is told this. */
+static inline void world_pretend(struct device *device, struct answer answer)
+{
+    static const struct columba_error_info fine = {.code = COLUMBA_ERROR_OK};
+    answer.error = &fine;
+    device_answer(device, &answer);
+}
+
+static inline void world_refuse(struct device *device, enum columba_error code)
+{
+    struct columba_error_info error;
+    error_fill(&error, code, "%s", error_text(code));
+    device_answer(device, &(struct answer){.error = &error});
+}
+
 /* Carries out the device's question, and tells it what came of it, or that nobody knows (if
  * `failure` is not OK). False: it has none. */
 static inline bool world_step_but(struct device *device, enum columba_error failure)
@@ -438,12 +487,12 @@ static inline bool world_step_but(struct device *device, enum columba_error fail
     const struct id id = id_of_name(ID_CONVERSATION, slice_of_text("garden"));
     const struct columba_inbox_entry garden = {.conversation = id_out(&id)};
     const struct columba_inbox_page inbox = {.entries = &garden, .count = 1};
-    device_answer(device, &(struct answer){.error = &error,
-                                           .value = &told.value,
-                                           .rows = &answer_page,
-                                           .members = &told.page,
-                                           .conversation = &told.conversation,
-                                           .inbox = &inbox});
+    answer_lend(device, (struct answer){.error = &error,
+                                        .value = &told.value,
+                                        .rows = &answer_page,
+                                        .members = &told.page,
+                                        .conversation = &told.conversation,
+                                        .inbox = &inbox});
     return true;
 }
 
@@ -497,6 +546,7 @@ static inline void doing_done(struct task *task, const struct columba_error_info
         snprintf(doing->text, sizeof(doing->text), "%.*s", (int)content.body.size,
                  (const char *)content.body.data);
     } else if (task->begin == message_read) {
+        assert_true(error->code != COLUMBA_ERROR_OK || task->body.size == 0);
         snprintf(doing->text, sizeof(doing->text), "[%s]", task->problem_text);
     }
 }
@@ -516,6 +566,46 @@ static inline void doing_end(struct device *device, const struct doing *doing)
         assert_true(world_step(device));
     }
     assert_true(doing->is_done);
+}
+
+static inline void change_begin(struct device *device, struct doing *doing, task_step step,
+                                const char *name)
+{
+    *doing = (struct doing){.names = {name}, .task = {.members = doing->names, .member_count = 1}};
+    doing_begin(device, doing, step);
+}
+
+/* Whether its question is to change a register whose name begins so. */
+static inline bool changes(const struct device *device, const char *kind)
+{
+    return device->ask.type == ASK_REGISTER_CHANGE &&
+           strncmp(device->ask.of.cas.name, kind, strlen(kind)) == 0;
+}
+
+static inline void go_to_the_register(struct device *device)
+{
+    while (!changes(device, "mls epoch")) {
+        assert_true(world_step(device));
+    }
+}
+
+/* The register of the commit that ends an epoch of the garden. */
+static inline struct entry *epoch_register(uint64_t epoch)
+{
+    char name[100], id[ID_TEXT_BYTES];
+    const struct id garden = id_of_name(ID_CONVERSATION, slice_of_text("garden"));
+    id_to_text(&garden, id);
+    snprintf(name, sizeof(name), "mls epoch %s %u", id, (unsigned)epoch);
+    return register_of(name, true);
+}
+
+static inline void register_set(struct entry *entry, const void *value, size_t size)
+{
+    uint8_t *copy = copy_of(value, size);
+    free(entry->value);
+    entry->value = copy;
+    entry->size = size;
+    entry->revision++;
 }
 
 static inline void publish(struct device *device)

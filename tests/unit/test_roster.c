@@ -336,6 +336,48 @@ static void digits_are_compared_whatever_stands_between_them(void **state)
     assert_false(roster_digits_equal("12345", ""));
 }
 
+/* Devices of other versions read the same rosters, and people compare digits across versions. */
+static void signatures_and_digits_stay_as_they_are(void **state)
+{
+    (void)state;
+    struct roster roster;
+    char digits[ROSTER_DIGITS_BYTES];
+    assert_null(
+        judge(grown(begun(NULL), ROSTER_ADD, &laptop, "laptop", &phone, NULL), &anybody, &roster));
+    roster_digits_make(roster.hash, digits);
+    assert_string_equal(digits, "84974 82658 98869 43745 52548 84809");
+    roster_device_digits(NAME("ada"), NAME("phone"), slice_of(phone.public, 32), digits);
+    assert_string_equal(digits, "72369 27985 98783 71029 20232 42422");
+    assert_false(roster_digits_equal("10", "1"));
+    assert_false(roster_digits_equal("19", "1"));
+}
+
+static void an_act_that_is_cut_or_of_a_later_kind_is_none(void **state)
+{
+    (void)state;
+    struct roster_act act;
+    const size_t first = begun(NULL).size;
+    const struct slice bytes = grown(begun(NULL), ROSTER_ADD, &laptop, "laptop", &phone, NULL);
+    struct slice rest = slice_of(room + first, bytes.size - first - 1);
+    assert_false(roster_next_act(&rest, &act));
+    for (room[first] = 0; room[first] <= ROSTER_REMOVE + 1; room[first] += ROSTER_REMOVE + 1) {
+        rest = slice_of(room + first, bytes.size - first);
+        assert_false(roster_next_act(&rest, &act));
+    }
+}
+
+static void a_roster_as_long_as_the_known_one_is_not_called_older(void **state)
+{
+    (void)state;
+    uint8_t known[ROSTER_ACT_MAX_BYTES];
+    const size_t size = begun(NULL).size;
+    memcpy(known, room, size);
+    const struct slice other =
+        grown(slice_of(NULL, 0), ROSTER_BEGIN, &stranger, "phone", &stranger, NULL);
+    assert_string_equal(roster_follow(NAME("ada"), slice_of(known, size), other, &anybody),
+                        "it is another one than was shown before");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -354,6 +396,9 @@ int main(void)
         cmocka_unit_test(there_is_an_end_to_devices),
         cmocka_unit_test(both_see_the_same_number_until_a_device_changes),
         cmocka_unit_test(digits_are_compared_whatever_stands_between_them),
+        cmocka_unit_test(signatures_and_digits_stay_as_they_are),
+        cmocka_unit_test(an_act_that_is_cut_or_of_a_later_kind_is_none),
+        cmocka_unit_test(a_roster_as_long_as_the_known_one_is_not_called_older),
     };
     return cmocka_run_group_tests(tests, setup, NULL);
 }

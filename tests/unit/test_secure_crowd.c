@@ -40,7 +40,7 @@ static void register_put(const char *kind, struct id id, const void *value, size
 }
 
 /* A device that never reads, and so needs no file. It is in another conversation already. */
-static void bystander_publish(const char *user)
+static void bystander_publish_by(const char *user, struct slice seed)
 {
     uint8_t bytes[CREDENTIAL_MAX_BYTES], grown[ROSTER_ACT_MAX_BYTES];
     const struct slice name = slice_of_text("phone"), owner = slice_of_text(user);
@@ -48,9 +48,9 @@ static void bystander_publish(const char *user)
     struct mls_identity *identity;
     struct mls_key_package *package;
     struct roster none;
-    assert_int_equal(mls_identity_create(&ann->environment,
-                                         MLS_SUITE_X25519_CHACHA20POLY1305_SHA256_ED25519,
-                                         credential, &identity),
+    assert_int_equal(mls_identity_load(&ann->environment,
+                                       MLS_SUITE_X25519_CHACHA20POLY1305_SHA256_ED25519, credential,
+                                       seed, &identity),
                      MLS_OK);
     assert_int_equal(mls_key_package_create(identity, NULL, &package), MLS_OK);
     assert_null(roster_read(owner, slice_of(NULL, 0), &ann->judge, &none));
@@ -74,6 +74,13 @@ static void bystander_publish(const char *user)
                                         .column_count = 2});
     mls_key_package_destroy(package);
     mls_identity_destroy(identity);
+}
+
+static void bystander_publish(const char *user)
+{
+    uint8_t seed[crypto_sign_SEEDBYTES];
+    randombytes_buf(seed, sizeof(seed));
+    bystander_publish_by(user, slice_of(seed, sizeof(seed)));
 }
 
 static void crowd_come(unsigned count)
@@ -143,26 +150,6 @@ static void without_its_welcome_a_device_takes_its_place_in_a_large_group(void *
 }
 
 /* ---- races ---- */
-
-static void change_begin(struct device *device, struct doing *doing, task_step step,
-                         const char *name)
-{
-    *doing = (struct doing){.names = {name}, .task = {.members = doing->names, .member_count = 1}};
-    doing_begin(device, doing, step);
-}
-
-static bool changes(const struct device *device, const char *kind)
-{
-    return device->ask.type == ASK_REGISTER_CHANGE &&
-           strncmp(device->ask.of.cas.name, kind, strlen(kind)) == 0;
-}
-
-static void go_to_the_register(struct device *device)
-{
-    while (!changes(device, "mls epoch")) {
-        assert_true(world_step(device));
-    }
-}
 
 static void who_announces_a_commit_and_dies_stops_nobody(void **state)
 {
@@ -316,6 +303,92 @@ static void of_fifty_commits_at_one_epoch_one_wins_and_all_come_true(void **stat
     assert_string_equal(hear(ann, say(bob, "by the group info")), "by the group info");
 }
 
+/* ---- packages ---- */
+
+/* Only the group can tell that it has this key already. */
+static void a_package_that_the_group_refuses_keeps_no_other_out(void **state)
+{
+    (void)state;
+    say(ann, "first");
+    bystander_publish_by("bobs twin", mls_identity_seed(bob->identity));
+    member_set("bobs twin", true);
+    member_set("carl", true);
+    assert_string_equal(hear(carl, say(ann, "and carl")), "and carl");
+    assert_int_equal(mls_group_member_count(ann->group->mls), 3);
+    assert_string_equal(refusals_of(ann), "01000000");
+}
+
+static void who_has_all_devices_in_a_group_is_not_looked_for(void **state)
+{
+    (void)state;
+    struct doing doing;
+    struct names lacking;
+    const char *users[] = {"ann", "bob", "bystander 1", "bystander 4", "bystander 9", "carl"};
+    crowd_come(12);
+    say(ann, "first");
+    change_begin(ann, &doing, group_look, "");
+    assert_true(known_lacking(ann, &(struct names){users, 6}, &lacking));
+    assert_int_equal(lacking.count, 1);
+    assert_string_equal(lacking.names[0], "carl");
+    doing_end(ann, &doing);
+}
+
+/* ---- parts ---- */
+
+static struct slice whole;
+static enum parts_kind whole_kind;
+
+static void whole_read(struct device *device, struct slice read)
+{
+    assert_true(slice_equal(read, whole));
+    task_finish(device);
+}
+
+static void whole_written(struct device *device, struct slice value)
+{
+    parts_read(device, whole_kind, 7, value, whole_read);
+}
+
+static void whole_write(struct device *device)
+{
+    parts_write(device, whole_kind, 7, whole, whole_written);
+}
+
+static void what_is_long_is_stored_in_as_few_parts_as_it_takes(void **state)
+{
+    (void)state;
+    static const struct {
+        enum parts_kind kind;
+        size_t bytes;
+        unsigned parts;
+    } cases[] = {{PARTS_COMMIT, 60 * KIB, 0},
+                 {PARTS_WELCOME, 60 * KIB + 1, 1},
+                 {PARTS_INFO, 2 * COLUMBA_ROW_VALUE_MAX_BYTES, 2},
+                 {PARTS_INFO, 2 * COLUMBA_ROW_VALUE_MAX_BYTES + 1, 3},
+                 {PARTS_COMMIT, PARTS_MAX_BYTES, PARTS_MAX_BYTES / COLUMBA_ROW_VALUE_MAX_BYTES}};
+    uint8_t *bytes = calloc(1, PARTS_MAX_BYTES + 1);
+    randombytes_buf(bytes, 200 * KIB);
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        struct doing doing;
+        const size_t before = entry_count;
+        whole = slice_of(bytes, cases[i].bytes);
+        whole_kind = cases[i].kind;
+        change_begin(ann, &doing, whole_write, "");
+        while (!doing.is_done) {
+            if (ann->ask.type == ASK_PUT) {
+                assert_int_equal(ann->ask.of.write.columns[0].lifetime_s,
+                                 whole_kind == PARTS_WELCOME ? WELCOME_LIFETIME_S : 0);
+            }
+            assert_true(world_step(ann));
+        }
+        assert_string_equal(doing.said, "");
+        assert_int_equal(entry_count - before, cases[i].parts);
+    }
+    whole.size++;
+    assert_int_equal(person_do(ann, whole_write, "", NULL).code, COLUMBA_ERROR_TOO_LARGE);
+    free(bytes);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
@@ -328,6 +401,9 @@ int main(void)
         TEST(who_loses_many_epochs_loses_no_text),
         TEST(who_is_sent_away_by_busy_nodes_comes_again),
         TEST(of_fifty_commits_at_one_epoch_one_wins_and_all_come_true),
+        TEST(a_package_that_the_group_refuses_keeps_no_other_out),
+        TEST(who_has_all_devices_in_a_group_is_not_looked_for),
+        TEST(what_is_long_is_stored_in_as_few_parts_as_it_takes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

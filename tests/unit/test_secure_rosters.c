@@ -5,19 +5,7 @@
 
 static struct entry *roster_of(const char *user)
 {
-    char name[80] = "mls roster ";
-    struct id id = id_of_name(ID_USER, slice_of_text(user));
-    id_to_text(&id, name + strlen(name));
-    return register_of(name, true);
-}
-
-static void register_set(struct entry *entry, const void *value, size_t size)
-{
-    uint8_t *copy = copy_of(value, size);
-    free(entry->value);
-    entry->value = copy;
-    entry->size = size;
-    entry->revision++;
+    return register_of(roster_name(user), true);
 }
 
 /* The newest thing that the device's application would be told about users' devices. */
