@@ -156,6 +156,14 @@ columba_unit_test(secure LIBS columba_client
         ${CMAKE_SOURCE_DIR}/tests/unit/test_secure_keeping.c
         ${CMAKE_SOURCE_DIR}/tests/unit/test_secure_turns.c
         ${CMAKE_SOURCE_DIR}/tests/unit/test_secure_withheld.c)
+columba_unit_test(secure_mishaps LIBS columba_client LABELS threads
+    SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/test_secure_mishaps_calls.c)
+if(COLUMBA_TESTS)
+    foreach(name malloc calloc arena_allocate_zero arena_allocate_array arena_copy sqlite3_step
+            database_begin device_do device_answer)
+        target_link_options(test_secure_mishaps PRIVATE -Wl,--wrap=${name})
+    endforeach()
+endif()
 columba_unit_test(secure_crowd LIBS columba_client)
 columba_unit_test(secure_random LIBS columba_client)
 columba_unit_test(store_retry SOURCES store/retry.c LIBS columba_client)

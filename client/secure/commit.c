@@ -256,7 +256,8 @@ static size_t removed(struct device *device, uint32_t *out)
     const struct mls_group *group = device->group->mls;
     struct mls_credential_view member;
     size_t count = 0;
-    for (uint32_t leaf = 0; mls_group_next_member(group, &leaf, &member); leaf++) {
+    for (uint32_t leaf = 0; !device->is_over && mls_group_next_member(group, &leaf, &member);
+         leaf++) {
         struct slice user = credential_user(member.identity);
         if (leaf != mls_group_own_leaf(group) &&
             (names_have(&device->leavers, user) ||
@@ -317,10 +318,12 @@ static void commit_judged(struct device *device)
     if (remove == NULL) {
         return;
     }
-    struct mls_commit_options options = {.add = add,
-                                         .add_count = added(device, add),
-                                         .remove = remove,
-                                         .remove_count = removed(device, remove)};
+    struct mls_commit_options options = {
+        .add = add, .add_count = added(device, add), .remove = remove};
+    options.remove_count = removed(device, remove);
+    if (device->is_over) {
+        return;
+    }
     size_t devices = mls_group_member_count(group) + options.add_count - options.remove_count;
     if (options.add_count + options.remove_count == 0 && device->draft == NULL &&
         !device_task(device)->must_commit && !device->is_alerted) {

@@ -422,6 +422,8 @@ __attribute__((format(printf, 3, 4))) void task_fail(struct device *device, enum
                                                      const char *format, ...);
 /* False: the task has failed, for the library of MLS says so. `doing` as in "adding". */
 bool task_is_well(struct device *device, enum mls_error error, const char *doing);
+/* Ends a transaction of the device's file. False: it has failed, and so has the task. */
+bool task_file_end(struct device *device);
 /* In the task's arena; NULL: no memory, and the task has failed. */
 void *task_allocate(struct device *device, size_t size);
 struct slice task_copy(struct device *device, struct slice bytes);

@@ -139,8 +139,12 @@ static void info_read(struct device *device, struct slice info)
     }
     enum mls_error error = mls_group_join_external(device->identity, info, &options,
                                                    &device->draft->mls, &bundle.commit);
+    if (error == MLS_ERR_NO_MEMORY) {
+        task_is_well(device, error, "coming back");
+        return;
+    }
     if (error != MLS_OK || !group_is_of(device->draft->mls, &device->conversation)) {
-        if (info.size > 0 && error != MLS_ERR_NOT_A_MEMBER && error != MLS_ERR_NO_MEMORY) {
+        if (info.size > 0 && error != MLS_ERR_NOT_A_MEMBER) {
             refusal_count_welcome(device, info);
         }
         mls_commit_bundle_clear(&bundle);

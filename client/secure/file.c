@@ -148,10 +148,12 @@ static void owner_load(struct device *device)
         !slice_equal(column_bytes(statement, 1), slice_of_text(device->name))) {
         database_fail(database, ERR_WRONG_STORE,
                       "it belongs to another user or device: give each a file of its own");
+    } else if (column_bytes(statement, 2).size != crypto_sign_SEEDBYTES) {
+        database_fail(database, ERR_CORRUPT, "its key pair cannot be read");
     } else if (mls_identity_load(&device->environment, SUITE,
                                  slice_of(device->credential, device->credential_size),
                                  column_bytes(statement, 2), &device->identity) != MLS_OK) {
-        database_fail(database, ERR_CORRUPT, "its key pair cannot be read");
+        database_fail(database, ERR_NO_MEMORY, "no memory for its key pair");
     }
     database_enough(statement);
 }
@@ -627,8 +629,11 @@ bool file_text(struct device *device, struct task *task)
                      " AND kind = ?4",
                      VALUES(conversation, message, sealed, of_number(task->kind)));
     if (database_row(database, statement)) {
-        is_there = arena_copy(&device->arena, column_bytes(statement, 0), &task->body) == 0 &&
-                   arena_copy(&device->arena, column_bytes(statement, 1), &device->sender) == 0;
+        is_there = true;
+        if (arena_copy(&device->arena, column_bytes(statement, 0), &task->body) != 0 ||
+            arena_copy(&device->arena, column_bytes(statement, 1), &device->sender) != 0) {
+            database_fail(database, ERR_NO_MEMORY, "no memory for a text");
+        }
         task->was_taken = column_number(statement, 2) == 2;
         is_kept = column_number(statement, 2) == 0;
         task->retention_s = (uint32_t)column_number(statement, 3);
@@ -640,7 +645,7 @@ bool file_text(struct device *device, struct task *task)
                     " AND seal = ?3",
                     VALUES(conversation, message, sealed));
     }
-    return database_end(database) == COLUMBA_OK && is_there;
+    return task_file_end(device) && is_there;
 }
 
 struct slice file_own_text(struct device *device, const struct id *conversation,
@@ -717,9 +722,9 @@ static struct mls_key_package *package_load(struct device *device, sqlite3_stmt 
 {
     struct mls_key_package *package = NULL;
     if (database_row(&device->database, statement) &&
-        mls_key_package_load(&device->environment, column_bytes(statement, 0), &package) !=
-            MLS_OK) {
-        package = NULL;
+        mls_key_package_load(&device->environment, column_bytes(statement, 0), &package) ==
+            MLS_ERR_NO_MEMORY) {
+        database_fail(&device->database, ERR_NO_MEMORY, "no memory for a key package");
     }
     database_enough(statement);
     return package;
@@ -738,7 +743,10 @@ struct mls_key_package *file_package(struct device *device, struct slice welcome
                          VALUES(of_bytes(reference)));
         package = package_load(device, statement);
     }
-    database_end(database);
+    if (!task_file_end(device)) {
+        mls_key_package_destroy(package);
+        return NULL;
+    }
     return package;
 }
 

@@ -29,7 +29,8 @@ enum columba_error file_all_read(struct device *device);
  * never been. */
 uint64_t file_members_version(struct device *device);
 enum columba_error file_members_version_set(struct device *device, uint64_t version);
-/* With device->sender, empty where it is ours. False: it was never opened here. */
+/* With device->sender, empty where it is ours. False: it was never opened here, or the task has
+ * failed. */
 bool file_text(struct device *device, struct task *task);
 /* What we have sealed ourselves, in the arena; it stays in the file. Empty: it is not there. Needs
  * no task. `out_retention_s` may be NULL. */
@@ -46,7 +47,8 @@ enum columba_error file_texts_again(struct device *device);
 enum columba_error file_texts_forget(struct device *device, const struct task *task);
 /* What was read is on the disk. */
 enum columba_error file_make_sure(struct device *device);
-/* Of our key packages the one that a welcome is for; NULL: for none. The caller's. */
+/* Of our key packages the one that a welcome is for; NULL: for none, or the task has failed. The
+ * caller's. */
 struct mls_key_package *file_package(struct device *device, struct slice welcome);
 /* NULL: there is none yet. The caller's. */
 struct mls_key_package *file_last_resort(struct device *device);

@@ -51,12 +51,15 @@ static bool welcome_take(struct device *device, struct slice welcome)
     struct mls_key_package *package = file_package(device, welcome);
     struct mls_group *joined = NULL;
     bool is_taken = false;
-    bool is_bad = package == NULL && welcome_is_rubbish(welcome);
+    bool is_bad = package == NULL && !device->is_over && welcome_is_rubbish(welcome);
     if (package != NULL) {
         enum mls_error error =
             mls_group_join(device->identity, &package, 1, welcome, NULL, &joined);
         is_bad = error == MLS_OK ? !group_is_of(joined, &device->conversation)
                                  : error != MLS_ERR_NO_MEMORY;
+        if (error == MLS_ERR_NO_MEMORY) {
+            task_is_well(device, error, "taking a welcome");
+        }
     }
     if (is_bad) {
         refusal_count_welcome(device, welcome);

@@ -70,7 +70,7 @@ bool known_has(struct device *device, const struct mls_credential_view *member)
 {
     database_begin(&device->database, DATABASE_READ);
     bool has = is_listed(device, member);
-    return database_end(&device->database) == COLUMBA_OK && has;
+    return task_file_end(device) && has;
 }
 
 bool known_had(struct device *device, struct slice user, struct slice key)
@@ -81,7 +81,7 @@ bool known_had(struct device *device, struct slice user, struct slice key)
     bool is_there = known_open(device, user, &known, &statement);
     bool had = roster_had(user, &known.roster, &device->judge, key);
     known_close(statement, is_there);
-    return database_end(&device->database) == COLUMBA_OK && had;
+    return task_file_end(device) && had;
 }
 
 bool known_is_fresh(struct device *device, struct slice user)

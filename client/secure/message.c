@@ -265,7 +265,7 @@ static void sender_looked(struct device *device)
 {
     if (sender_fits(device)) {
         task_finish(device);
-    } else {
+    } else if (!device->is_over) {
         refusal_count_message(device, REFUSED_FORGERY);
         unreadable(device, ERR_WRONG_KEY,
                    "a device has written it that is none of its sender's, as these say");
@@ -283,7 +283,7 @@ static void text_judge(struct device *device)
             withheld_note_sent(device, true);
         }
         task_finish(device);
-    } else {
+    } else if (!device->is_over) {
         people_look(device, &task->from, 1, sender_looked);
     }
 }
@@ -342,12 +342,12 @@ static void message_opened(struct device *device, enum mls_error error)
     } else if (error != MLS_OK) {
         unopened_count(device, error);
         unreadable(device, ERR_WRONG_KEY, unopened_text(error));
-    } else if (!file_text(device, task)) {
+    } else if (file_text(device, task)) {
+        text_judge(device);
+    } else if (!device->is_over) {
         refusal_count_message(device, REFUSED_FORGERY);
         unreadable(device, ERR_WRONG_KEY,
                    "it is another member's message, or another one, than the nodes say");
-    } else {
-        text_judge(device);
     }
 }
 
@@ -422,7 +422,7 @@ void message_read(struct device *device)
     device_task(device)->shut_out = message_shut_out;
     if (file_text(device, device_task(device))) {
         text_judge(device);
-    } else {
+    } else if (!device->is_over) {
         group_find(device, message_found);
     }
 }

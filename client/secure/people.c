@@ -383,7 +383,7 @@ void people_admit(struct device *device, task_step admitted)
     device->admitted = admitted;
     if (known_has(device, &own)) {
         admitted(device);
-    } else {
+    } else if (!device->is_over) {
         people_enter(device, admission_told);
     }
 }

@@ -24,16 +24,6 @@
 /* Whatever the nodes say, there is room to count on. */
 #define COUNT_MAX (UINT64_C(1) << 62)
 
-/* False: the task has failed. */
-static bool file_end(struct device *device)
-{
-    if (database_end(&device->database) != COLUMBA_OK) {
-        task_fail(device, device->database.error, "%s", device->database.text);
-        return false;
-    }
-    return true;
-}
-
 static bool number_read(struct device *device, const char *sql, const struct value *values,
                         uint64_t *out_number)
 {
@@ -41,7 +31,7 @@ static bool number_read(struct device *device, const char *sql, const struct val
     sqlite3_stmt *statement = database_ask(&device->database, sql, values);
     *out_number = database_row(&device->database, statement) ? column_number(statement, 0) : 0;
     database_enough(statement);
-    return file_end(device);
+    return task_file_end(device);
 }
 
 /* ---- the count ---- */
@@ -168,7 +158,7 @@ static void count_told(struct device *device, const struct answer *answer)
         restored_note(device, theirs);
     }
     database_do(&device->database, "UPDATE owner SET uses = uses + 1", NO_VALUES);
-    if (file_end(device)) {
+    if (task_file_end(device)) {
         device->rollback.is_checked = true;
         rollback_count(device, device->rollback.next);
     }
@@ -205,5 +195,5 @@ bool rollback_renewed(struct device *device)
     database_begin(&device->database, DATABASE_WRITE);
     database_do(&device->database, "INSERT OR IGNORE INTO renewed VALUES (?1)",
                 VALUES(of_id(&device->conversation)));
-    return file_end(device);
+    return task_file_end(device);
 }

@@ -48,14 +48,18 @@ struct task *device_task(struct device *device)
 }
 
 /* A task may end without a question, and its `done` may bring the next one: a loop, not a
- * recursion. */
+ * recursion. Its memory goes here, when all who have worked for it have returned. */
 static void tasks_begin(struct device *device)
 {
     if (device->is_stepping) {
         return;
     }
     device->is_stepping = true;
-    while (device->ask.type == ASK_NOTHING && !list_is_empty(&device->tasks)) {
+    while (device->ask.type == ASK_NOTHING) {
+        arena_clear(&device->arena);
+        if (list_is_empty(&device->tasks)) {
+            break;
+        }
         struct task *task = device_task(device);
         device->conversation = task->conversation_id;
         device->group = NULL;
@@ -122,7 +126,6 @@ void task_over(struct device *device, const struct columba_error_info *error)
     device->series = (struct series){.count = 0};
     task_release(device);
     task->done(task, error);
-    arena_clear(&device->arena);
 }
 
 void task_finish(struct device *device)
@@ -158,10 +161,19 @@ bool task_is_well(struct device *device, enum mls_error error, const char *doing
     return false;
 }
 
+bool task_file_end(struct device *device)
+{
+    if (database_end(&device->database) != COLUMBA_OK) {
+        task_fail(device, device->database.error, "%s", device->database.text);
+        return false;
+    }
+    return true;
+}
+
 void *task_allocate(struct device *device, size_t size)
 {
     void *bytes = arena_allocate_zero(&device->arena, size);
-    if (bytes == NULL) {
+    if (bytes == NULL && !device->is_over) {
         task_fail(device, ERR_TOO_LARGE, "the conversation has too many devices for one step");
     }
     return bytes;

@@ -12,23 +12,13 @@
 #define COMMITS_MAX 32u
 #define COMMIT_MAX_BYTES (512u * KIB)
 
-/* False: the task has failed. */
-static bool file_end(struct device *device)
-{
-    if (database_end(&device->database) != COLUMBA_OK) {
-        task_fail(device, device->database.error, "%s", device->database.text);
-        return false;
-    }
-    return true;
-}
-
 static bool has_row(struct device *device, const char *sql, const struct value *values)
 {
     database_begin(&device->database, DATABASE_READ);
     sqlite3_stmt *row = database_ask(&device->database, sql, values);
     bool has = database_row(&device->database, row);
     database_enough(row);
-    return file_end(device) && has;
+    return task_file_end(device) && has;
 }
 
 static struct value owner_of(const struct member_group *group)
@@ -89,7 +79,7 @@ static bool proposals_note(struct device *device, enum mls_staged_kind kind)
     if (adds && kind == MLS_STAGED_RECEIVED) {
         growth_note(device);
     }
-    return file_end(device);
+    return task_file_end(device);
 }
 
 bool trail_merge(struct device *device, enum mls_staged_kind kind)
@@ -111,7 +101,7 @@ bool trail_key(struct device *device, uint64_t epoch, uint8_t *out_key)
         memcpy(out_key, column_bytes(row, 0).data, CHANGE_KEY_BYTES);
     }
     database_enough(row);
-    return file_end(device) && is_kept;
+    return task_file_end(device) && is_kept;
 }
 
 bool trail_commit(struct device *device, uint64_t epoch, struct mls_buffer *out)
@@ -125,7 +115,7 @@ bool trail_commit(struct device *device, uint64_t epoch, struct mls_buffer *out)
         mls_write_bytes(out, column_bytes(row, 0));
     }
     database_enough(row);
-    return file_end(device) && !out->failed && mls_buffer_done(out).size > 0;
+    return task_file_end(device) && !out->failed && mls_buffer_done(out).size > 0;
 }
 
 bool trail_is_missed(struct device *device)
@@ -140,7 +130,7 @@ bool trail_missed_set(struct device *device, bool is_missed)
     database_do(&device->database,
                 "UPDATE groups SET is_missed = ?2 WHERE number = ?1 AND is_missed != ?2",
                 VALUES(owner_of(device->group), of_number(is_missed)));
-    return file_end(device);
+    return task_file_end(device);
 }
 
 /* A welcome by the last resort opens any number of times, each time to the same sending keys; and
@@ -199,7 +189,7 @@ bool trail_outdate(struct device *device)
 {
     database_begin(&device->database, DATABASE_WRITE);
     group_outdate(device);
-    return file_end(device);
+    return task_file_end(device);
 }
 
 bool trail_bar(struct device *device, struct slice mark)
@@ -225,7 +215,7 @@ bool trail_bar(struct device *device, struct slice mark)
     } else if (group_is_ours(device)) {
         returned_forget(device);
     }
-    return file_end(device);
+    return task_file_end(device);
 }
 
 bool trail_is_barred(struct device *device, struct slice key)
@@ -252,7 +242,7 @@ bool trail_guard(struct device *device)
         database_enough(row);
         group_outdate(device);
     }
-    if (file_end(device) && is_back) {
+    if (task_file_end(device) && is_back) {
         task_fail(
             device, ERR_NOT_ALLOWED,
             "the nodes were set back, and a removed device of %s would read this: have that member "
@@ -268,7 +258,7 @@ bool trail_unbar(struct device *device)
     database_do(&device->database,
                 "UPDATE removed SET is_barred = 0 WHERE conversation = ?1 AND is_barred",
                 VALUES(of_id(&device->conversation)));
-    return file_end(device);
+    return task_file_end(device);
 }
 
 bool trail_forgive(struct device *device, const char *user)
@@ -276,5 +266,5 @@ bool trail_forgive(struct device *device, const char *user)
     database_begin(&device->database, DATABASE_WRITE);
     database_do(&device->database, "DELETE FROM removed WHERE conversation = ?1 AND user = ?2",
                 VALUES(of_id(&device->conversation), of_bytes(slice_of_text(user))));
-    return file_end(device);
+    return task_file_end(device);
 }
