@@ -156,6 +156,7 @@ columba_unit_test(secure LIBS columba_client
         ${CMAKE_SOURCE_DIR}/tests/unit/test_secure_keeping.c
         ${CMAKE_SOURCE_DIR}/tests/unit/test_secure_turns.c
         ${CMAKE_SOURCE_DIR}/tests/unit/test_secure_withheld.c)
+columba_unit_test(secure_calls LIBS columba_client LABELS threads)
 columba_unit_test(secure_mishaps LIBS columba_client LABELS threads
     SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/test_secure_mishaps_calls.c)
 if(COLUMBA_TESTS)

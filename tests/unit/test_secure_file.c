@@ -1,7 +1,9 @@
 /* Files that go with encrypted messages: they come as they were, and what anybody has done to one
  * on its way is refused. */
 #include "group_node.h"
+#include "piece_server.h"
 
+#include <fcntl.h>
 #include <sodium.h>
 #include <poll.h>
 #include <sys/stat.h>
@@ -498,6 +500,159 @@ static void a_silent_endpoint_holds_nothing_else_up(void **state)
     close(server.fd);
 }
 
+/* Of two pieces, the second of which is refused at first. */
+static void a_file_goes_to_an_endpoint_in_pieces_and_each_once(void **state)
+{
+    (void)state;
+    piece_server_begin();
+    file_make(16 * 65000 + 70000);
+    const struct columba_secure_upload file = {.path = plain, .endpoint.url = piece_server.url};
+    piece_server.forbidden = 1;
+    assert_int_equal(finish(columba_secure_attach(ann, &file, NULL)), COLUMBA_ERROR_FORBIDDEN);
+    piece_server.forbidden = PIECES_MAX;
+    struct columba_future *put = columba_secure_attach(ann, &file, NULL);
+    assert_int_equal(columba_future_wait(put), COLUMBA_ERROR_OK);
+    assert_int_equal(piece_server.puts, 2);
+    struct columba_secure_download download = {.url = columba_future_secure_file(put)->url,
+                                               .path = saved};
+    refused_as_invalid(columba_secure_save(ann, &download, NULL));
+    download.endpoint.url = piece_server.url;
+    download.directory = folder;
+    refused_as_invalid(columba_secure_save(ann, &download, NULL));
+    download.directory = NULL;
+    piece_server.forbidden = 1;
+    assert_int_equal(finish(columba_secure_save(ann, &download, NULL)), COLUMBA_ERROR_FORBIDDEN);
+    piece_server.forbidden = PIECES_MAX;
+    assert_int_equal(finish(columba_secure_save(ann, &download, NULL)), COLUMBA_ERROR_OK);
+    assert_true(is_as_it_was());
+    columba_future_destroy(put);
+    piece_server_end();
+}
+
+static void a_file_has_one_place_that_can_be_reached(void **state)
+{
+    (void)state;
+    file_make(10);
+    struct columba_secure_upload file = {.path = plain, .endpoint.url = "ftp://nowhere"};
+    refused_as_invalid(columba_secure_attach(ann, &file, NULL));
+    file = (struct columba_secure_upload){
+        .path = plain, .directory = folder, .endpoint.url = "http://127.0.0.1"};
+    refused_as_invalid(columba_secure_attach(ann, &file, NULL));
+    file = (struct columba_secure_upload){.path = plain, .directory = "/nowhere"};
+    assert_int_equal(finish(columba_secure_attach(ann, &file, NULL)), COLUMBA_ERROR_NOT_FOUND);
+}
+
+static void names_and_types_go_as_they_are_up_to_their_length(void **state)
+{
+    (void)state;
+    char type[COLUMBA_ATTACHMENT_TYPE_MAX_BYTES + 2] = "";
+    struct columba_attachment about;
+    struct columba_secure_upload file = {.path = plain, .name = "a grey heron: ä", .type = type};
+    file_make(10);
+    memset(type, '/', sizeof(type) - 1);
+    refused_as_invalid(columba_secure_attach(ann, &file, NULL));
+    file.type++;
+    struct columba_future *put = columba_secure_attach(ann, &file, NULL);
+    assert_int_equal(columba_future_wait(put), COLUMBA_ERROR_OK);
+    assert_int_equal(columba_attachment_of(columba_future_secure_file(put)->url, &about), 0);
+    assert_string_equal(about.name, file.name);
+    assert_string_equal(about.type, file.type);
+    columba_future_destroy(put);
+}
+
+static void a_url_is_read_up_to_its_bounds(void **state)
+{
+    (void)state;
+    char name[COLUMBA_ATTACHMENT_NAME_MAX_BYTES + 2] = "", url[COLUMBA_MEDIA_URL_MAX_BYTES];
+    memset(name, 'n', sizeof(name) - 1);
+    const struct {
+        const char *place, *bytes, *name;
+        bool is_one;
+    } cases[] = {{"nodes", "16777216", "%AF", true},
+                 {"nodes", "16777217", "n", false},
+                 {"directory", "999999999999999999", "n", true},
+                 {"directory", "1000000000000000000", "n", false},
+                 {"nodes", "", "n", false},
+                 {"nodes", "1", "%4G", false},
+                 {"nodes", "1", name + 1, true},
+                 {"nodes", "1", name, false}};
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        struct columba_attachment about;
+        snprintf(url, sizeof(url),
+                 "columba-file:%s/%032d?key=%064d&hash=%064d&bytes=%s&owner=ann&name=%s&type=t",
+                 cases[i].place, 1, 2, 3, cases[i].bytes, cases[i].name);
+        assert_int_equal(columba_attachment_of(url, &about) == COLUMBA_ERROR_OK, cases[i].is_one);
+    }
+}
+
+/* As client/secure/attachment.h describes it, for readers of other versions. */
+static void a_file_is_one_stream_under_a_key_of_its_own(void **state)
+{
+    (void)state;
+    static uint8_t sealed[70000], opened[65000];
+    uint8_t key[32], header[crypto_secretstream_xchacha20poly1305_HEADERBYTES] = {0}, tag;
+    crypto_secretstream_xchacha20poly1305_state stream;
+    char stored[128];
+    file_make(2 * 65000);
+    const char *url = attach(folder);
+    assert_int_equal(sodium_hex2bin(key, 32, strstr(url, "key=") + 4, 64, NULL, NULL, NULL), 0);
+    assert_false(sodium_is_zero(key, sizeof(key)));
+    snprintf(stored, sizeof(stored), "%s/%.32s", folder, strchr(url, '/') + 1);
+    FILE *file = fopen(stored, "r");
+    crypto_secretstream_xchacha20poly1305_init_pull(&stream, header, key);
+    for (unsigned i = 0; i < 2; i++) {
+        const size_t size = fread(sealed, 1, 65017, file);
+        assert_int_equal(crypto_secretstream_xchacha20poly1305_pull(&stream, opened, NULL, &tag,
+                                                                    sealed, size, NULL, 0),
+                         0);
+        assert_int_equal(tag, i == 1 ? crypto_secretstream_xchacha20poly1305_TAG_FINAL : 0);
+    }
+    assert_int_equal(fgetc(file), EOF);
+    fclose(file);
+}
+
+static void one_file_is_saved_under_two_names_at_once(void **state)
+{
+    (void)state;
+    char other[128];
+    file_make(FILE_BYTES);
+    snprintf(other, sizeof(other), "%s.2", saved);
+    struct columba_secure_download download = {
+        .url = attach(folder), .path = saved, .directory = folder};
+    struct columba_future *first = columba_secure_save(ann, &download, NULL);
+    download.path = other;
+    errno = EWOULDBLOCK; /* of whatever the application did before */
+    assert_int_equal(finish(columba_secure_save(ann, &download, NULL)), COLUMBA_ERROR_OK);
+    assert_int_equal(finish(first), COLUMBA_ERROR_OK);
+}
+
+static void a_file_that_shrinks_is_not_sent(void **state)
+{
+    (void)state;
+    file_make(FILE_BYTES);
+    struct columba_future *put =
+        columba_secure_attach(ann, &(struct columba_secure_upload){.path = plain}, NULL);
+    assert_int_equal(truncate(plain, 10), 0);
+    assert_int_equal(finish(put), COLUMBA_ERROR_IO);
+}
+
+/* Each file in turn gets the descriptor 0. */
+static void a_program_without_standard_input_sends_and_saves(void **state)
+{
+    (void)state;
+    file_make(10);
+    assert_int_equal(finish(columba_secure_person(ann, NULL, NULL)), COLUMBA_ERROR_OK);
+    const int input = dup(STDIN_FILENO);
+    struct columba_future *put = columba_secure_attach(
+        ann, &(struct columba_secure_upload){.path = plain, .directory = folder}, NULL);
+    close(STDIN_FILENO);
+    assert_int_equal(finish(put), COLUMBA_ERROR_OK);
+    assert_int_equal(save(attach(folder), folder), COLUMBA_ERROR_OK);
+    assert_true(fcntl(STDIN_FILENO, F_GETFD) < 0);
+    dup2(input, STDIN_FILENO);
+    close(input);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -519,6 +674,14 @@ int main(void)
         TEST(nothing_else_is_sealed_with_a_files_key),
         TEST(a_pipe_in_the_directory_holds_nobody_up),
         TEST(a_directory_serves_as_well),
+        TEST(a_file_goes_to_an_endpoint_in_pieces_and_each_once),
+        TEST(a_file_has_one_place_that_can_be_reached),
+        TEST(names_and_types_go_as_they_are_up_to_their_length),
+        TEST(a_url_is_read_up_to_its_bounds),
+        TEST(a_file_is_one_stream_under_a_key_of_its_own),
+        TEST(one_file_is_saved_under_two_names_at_once),
+        TEST(a_file_that_shrinks_is_not_sent),
+        TEST(a_program_without_standard_input_sends_and_saves),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
