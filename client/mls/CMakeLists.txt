@@ -41,11 +41,13 @@ endif()
 
 set(MLS_WORLD ${CMAKE_SOURCE_DIR}/tests/unit/mls_world.c)
 columba_unit_test(mls_group LIBS columba_mls SOURCES ${MLS_WORLD})
-columba_unit_test(mls_storage LIBS columba_mls SOURCES ${MLS_WORLD} TIMEOUT 300)
+columba_unit_test(mls_storage LIBS columba_mls
+    SOURCES ${MLS_WORLD} ${CMAKE_SOURCE_DIR}/tests/unit/test_mls_storage_damage.c TIMEOUT 300)
 columba_unit_test(mls_records LIBS columba_mls SOURCES ${MLS_WORLD} TIMEOUT 300)
 columba_unit_test(mls_crash LIBS columba_mls SOURCES ${MLS_WORLD} TIMEOUT 300)
 columba_unit_test(mls_reads LIBS columba_mls SOURCES ${MLS_WORLD})
-columba_unit_test(mls_misuse LIBS columba_mls SOURCES ${MLS_WORLD})
+columba_unit_test(mls_misuse LIBS columba_mls
+    SOURCES ${MLS_WORLD} ${CMAKE_SOURCE_DIR}/tests/unit/test_mls_misuse_limits.c)
 columba_unit_test(mls_random LIBS columba_mls SOURCES ${MLS_WORLD} TIMEOUT 300)
 if(COLUMBA_TESTS)
     add_test(NAME mls_random_long COMMAND test_mls_random)
@@ -53,7 +55,8 @@ if(COLUMBA_TESTS)
         ENVIRONMENT "COLUMBA_MLS_RANDOM=200 3000 1")
 endif()
 columba_unit_test(mls_attacks LIBS columba_mls SOURCES ${MLS_WORLD})
-columba_unit_test(mls_views LIBS columba_mls SOURCES ${MLS_WORLD})
+columba_unit_test(mls_views LIBS columba_mls
+    SOURCES ${MLS_WORLD} ${CMAKE_SOURCE_DIR}/tests/unit/test_mls_views_proposals.c)
 columba_unit_test(mls_rules LIBS columba_mls SOURCES ${MLS_WORLD})
 columba_unit_test(mls_rules_join LIBS columba_mls SOURCES ${MLS_WORLD})
 

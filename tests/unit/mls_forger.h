@@ -298,6 +298,81 @@ static inline struct slice required(uint16_t extension, uint16_t proposal, uint1
     return kept;
 }
 
+/* -- what members do rightly; bytes are in the arena -- */
+
+#define FIVE_TEST(name) cmocka_unit_test_setup_teardown(name, five_open, five_close)
+#define PROPOSAL(...) ((struct mls_proposal_options){__VA_ARGS__})
+#define COMMIT(...) ((struct mls_commit_options){__VA_ARGS__})
+#define WELL(call) assert_int_equal(call, MLS_OK)
+
+/* The buffer is cleared. */
+static inline struct slice kept_of(struct mls_buffer *buffer)
+{
+    struct slice kept;
+    assert_int_equal(arena_copy(&arena, mls_buffer_done(buffer), &kept), 0);
+    mls_buffer_clear(buffer);
+    return kept;
+}
+
+static inline enum mls_error taken_by(struct world_client *client, struct slice message)
+{
+    struct mls_event event;
+    enum mls_error error = mls_group_process(client->group, message, &event);
+    mls_event_clear(&event);
+    return error;
+}
+
+/* All others who have a group take it. */
+static inline void all_take(const struct world_client *from, struct slice message)
+{
+    for (struct world_client *client = ann; client < ann + FIVE; client++) {
+        if (client != from && client->group != NULL && mls_group_is_active(client->group)) {
+            WELL(taken_by(client, message));
+        }
+    }
+}
+
+static inline struct slice proposed(struct world_client *client,
+                                    struct mls_proposal_options options)
+{
+    struct mls_buffer message;
+    WELL(mls_group_propose(client->group, &options, &message));
+    return kept_of(&message);
+}
+
+struct made {
+    struct slice commit, welcome, info;
+};
+
+static inline struct made staged_by(struct world_client *client, struct mls_commit_options options)
+{
+    struct mls_commit_bundle bundle;
+    WELL(mls_group_commit(client->group, &options, &bundle));
+    return (struct made){kept_of(&bundle.commit), kept_of(&bundle.welcome),
+                         kept_of(&bundle.group_info)};
+}
+
+/* All take it, and all merge. */
+static inline struct made committed_by(struct world_client *from, struct mls_commit_options options)
+{
+    const struct made made = staged_by(from, options);
+    all_take(from, made.commit);
+    for (struct world_client *client = ann; client < ann + FIVE; client++) {
+        if (client->group != NULL && mls_group_is_active(client->group)) {
+            WELL(mls_group_merge(client->group,
+                                 client == from ? MLS_STAGED_OWN : MLS_STAGED_RECEIVED));
+        }
+    }
+    world_agree(ann, FIVE);
+    return made;
+}
+
+static inline void moves_into_storage(struct world_client *client)
+{
+    world_client_use_storage(client);
+    WELL(mls_group_move_in(client->group, &client->storage->storage));
+}
+
 /* An update of cleo's, pending with all. */
 static inline const struct mls_pending *update_of_cleo(void)
 {

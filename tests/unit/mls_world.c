@@ -23,7 +23,8 @@ static void *counted_allocate(struct memory *memory, size_t size)
     }
     world->live++;
     world->bytes += size;
-    return malloc(size);
+    void *block = malloc(size);
+    return block == NULL ? NULL : memset(block, 0xa5, size); /* nothing is zero by luck */
 }
 
 static void counted_release(struct memory *memory, void *block)

@@ -94,4 +94,9 @@ struct mls_group *world_restore(struct world_client *client);
 struct world_storage *world_storage_open(void);
 void world_storage_close(struct world_storage *storage);
 
+/* Further files of programs: each runs its tests, and says how many have failed. */
+int test_mls_views_proposals(void);
+int test_mls_misuse_limits(void);
+int test_mls_storage_damage(void);
+
 #endif

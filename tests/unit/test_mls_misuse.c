@@ -500,5 +500,6 @@ int main(void)
         cmocka_unit_test(lifetimes_that_nobody_takes),
         cmocka_unit_test(a_default_lifetime_is_within_the_limit),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    const int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    return failed + test_mls_misuse_limits();
 }

@@ -554,5 +554,6 @@ int main(void)
         T(a_flipped_bit_is_refused_and_changes_nothing),
         T(every_allocation_may_fail),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    const int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    return failed + test_mls_storage_damage();
 }

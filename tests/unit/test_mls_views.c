@@ -535,5 +535,6 @@ int main(void)
         T(a_shared_key_is_forgotten),
         T(an_erased_group_leaves_nothing),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    const int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    return failed + test_mls_views_proposals();
 }

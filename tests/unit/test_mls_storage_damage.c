@@ -1,0 +1,371 @@
+/* Of test_mls_storage: records that cannot be ours are refused, each for its one flaw; and a call
+ * that finds no memory says just that, wherever its buffers have to grow. */
+#include "mls_forger.h"
+
+#include "client/mls/state.h"
+
+#define ID(kind_, ...) ((struct mls_record_id){.kind = MLS_RECORD_##kind_, __VA_ARGS__})
+#define RECORDS_MAX 400u
+
+static const struct mls_psk shared[] = {{{(const uint8_t *)"one", 3}, {(const uint8_t *)"1", 1}},
+                                        {{(const uint8_t *)"two", 3}, {(const uint8_t *)"2", 1}}};
+
+static struct slice sealed_by(struct world_client *client)
+{
+    struct mls_buffer message;
+    WELL(mls_group_encrypt(client->group, shared[0].id, nothing(), &message));
+    return kept_of(&message);
+}
+
+/* In epoch 3 bob has records of every kind; he has staged the removal of both others. */
+static void bob_has_all(void)
+{
+    committed_by(ann, COMMIT(.with_path = true));
+    WELL(taken_by(bob, sealed_by(ann)));
+    committed_by(ann, COMMIT(.with_path = true));
+    sealed_by(ann);
+    WELL(taken_by(bob, sealed_by(ann)));
+    WELL(mls_group_add_psk(bob->group, &shared[0]));
+    WELL(mls_group_add_psk(bob->group, &shared[1]));
+    proposed(bob, PROPOSAL(.kind = MLS_PROPOSE_UPDATE));
+    staged_by(bob, COMMIT(.remove = (const uint32_t[]){0, 2}, .remove_count = 2));
+}
+
+/* ---- damage ---- */
+
+static struct mls_record records[RECORDS_MAX];
+static size_t record_count;
+
+/* Last to first; each key and value has a byte behind it. */
+static void records_take(struct world_client *client)
+{
+    struct mls_buffer blob = world_save(client);
+    struct reader reader = reader_of(kept_of(&blob));
+    reader_u16(&reader);
+    record_count = 0;
+    for (struct slice key; (key = mls_read_vector(&reader)).size > 0; record_count++) {
+        assert_true(record_count + 1 < RECORDS_MAX);
+        memmove(records + 1, records, record_count * sizeof(records[0]));
+        records[0] = (struct mls_record){key, mls_read_vector(&reader)};
+    }
+}
+
+static struct mls_record *record_of(struct mls_record_id id)
+{
+    struct mls_record_name name;
+    size_t i = 0;
+    while (!slice_equal(records[i].key, mls_record_key(id, &name))) {
+        assert_true(++i < record_count);
+    }
+    return &records[i];
+}
+
+static uint8_t *bytes_of(struct mls_record_id id)
+{
+    return (uint8_t *)record_of(id)->value.data;
+}
+
+static void record_add(struct mls_record_id id, struct slice value)
+{
+    records[record_count++] = (struct mls_record){
+        mls_record_key(id, arena_allocate(&arena, sizeof(struct mls_record_name))), value};
+}
+
+/* Bob's records are whole again afterwards. */
+static enum mls_error restored(void)
+{
+    struct mls_group *group;
+    enum mls_error error = mls_group_restore(bob->identity, records, record_count, NULL, &group);
+    mls_group_destroy(group);
+    records_take(bob);
+    return error;
+}
+
+#define REFUSED() assert_int_equal(restored(), MLS_ERR_STATE_MALFORMED)
+
+static void a_record_where_none_belongs_is_refused(void **state)
+{
+    (void)state;
+    const struct mls_record_id ratchet = ID(RATCHET, .epoch = 3, .ratchet = 1);
+    const struct mls_record_id skipped = ID(SKIPPED, .epoch = 3, .ratchet = 1);
+    const struct mls_record_id copies[][2] = {
+        {ID(TREE, .index = 7), ID(TREE, .index = 1)},
+        {ID(NODE, .epoch = 3, .index = 7), ID(NODE, .epoch = 3, .index = 5)},
+        {ID(RATCHET, .epoch = 3, .index = 4), ratchet},
+        {ID(RATCHET, .epoch = 3, .ratchet = MLS_RATCHET_KINDS), ratchet},
+        {ID(RATCHET, .epoch = 3, .index = 3), ratchet}, /* without the other one */
+        {ID(RATCHET, .epoch = 2, .index = 3), ratchet},
+        {ID(SKIPPED, .epoch = 3, .index = 4), skipped},
+        {ID(SKIPPED, .epoch = 3, .index = 3), skipped},
+        {skipped, skipped},
+        {ID(PENDING, .index = 2), ID(PENDING)},
+        {ID(PSK, .index = 3), ID(PSK)},
+        {ID(PSK, .index = 1), ID(PSK)},
+        {ID(RESUMPTION, .index = 9), ID(RESUMPTION, .index = 2)},
+    };
+    bob_has_all();
+    records_take(bob);
+    WELL(restored());
+    for (size_t i = 0; i < sizeof(copies) / sizeof(copies[0]); i++) {
+        record_add(copies[i][0], record_of(copies[i][1])->value);
+        REFUSED();
+    }
+    record_of(ID(INVITER))->key.size++;
+    REFUSED();
+    record_of(ID(STAGED))->value.size++;
+    REFUSED();
+}
+
+/* The places are those of client/mls/state.c, with this group's id. */
+static void a_record_that_contradicts_the_others_is_refused(void **state)
+{
+    (void)state;
+    const struct {
+        struct mls_record_id id;
+        size_t at;
+        uint8_t value;
+    } flaws[] = {
+        {ID(EPOCH, .epoch = 3), 14, 1},     /* the suite */
+        {ID(EPOCH, .epoch = 3), 30, 4},     /* its epoch */
+        {ID(EPOCH, .epoch = 2), 30, 9},     /* the same */
+        {ID(META), 26, 2},                  /* the first past epoch */
+        {ID(RESUMPTION, .index = 2), 7, 3}, /* of an epoch that has not ended */
+        {ID(RESUMPTION, .index = 2), 7, 4},
+        {ID(STAGED), 5, 2},   /* the first removed leaf is the second */
+        {ID(STAGED), 5, 3},   /* … or behind it */
+        {ID(STAGED), 50, 3},  /* how many proposals */
+        {ID(PENDING), 26, 1}, /* it is an application's message */
+    };
+    bob_has_all();
+    records_take(bob);
+    for (size_t i = 0; i < sizeof(flaws) / sizeof(flaws[0]); i++) {
+        bytes_of(flaws[i].id)[flaws[i].at] = flaws[i].value;
+        REFUSED();
+    }
+    const struct slice staged = record_of(ID(STAGED))->value;
+    const struct slice hash = bob->group->own->epoch->context.tree_hash;
+    *(uint8_t *)memmem(staged.data, staged.size, hash.data, hash.size) ^= 1;
+    REFUSED();
+}
+
+static void the_records_of_the_largest_tree_are_taken(void **state)
+{
+    (void)state;
+    WELL(mls_epoch_put_key(bob->group, bob->group->current, MLS_DEPTH_MAX, unusable_key(2).data));
+    world_reload(bob);
+    assert_non_null(bob->group->current->keys[MLS_DEPTH_MAX]);
+    committed_by(ann, COMMIT(.with_path = true));
+    records_take(bob);
+    bytes_put_u32_be(bytes_of(ID(EPOCH, .epoch = 1)) + 5, MLS_LEAVES_MAX);
+    WELL(restored());
+    bytes_put_u32_be(bytes_of(ID(EPOCH, .epoch = 1)) + 5, 2 * MLS_LEAVES_MAX);
+    REFUSED();
+}
+
+static void a_ratchet_that_is_spent_stays_so(void **state)
+{
+    (void)state;
+    struct mls_buffer message;
+    sealed_by(bob);
+    records_take(bob);
+    memset(bytes_of(ID(RATCHET, .epoch = 1, .index = 1, .ratchet = 1)), 0xff, 4);
+    mls_group_destroy(bob->group);
+    WELL(mls_group_restore(bob->identity, records, record_count, NULL, &bob->group));
+    sealed_by(bob);
+    world_reload(bob);
+    assert_int_equal(mls_group_encrypt(bob->group, nothing(), nothing(), &message),
+                     MLS_ERR_REPLAYED);
+}
+
+static void the_last_resumption_keys_are_kept_in_whatever_order_they_are_read(void **state)
+{
+    (void)state;
+    uint8_t second[MLS_HASH_MAX_BYTES], again[MLS_HASH_MAX_BYTES] = {0};
+    bool is_found;
+    world_create(dan, "alone");
+    for (unsigned epoch = 0; epoch <= MLS_RESUMPTION_EPOCHS_MAX; epoch++) {
+        if (epoch == 1) {
+            WELL(mls_resumption_find(dan->group, 1, second, &is_found));
+        }
+        staged_by(dan, COMMIT(.with_path = true));
+        WELL(mls_group_merge(dan->group, MLS_STAGED_OWN));
+    }
+    records_take(dan);
+    mls_group_destroy(dan->group);
+    WELL(mls_group_restore(dan->identity, records, record_count, NULL, &dan->group));
+    WELL(mls_resumption_find(dan->group, 0, again, &is_found));
+    assert_false(is_found);
+    WELL(mls_resumption_find(dan->group, 1, again, &is_found));
+    assert_memory_equal(again, second, sizeof(second));
+    staged_by(dan, COMMIT(.with_path = true));
+    WELL(mls_group_merge(dan->group, MLS_STAGED_OWN));
+    WELL(mls_resumption_find(dan->group, 2, again, &is_found));
+    assert_true(is_found);
+}
+
+static void a_tree_that_shrinks_leaves_no_record_beyond_its_end(void **state)
+{
+    (void)state;
+    moves_into_storage(ann);
+    committed_by(ann, COMMIT(.with_path = true));
+    committed_by(ann, COMMIT(.remove = &(uint32_t){2}, .remove_count = 1));
+    world_reload(ann);
+}
+
+/* ---- calls that fail ---- */
+
+static struct world_client *watched; /* whose group stays as it is; NULL: none */
+static struct slice before;
+static size_t failing;
+
+static struct slice saved(struct world_client *client)
+{
+    struct mls_buffer blob = world_save(client);
+    return kept_of(&blob);
+}
+
+static void scarce_begin(struct world_client *client)
+{
+    watched = client;
+    before = client == NULL ? nothing() : saved(client);
+    failing = 1;
+    world_memory()->fail_at = world_memory()->allocations + failing;
+}
+
+static bool scarce_goes_on(enum mls_error error)
+{
+    const bool has_failed = world_memory()->allocations >= world_memory()->fail_at;
+    world_memory()->fail_at = 0;
+    assert_int_equal(error, has_failed ? MLS_ERR_NO_MEMORY : MLS_OK);
+    if (has_failed && watched != NULL) {
+        struct mls_buffer after = world_save(watched);
+        assert_true(slice_equal(mls_buffer_done(&after), before));
+        mls_buffer_clear(&after);
+    }
+    world_memory()->fail_at = has_failed ? world_memory()->allocations + ++failing : 0;
+    return has_failed;
+}
+
+/* With each allocation failing in turn, until it is done. */
+#define SCARCELY(client, call)                                                                     \
+    for (scarce_begin(client); scarce_goes_on(call);) {                                            \
+    }
+
+static void what_is_made_without_a_group_may_find_no_memory_at_any_length(void **state)
+{
+    (void)state;
+    static const uint8_t filler[300];
+    struct mls_buffer message;
+    struct mls_identity *identity;
+    struct mls_key_package *package;
+    for (size_t size = 0; size < sizeof(filler); size += 37) {
+        const struct slice some = slice_of(filler, size);
+        SCARCELY(NULL, mls_identity_create(&dan->environment, SUITE, some, &identity));
+        SCARCELY(NULL, mls_key_package_create(
+                           identity, &(struct mls_key_package_options){.application_id = some},
+                           &package));
+        SCARCELY(NULL, mls_external_propose_self(identity, package, some, 1, &message));
+        mls_buffer_clear(&message);
+        SCARCELY(NULL, mls_group_create(identity, &(struct mls_group_options){.group_id = some},
+                                        &dan->group));
+        SCARCELY(NULL, mls_group_info(dan->group, false, &message));
+        mls_buffer_clear(&message);
+        mls_group_destroy(dan->group);
+        dan->group = NULL;
+        mls_key_package_destroy(package);
+        mls_identity_destroy(identity);
+    }
+}
+
+static void commits_scarcely(struct mls_commit_options options)
+{
+    struct mls_commit_bundle bundle;
+    SCARCELY(ann, mls_group_commit(ann->group, &options, &bundle));
+    SCARCELY(bob, taken_by(bob, mls_buffer_done(&bundle.commit)));
+    SCARCELY(ann, mls_group_merge(ann->group, MLS_STAGED_OWN));
+    SCARCELY(bob, mls_group_merge(bob->group, MLS_STAGED_RECEIVED));
+    mls_commit_bundle_clear(&bundle);
+    world_agree(ann, 2);
+}
+
+static void loads_scarcely(struct world_client *client)
+{
+    struct mls_group *group;
+    const struct slice blob = saved(client);
+    SCARCELY(NULL, mls_group_load(client->identity, blob, NULL, &group));
+    mls_group_destroy(group);
+}
+
+/* Ann has a storage, and bob has none. */
+static void every_step_of_a_groups_life_may_find_no_memory(void **state)
+{
+    (void)state;
+    const struct slice packages[] = {world_package(dan), world_package(eve)};
+    const struct mls_reinit_options next = {.version = 1, .suite = SUITE};
+    struct mls_buffer message;
+    moves_into_storage(ann);
+    for (struct world_client *client = ann; client <= bob; client++) {
+        SCARCELY(client, mls_group_add_psk(client->group, &shared[0]));
+    }
+    SCARCELY(ann, mls_group_encrypt(ann->group, shared[0].id, nothing(), &message));
+    mls_buffer_clear(&message);
+    const struct slice second = sealed_by(ann);
+    SCARCELY(bob, taken_by(bob, second));
+    for (enum mls_coat coat = MLS_COAT_PRIVATE; coat <= MLS_COAT_PUBLIC; coat++) {
+        SCARCELY(bob,
+                 mls_group_propose(bob->group, &PROPOSAL(.kind = MLS_PROPOSE_UPDATE, .coat = coat),
+                                   &message));
+        const struct slice proposal = kept_of(&message);
+        SCARCELY(ann, taken_by(ann, proposal));
+    }
+    commits_scarcely(
+        COMMIT(.add = packages, .add_count = 2, .psk_ids = &shared[0].id, .psk_count = 1));
+    commits_scarcely(COMMIT(.remove = &(uint32_t){2}, .remove_count = 1));
+    commits_scarcely(COMMIT(.reinit = &next));
+    loads_scarcely(bob);
+}
+
+static void a_group_with_records_of_every_kind_may_find_no_memory_to_be_loaded(void **state)
+{
+    (void)state;
+    bob_has_all();
+    loads_scarcely(bob);
+}
+
+static void what_the_storage_does_not_take_is_taken_back(void **state)
+{
+    (void)state;
+    bob_has_all();
+    moves_into_storage(bob);
+    const struct slice commit =
+        staged_by(ann, COMMIT(.remove = &(uint32_t){1}, .remove_count = 1)).commit;
+    WELL(taken_by(bob, commit));
+    WELL(mls_group_set_past_epochs(bob->group, 0));
+    before = saved(bob);
+    bob->storage->lose_commits = true;
+    assert_int_equal(mls_group_remove_psk(bob->group, shared[0].id), MLS_ERR_STORAGE);
+    assert_int_equal(mls_group_clear_proposals(bob->group), MLS_ERR_STORAGE);
+    assert_int_equal(mls_group_merge(bob->group, MLS_STAGED_RECEIVED), MLS_ERR_STORAGE);
+    assert_true(slice_equal(saved(bob), before));
+    bob->storage->lose_commits = false;
+    world_reload(bob);
+    assert_true(slice_equal(saved(bob), before));
+    WELL(mls_group_remove_psk(bob->group, shared[1].id));
+}
+
+int test_mls_storage_damage(void)
+{
+    const struct CMUnitTest tests[] = {
+        FIVE_TEST(a_record_where_none_belongs_is_refused),
+        FIVE_TEST(a_record_that_contradicts_the_others_is_refused),
+        FIVE_TEST(the_records_of_the_largest_tree_are_taken),
+        FIVE_TEST(a_ratchet_that_is_spent_stays_so),
+        FIVE_TEST(the_last_resumption_keys_are_kept_in_whatever_order_they_are_read),
+        FIVE_TEST(a_tree_that_shrinks_leaves_no_record_beyond_its_end),
+        FIVE_TEST(what_is_made_without_a_group_may_find_no_memory_at_any_length),
+        FIVE_TEST(every_step_of_a_groups_life_may_find_no_memory),
+        FIVE_TEST(a_group_with_records_of_every_kind_may_find_no_memory_to_be_loaded),
+        FIVE_TEST(what_the_storage_does_not_take_is_taken_back),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
