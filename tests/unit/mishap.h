@@ -10,6 +10,7 @@ enum mishap {
     MISHAP_MEMORY, /* of the heap, or of an arena */
     MISHAP_JOB,    /* of the heap, for a job */
     MISHAP_FILE,   /* a transaction's end */
+    MISHAP_SYNC,   /* the wait for the disk after many */
 };
 
 /* One such is to happen in this thread; it is NONE once it has. */

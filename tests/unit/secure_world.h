@@ -435,6 +435,16 @@ static inline struct told world_do(const struct device *device)
     return told;
 }
 
+/* A step that neither asks nor ends would have its task begin anew, in empty memory. */
+static inline void world_answer(struct device *device, const struct answer *answer)
+{
+    const struct task *task = device_task(device);
+    const size_t before = device->arena.used_bytes;
+    device_answer(device, answer);
+    assert_true(device->ask.type == ASK_NOTHING || device_task(device) != task ||
+                device->arena.used_bytes >= before);
+}
+
 /* An answer lives no longer than the call that brings it. */
 static inline void answer_lend(struct device *device, struct answer answer)
 {
@@ -446,7 +456,7 @@ static inline void answer_lend(struct device *device, struct answer answer)
         columns[i].value = copy_of(columns[i].value, columns[i].value_bytes);
     }
     answer.value = &value;
-    device_answer(device, &answer);
+    world_answer(device, &answer);
     for (size_t i = 0; i < count; i++) {
         sodium_memzero((void *)columns[i].value, columns[i].value_bytes);
         free((void *)columns[i].value);
@@ -462,14 +472,14 @@ static inline void world_pretend(struct device *device, struct answer answer)
 {
     static const struct columba_error_info fine = {.code = COLUMBA_ERROR_OK};
     answer.error = &fine;
-    device_answer(device, &answer);
+    world_answer(device, &answer);
 }
 
 static inline void world_refuse(struct device *device, enum columba_error code)
 {
     struct columba_error_info error;
     error_fill(&error, code, "%s", error_text(code));
-    device_answer(device, &(struct answer){.error = &error});
+    world_answer(device, &(struct answer){.error = &error});
 }
 
 /* Carries out the device's question, and tells it what came of it, or that nobody knows (if

@@ -399,8 +399,7 @@ static void nine_commit(struct world_client *m, size_t count, size_t by,
 }
 
 /* Leaves 5 and 7 are unmerged at node 11, and only the later one at the root. */
-static void a_newcomer_takes_a_tree_with_leaves_that_are_unmerged_since_different_times(
-    void **state)
+static void a_newcomer_takes_leaves_that_are_unmerged_since_different_times(void **state)
 {
     (void)state;
     struct world_client m[NINE];
@@ -567,6 +566,105 @@ static void secrets_that_come_and_go_in_any_order_stay_apart(void **state)
     memory_release(guarded, block);
 }
 
+/* ---- the rest of the rules ---- */
+
+static void what_is_read_is_written_as_it_came(void **state)
+{
+    (void)state;
+    struct mls_buffer out = mls_buffer_of(memory());
+    const struct slice contents[] = {BYTES("\2hi"), BYTES("\0\3\0\0\0\2"), BYTES("\0\0")};
+    for (enum mls_content_type type = MLS_CONTENT_APPLICATION; type <= MLS_CONTENT_COMMIT; type++) {
+        out = forge(ann, type, as_member(ann), contents[type - 1]);
+        WELL(mls_read_public_message(kept_of(&out), &arena, &real));
+        mls_write_frame(&out, &real.frame);
+        assert_true(slice_equal(kept_of(&out), real.frame.encoded));
+    }
+    const struct slice bytes = BYTES("\1j"
+                                     "\1\1p"
+                                     "\5\1\1i\1n");
+    struct mls_group_secrets secrets = {.psk_count = 9};
+    struct reader reader = reader_of(bytes);
+    WELL(mls_read_group_secrets(&reader, &arena, &secrets));
+    mls_write_group_secrets(&out, &secrets);
+    assert_true(slice_equal(kept_of(&out), bytes));
+    struct mls_update_path path = real_path()->path;
+    mls_write_update_path(&out, &path);
+    reader = reader_of(kept_of(&out));
+    WELL(mls_read_update_path(&reader, &arena, &path));
+    assert_int_equal(path.node_count, 2);
+}
+
+static void without_shared_keys_their_secret_is_zero(void **state)
+{
+    (void)state;
+    uint8_t secret[MLS_HASH_MAX_BYTES] = {1};
+    WELL(mls_psk_combine(suite(), &(struct mls_psk_sources){0}, NULL, 0, secret));
+    assert_true(sodium_is_zero(secret, sizeof(secret)));
+}
+
+static void a_member_without_its_leafs_key_follows_no_commit(void **state)
+{
+    (void)state;
+    const struct slice package = mls_key_package_message(dan->package);
+    mls_epoch_drop_keys(bob->group, bob->group->current);
+    assert_int_equal(taken_by(bob, staged_by(ann, COMMIT(.add = &package, .add_count = 1)).commit),
+                     MLS_ERR_NO_PATH_KEY);
+}
+
+static void a_welcomes_path_secret_must_lead_to_the_trees_keys(void **state)
+{
+    (void)state;
+    struct mls_maker maker;
+    struct mls_buffer made;
+    struct mls_secret_step step;
+    bool has_step;
+    WELL(mls_maker_init(&maker, ann->group, ann->group->current));
+    maker.change.items =
+        &(struct mls_item){.proposal = {.type = MLS_PROPOSAL_ADD, .add = &dan->package->view},
+                           .sender = as_member(ann)};
+    maker.change.count = 1;
+    WELL(mls_change_apply(ann->group, maker.from, &maker.change, maker.staged->epoch->tree));
+    WELL(mls_maker_make_path(&maker));
+    WELL(mls_maker_finish(&maker, MLS_COAT_PUBLIC, nothing(), &made, &step, &has_step));
+    mls_buffer_clear(&made);
+    maker.guarded->path.path_secret[1][0] ^= 1;
+    WELL(mls_maker_welcome(&maker, true, &made));
+    mls_maker_clear(&maker);
+    assert_int_equal(
+        mls_group_join(dan->identity, &dan->package, 1, kept_of(&made), NULL, &dan->group),
+        MLS_ERR_PATH_KEY_MISMATCH);
+}
+
+static unsigned hashes;
+
+static void hash_counted(const struct slice *parts, size_t count, uint8_t *out)
+{
+    hashes++;
+    suite()->hash(parts, count, out);
+}
+
+static void a_tree_hashes_what_is_new_and_loses_what_is_beyond_its_width(void **state)
+{
+    (void)state;
+    struct mls_suite counting = *suite();
+    struct mls_buffer encoded;
+    struct mls_tree *tree;
+    uint32_t leaf;
+    counting.hash = hash_counted;
+    WELL(mls_group_tree(ann->group, &encoded));
+    WELL(mls_tree_decode(memory(), &counting, unusable_key(0).data, kept_of(&encoded), &tree));
+    mls_tree_root_hash(tree);
+    WELL(mls_tree_find_room(tree, &leaf));
+    WELL(mls_tree_set_width(tree, 8));
+    mls_tree_root_hash(tree);
+    assert_int_equal(hashes, 15); /* each node once */
+    WELL(mls_tree_set_width(tree, 1));
+    assert_int_equal(tree->member_count, 1);
+    WELL(mls_tree_find_room(tree, &leaf));
+    assert_int_equal(leaf, 1);
+    mls_tree_destroy(tree);
+}
+
 int test_mls_misuse_limits(void)
 {
     const struct CMUnitTest tests[] = {
@@ -587,7 +685,7 @@ int test_mls_misuse_limits(void)
         FIVE_TEST(a_credential_is_judged_in_a_tree_and_in_an_update),
         FIVE_TEST(a_group_info_has_no_extension_twice),
         FIVE_TEST(a_package_is_loaded_with_its_own_keys_only),
-        FIVE_TEST(a_newcomer_takes_a_tree_with_leaves_that_are_unmerged_since_different_times),
+        FIVE_TEST(a_newcomer_takes_leaves_that_are_unmerged_since_different_times),
         FIVE_TEST(keys_of_the_path_serve_until_their_nodes_change),
         FIVE_TEST(unmerged_leaves_are_listed_in_order_however_they_come),
         FIVE_TEST(a_large_tree_is_taken_if_enough_of_it_is_filled),
@@ -595,6 +693,11 @@ int test_mls_misuse_limits(void)
         FIVE_TEST(keys_that_come_and_go_take_little_memory),
         FIVE_TEST(who_came_later_has_signed_nothing_in_a_past_epoch),
         FIVE_TEST(secrets_that_come_and_go_in_any_order_stay_apart),
+        FIVE_TEST(what_is_read_is_written_as_it_came),
+        FIVE_TEST(without_shared_keys_their_secret_is_zero),
+        FIVE_TEST(a_member_without_its_leafs_key_follows_no_commit),
+        FIVE_TEST(a_welcomes_path_secret_must_lead_to_the_trees_keys),
+        FIVE_TEST(a_tree_hashes_what_is_new_and_loses_what_is_beyond_its_width),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

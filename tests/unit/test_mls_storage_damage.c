@@ -47,6 +47,7 @@ static void records_take(struct world_client *client)
         assert_true(record_count + 1 < RECORDS_MAX);
         memmove(records + 1, records, record_count * sizeof(records[0]));
         records[0] = (struct mls_record){key, mls_read_vector(&reader)};
+        assert_true(records[0].value.size > 0); /* `get` would take it for none */
     }
 }
 
@@ -142,6 +143,9 @@ static void a_record_that_contradicts_the_others_is_refused(void **state)
         bytes_of(flaws[i].id)[flaws[i].at] = flaws[i].value;
         REFUSED();
     }
+    bytes_of(ID(META))[26] = 2; /* the past epochs, the other way round */
+    bytes_of(ID(META))[34] = 1;
+    REFUSED();
     const struct slice staged = record_of(ID(STAGED))->value;
     const struct slice hash = bob->group->own->epoch->context.tree_hash;
     *(uint8_t *)memmem(staged.data, staged.size, hash.data, hash.size) ^= 1;
@@ -353,6 +357,18 @@ static void what_the_storage_does_not_take_is_taken_back(void **state)
     WELL(mls_group_remove_psk(bob->group, shared[1].id));
 }
 
+static void a_removal_that_was_not_merged_has_removed_nobody(void **state)
+{
+    (void)state;
+    moves_into_storage(ann);
+    staged_by(ann, COMMIT(.remove = &(uint32_t){2}, .remove_count = 1));
+    ann->storage->lose_commits = true;
+    assert_int_equal(mls_group_merge(ann->group, MLS_STAGED_OWN), MLS_ERR_STORAGE);
+    ann->storage->lose_commits = false;
+    WELL(mls_group_discard(ann->group, MLS_STAGED_OWN));
+    world_talk(ann, 3, 2);
+}
+
 int test_mls_storage_damage(void)
 {
     const struct CMUnitTest tests[] = {
@@ -366,6 +382,7 @@ int test_mls_storage_damage(void)
         FIVE_TEST(every_step_of_a_groups_life_may_find_no_memory),
         FIVE_TEST(a_group_with_records_of_every_kind_may_find_no_memory_to_be_loaded),
         FIVE_TEST(what_the_storage_does_not_take_is_taken_back),
+        FIVE_TEST(a_removal_that_was_not_merged_has_removed_nobody),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

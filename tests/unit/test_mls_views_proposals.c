@@ -163,7 +163,7 @@ static void a_removal_beats_updates_before_and_after_it(void **state)
 static void extensions_and_a_reinit_are_covered_once_and_give_way(void **state)
 {
     (void)state;
-    const struct slice extensions = required(0, 0, MLS_CREDENTIAL_BASIC);
+    const struct slice extensions = required(0, MLS_PROPOSAL_ADD, 0);
     for (struct world_client *client = bob; client <= cleo; client++) {
         proposes(client, PROPOSAL(.kind = MLS_PROPOSE_REINIT, .reinit = next_group()));
     }
@@ -221,6 +221,7 @@ static void a_new_epoch_begins_without_proposals_and_with_all_their_room(void **
     WELL(mls_group_prepare_pending(bob->group, slice_of(large, MLS_PENDING_MAX_BYTES), &pending));
     mls_buffer_clear(&pending.authenticated);
     free(large);
+    proposes(cleo, PROPOSAL(.kind = MLS_PROPOSE_UPDATE));
 }
 
 static void each_of_two_updates_leaves_its_sender_its_own_key(void **state)
@@ -400,8 +401,7 @@ static void every_key_and_nonce_is_a_draw_of_its_own(void **state)
 }
 
 /* The commit is cleo's second handshake message. */
-static void an_ended_epoch_keeps_no_key_that_was_used_and_a_closed_group_none_of_its_own(
-    void **state)
+static void ended_epochs_and_closed_groups_keep_no_keys_to_spare(void **state)
 {
     (void)state;
     struct mls_secret_step step;
@@ -458,6 +458,56 @@ static void a_leaf_keeps_its_extensions_and_a_newcomer_its_shared_keys(void **st
     SAME(mls_tree_leaf(ann->group->current->tree, 3)->extensions, view_of(dan).leaf.extensions);
 }
 
+static void a_key_of_an_epoch_that_never_was_is_not_committed(void **state)
+{
+    (void)state;
+    struct mls_commit_bundle bundle;
+    all_take(bob, forged_psk(bob, (struct mls_psk_id){.type = MLS_PSK_RESUMPTION,
+                                                      .usage = MLS_PSK_APPLICATION,
+                                                      .group_id = mls_group_id(ann->group),
+                                                      .epoch = 7}));
+    assert_int_equal(mls_group_commit(ann->group, NULL, &bundle), MLS_ERR_PSK_UNKNOWN);
+}
+
+static void who_is_removed_knows_no_key_of_the_tree(void **state)
+{
+    (void)state;
+    const struct slice package = mls_key_package_message(dan->package);
+    world_join(
+        dan,
+        committed_by(cleo, COMMIT(.add = &package, .add_count = 1, .with_path = true)).welcome);
+    assert_non_null(mls_tree_node_at(ann->group->current->tree, 5));
+    committed_by(ann, COMMIT(.remove = &(uint32_t){3}, .remove_count = 1));
+    assert_null(mls_tree_node_at(ann->group->current->tree, 5));
+}
+
+static void the_only_member_takes_its_place_anew_with_a_leaf_of_its_own(void **state)
+{
+    (void)state;
+    struct mls_buffer info, joining;
+    mls_key_package_destroy(dan->package);
+    WELL(mls_key_package_create(dan->identity,
+                                &(struct mls_key_package_options){.application_id = shared.id},
+                                &dan->package));
+    const struct slice package = mls_key_package_message(dan->package);
+    world_join(dan, committed_by(ann, COMMIT(.add = &package, .add_count = 1)).welcome);
+    for (unsigned turn = 0; turn < 3; turn++) {
+        WELL(mls_group_info(dan->group, true, &info));
+        mls_group_destroy(dan->group);
+        WELL(mls_group_join_external(dan->identity, kept_of(&info),
+                                     &(struct mls_join_options){.resync = true}, &dan->group,
+                                     &joining));
+        mls_buffer_clear(&joining);
+        const struct mls_epoch *epoch = dan->group->current;
+        assert_int_equal(mls_tree_leaf(epoch->tree, epoch->own_leaf)->extensions.size, 0);
+        if (turn == 0) {
+            staged_by(dan, COMMIT(.remove = (const uint32_t[]){0, 1, 2}, .remove_count = 3));
+            WELL(mls_group_merge(dan->group, MLS_STAGED_OWN));
+        }
+    }
+    assert_int_equal(mls_group_own_leaf(dan->group), 0);
+}
+
 int test_mls_views_proposals(void)
 {
     const struct CMUnitTest tests[] = {
@@ -475,9 +525,12 @@ int test_mls_views_proposals(void)
         FIVE_TEST(no_successor_is_made_of_another_suite),
         FIVE_TEST(no_successor_is_made_of_another_version),
         FIVE_TEST(every_key_and_nonce_is_a_draw_of_its_own),
-        FIVE_TEST(an_ended_epoch_keeps_no_key_that_was_used_and_a_closed_group_none_of_its_own),
+        FIVE_TEST(ended_epochs_and_closed_groups_keep_no_keys_to_spare),
         FIVE_TEST(a_group_goes_on_under_its_next_identity_and_needs_the_old_one_no_more),
         FIVE_TEST(a_leaf_keeps_its_extensions_and_a_newcomer_its_shared_keys),
+        FIVE_TEST(a_key_of_an_epoch_that_never_was_is_not_committed),
+        FIVE_TEST(who_is_removed_knows_no_key_of_the_tree),
+        FIVE_TEST(the_only_member_takes_its_place_anew_with_a_leaf_of_its_own),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

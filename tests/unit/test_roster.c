@@ -378,6 +378,26 @@ static void a_roster_as_long_as_the_known_one_is_not_called_older(void **state)
                         "it is another one than was shown before");
 }
 
+static void the_first_act_behind_what_is_known_is_checked(void **state)
+{
+    (void)state;
+    const size_t known = begun(NULL).size;
+    const struct slice bytes = grown(begun(NULL), ROSTER_ADD, &laptop, "laptop", &phone, NULL);
+    room[bytes.size - 1] ^= 1;
+    assert_string_equal(roster_follow(NAME("ada"), slice_of(room, known), bytes, &anybody),
+                        "it was altered");
+}
+
+static void a_vouched_beginning_follows_a_roster_that_was_known_without_a_voucher(void **state)
+{
+    (void)state;
+    uint8_t known[ROSTER_ACT_MAX_BYTES];
+    const size_t size = begun(NULL).size;
+    memcpy(known, room, size);
+    assert_null(roster_follow(NAME("ada"), slice_of(known, size), begun(&ada),
+                              &(struct roster_judge){.cluster = &ada.cluster}));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -399,6 +419,8 @@ int main(void)
         cmocka_unit_test(signatures_and_digits_stay_as_they_are),
         cmocka_unit_test(an_act_that_is_cut_or_of_a_later_kind_is_none),
         cmocka_unit_test(a_roster_as_long_as_the_known_one_is_not_called_older),
+        cmocka_unit_test(the_first_act_behind_what_is_known_is_checked),
+        cmocka_unit_test(a_vouched_beginning_follows_a_roster_that_was_known_without_a_voucher),
     };
     return cmocka_run_group_tests(tests, setup, NULL);
 }

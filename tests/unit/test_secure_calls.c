@@ -97,6 +97,7 @@ static void a_device_needs_a_path_and_says_when_all_is_well(void **state)
 {
     (void)state;
     char path[96];
+    log_watch(bob.client, "cannot");
     snprintf(path, sizeof(path), "%s/carl.keys", folder);
     const char *const paths[] = {NULL, "", path};
     for (size_t i = 0; i < 3; i++) {
@@ -105,8 +106,11 @@ static void a_device_needs_a_path_and_says_when_all_is_well(void **state)
         struct columba_secure *carl = columba_secure_open(bob.client, &open, &error);
         assert_int_equal(error.code, paths[i] == path ? COLUMBA_OK : ERR_INVALID);
         assert_int_equal(carl != NULL, paths[i] == path);
+        assert_true(carl == NULL ||
+                    finish(columba_secure_person(carl, NULL, NULL)) == COLUMBA_ERROR_OK);
         columba_secure_close(carl);
     }
+    assert_int_equal(log_count, 0);
 }
 
 static void what_cannot_be_encrypted_is_refused(void **state)
@@ -177,6 +181,7 @@ static void members_compare_the_digits_of_their_group(void **state)
     assert_null(columba_future_secure_group(none));
     columba_future_destroy(none);
     bob_says("hello");
+    columba_future_destroy(columba_secure_person(bob.secure, "alice", NULL));
     columba_future_destroy(columba_secure_compare(bob.secure, "garden", NULL));
     struct columba_future *both[] = {columba_secure_compare(alice.secure, "garden", NULL),
                                      columba_secure_compare(bob.secure, "garden", NULL)};
@@ -294,6 +299,7 @@ static void a_session_tells_once_of_the_message_that_was_withheld_and_of_no_othe
 {
     (void)state;
     struct columba_secure_refusals refusals;
+    alice_sends("zero");
     alice_sends("one");
     alice_sends("two");
     alice_sends("three");
@@ -301,7 +307,7 @@ static void a_session_tells_once_of_the_message_that_was_withheld_and_of_no_othe
     group_event_count--;
     pthread_mutex_unlock(&node->lock);
     alice_sends("four");
-    for (unsigned i = 0; i < 3; i++) {
+    for (unsigned i = 0; i < 4; i++) {
         bob_gets(COLUMBA_SESSION_MESSAGE);
     }
     bob.secure->device->environment.now_s = later_s;
@@ -509,6 +515,74 @@ static void the_generation_changes_when_a_device_is_put_out_and_only_then(void *
     assert_int_not_equal(generation(), first);
 }
 
+/* ---- groups that follow by themselves ---- */
+
+static size_t devices_in(const char *conversation)
+{
+    struct columba_future *told = columba_secure_compare(alice.secure, conversation, NULL);
+    assert_int_equal(columba_future_wait(told), COLUMBA_ERROR_OK);
+    const size_t count = columba_future_secure_group(told)->device_count;
+    columba_future_destroy(told);
+    return count;
+}
+
+static void all_groups_follow_a_link_and_an_unlink_at_once(void **state)
+{
+    (void)state;
+    pthread_mutex_lock(&node->lock);
+    strcpy(node->inbox_names[1], "pond");
+    node->inbox[node->inbox_count++].conversation =
+        id_of_name(ID_CONVERSATION, slice_of_text("pond"));
+    pthread_mutex_unlock(&node->lock);
+    alice_sends("first");
+    ENDS(columba_secure_send(alice.secure, &(struct columba_message_send){.to = "pond"}, NULL), OK);
+    laptop_is_linked();
+    assert_true(devices_in("garden") == 3 && devices_in("pond") == 3);
+    ENDS(columba_secure_unlink(alice.secure, "laptop", NULL), OK);
+    assert_true(devices_in("garden") == 2 && devices_in("pond") == 2);
+}
+
+static bool writes_refused(struct fake_node *whose, const struct message *request,
+                           struct message *answer)
+{
+    *answer = (struct message){.type = MESSAGE_STATUS, .status = {.error = ERR_FORBIDDEN}};
+    return request->type == MESSAGE_WIDE_WRITE || group_answer(whose, request, answer);
+}
+
+static void a_link_that_was_broken_off_goes_on_with_the_next_start(void **state)
+{
+    (void)state;
+    alice_sends("first");
+    laptop = device_of("alice", "laptop");
+    struct columba_future *own = columba_secure_person(laptop.secure, NULL, NULL);
+    columba_future_wait(own);
+    script_set(writes_refused);
+    ENDS(columba_secure_link(alice.secure, "laptop", columba_future_secure_person(own)->digits,
+                             NULL),
+         OK);
+    columba_future_destroy(own);
+    script_set(group_answer);
+    assert_int_equal(devices_in("garden"), 2);
+    person_close(&alice);
+    alice = person_of("alice");
+    assert_int_equal(devices_in("garden"), 3);
+}
+
+static void a_text_asks_each_question_once_and_more_behind_a_new_connection(void **state)
+{
+    (void)state;
+    person_close(&alice); /* she asks nothing meanwhile */
+    bob_says("first");
+    bob_says("second");
+    for (unsigned turn = 0; turn < 2; turn++) {
+        node->asked[MESSAGE_CONVERSATION_GET] = node->asked[MESSAGE_WIDE_READ] = 0;
+        node->fault = turn == 0 ? FAKE_WELL : FAKE_CLOSES_ONCE;
+        bob_says("more");
+        assert_true(turn > 0 || node->asked[MESSAGE_CONVERSATION_GET] == 1);
+        assert_int_equal(node->asked[MESSAGE_WIDE_READ], turn); /* whether commits were lost */
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -528,6 +602,9 @@ int main(void)
         TEST(a_second_text_is_told_with_its_messages_id),
         TEST(a_secret_is_handed_to_a_linked_device_alone),
         TEST(the_generation_changes_when_a_device_is_put_out_and_only_then),
+        TEST(all_groups_follow_a_link_and_an_unlink_at_once),
+        TEST(a_link_that_was_broken_off_goes_on_with_the_next_start),
+        TEST(a_text_asks_each_question_once_and_more_behind_a_new_connection),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -258,6 +258,7 @@ static void what_was_broken_off_goes_on(void **state)
     assert_int_equal(finish(columba_secure_person(ann, NULL, NULL)), COLUMBA_ERROR_OK);
     chunks_left = 2;
     assert_int_equal(finish(columba_secure_attach(ann, &file, NULL)), COLUMBA_ERROR_NOT_ALLOWED);
+    assert_int_equal(finish(columba_secure_attach(ann, &file, NULL)), COLUMBA_ERROR_NOT_ALLOWED);
     chunks_left = 1;
     const char *url = attach(NULL);
     chunks_left = 2;
@@ -538,6 +539,8 @@ static void a_file_has_one_place_that_can_be_reached(void **state)
     file = (struct columba_secure_upload){
         .path = plain, .directory = folder, .endpoint.url = "http://127.0.0.1"};
     refused_as_invalid(columba_secure_attach(ann, &file, NULL));
+    file = (struct columba_secure_upload){.path = "", .name = "heron"};
+    assert_int_equal(finish(columba_secure_attach(ann, &file, NULL)), COLUMBA_ERROR_NOT_FOUND);
     file = (struct columba_secure_upload){.path = plain, .directory = "/nowhere"};
     assert_int_equal(finish(columba_secure_attach(ann, &file, NULL)), COLUMBA_ERROR_NOT_FOUND);
 }
@@ -621,7 +624,6 @@ static void one_file_is_saved_under_two_names_at_once(void **state)
         .url = attach(folder), .path = saved, .directory = folder};
     struct columba_future *first = columba_secure_save(ann, &download, NULL);
     download.path = other;
-    errno = EWOULDBLOCK; /* of whatever the application did before */
     assert_int_equal(finish(columba_secure_save(ann, &download, NULL)), COLUMBA_ERROR_OK);
     assert_int_equal(finish(first), COLUMBA_ERROR_OK);
 }

@@ -4,6 +4,8 @@
 #include <fcntl.h>
 #include <sys/stat.h>
 
+#include "client/secure/attachment.h"
+
 static uint64_t still_s;
 
 static uint64_t still_now_s(void *context)
@@ -475,6 +477,84 @@ static void a_group_is_of_the_conversation_that_its_id_goes_on_from(void **state
     }
 }
 
+/* ---- what passes for whose ---- */
+
+static void a_text_that_names_another_sender_is_refused(void **state)
+{
+    (void)state;
+    struct doing doing = say_begin(ann, "");
+    doing.task.body = content_of("carl", "as if by carl");
+    const struct sent *sent = &sents[say_doing(ann, doing)];
+    doing = (struct doing){.task = {.message = sent->id,
+                                    .from = "ann",
+                                    .body = slice_of(sent->body, sent->size),
+                                    .was_taken = true}};
+    doing_begin(bob, &doing, message_read);
+    doing_end(bob, &doing);
+    assert_true(doing.task.problem == ERR_WRONG_KEY && !doing.task.was_taken);
+}
+
+static void wrong_digits_confirm_no_new_beginning(void **state)
+{
+    (void)state;
+    say(ann, "first");
+    struct device *laptop = published("bob", "laptop");
+    assert_string_equal(change(laptop, people_reset, ""), "");
+    assert_int_equal(person_do(ann, people_verify, "bob", "12345").code, COLUMBA_ERROR_WRONG_KEY);
+    assert_false(
+        known_had(ann, slice_of_text("bob"), mls_identity_signature_key(laptop->identity)));
+    device_close(laptop);
+}
+
+static void a_message_is_not_awaited_if_its_time_is_over_when_it_would_be_missed(void **state)
+{
+    (void)state;
+    struct refusals refusals;
+    clock_stops(bob);
+    for (unsigned more = 0; more <= 1; more++) {
+        struct doing doing = say_begin(ann, "withheld");
+        hear(bob, say(ann, "before"));
+        retention_s = WITHHELD_AFTER_S + more;
+        still_s += 1000;
+        doing.task.message = columba_message_id_make(still_s * 1000, 1, "ann");
+        say_doing(ann, doing);
+        hear(bob, say(ann, "after"));
+        still_s += WITHHELD_AFTER_S;
+        withheld_judge(bob);
+        assert_int_equal(refusals_read(bob, &refusals), COLUMBA_OK);
+        assert_int_equal(refusals.counts[REFUSED_WITHHELD], more);
+    }
+}
+
+/* ---- files ---- */
+
+static void a_url_is_written_up_to_its_length(void **state)
+{
+    (void)state;
+    char url[COLUMBA_MEDIA_URL_MAX_BYTES + 1];
+    struct attachment file = {.owner = ""};
+    memset(file.owner, '/', 255);
+    memset(file.about.name, '/', sizeof(file.about.name) - 1);
+    assert_true(attachment_write(&file, url));
+    const size_t left = COLUMBA_MEDIA_URL_MAX_BYTES - strlen(url);
+    memset(file.about.type, 'a', left / 3 + left % 3);
+    memset(file.about.type, '/', left / 3);
+    assert_true(attachment_write(&file, url));
+    assert_int_equal(strlen(url), COLUMBA_MEDIA_URL_MAX_BYTES);
+    strcat(file.about.type, "a");
+    assert_false(attachment_write(&file, url));
+}
+
+static void the_part_of_a_file_is_named_by_its_url_and_its_name(void **state)
+{
+    (void)state;
+    char names[4][PART_NAME_BYTES];
+    for (unsigned i = 0; i < 4; i++) {
+        attachment_part_name(i == 1 ? "other" : "url", i == 2 ? "other" : "name", names[i]);
+        assert_int_equal(strcmp(names[i], names[0]) == 0, i == 0 || i == 3);
+    }
+}
+
 int test_secure_keeping(void)
 {
     const struct CMUnitTest tests[] = {
@@ -501,6 +581,11 @@ int test_secure_keeping(void)
         TEST(a_label_is_as_short_as_what_it_says),
         TEST(a_credential_names_a_user_and_a_device_or_nobody),
         TEST(a_group_is_of_the_conversation_that_its_id_goes_on_from),
+        TEST(a_text_that_names_another_sender_is_refused),
+        TEST(wrong_digits_confirm_no_new_beginning),
+        TEST(a_message_is_not_awaited_if_its_time_is_over_when_it_would_be_missed),
+        TEST(a_url_is_written_up_to_its_length),
+        TEST(the_part_of_a_file_is_named_by_its_url_and_its_name),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -90,6 +90,15 @@ WRAP(void, database_begin, (struct database * database, enum database_use use))
     __real_database_begin(database, use);
 }
 
+WRAP(enum columba_error, database_make_sure, (struct database * database))
+{
+    if (happens(MISHAP_SYNC)) {
+        database_fail(database, ERR_IO, "no sync");
+        return ERR_IO;
+    }
+    return __real_database_make_sure(database);
+}
+
 WRAP(void, device_do, (struct device * device, struct task *task))
 {
     mishap_due = trouble != MISHAP_NONE ? trouble : mishap_due;

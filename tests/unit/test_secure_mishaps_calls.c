@@ -100,6 +100,12 @@ static void a_page_that_the_file_does_not_take_comes_again(void **state)
     pages_fail(MISHAP_FILE, COLUMBA_ERROR_IO);
 }
 
+static void no_text_is_given_out_before_it_is_on_the_disk(void **state)
+{
+    (void)state;
+    pages_fail(MISHAP_SYNC, COLUMBA_ERROR_IO);
+}
+
 int test_secure_mishaps_calls(void)
 {
     const struct CMUnitTest tests[] = {
@@ -107,6 +113,7 @@ int test_secure_mishaps_calls(void)
         TEST(a_device_that_finds_no_memory_is_not_opened),
         TEST(a_page_that_finds_no_memory_comes_again),
         TEST(a_page_that_the_file_does_not_take_comes_again),
+        TEST(no_text_is_given_out_before_it_is_on_the_disk),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -428,10 +428,13 @@ static void a_roster_that_a_stolen_device_has_filled_is_begun_anew(void **state)
                      left > NAME_MAX_BYTES + 140 ? name : "n");
     }
     minutes_pass(bob);
-    say(bob, "all of you");
+    hear(ann, say(bob, "all of you"));
+    update(ann);
     assert_int_equal(person_do(ann, people_unlink, "laptop", NULL).code, COLUMBA_ERROR_TOO_LARGE);
     assert_string_equal(person_do(ann, people_reset, "", NULL).said, "");
+    assert_true(roster->size <= ROSTER_ACT_MAX_BYTES);
     update(ann);
+    assert_true(ann->updated > 0);
     size_t message = say(ann, "bob alone");
     assert_string_equal(hear(bob, message), "bob alone");
     assert_int_equal(hear(laptop, message)[0], '[');

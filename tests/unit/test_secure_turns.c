@@ -472,6 +472,121 @@ static void alerts_go_to_all_pages_of_the_inbox_whatever_one_conversation_does(v
                         sizeof(tries));
 }
 
+/* ---- newcomers ---- */
+
+static unsigned rows_of(const char *table)
+{
+    unsigned count = 0;
+    for (size_t i = 0; i < entry_count; i++) {
+        count += strncmp(entries[i].key, table, strlen(table)) == 0;
+    }
+    return count;
+}
+
+/* Abe has a device, and no package that is any good. */
+static void abe_comes(void)
+{
+    const size_t before = entry_count;
+    device_close(published("abe", "phone"));
+    for (size_t i = before; i < entry_count; i++) {
+        const bool is_row = strncmp(entries[i].key, "mls devices", 11) == 0;
+        for (size_t j = is_row;
+             (is_row || entries[i].column_count > 2) && j < entries[i].column_count; j++) {
+            entries[i].columns[j].size = 0;
+        }
+    }
+    member_set("abe", true);
+}
+
+static void only_those_who_are_added_get_a_welcome(void **state)
+{
+    (void)state;
+    abe_comes();
+    assert_string_equal(hear(bob, say(ann, "first")), "first");
+    assert_int_equal(rows_of("mls welcomes"), 1);
+    const size_t before = entry_count;
+    assert_string_equal(change(ann, members_remove, "bob"), "");
+    assert_string_equal(entries[before].columns[1].name, "info");
+    assert_int_equal(entries[before].column_count, 2);
+}
+
+static void who_is_overtaken_with_all_that_can_be_done_commits_nothing(void **state)
+{
+    (void)state;
+    struct doing doing = {.names = {"abe", "carl"}, .task = {.member_count = 2}};
+    abe_comes();
+    hear(bob, say(ann, "first"));
+    doing.task.members = doing.names;
+    doing_begin(ann, &doing, members_add);
+    go_to_the_register(ann);
+    assert_string_equal(change(bob, members_add, "carl"), "");
+    announce(2);
+    while (!doing.is_done) {
+        assert_int_equal(ann->ask.after_ms, 0);
+        assert_true(world_step(ann));
+    }
+    assert_string_equal(doing.said, "");
+}
+
+static void who_finds_no_change_that_counts_is_not_in(void **state)
+{
+    (void)state;
+    struct doing doing = say_begin(carl, "let me in");
+    say(ann, "first");
+    for (doing_begin(carl, &doing, message_send); !doing.is_done;) {
+        if (carl->ask.type == ASK_SCAN) {
+            world_pretend(carl, (struct answer){.rows = &(struct columba_row_page){0}});
+        } else {
+            assert_true(world_step(carl));
+        }
+    }
+    assert_string_equal(doing.said, NOT_IN_TEXT);
+}
+
+/* Of those that it has taken from another, too. */
+static void all_commits_that_the_nodes_have_lost_are_given_back(void **state)
+{
+    (void)state;
+    trio_talks();
+    assert_string_equal(change(ann, members_remove, "carl"), "");
+    device_close(published("dave", "phone"));
+    assert_string_equal(change(ann, members_add, "dave"), "");
+    hear(bob, say(ann, "second"));
+    epoch_register(1)->key[0] = epoch_register(2)->key[0] = '\0';
+    announce(1);
+    bob->connections++;
+    assert_string_equal(hear(ann, say(bob, "third")), "third");
+    assert_true(epoch_register(2)->size > 0 && mls_group_epoch(bob->group->mls) == 3);
+}
+
+static unsigned rosters_asked(struct device *device)
+{
+    unsigned count = 0;
+    struct doing doing = say_begin(device, "hello");
+    for (doing_begin(device, &doing, message_send); !doing.is_done; world_step(device)) {
+        count += device->ask.type == ASK_REGISTER && strstr(device->ask.of.name, "roster") != NULL;
+    }
+    return count;
+}
+
+static uint64_t one_moment_s(void *context)
+{
+    static uint64_t moment_s;
+    (void)context;
+    return moment_s = moment_s > 0 ? moment_s : (uint64_t)time(NULL) + 60;
+}
+
+static void of_rosters_that_are_fresh_only_the_one_of_an_alert_is_asked_for(void **state)
+{
+    (void)state;
+    ann->environment.now_s = one_moment_s;
+    trio_talks();
+    members_version++;
+    assert_int_equal(rosters_asked(ann), 0);
+    assert_string_equal(change(bob, alerts_write, ""), "");
+    assert_int_equal(rosters_asked(ann), 1);
+}
+
 int test_secure_turns(void)
 {
     const struct CMUnitTest tests[] = {
@@ -496,6 +611,11 @@ int test_secure_turns(void)
         TEST(members_come_in_pages_up_to_as_many_as_a_group_has_devices),
         TEST(an_alert_goes_to_the_open_epoch_and_keeps_the_others_users),
         TEST(alerts_go_to_all_pages_of_the_inbox_whatever_one_conversation_does),
+        TEST(only_those_who_are_added_get_a_welcome),
+        TEST(who_is_overtaken_with_all_that_can_be_done_commits_nothing),
+        TEST(who_finds_no_change_that_counts_is_not_in),
+        TEST(all_commits_that_the_nodes_have_lost_are_given_back),
+        TEST(of_rosters_that_are_fresh_only_the_one_of_an_alert_is_asked_for),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
