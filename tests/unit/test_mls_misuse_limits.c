@@ -275,6 +275,7 @@ static enum mls_error key_of_ann(uint32_t generation)
         mls_secret_tree_find(tree, 0, MLS_RATCHET_APPLICATION, generation, &step);
     if (error == MLS_OK) {
         mls_secret_tree_consume(tree, &step);
+        assert_true(sodium_is_zero(step.key, sizeof(step.key)));
     }
     return error;
 }
@@ -665,6 +666,50 @@ static void a_tree_hashes_what_is_new_and_loses_what_is_beyond_its_width(void **
     mls_tree_destroy(tree);
 }
 
+static void a_path_is_not_sealed_to_those_whom_it_adds(void **state)
+{
+    (void)state;
+    const struct slice package = mls_key_package_message(dan->package);
+    const struct made made = staged_by(
+        ann, COMMIT(.add = &package, .add_count = 1, .with_path = true, .coat = MLS_COAT_PUBLIC));
+    WELL(mls_read_public_message(made.commit, &arena, &real));
+    assert_int_equal(real.frame.commit.path.nodes[1].ciphertext_count, 1); /* cleo's */
+}
+
+static void a_welcomes_secrets_have_their_sizes_and_nothing_behind_them(void **state)
+{
+    (void)state;
+    const uint8_t secrets[36] = {32};
+    const struct slice flawed[] = {slice_of(secrets, 36), BYTES("\1j\0\0")};
+    for (size_t i = 0; i < 2; i++) {
+        uint8_t hash[32], output[32], sealed[36 + 16];
+        struct mls_buffer out = mls_buffer_of(memory());
+        mls_encrypt_context(suite(), "Welcome", nothing(), hash);
+        assert_true(
+            mls_encrypt_to(suite(), view_of(dan).init_key, hash, flawed[i], hash, output, sealed));
+        mls_write_vector(&out, mls_key_package_reference(dan->package));
+        mls_write_vector(&out, slice_of(output, sizeof(output)));
+        mls_write_vector(&out, slice_of(sealed, flawed[i].size + 16));
+        const struct mls_welcome welcome = {.suite = SUITE, .secrets = kept_of(&out)};
+        mls_write_message_head(&out, MLS_WIRE_WELCOME);
+        mls_write_welcome(&out, &welcome);
+        assert_int_equal(
+            mls_group_join(dan->identity, &dan->package, 1, kept_of(&out), NULL, &dan->group),
+            MLS_ERR_MALFORMED);
+    }
+}
+
+static void a_leaf_lists_any_of_the_reserved_values(void **state)
+{
+    (void)state;
+    unsigned seen = 0;
+    for (unsigned i = 0; i < 60; i++) {
+        world_package(dan);
+        seen |= 1u << (view_of(dan).leaf.capabilities.proposals.data[0] >> 4);
+    }
+    assert_true(__builtin_popcount(seen) > 10);
+}
+
 int test_mls_misuse_limits(void)
 {
     const struct CMUnitTest tests[] = {
@@ -698,6 +743,9 @@ int test_mls_misuse_limits(void)
         FIVE_TEST(a_member_without_its_leafs_key_follows_no_commit),
         FIVE_TEST(a_welcomes_path_secret_must_lead_to_the_trees_keys),
         FIVE_TEST(a_tree_hashes_what_is_new_and_loses_what_is_beyond_its_width),
+        FIVE_TEST(a_path_is_not_sealed_to_those_whom_it_adds),
+        FIVE_TEST(a_welcomes_secrets_have_their_sizes_and_nothing_behind_them),
+        FIVE_TEST(a_leaf_lists_any_of_the_reserved_values),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

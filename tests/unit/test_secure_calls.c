@@ -583,6 +583,85 @@ static void a_text_asks_each_question_once_and_more_behind_a_new_connection(void
     }
 }
 
+/* ---- reactions among others ---- */
+
+static void of_the_marks_on_a_message_that_of_the_events_user_is_opened(void **state)
+{
+    (void)state;
+    const struct columba_id message = alice_sends("first");
+    const struct message_change carls = {
+        .kind = CHANGE_REACTION, .actor = slice_of_text("carl"), .content = slice_of("\0no", 3)};
+    alice_reacts(&message, "yes");
+    pthread_mutex_lock(&node->lock);
+    struct fake_row *row = &node->rows[0];
+    const struct fake_row before = *row;
+    row->marks_size = 0;
+    fake_mark(row, &carls);
+    memcpy(row->marks + row->marks_size, before.marks, before.marks_size);
+    row->marks_size += before.marks_size;
+    pthread_mutex_unlock(&node->lock);
+    bob_gets(COLUMBA_SESSION_MESSAGE);
+    const struct columba_message *told = &bob_gets(COLUMBA_SESSION_REACTION)->message;
+    assert_int_equal(told->reaction_count, 1);
+    assert_string_equal(told->reactions[0].text, "yes");
+}
+
+static void an_encrypted_reaction_to_a_plain_message_is_refused(void **state)
+{
+    (void)state;
+    bob_says_plainly("in the clear");
+    const struct columba_id message = bob_gets(COLUMBA_SESSION_MESSAGE)->message.id;
+    alice_reacts(&message, "yes");
+    assert_non_null(
+        strstr(bob_gets(COLUMBA_SESSION_REACTION)->message.problem_text, "its message is not"));
+}
+
+/* ---- time ---- */
+
+/* Whether it came to have the client's time in place of its own shorter one. */
+static bool has_outlasted(struct columba_future *future)
+{
+    const uint64_t deadline_ms = future->deadline_ms;
+    assert_int_equal(columba_future_wait(future), COLUMBA_ERROR_OK);
+    const bool is_later = future->deadline_ms > deadline_ms;
+    columba_future_destroy(future);
+    return is_later;
+}
+
+static void a_text_keeps_to_its_timeout_and_each_group_of_a_link_has_its_own(void **state)
+{
+    (void)state;
+    const struct columba_call call = {.timeout_ms = 60000};
+    const struct columba_message_send send = {.to = "garden"};
+    alice_sends("first");
+    assert_false(has_outlasted(columba_secure_send(alice.secure, &send, &call)));
+    laptop = device_of("alice", "laptop");
+    struct columba_future *own = columba_secure_person(laptop.secure, NULL, NULL);
+    columba_future_wait(own);
+    assert_true(has_outlasted(columba_secure_link(
+        alice.secure, "laptop", columba_future_secure_person(own)->digits, &call)));
+    columba_future_destroy(own);
+}
+
+/* Their rosters are asked for in one series. */
+static void a_call_for_more_than_32_users_has_time_as_long_as_it_gets_on(void **state)
+{
+    (void)state;
+    char many_names[AHEAD_MAX + 1][8];
+    const char *names[AHEAD_MAX + 1];
+    const struct columba_call call = {.timeout_ms = 60000};
+    struct columba_members_change change = {.conversation = "garden", .members = names};
+    for (unsigned i = 0; i <= AHEAD_MAX; i++) {
+        snprintf(many_names[i], sizeof(many_names[i]), "user %u", i);
+        names[i] = many_names[i];
+    }
+    bob_says("first");
+    for (change.member_count = 32; change.member_count <= 33; change.member_count++) {
+        assert_int_equal(has_outlasted(columba_secure_add(bob.secure, &change, &call)),
+                         change.member_count > 32);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -605,6 +684,10 @@ int main(void)
         TEST(all_groups_follow_a_link_and_an_unlink_at_once),
         TEST(a_link_that_was_broken_off_goes_on_with_the_next_start),
         TEST(a_text_asks_each_question_once_and_more_behind_a_new_connection),
+        TEST(of_the_marks_on_a_message_that_of_the_events_user_is_opened),
+        TEST(an_encrypted_reaction_to_a_plain_message_is_refused),
+        TEST(a_text_keeps_to_its_timeout_and_each_group_of_a_link_has_its_own),
+        TEST(a_call_for_more_than_32_users_has_time_as_long_as_it_gets_on),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -389,6 +389,42 @@ static void what_is_long_is_stored_in_as_few_parts_as_it_takes(void **state)
     free(bytes);
 }
 
+static void nothing_read(struct device *device, struct slice read)
+{
+    assert_int_equal(read.size, 0);
+    task_finish(device);
+}
+
+static void first_part_lose(struct device *device, struct slice value)
+{
+    part_of(PARTS_INFO, 7)->key[0] = '\0';
+    world_asked[ASK_GET] = 0;
+    parts_read(device, PARTS_INFO, 7, value, nothing_read);
+}
+
+static void three_parts_write(struct device *device)
+{
+    static const uint8_t bytes[3 * COLUMBA_ROW_VALUE_MAX_BYTES];
+    parts_write(device, PARTS_INFO, 7, slice_of(bytes, sizeof(bytes)), first_part_lose);
+}
+
+static void behind_a_part_that_is_missing_none_is_asked_for(void **state)
+{
+    (void)state;
+    assert_string_equal(change(ann, three_parts_write, ""), "");
+    assert_int_equal(world_asked[ASK_GET], 1);
+}
+
+static void who_is_alone_in_changing_a_large_group_does_not_list_its_members(void **state)
+{
+    (void)state;
+    crowd_come(70);
+    say(ann, "first");
+    world_asked[ASK_MEMBERS] = 0;
+    assert_string_equal(change(ann, members_add, "carl"), "");
+    assert_int_equal(world_asked[ASK_MEMBERS], 0);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
@@ -404,6 +440,8 @@ int main(void)
         TEST(a_package_that_the_group_refuses_keeps_no_other_out),
         TEST(who_has_all_devices_in_a_group_is_not_looked_for),
         TEST(what_is_long_is_stored_in_as_few_parts_as_it_takes),
+        TEST(behind_a_part_that_is_missing_none_is_asked_for),
+        TEST(who_is_alone_in_changing_a_large_group_does_not_list_its_members),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -655,6 +655,22 @@ static void a_program_without_standard_input_sends_and_saves(void **state)
     close(input);
 }
 
+static void a_file_that_nobody_waits_for_any_more_goes_no_further(void **state)
+{
+    (void)state;
+    file_make(FILE_BYTES);
+    assert_int_equal(finish(columba_secure_person(ann, NULL, NULL)), COLUMBA_ERROR_OK);
+    const struct columba_secure_download download = {.url = attach(NULL), .path = saved};
+    struct columba_future *left = columba_secure_save(ann, &download, NULL);
+    pthread_mutex_lock(&node->lock); /* so that its first question stays on its way */
+    columba_dispatch(client, 0);
+    columba_dispatch(client, 0);
+    columba_future_destroy(left);
+    pthread_mutex_unlock(&node->lock);
+    assert_int_equal(finish(columba_secure_save(ann, &download, NULL)), COLUMBA_ERROR_OK);
+    assert_true(is_as_it_was());
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -684,6 +700,7 @@ int main(void)
         TEST(one_file_is_saved_under_two_names_at_once),
         TEST(a_file_that_shrinks_is_not_sent),
         TEST(a_program_without_standard_input_sends_and_saves),
+        TEST(a_file_that_nobody_waits_for_any_more_goes_no_further),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

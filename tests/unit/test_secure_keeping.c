@@ -555,6 +555,34 @@ static void the_part_of_a_file_is_named_by_its_url_and_its_name(void **state)
     }
 }
 
+static void refusals_of_a_later_version_are_not_counted(void **state)
+{
+    (void)state;
+    struct refusals refusals;
+    char sql[80];
+    snprintf(sql, sizeof(sql), "INSERT INTO refusals VALUES (%d, 1, x'00', 5)", REFUSAL_KINDS);
+    file_alter(ann, sql);
+    assert_int_equal(refusals_read(ann, &refusals), COLUMBA_OK);
+    assert_int_equal(refusals.last_s, 0);
+}
+
+static void one_look_tells_of_so_many_missing_messages_and_the_next_of_the_rest(void **state)
+{
+    (void)state;
+    struct refusals refusals;
+    hear(bob, say(ann, "first"));
+    for (unsigned i = 0; i < 65; i++) {
+        say(ann, "withheld");
+        hear(bob, say(ann, "after"));
+    }
+    clock_looks += WITHHELD_AFTER_S;
+    for (unsigned look = 0; look < 2; look++) {
+        withheld_judge(bob);
+        assert_int_equal(refusals_read(bob, &refusals), COLUMBA_OK);
+        assert_int_equal(refusals.counts[REFUSED_WITHHELD], 64 + look);
+    }
+}
+
 int test_secure_keeping(void)
 {
     const struct CMUnitTest tests[] = {
@@ -586,6 +614,8 @@ int test_secure_keeping(void)
         TEST(a_message_is_not_awaited_if_its_time_is_over_when_it_would_be_missed),
         TEST(a_url_is_written_up_to_its_length),
         TEST(the_part_of_a_file_is_named_by_its_url_and_its_name),
+        TEST(refusals_of_a_later_version_are_not_counted),
+        TEST(one_look_tells_of_so_many_missing_messages_and_the_next_of_the_rest),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

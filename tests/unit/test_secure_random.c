@@ -117,7 +117,7 @@ static void send_begin(struct player *player)
     doing_begin(player->device, &player->doing, message_send);
 }
 
-static void change_begin(struct player *player)
+static void player_change_begin(struct player *player)
 {
     const char *whom = players[below(DEVICES)].user;
     bool is_removal = below(2) == 0 && strcmp(whom, player->user) != 0 && strcmp(whom, "ann") != 0;
@@ -151,7 +151,7 @@ static void player_begin(struct player *player)
     } else if (player == &players[0] && below(2) == 0) {
         devices_begin(player);
     } else {
-        change_begin(player);
+        player_change_begin(player);
     }
 }
 

@@ -240,6 +240,7 @@ static void who_is_put_out_during_a_race_is_told_to_try_again(void **state)
     assert_string_equal(change(bob, members_remove, "ann"), "");
     doing_end(ann, &doing);
     assert_int_equal(doing.code, COLUMBA_ERROR_STALE_MEMBERS);
+    assert_non_null(strstr(doing.said, "meanwhile: try again"));
 }
 
 static void who_is_not_in_the_group_that_won_can_do_nothing_there(void **state)
@@ -388,6 +389,9 @@ static enum columba_error_code sends_to_pages(unsigned pages, size_t rows)
     members_version++;
     for (doing_begin(ann, &doing, message_send); !doing.is_done;) {
         if (ann->ask.type == ASK_MEMBERS && pages > 0) {
+            const struct columba_id *after = ann->ask.of.members.after;
+            assert_true(after == NULL || after->bytes[0] == pages + 1);
+            bobs[rows - 1].user.bytes[0] = (uint8_t)pages;
             const struct columba_member_page page = {
                 .members = bobs, .count = rows, .more = --pages > 0};
             world_pretend(ann, (struct answer){.members = &page});
@@ -587,6 +591,58 @@ static void of_rosters_that_are_fresh_only_the_one_of_an_alert_is_asked_for(void
     assert_int_equal(rosters_asked(ann), 1);
 }
 
+static void a_claim_that_fails_is_no_reason_to_use_the_last_resort(void **state)
+{
+    (void)state;
+    struct doing doing;
+    for (change_begin(ann, &doing, members_add, "carl"); !changes(ann, "mls claims");) {
+        assert_true(world_step(ann));
+    }
+    world_refuse(ann, ERR_TIMEOUT);
+    assert_int_equal(doing.code, COLUMBA_ERROR_TIMEOUT);
+}
+
+static void commit_is_lost(uint64_t epoch)
+{
+    epoch_register(epoch)->key[0] = '\0';
+    bob->connections = ++ann->connections;
+}
+
+static void two_who_give_the_same_commit_back_both_stay_in(void **state)
+{
+    (void)state;
+    struct doing doing = say_begin(bob, "third");
+    trio_talks();
+    assert_string_equal(change(ann, members_remove, "carl"), "");
+    hear(bob, say(ann, "second"));
+    commit_is_lost(1);
+    doing_begin(bob, &doing, message_send);
+    go_to_the_register(bob);
+    say(ann, "quicker");
+    assert_string_equal(offers(bob, &doing), "c");
+}
+
+static void who_was_let_in_again_stays_and_each_setback_has_its_mark(void **state)
+{
+    (void)state;
+    uint8_t marks[2][ID_BYTES];
+    trio_talks();
+    assert_string_equal(change(ann, members_remove, "carl"), "");
+    assert_string_equal(change(ann, members_add, "carl"), "");
+    say(bob, "carl is back");
+    say(bob, "and stays");
+    for (unsigned turn = 0; turn < 2; turn++) {
+        commit_is_lost(2);
+        assert_string_equal(hear(carl, say(bob, "still")), "still");
+        for (size_t i = 0; i < entry_count; i++) {
+            if (strncmp(entries[i].key, "mls setbacks", 12) == 0) {
+                memcpy(marks[turn], entries[i].columns[0].value, ID_BYTES);
+            }
+        }
+    }
+    assert_memory_not_equal(marks[0], marks[1], ID_BYTES);
+}
+
 int test_secure_turns(void)
 {
     const struct CMUnitTest tests[] = {
@@ -616,6 +672,9 @@ int test_secure_turns(void)
         TEST(who_finds_no_change_that_counts_is_not_in),
         TEST(all_commits_that_the_nodes_have_lost_are_given_back),
         TEST(of_rosters_that_are_fresh_only_the_one_of_an_alert_is_asked_for),
+        TEST(a_claim_that_fails_is_no_reason_to_use_the_last_resort),
+        TEST(two_who_give_the_same_commit_back_both_stay_in),
+        TEST(who_was_let_in_again_stays_and_each_setback_has_its_mark),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
