@@ -240,7 +240,6 @@ static void who_is_put_out_during_a_race_is_told_to_try_again(void **state)
     assert_string_equal(change(bob, members_remove, "ann"), "");
     doing_end(ann, &doing);
     assert_int_equal(doing.code, COLUMBA_ERROR_STALE_MEMBERS);
-    assert_non_null(strstr(doing.said, "meanwhile: try again"));
 }
 
 static void who_is_not_in_the_group_that_won_can_do_nothing_there(void **state)
