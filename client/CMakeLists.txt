@@ -160,8 +160,8 @@ columba_unit_test(secure_calls LIBS columba_client LABELS threads)
 columba_unit_test(secure_mishaps LIBS columba_client LABELS threads
     SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/test_secure_mishaps_calls.c)
 if(COLUMBA_TESTS)
-    foreach(name malloc calloc arena_allocate_zero arena_allocate_array arena_copy sqlite3_step
-            database_begin database_make_sure device_do device_answer)
+    foreach(name malloc calloc arena_allocate_zero arena_allocate_array arena_copy arena_clear
+            sqlite3_step database_begin database_make_sure device_do device_answer)
         target_link_options(test_secure_mishaps PRIVATE -Wl,--wrap=${name})
     endforeach()
 endif()

@@ -219,6 +219,7 @@ static void each_event_brings_what_is_new_and_nothing_else(void **state)
     event = bob_gets(COLUMBA_SESSION_REACTION);
     assert_true(event->message.type == COLUMBA_TYPE_TEXT && event->message.body_bytes == 0);
     assert_string_equal(event->message.body, "");
+    assert_int_equal(event->message.edit_number, 0);
     assert_int_equal(event->message.reaction_count, 1);
     assert_string_equal(event->message.reactions[0].text, "yes");
     node_repeats(1);
@@ -662,6 +663,36 @@ static void a_call_for_more_than_32_users_has_time_as_long_as_it_gets_on(void **
     }
 }
 
+static void an_unlink_goes_on_when_nobody_waits_for_it(void **state)
+{
+    (void)state;
+    alice_sends("first");
+    laptop_is_linked();
+    columba_future_destroy(columba_secure_unlink(alice.secure, "laptop", NULL));
+    for (unsigned turn = 0; devices_in("garden") > 2; turn++) {
+        assert_true(turn < 20);
+    }
+}
+
+static _Atomic unsigned quorum_reads;
+
+static bool quorums_noted(struct fake_node *whose, const struct message *request,
+                          struct message *answer)
+{
+    quorum_reads += request->type == MESSAGE_WIDE_READ &&
+                    request->wide_read.consistency == COLUMBA_CONSISTENCY_QUORUM;
+    return group_answer(whose, request, answer);
+}
+
+static void whether_commits_were_lost_is_asked_of_a_quorum(void **state)
+{
+    (void)state;
+    bob_says("first");
+    script_set(quorums_noted);
+    bob_says("second");
+    assert_int_equal(quorum_reads, 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -688,6 +719,8 @@ int main(void)
         TEST(an_encrypted_reaction_to_a_plain_message_is_refused),
         TEST(a_text_keeps_to_its_timeout_and_each_group_of_a_link_has_its_own),
         TEST(a_call_for_more_than_32_users_has_time_as_long_as_it_gets_on),
+        TEST(an_unlink_goes_on_when_nobody_waits_for_it),
+        TEST(whether_commits_were_lost_is_asked_of_a_quorum),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -671,6 +671,23 @@ static void a_file_that_nobody_waits_for_any_more_goes_no_further(void **state)
     assert_true(is_as_it_was());
 }
 
+static void names_that_do_not_fit_into_a_url_are_refused(void **state)
+{
+    (void)state;
+    char keys[96], user[COLUMBA_NAME_MAX_BYTES + 1] = "";
+    snprintf(keys, sizeof(keys), "%s/other keys", folder);
+    memset(user, ':', sizeof(user) - 1);
+    file_make(10);
+    struct columba_secure *other = columba_secure_open(
+        client, &(struct columba_secure_new){.path = keys, .user = user, .device = "pc"}, NULL);
+    const struct columba_secure_upload file = {.path = plain,
+                                               .name = user + strlen(user) -
+                                                       COLUMBA_ATTACHMENT_NAME_MAX_BYTES,
+                                               .directory = folder};
+    assert_int_equal(finish(columba_secure_attach(other, &file, NULL)), COLUMBA_ERROR_TOO_LARGE);
+    columba_secure_close(other);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -701,6 +718,7 @@ int main(void)
         TEST(a_file_that_shrinks_is_not_sent),
         TEST(a_program_without_standard_input_sends_and_saves),
         TEST(a_file_that_nobody_waits_for_any_more_goes_no_further),
+        TEST(names_that_do_not_fit_into_a_url_are_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -211,6 +211,9 @@ static void where_nothing_has_changed_a_text_takes_four_questions(void **state)
     member_set("carl", true);
     say(ann, "news");
     say(ann, "after the news");
+    assert_string_equal(change(ann, people_tell, "bob"), "");
+    device_close(published("dave", "phone"));
+    assert_string_equal(change(ann, people_tell, "dave"), "");
     assert_int_equal(questions_for_a_text(ann), 4);
 }
 
@@ -583,6 +586,81 @@ static void one_look_tells_of_so_many_missing_messages_and_the_next_of_the_rest(
     }
 }
 
+static void groups_that_have_the_users_devices_are_not_gone_through_again(void **state)
+{
+    (void)state;
+    say(ann, "first");
+    update(ann);
+    publish(ann);
+    update(ann);
+    assert_int_equal(ann->updated, 0);
+}
+
+/* Bob came by a welcome, and has not seen the first commit. */
+static void commits_of_up_to_512_kib_are_kept_to_be_given_back(void **state)
+{
+    (void)state;
+    static const uint8_t large[512 * KIB + 1];
+    struct mls_buffer kept;
+    hear(bob, say(ann, "first"));
+    assert_false(trail_commit(bob, 0, &kept));
+    for (unsigned more = 0; more <= 1; more++) {
+        bob->step.commit = slice_of(large, 512 * KIB + more);
+        change_key(5 + more, bob->step.commit, bob->step.key);
+        database_begin(&bob->database, DATABASE_WRITE);
+        trail_keep(bob->group);
+        assert_int_equal(database_end(&bob->database), COLUMBA_OK);
+        assert_int_equal(trail_commit(bob, 5 + more, &kept), !more);
+        mls_buffer_clear(&kept);
+    }
+}
+
+/* ---- certified users ---- */
+
+static struct identity daves(const struct identity *cluster, uint64_t issued_ms)
+{
+    const uint8_t seed[CERTIFY_SEED_BYTES] = {(uint8_t)issued_ms};
+    const struct certify_wish wish = {
+        .kind = CERTIFICATE_USER, .name = slice_of_text("dave"), .issued_ms = issued_ms};
+    struct identity made;
+    assert_true(certify(cluster, &wish, seed, &made));
+    return made;
+}
+
+static struct device *dave_on(const char *name, const struct identity *identity)
+{
+    struct device *device = device_of("dave", name);
+    device_speak_as(device, identity);
+    publish(device);
+    return device;
+}
+
+static bool first_note(void *context, struct slice user, struct slice text, bool is_problem)
+{
+    return told[0] != '\0' || told_note(context, user, text, is_problem);
+}
+
+/* The nodes have lost the roster of his phone. */
+static void a_newer_identity_begins_anew_and_an_older_one_is_told_that_it_cannot(void **state)
+{
+    (void)state;
+    const struct identity cluster = trust_cluster(1);
+    const struct identity older = daves(&cluster, 2001), newer = daves(&cluster, 2002);
+    struct device *phone = dave_on("phone", &older);
+    device_speak_as(ann, &older);
+    assert_string_equal(change(ann, people_tell, "dave"), "");
+    register_of(roster_name("dave"), false)->key[0] = '\0';
+    struct device *laptop = dave_on("laptop", &newer);
+    device_close(linked(laptop, "tablet"));
+    assert_string_equal(change(ann, people_tell, "dave"), "");
+    told[0] = '\0';
+    assert_int_equal(known_notices(ann, first_note, told), COLUMBA_OK);
+    assert_non_null(strstr(told, "has begun anew with one device, laptop"));
+    assert_int_equal(person_do(phone, people_reset, "", NULL).code, COLUMBA_ERROR_NOT_ALLOWED);
+    device_close(phone);
+    device_close(laptop);
+}
+
 int test_secure_keeping(void)
 {
     const struct CMUnitTest tests[] = {
@@ -616,6 +694,9 @@ int test_secure_keeping(void)
         TEST(the_part_of_a_file_is_named_by_its_url_and_its_name),
         TEST(refusals_of_a_later_version_are_not_counted),
         TEST(one_look_tells_of_so_many_missing_messages_and_the_next_of_the_rest),
+        TEST(groups_that_have_the_users_devices_are_not_gone_through_again),
+        TEST(commits_of_up_to_512_kib_are_kept_to_be_given_back),
+        TEST(a_newer_identity_begins_anew_and_an_older_one_is_told_that_it_cannot),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -99,6 +99,15 @@ WRAP(enum columba_error, database_make_sure, (struct database * database))
     return __real_database_make_sure(database);
 }
 
+static _Thread_local const struct arena *task_memory;
+static _Thread_local unsigned task_clearings;
+
+WRAP(void, arena_clear, (struct arena * arena))
+{
+    task_clearings += arena == task_memory;
+    __real_arena_clear(arena);
+}
+
 WRAP(void, device_do, (struct device * device, struct task *task))
 {
     mishap_due = trouble != MISHAP_NONE ? trouble : mishap_due;
@@ -135,11 +144,14 @@ static struct doing insist(struct device *device, task_step what, struct task ta
         const unsigned before = mishaps;
         struct doing doing = {.task = task};
         trouble = story;
+        task_memory = &device->arena;
+        task_clearings = 0;
         for (doing_begin(device, &doing, what); !doing.is_done;) {
             step(device);
         }
         trouble = MISHAP_NONE;
         assert_int_equal(device->ask.type, ASK_NOTHING);
+        assert_int_equal(task_clearings, 2); /* before and after: it has not begun anew */
         assert_null(device->draft);
         if (doing.code == COLUMBA_ERROR_OK) {
             return doing;
@@ -186,6 +198,26 @@ static struct device *opened(const char *user, const char *name)
     }
 }
 
+static void parts_told(struct device *device, struct slice whole)
+{
+    (void)whole;
+    task_finish(device);
+}
+
+static void parts_look(struct device *device)
+{
+    static const uint8_t reference[38] = {0xff, 1, 0, 1};
+    parts_read(device, PARTS_INFO, 0, slice_of(reference, sizeof(reference)), parts_told);
+}
+
+static void assert_packages_are_whole(struct device *device)
+{
+    database_begin(&device->database, DATABASE_WRITE);
+    assert_int_equal(
+        database_do(&device->database, "DELETE FROM packages WHERE package = x''", NO_VALUES), 0);
+    assert_int_equal(database_end(&device->database), COLUMBA_OK);
+}
+
 static void life_goes_on(enum mishap kind)
 {
     char number[ROSTER_NUMBER_BYTES];
@@ -208,6 +240,8 @@ static void life_goes_on(enum mishap kind)
     tells(ann, bob);
     struct device *laptop = opened("ann", "laptop");
     insist_on(laptop, packages_publish, "", NULL);
+    assert_packages_are_whole(laptop);
+    insist_on(ann, parts_look, "", NULL);
     insist_on(ann, people_link, "laptop", digits_of(laptop));
     insist_on(ann, members_update, "", NULL);
     tells(bob, laptop);

@@ -106,6 +106,37 @@ static void no_text_is_given_out_before_it_is_on_the_disk(void **state)
     pages_fail(MISHAP_SYNC, COLUMBA_ERROR_IO);
 }
 
+static void a_file_for_an_endpoint_that_finds_no_memory_says_so(void **state)
+{
+    (void)state;
+    char path[96];
+    snprintf(path, sizeof(path), "%s/bob-phone.keys-lock", folder);
+    const struct columba_secure_upload file = {.path = path, .endpoint.url = "http://127.0.0.1"};
+    for (bool has_happened = true; has_happened;) {
+        mishap_due = MISHAP_MEMORY;
+        struct columba_future *put = columba_secure_attach(bob.secure, &file, NULL);
+        has_happened = mishap_due == MISHAP_NONE;
+        mishap_due = MISHAP_NONE;
+        assert_true(!has_happened || columba_future_error(put)->code == COLUMBA_ERROR_NO_MEMORY);
+        columba_future_destroy(put);
+    }
+}
+
+/* Its first page waits for that. */
+static void a_device_without_memory_to_publish_tries_again(void **state)
+{
+    (void)state;
+    char path[96];
+    snprintf(path, sizeof(path), "%s/carl.keys", folder);
+    mishap_due = MISHAP_JOB;
+    struct columba_secure *carl = columba_secure_open(
+        bob.client, &(struct columba_secure_new){.path = path, .user = "carl", .device = "pc"},
+        NULL);
+    assert_int_equal(mishap_due, MISHAP_NONE);
+    ENDS(columba_session_next(columba_secure_session(carl), NULL), OK);
+    columba_secure_close(carl);
+}
+
 int test_secure_mishaps_calls(void)
 {
     const struct CMUnitTest tests[] = {
@@ -114,6 +145,8 @@ int test_secure_mishaps_calls(void)
         TEST(a_page_that_finds_no_memory_comes_again),
         TEST(a_page_that_the_file_does_not_take_comes_again),
         TEST(no_text_is_given_out_before_it_is_on_the_disk),
+        TEST(a_file_for_an_endpoint_that_finds_no_memory_says_so),
+        TEST(a_device_without_memory_to_publish_tries_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -619,6 +619,40 @@ static void a_new_device_that_is_shown_no_roster_begins_anew(void **state)
     device_close(laptop);
 }
 
+/* An act has 138 bytes beside its name, and one more if that is long. */
+static void thief_fills(struct device *thief, size_t size)
+{
+    char name[501];
+    const struct entry *roster = roster_of("ann");
+    while (roster->size < size) {
+        const size_t left = size - roster->size;
+        const size_t bytes = left >= 778 ? 500 : left >= 278 ? 1 : left - (left > 265 ? 139 : 138);
+        memset(name, 'n', bytes);
+        name[bytes] = '\0';
+        thief_writes(thief, slice_of(roster->value, roster->size), name);
+    }
+    assert_int_equal(roster->size, size);
+}
+
+static void a_roster_is_used_to_its_last_byte(void **state)
+{
+    (void)state;
+    struct device *laptop = laptop_stolen();
+    thief_fills(laptop, ROSTER_MAX_BYTES - 138 - strlen("laptop"));
+    assert_string_equal(person_do(ann, people_unlink, "laptop", NULL).said, "");
+    device_close(laptop);
+}
+
+static void a_new_beginning_keeps_a_past_of_half_the_room(void **state)
+{
+    (void)state;
+    struct device *laptop = laptop_stolen();
+    thief_fills(laptop, ROSTER_MAX_BYTES / 2);
+    assert_string_equal(person_do(ann, people_reset, "", NULL).said, "");
+    assert_true(roster_of("ann")->size > ROSTER_MAX_BYTES / 2);
+    device_close(laptop);
+}
+
 int test_secure_rosters(void)
 {
     const struct CMUnitTest tests[] = {
@@ -645,6 +679,8 @@ int test_secure_rosters(void)
         TEST(numbers_are_compared_and_hold_until_a_device_changes),
         TEST(lost_devices_are_out_once_the_digits_are_compared),
         TEST(a_new_device_that_is_shown_no_roster_begins_anew),
+        TEST(a_roster_is_used_to_its_last_byte),
+        TEST(a_new_beginning_keeps_a_past_of_half_the_room),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

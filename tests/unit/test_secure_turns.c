@@ -179,8 +179,10 @@ static void each_announcement_is_waited_for_three_seconds(void **state)
 static unsigned looks_until_quiet(task_step step, bool is_restless)
 {
     struct doing doing;
+    const uint64_t version = members_version;
     change_begin(ann, &doing, step, "carl");
     go_to_the_register(ann);
+    members_version = version; /* an earlier task's look is none of this one's */
     world_pretend(ann, (struct answer){.value = &(struct columba_cas_value){0}});
     world_asked[ASK_CONVERSATION] = 0;
     while (!doing.is_done) {
@@ -200,7 +202,7 @@ static void a_commit_for_many_waits_until_the_members_are_quiet_but_not_for_ever
     assert_int_equal(looks_until_quiet(members_add, true), 12);
     assert_int_equal(looks_until_quiet(members_remove, false), 2);
     has_more_members = true; /* it does what it came for */
-    looks_until_quiet(members_add, false);
+    assert_int_equal(looks_until_quiet(members_add, false), 2);
 }
 
 static void what_a_failed_task_wanted_is_not_done_by_the_next(void **state)
@@ -477,15 +479,6 @@ static void alerts_go_to_all_pages_of_the_inbox_whatever_one_conversation_does(v
 
 /* ---- newcomers ---- */
 
-static unsigned rows_of(const char *table)
-{
-    unsigned count = 0;
-    for (size_t i = 0; i < entry_count; i++) {
-        count += strncmp(entries[i].key, table, strlen(table)) == 0;
-    }
-    return count;
-}
-
 /* Abe has a device, and no package that is any good. */
 static void abe_comes(void)
 {
@@ -505,8 +498,14 @@ static void only_those_who_are_added_get_a_welcome(void **state)
 {
     (void)state;
     abe_comes();
-    assert_string_equal(hear(bob, say(ann, "first")), "first");
-    assert_int_equal(rows_of("mls welcomes"), 1);
+    unsigned welcomes = 0;
+    struct doing doing = say_begin(ann, "first");
+    for (doing_begin(ann, &doing, message_send); !doing.is_done; world_step(ann)) {
+        welcomes +=
+            ann->ask.type == ASK_PUT && strcmp(ann->ask.of.write.table, "mls welcomes") == 0;
+    }
+    assert_int_equal(welcomes, 1);
+    assert_string_equal(hear(bob, 0), "first");
     const size_t before = entry_count;
     assert_string_equal(change(ann, members_remove, "bob"), "");
     assert_string_equal(entries[before].columns[1].name, "info");
@@ -642,6 +641,18 @@ static void who_was_let_in_again_stays_and_each_setback_has_its_mark(void **stat
     assert_memory_not_equal(marks[0], marks[1], ID_BYTES);
 }
 
+/* Its welcome is written just behind its first look. */
+static void who_is_let_in_just_now_takes_the_welcome_and_reads_what_was_sent_since(void **state)
+{
+    (void)state;
+    struct doing doing = say_begin(bob, "second");
+    const size_t first = say(ann, "first");
+    doing_begin(bob, &doing, message_send);
+    world_pretend(bob, (struct answer){.rows = &(struct columba_row_page){0}});
+    assert_string_equal(offers(bob, &doing), "");
+    assert_string_equal(hear(bob, first), "first");
+}
+
 int test_secure_turns(void)
 {
     const struct CMUnitTest tests[] = {
@@ -674,6 +685,7 @@ int test_secure_turns(void)
         TEST(a_claim_that_fails_is_no_reason_to_use_the_last_resort),
         TEST(two_who_give_the_same_commit_back_both_stay_in),
         TEST(who_was_let_in_again_stays_and_each_setback_has_its_mark),
+        TEST(who_is_let_in_just_now_takes_the_welcome_and_reads_what_was_sent_since),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
