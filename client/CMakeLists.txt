@@ -120,7 +120,7 @@ columba_unit_test(store_channels LIBS libcolumba columba_proto PkgConfig::SQLITE
 columba_unit_test(store_crash LIBS libcolumba columba_proto PkgConfig::SQLITE LABELS threads)
 columba_unit_test(store_secure LIBS libcolumba columba_proto PkgConfig::SQLITE LABELS threads)
 foreach(noun secrecy authorship keeping)
-    columba_unit_test(${noun} LIBS libcolumba columba_proto LABELS threads)
+    columba_unit_test(${noun} LIBS libcolumba columba_proto PkgConfig::SQLITE LABELS threads)
 endforeach()
 columba_unit_test(secure_file LIBS libcolumba columba_proto PkgConfig::SODIUM LABELS threads)
 if(COLUMBA_TESTS)

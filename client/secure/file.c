@@ -506,8 +506,7 @@ int64_t file_group_number(struct device *device, const struct id *conversation)
                      VALUES(of_id(conversation)));
     int64_t number = database_row(database, statement) ? (int64_t)column_number(statement, 0) : 0;
     database_enough(statement);
-    database_end(database);
-    return number;
+    return database_end(database) == COLUMBA_OK ? number : GROUP_NOT_KNOWN;
 }
 
 bool file_group(struct device *device)
@@ -519,6 +518,10 @@ bool file_group(struct device *device)
     struct mls_record *records;
     size_t count;
     int64_t number = file_group_number(device, &device->conversation);
+    if (number == GROUP_NOT_KNOWN) {
+        task_fail(device, device->database.error, "%s", device->database.text);
+        return false;
+    }
     if (number == 0) {
         return true;
     }

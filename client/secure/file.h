@@ -9,6 +9,8 @@ bool file_open(struct device *device, const struct file_secret *secret,
 /* device->group is the conversation's as it was left; NULL: there is none. False: it cannot be
  * read, and the task has failed. */
 bool file_group(struct device *device);
+/* The file cannot be read. Who has to choose takes it that there is a group: nothing goes plain. */
+#define GROUP_NOT_KNOWN INT64_C(-1)
 /* Of the conversation's group in the file; 0: it has none. Needs no task. */
 int64_t file_group_number(struct device *device, const struct id *conversation);
 /* Puts a group that has no storage yet into the file, in place of what the conversation had there;

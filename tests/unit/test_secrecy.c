@@ -4,6 +4,8 @@
  */
 #include "secrecy_world.h"
 
+#include <sqlite3.h>
+
 /* ---- what leaves ---- */
 
 static void inbox_is_chosen_for(void)
@@ -129,6 +131,23 @@ static void a_reaction_to_what_could_not_be_read_is_encrypted(void **state)
     assert_false(was_heard("heron"));
 }
 
+static bool are_files_unreadable;
+
+static int statement_fails(void *context)
+{
+    (void)context;
+    return are_files_unreadable;
+}
+
+/* SQLite calls it for each file that is opened. */
+static int file_watch(sqlite3 *file, char **out_problem, const sqlite3_api_routines *routines)
+{
+    (void)out_problem;
+    (void)routines;
+    sqlite3_progress_handler(file, 1, statement_fails, NULL);
+    return SQLITE_OK;
+}
+
 static void a_client_with_the_keys_sends_nothing_plain_where_they_have_a_group(void **state)
 {
     (void)state;
@@ -148,6 +167,10 @@ static void a_client_with_the_keys_sends_nothing_plain_where_they_have_a_group(v
     ENDS(columba_edit(bob.client, &edit, NULL), NOT_ALLOWED);
     ENDS(columba_react(bob.client, &react, NULL), NOT_ALLOWED);
     ENDS(columba_inbox_set(bob.client, &draft, NULL), NOT_ALLOWED);
+    are_files_unreadable = true; /* nor where that cannot be known */
+    struct columba_future *unsure = columba_send(bob.client, &send, NULL);
+    are_files_unreadable = false;
+    ENDS(unsure, NOT_ALLOWED);
     assert_false(was_heard("heron"));
     send.to = "kitchen";
     ENDS(columba_send(bob.client, &send, NULL), OK);
@@ -364,5 +387,6 @@ int main(void)
         TEST_LEAVING_PLAIN(a_store_leaves_nothing_plain_where_its_device_has_a_group),
         TEST_LEAVING_PLAIN(a_draft_that_was_written_under_the_lock_stays_there),
     };
+    sqlite3_auto_extension((void (*)(void))file_watch);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
