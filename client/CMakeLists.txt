@@ -32,7 +32,7 @@ set(library_parts columba_client_core columba_mls columba_trust columba_proto co
 columba_library(columba_client SOURCES ${library_sources} LIBS ${library_parts} columba_api)
 
 # libcolumba.so.0 exports what columba.h declares and nothing else.
-add_library(libcolumba SHARED ${library_sources})
+add_library(libcolumba SHARED $<TARGET_OBJECTS:columba_client>)
 target_link_libraries(libcolumba PRIVATE columba_options ${library_parts})
 # Under a sanitizer the program brings its runtime.
 if(NOT COLUMBA_SANITIZE)
