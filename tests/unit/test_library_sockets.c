@@ -565,6 +565,7 @@ static void a_client_leaves_neither_secrets_nor_memory_nor_alarms_behind(void **
     assert_true(list_is_empty(&alarm.link) && list_is_empty(&future->link));
     columba_future_destroy(future);
     assert_true(secrets[0].was_wiped && secrets[1].was_wiped && secrets[2].was_wiped);
+    close(accept(listening->listener, NULL, NULL)); /* this node would take it for a frame */
     fake_begin(listening);
     fake_stop(listening);
 }
