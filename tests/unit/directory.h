@@ -46,8 +46,8 @@ static inline void directory_destroy(char *path)
  */
 static inline size_t files_open(void)
 {
-    struct dirent **names = NULL;
-    const int count = scandir("/proc/self/fd", &names, NULL, NULL);
+    struct dirent64 **names = NULL; /* by the name that call_faults.c does not stand in front of */
+    const int count = scandir64("/proc/self/fd", &names, NULL, NULL);
     if (count < 0) {
         abort();
     }

@@ -87,9 +87,9 @@ static inline const char *file_text(const char *name)
 /* In order, each with a space behind it. */
 static inline const char *names_in(const char *folder)
 {
-    struct dirent **entries = NULL;
+    struct dirent64 **entries = NULL;
     char *names = printed("%s", "");
-    const int count = scandir(at(folder), &entries, NULL, alphasort);
+    const int count = scandir64(at(folder), &entries, NULL, alphasort64);
     for (int i = 0; i < count; i++) {
         if (strcmp(entries[i]->d_name, ".") != 0 && strcmp(entries[i]->d_name, "..") != 0) {
             strcat(strcat(names, entries[i]->d_name), " ");

@@ -330,7 +330,7 @@ static void the_newest_that_enough_nodes_have_stays_however_old(void **state)
     for (unsigned k = 1; fault_is_due("scandir", k, EIO); k++) {
         (void)made("e");
         fault_end();
-        assert_whole("a", 0);
+        assert_true(is_there("root/n1/a.json") && is_there(copy_of("first table")));
         unlink(at("root/n1/e.json"));
     }
 }
