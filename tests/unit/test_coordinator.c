@@ -50,6 +50,32 @@ static void an_owner_can_leave_adding_to_admins(void **state)
     assert_done(N2, acting(ACT_ADD, "club", "ben", "eve"));
 }
 
+static void only_owners_give_roles_and_admins_remove_only_plain_members(void **state)
+{
+    (void)state;
+    const char *const actors[] = {
+        [MEMBER_PLAIN] = "cid", [MEMBER_ADMIN] = "ben", [MEMBER_OWNER] = "ann"};
+    world_begin();
+    done(N1, creating("club", "ann", "ann ben cid"));
+    done(N1, giving(MEMBER_ADMIN, "club", "ben"));
+    for (uint32_t actor = MEMBER_PLAIN; actor <= MEMBER_OWNER; actor++) {
+        for (uint32_t role = MEMBER_PLAIN; role <= MEMBER_OWNER; role++) {
+            const bool is_owner = actor == MEMBER_OWNER, is_plain = role == MEMBER_PLAIN;
+            const bool may_remove = is_owner || (actor == MEMBER_ADMIN && is_plain);
+            struct message add = acting(ACT_ADD, "club", actors[actor], "dan");
+            add.members_change.role = role;
+            assert_answered(is_owner || is_plain ? COLUMBA_OK : ERR_NOT_ALLOWED, N1, add);
+            add.members_change.by = slice_of_text("");
+            done(N1, add);
+            assert_int_equal(role_of("dan", "club"), role);
+            assert_answered(may_remove ? COLUMBA_OK : ERR_NOT_ALLOWED, N1,
+                            acting(ACT_REMOVE, "club", actors[actor], "dan"));
+            assert_int_equal(role_of("dan", "club"), may_remove ? 0 : role);
+            done(N1, acting(ACT_REMOVE, "club", "", "dan"));
+        }
+    }
+}
+
 static void a_pair_stays_one_and_nobody_else_learns_of_it(void **state)
 {
     (void)state;
@@ -62,6 +88,43 @@ static void a_pair_stays_one_and_nobody_else_learns_of_it(void **state)
     assert_done(N1, setting(pair, "ben", (struct message_conversation_set){.title = filler(3)}));
     for (int is_cached = 0; is_cached < 2; is_cached++) {
         assert_answered(ERR_UNKNOWN_CONVERSATION, N2, prying);
+    }
+}
+
+static bool refuses_fanouts(uint16_t node, struct effect *effect)
+{
+    const struct message refusal = {.type = MESSAGE_WRITTEN, .written.error = ERR_NO_MEMORY};
+    return request_in(effect, MESSAGE_FANOUT) == NULL || peer_says(node, effect, refusal);
+}
+
+static void an_act_whose_telling_all_refuse_waits_for_no_time_out(void **state)
+{
+    (void)state;
+    world_begin();
+    done(N1, creating("club", "ann", "ann"));
+    world.meddle = refuses_fanouts;
+    const uint64_t asked = post(N1, acting(ACT_ADD, "club", "ann", "ben"));
+    stage_wait(world.stage, 1);
+    assert_non_null(answer_to(asked));
+    assert_int_equal(counted(N1).operations, 0);
+}
+
+static void of_all_rules_only_a_block_silences_the_other_one_of_a_pair(void **state)
+{
+    (void)state;
+    const char *pair = "direct:ann,ben";
+    const uint32_t rules[] = {CONTACT_ASKS, CONTACT_BLOCKED, CONTACT_ALLOWED, CONTACT_BLOCKED,
+                              CONTACT_UNSET};
+    struct message set = {
+        .type = MESSAGE_CONTACT_SET,
+        .contact_set = {.user = slice_of_text("ben"), .other = slice_of_text("ann")}};
+    world_begin();
+    done(N1, creating(pair, "ann", "ann ben"));
+    for (size_t i = 0; i < COUNT_OF(rules); i++) {
+        set.contact_set.rule = rules[i];
+        done(N1, set);
+        assert_answered(rules[i] == CONTACT_BLOCKED ? ERR_NOT_ALLOWED : COLUMBA_OK, N1,
+                        sending(pair, "ann", "hello"));
     }
 }
 
@@ -465,7 +528,10 @@ int main(void)
     const struct CMUnitTest tests[] = {
         WORLD_TEST(a_conversation_and_its_members_say_since_when_they_are),
         WORLD_TEST(an_owner_can_leave_adding_to_admins),
+        WORLD_TEST(only_owners_give_roles_and_admins_remove_only_plain_members),
         WORLD_TEST(a_pair_stays_one_and_nobody_else_learns_of_it),
+        WORLD_TEST(an_act_whose_telling_all_refuse_waits_for_no_time_out),
+        WORLD_TEST(of_all_rules_only_a_block_silences_the_other_one_of_a_pair),
         WORLD_TEST(the_audit_log_gets_each_change_of_members_and_who_made_it),
         WORLD_TEST(the_heir_is_the_admin_of_longest_standing_or_else_such_a_member),
         WORLD_TEST(members_count_on_whichever_page_they_are),

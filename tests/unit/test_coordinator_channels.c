@@ -79,6 +79,28 @@ static void a_device_follows_channels_on_whichever_page(void **state)
     assert_int_equal(ben.count, 5);
 }
 
+static void a_device_that_comes_back_hears_of_a_channel_up_to_its_users_leaving(void **state)
+{
+    (void)state;
+    struct device ben = {.user = "ben", .node = N2};
+    world_of_channels_begin();
+    done(N1, creating("news", "ann", "ann ben cid"));
+    device_listen(&ben);
+    const struct message first = done(N1, sending("news", "ann", "first"));
+    const struct message last = done(N1, sending("news", "ann", "last"));
+    done(N1, acting(ACT_REMOVE, "news", "", "ben"));
+    done(N1, changing(CHANGE_PIN, &first, "ann"));
+    done(N1, changing(CHANGE_EDIT, &last, "ann"));
+    const struct message late = done(N1, sending("news", "ann", "too late"));
+    ben = (struct device){.user = "ben", .node = N3, .session = 1};
+    device_listen(&ben);
+    assert_non_null(device_heard(&ben, HAPPENED_MESSAGE, &last.send.message));
+    assert_null(device_heard(&ben, HAPPENED_MESSAGE, &late.send.message));
+    for (unsigned i = 0; i < ben.count; i++) {
+        assert_int_not_equal(ben.heard[i].event.kind, HAPPENED_CHANGE);
+    }
+}
+
 static void an_inbox_with_channels_is_read(void)
 {
     struct message read = inbox_of("ben");
@@ -168,6 +190,23 @@ static void a_message_arrives_whatever_goes_wrong(void **state)
     (void)state;
     trouble_sweep(a_message_is_sent);
     trouble_sweep(a_message_is_taken_over);
+}
+
+static void a_message_that_is_taken_over_is_unread_no_longer_than_it_is_retained(void **state)
+{
+    (void)state;
+    world_begin();
+    done(N1, creating("club", "ann", "ann ben"));
+    done(N1, setting("club", "ann",
+                     (struct message_conversation_set){.retention_s = 2 * CALM_MS / SECOND}));
+    world.meddle = loses_fanouts;
+    done(N1, sending("club", "ann", "hello"));
+    world.meddle = NULL;
+    stage_node_dies(world.stage, N1);
+    stage_wait(world.stage, CALM_MS);
+    assert_int_equal(unread_of("ben", "club"), 1);
+    stage_wait(world.stage, CALM_MS + SECOND);
+    assert_int_equal(unread_of("ben", "club"), 0);
 }
 
 static void everybody_can_be_mentioned(void **state)
@@ -305,10 +344,12 @@ int test_coordinator_channels(void)
     const struct CMUnitTest tests[] = {
         WORLD_TEST(an_inbox_counts_as_many_channels_as_are_followed_on_whichever_page),
         WORLD_TEST(a_device_follows_channels_on_whichever_page),
+        WORLD_TEST(a_device_that_comes_back_hears_of_a_channel_up_to_its_users_leaving),
         WORLD_TEST(what_an_inbox_counts_is_right_whatever_goes_wrong),
         WORLD_TEST(who_leaves_keeps_what_was_unread_whatever_goes_wrong),
         WORLD_TEST(all_follow_a_new_channel_whatever_goes_wrong),
         WORLD_TEST(a_message_arrives_whatever_goes_wrong),
+        WORLD_TEST(a_message_that_is_taken_over_is_unread_no_longer_than_it_is_retained),
         WORLD_TEST(everybody_can_be_mentioned),
         WORLD_TEST(an_old_mention_in_a_channel_counts_until_it_is_deleted_or_over),
         WORLD_TEST(a_deletion_that_is_taken_over_reaches_those_who_were_a_group_then),

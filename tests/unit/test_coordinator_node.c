@@ -339,6 +339,20 @@ static void a_hint_is_kept_if_it_just_fits(void **state)
     }
 }
 
+static void hints_count_as_much_after_a_restart(void **state)
+{
+    (void)state;
+    world_begin();
+    stage_node_dies(world.stage, N3);
+    done(N1, putting(0, 100));
+    done(N1, putting(1, 100));
+    const uint64_t bytes = counted(N1).hint_bytes;
+    stage_node_restarts(world.stage, N1);
+    stage_wait(world.stage, 1);
+    assert_int_equal(counted(N1).hints, 2);
+    assert_int_equal(counted(N1).hint_bytes, bytes);
+}
+
 static void one_batch_takes_so_many_hints_and_the_next_as_many(void **state)
 {
     (void)state;
@@ -453,6 +467,7 @@ int test_coordinator_node(void)
         WORLD_TEST(a_replica_that_is_a_little_late_is_waited_for_each_time),
         WORLD_TEST(hints_of_any_size_are_delivered),
         WORLD_TEST(a_hint_is_kept_if_it_just_fits),
+        WORLD_TEST(hints_count_as_much_after_a_restart),
         WORLD_TEST(one_batch_takes_so_many_hints_and_the_next_as_many),
         WORLD_TEST(a_hint_that_is_not_durable_yet_when_the_node_is_back_follows_later),
         WORLD_TEST(a_hint_that_is_kept_while_others_are_delivered_follows_them),

@@ -135,6 +135,7 @@ static void rocksdb_works_by_the_configuration_and_by_what_was_decided(void **st
         /* The operator's, and the bounds of memory and disk that follow from them. */
         {" write_buffer_size=2097152\n", IN_EACH_SPACE},
         {" max_write_buffer_number=3\n", IN_EACH_SPACE},
+        {" target_file_size_base=2097152\n", IN_EACH_SPACE},
         {" max_background_jobs=3\n", ONCE},
         {" max_open_files=77\n", ONCE},
         {" max_log_file_size=4194304\n", ONCE},

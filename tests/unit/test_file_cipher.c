@@ -98,6 +98,22 @@ static void no_stream_is_used_twice(void **state)
     assert_true(file_cipher_encrypt(&one, 14, slice_of_text("more"), bytes));
 }
 
+static void every_bit_of_a_nonce_is_drawn(void **state)
+{
+    (void)state;
+    const struct file_cipher first = begun();
+    uint8_t varied[FILE_NONCE_BYTES] = {0};
+    for (unsigned round = 0; round < 64; round++) {
+        const struct file_cipher next = begun();
+        for (size_t i = 0; i < sizeof varied; i++) {
+            varied[i] |= first.header.nonce[i] ^ next.header.nonce[i];
+        }
+    }
+    for (size_t i = 0; i < sizeof varied; i++) {
+        assert_int_equal(varied[i], 0xff);
+    }
+}
+
 static void zeros_behind_a_log_stay_but_not_those_that_end_its_last_record(void **state)
 {
     (void)state;
@@ -191,6 +207,7 @@ int main(void)
         cmocka_unit_test(a_torn_header_is_an_empty_file),
         cmocka_unit_test(pieces_of_any_size_make_the_one_stream_of_xchacha20),
         cmocka_unit_test(no_stream_is_used_twice),
+        cmocka_unit_test(every_bit_of_a_nonce_is_drawn),
         cmocka_unit_test(zeros_behind_a_log_stay_but_not_those_that_end_its_last_record),
         cmocka_unit_test(a_header_is_padded_with_zeros_whatever_was_in_its_place),
         cmocka_unit_test(a_file_that_cannot_be_read_says_why),

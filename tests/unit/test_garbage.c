@@ -233,7 +233,9 @@ static uint64_t rows_gone(uint16_t node)
 static void what_is_over_goes_for_good(void **state)
 {
     (void)state;
-    days_pass(31);
+    days_pass(29);
+    check_left(0, EACH); /* a hint or a backup may still come */
+    days_pass(2);
     for (uint16_t i = 0; i < RACE_NODES; i++) {
         check_left(i, NEWEST);
         assert_int_equal(rows_gone(i), EACH - NEWEST);

@@ -129,6 +129,8 @@ static void a_suspicion_is_shortened_by_each_other_one_who_has_it(void **state)
         assert_true(gossip_suspect_confirm(gossip, slot, (const uint32_t[]){other, other}, 2));
         assert_int_equal(gossip_row(gossip, slot)->suspecters_count, 1 + other);
         assert_false(gossip_suspect_confirm(gossip, slot, &other, 1));
+        assert_false(
+            gossip_suspect_confirm(gossip, slot, gossip_row(gossip, slot)->suspecters, 1 + other));
         assert_true(suspected_for_ms(slot) < before_ms);
         before_ms = suspected_for_ms(slot);
         assert_true(gossip->suspects_at_ms <= gossip->now_ms + before_ms);
@@ -193,6 +195,47 @@ static void who_is_forgotten_is_news_no_more(void **state)
     assert_int_equal(gossip->news_filled, 0);
 }
 
+static struct gossip_member member_of(size_t node)
+{
+    const struct id host = network_host(node);
+    struct gossip_member member;
+    assert_true(gossip_member_find(gossip, &host, &member));
+    return member;
+}
+
+static void who_begins_anew_elsewhere_is_found_there(void **state)
+{
+    (void)state;
+    const struct gossip_member before = member_of(1);
+    const struct gossip_record moved = {.host = before.host,
+                                        .generation = before.incarnation + 1,
+                                        .incarnation = before.incarnation + 1,
+                                        .address = network_address(NODES),
+                                        .status = GOSSIP_ALIVE};
+    gossip_judge(gossip, &moved);
+    const struct gossip_member after = member_of(1);
+    assert_int_equal(after.generation, moved.generation);
+    assert_memory_equal(after.address.bytes, moved.address.bytes, sizeof moved.address.bytes);
+}
+
+static void a_delta_is_taken_if_it_is_newer_of_this_life_and_leaves_no_gap(void **state)
+{
+    (void)state;
+    const struct {
+        uint8_t lives_later, base, version, then_known;
+    } steps[] = {{0, 0, 3, 3}, {0, 4, 5, 3}, {0, 0, 2, 3}, {1, 3, 5, 3}, {0, 3, 5, 5}};
+    const struct gossip_member member = member_of(1);
+    for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++) {
+        const uint8_t packed[] = {GOSSIP_STATUS, steps[i].version, 1, steps[i].version};
+        gossip_judge_delta(gossip, &(struct gossip_delta){member.host,
+                                                          member.generation + steps[i].lives_later,
+                                                          steps[i].base, steps[i].version,
+                                                          slice_of(packed, sizeof packed)});
+        assert_int_equal(member_of(1).state_version, steps[i].then_known);
+        assert_int_equal(member_of(1).state[GOSSIP_STATUS].data[0], steps[i].then_known);
+    }
+}
+
 /* News are told a few times only: what a node has missed it gets in this way alone. */
 static void tables_are_exchanged_when_all_is_quiet(void **state)
 {
@@ -237,6 +280,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_change_of_state_makes_urgent_news_no_less_urgent, make,
                                         destroy),
         cmocka_unit_test_setup_teardown(who_is_forgotten_is_news_no_more, make, destroy),
+        cmocka_unit_test_setup_teardown(who_begins_anew_elsewhere_is_found_there, make, destroy),
+        cmocka_unit_test_setup_teardown(
+            a_delta_is_taken_if_it_is_newer_of_this_life_and_leaves_no_gap, make, destroy),
         cmocka_unit_test_setup_teardown(tables_are_exchanged_when_all_is_quiet, make, destroy),
         cmocka_unit_test_setup_teardown(the_answer_to_every_ping_for_another_one_is_handed_on, make,
                                         destroy),

@@ -264,6 +264,7 @@ static void who_is_silent_is_pinged_by_others_and_then_suspected(void **state)
             SAY(relay, GOSSIP_NACK,
                 .sequence = relay - 1 <= nacks ? sequence : sequence ^ 1u << 31);
         }
+        SAY(1, GOSSIP_ACK, .sequence = sequence ^ 1u << 31); /* of another ping */
         assert_int_equal(member(1).status, GOSSIP_ALIVE);
         run(1);
         assert_int_equal(member(1).status, GOSSIP_SUSPECT);
@@ -749,8 +750,10 @@ static void a_packet_is_taken_at_each_limit_and_not_beyond(void **state)
     packet.deltas[1] =
         (struct gossip_delta){.generation = GOSSIP_INCARNATION_MAX + 1, .version = 1};
     deliver(1, &packet);
+    packet.deltas[1] = (struct gossip_delta){.version = 1, .packed = delta_of(2, 2).packed};
+    deliver(1, &packet);
     gossip_receive(gossip, now_ms, &config.address, slice_of("\2\1\0\0\0\0", 6));
-    assert_int_equal(COUNTED(packets_malformed), 3);
+    assert_int_equal(COUNTED(packets_malformed), 4);
 
     /* To the last byte: a head of 45, records of 26, and three numbers of a byte more. */
     packet = (struct gossip_packet){.kind = GOSSIP_NACK, .records_count = 52};

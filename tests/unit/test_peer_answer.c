@@ -267,6 +267,30 @@ static void a_digest_is_whole_and_comes_alone(void **state)
     assert_int_equal(checked(), ERR_BAD_ANSWER);
 }
 
+static void a_log_ends_no_earlier_than_it_was_read_unless_it_is_another(void **state)
+{
+    (void)state;
+    const struct {
+        struct message_log log;
+        bool only_end;
+        enum columba_error error;
+    } cases[] = {
+        {{.incarnation = 7, .up_to = 5}, false, COLUMBA_OK},
+        {{.incarnation = 7, .up_to = 4}, false, ERR_BAD_ANSWER},
+        {{.incarnation = 7, .up_to = 4}, true, COLUMBA_OK},
+        {{.incarnation = 8, .up_to = 4}, false, COLUMBA_OK},
+        {{.incarnation = 0, .up_to = 5}, false, ERR_BAD_ANSWER},
+        {{.incarnation = 7, .up_to = UINT64_MAX}, false, ERR_BAD_ANSWER},
+        {{.incarnation = 7, .up_to = 5, .more = true}, false, ERR_BAD_ANSWER},
+    };
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        const struct message_log_read read = {
+            .incarnation = 7, .after = 5, .only_end = cases[i].only_end};
+        answer = (struct message){.type = MESSAGE_LOG, .log = cases[i].log};
+        assert_int_equal(peer_log_check(&answer, &read), cases[i].error);
+    }
+}
+
 /* Two states could be proposed under one ballot. */
 static void nobody_promises_a_ballot_that_it_has_accepted_already(void **state)
 {
@@ -298,6 +322,7 @@ int main(void)
         cmocka_unit_test_setup(rows_that_are_asked_for_by_their_keys_have_these, fresh),
         cmocka_unit_test_setup(a_listed_row_is_one_that_an_inbox_can_have, fresh),
         cmocka_unit_test_setup(a_digest_is_whole_and_comes_alone, fresh),
+        cmocka_unit_test_setup(a_log_ends_no_earlier_than_it_was_read_unless_it_is_another, fresh),
         cmocka_unit_test_setup(nobody_promises_a_ballot_that_it_has_accepted_already, fresh),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -335,6 +335,20 @@ static void what_cannot_be_is_refused(void **state)
     topology_destroy(changing);
 }
 
+static void a_factor_that_lacks_nodes_may_stay_or_fall_but_not_rise(void **state)
+{
+    (void)state;
+    struct topology *topology = cluster_of((struct counts){{3, 1}}, (struct counts){{3, 3}});
+    for (unsigned factor = 1; factor <= 3; factor++) {
+        const struct ring_change change = alter_to((struct counts){{2, factor}}, 2);
+        topology_destroy(ring_cluster_next(topology, &change, &arena));
+    }
+    const struct ring_change more = alter_to((struct counts){{2, 4}}, 2);
+    ring_cluster_refused(topology, &more, &arena,
+                         "data centre \"d2\" has fewer nodes than that: add some first");
+    topology_destroy(topology);
+}
+
 /* ---- levels ---- */
 
 static void other_levels_move_nothing(void **state)
@@ -464,6 +478,7 @@ int main(void)
         cmocka_unit_test(one_that_is_only_to_get_something_does_not_stop_registers),
         cmocka_unit_test(those_that_stay_get_what_those_have_that_go),
         cmocka_unit_test(what_cannot_be_is_refused),
+        cmocka_unit_test(a_factor_that_lacks_nodes_may_stay_or_fall_but_not_rise),
         cmocka_unit_test(other_levels_move_nothing),
         cmocka_unit_test(a_document_knows_the_factors_on_both_sides),
         cmocka_unit_test(each_version_says_what_became_of_the_factors),

@@ -393,6 +393,22 @@ static void a_floor_that_one_set_of_an_inbox_raises_holds_for_the_others(void **
     assert_bytes_equal(merged, row_build(&arena, expected, 2));
 }
 
+static void an_inbox_keeps_the_highest_mentions(void **state)
+{
+    (void)state;
+    struct id ids[MENTION_IDS_MAX + 1];
+    for (size_t i = 0; i < COUNT_OF(ids); i++) {
+        ids[i] = id_of_number(1 + i);
+    }
+    const struct cell lowest = {COLUMN_INBOX_MENTIONED, .value = slice_of(ids, ID_BYTES)};
+    const struct cell others = {COLUMN_INBOX_MENTIONED,
+                                .value = slice_of(ids + 1, MENTION_IDS_MAX * ID_BYTES)};
+    const struct slice versions[] = {row_build(&arena, &lowest, 1), row_build(&arena, &others, 1)};
+    struct slice merged;
+    assert_int_equal(row_merge(TABLE_INBOX, versions, 2, &arena, &merged), COLUMBA_OK);
+    assert_bytes_equal(merged, versions[1]);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -412,6 +428,7 @@ int main(void)
         cmocka_unit_test(a_reader_fails_on_what_no_writer_writes),
         cmocka_unit_test(a_row_may_be_and_grow_as_large_as_its_limit_and_no_larger),
         cmocka_unit_test(a_floor_that_one_set_of_an_inbox_raises_holds_for_the_others),
+        cmocka_unit_test(an_inbox_keeps_the_highest_mentions),
     };
     return cmocka_run_group_tests(tests, arena_open, arena_close);
 }

@@ -119,6 +119,15 @@ static void members_are_named_within_bounds(void **state)
     assert_asked(create, ERR_INVALID);
     create->conversation_create.kind = KIND_BROADCAST;
     assert_asked(create, COLUMBA_OK);
+    /* Who makes it is one of them. */
+    struct message *full =
+        MESSAGE(CONVERSATION_CREATE, .conversation_create = {.name = TEXT("full"),
+                                                             .by = TEXT("ben"),
+                                                             .members = members,
+                                                             .member_count = ACT_SUBJECTS_MAX});
+    assert_asked(full, ERR_INVALID);
+    full->conversation_create.member_count--;
+    assert_asked(full, COLUMBA_OK);
     /* Nobody makes a pair with nobody. */
     uint8_t name[NAME_MAX_BYTES];
     create->conversation_create.name = slice_of(name, pair_name(TEXT("ann"), TEXT(""), name));
@@ -156,6 +165,31 @@ static void marks_name_a_message_of_the_past_and_their_user(void **state)
     }
     delivered->mark_delivered.consistency = CONSISTENCY_TWO; /* of its one replica */
     assert_asked(delivered, ERR_UNAVAILABLE);
+}
+
+static void an_imported_inbox_row_names_messages_of_the_past(void **state)
+{
+    (void)state;
+    const struct id club = club_make(), past = id_at(solo.unix_ms, "ann");
+    const struct id ahead = id_at(solo.unix_ms + CLOCK_AHEAD_MAX_MS + 1, "ann");
+    const struct {
+        struct id last, marker;
+        enum columba_error error;
+    } cases[] = {
+        {ahead, past, ERR_INVALID},
+        {past, ahead, ERR_INVALID},
+        {id_of_number(1), past, ERR_INVALID},
+        {past, id_of_number(1), ERR_INVALID},
+        {past, past, COLUMBA_OK},
+    };
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        const struct message_inbox_import_row row = {.user = user_of("ben"),
+                                                     .conversation = club,
+                                                     .last = cases[i].last,
+                                                     .marker = cases[i].marker};
+        assert_asked(MESSAGE(INBOX_IMPORT, .inbox_import = {.rows = &row, .row_count = 1}),
+                     cases[i].error);
+    }
 }
 
 static void what_a_user_sets_has_its_bounds(void **state)
@@ -207,6 +241,19 @@ static void what_a_user_sets_has_its_bounds(void **state)
     }
     assert_text(ask(senseless[COUNT_OF(senseless) - 1])->status.text,
                 "a session needs a device and a number");
+}
+
+static void who_has_left_still_puts_the_conversation_away(void **state)
+{
+    (void)state;
+    const struct id club = club_make();
+    struct message *set = MESSAGE(
+        INBOX_SET,
+        .inbox_set = {.user = user_of("ben"), .conversation = club, .choices = INBOX_CHOICES_ALL});
+    members_change(club, ACT_REMOVE, "ben");
+    assert_asked(set, COLUMBA_OK);
+    set->inbox_set.user = user_of("eve");
+    assert_asked(set, ERR_NOT_A_MEMBER);
 }
 
 static void what_is_no_request_of_clients_is_not_supported(void **state)
@@ -583,7 +630,9 @@ int main(void)
         TEST(what_is_set_for_a_conversation_has_its_bounds),
         TEST(members_are_named_within_bounds),
         TEST(marks_name_a_message_of_the_past_and_their_user),
+        TEST(an_imported_inbox_row_names_messages_of_the_past),
         TEST(what_a_user_sets_has_its_bounds),
+        TEST(who_has_left_still_puts_the_conversation_away),
         TEST(what_is_no_request_of_clients_is_not_supported),
         TEST(a_message_that_the_retention_has_ended_is_not_taken),
         TEST(a_change_is_outlived_only_if_it_is_old_to_who_asks_as_well),

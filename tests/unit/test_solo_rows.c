@@ -38,10 +38,15 @@ static void what_is_no_row_or_range_is_refused(void **state)
 {
     (void)state;
     const struct slice home = TEXT("home"), long_key = letters(WIDE_KEY_MAX_BYTES + 2);
+    const struct slice expiring = column_of("city", home, DAY_MS);
     const struct message *const requests[] = {
         PUT(.key = long_key, .columns = CITY("Lima")),
         PUT(.key = home, .columns = CITY("Lima"), .stamp = 1),
         CHANGE(.key = long_key, .columns = CITY("Lima")),
+        CHANGE(.key = home, .columns = CITY("Lima"), .has = expiring),
+        CHANGE(.key = home, .columns = CITY("Lima"), .has = TEXT("no column")),
+        CHANGE(.key = home, .columns = CITY("Lima"), .lacks = expiring),
+        CHANGE(.key = home, .columns = CITY("Lima"), .lacks = TEXT("no column")),
         CLEAR(.from = long_key, .stamp = hlc_of_unix_ms(solo.unix_ms)),
         CLEAR(.stamp = 1),
         READ(.from = long_key),

@@ -121,6 +121,18 @@ static void a_row_without_a_time_is_as_old_as_the_one_behind_it(void **state)
     assert_int_equal(trimmed_in_a_round(), 3);
 }
 
+static void no_row_goes_for_its_age_before_the_clock_has_settled(void **state)
+{
+    (void)state;
+    trimming_start();
+    device_link(ANN);
+    user_row_put(ANN, 1, solo.unix_ms - 2 * solo.config.log_retention_ms);
+    assert_int_equal(trimmed_in_a_round(), 0);
+    settled_start();
+    trimmed_in_a_round();
+    assert_int_equal(solo_counters().log_rows_trimmed, 1);
+}
+
 static void a_channels_page_without_a_time_is_as_old_as_its_newest_id(void **state)
 {
     (void)state;
@@ -156,6 +168,7 @@ int test_solo_trim(void)
         TEST(rows_stay_while_a_linked_device_may_need_them),
         TEST(rows_stay_where_not_all_devices_can_be_read),
         TEST(a_row_without_a_time_is_as_old_as_the_one_behind_it),
+        TEST(no_row_goes_for_its_age_before_the_clock_has_settled),
         TEST(a_channels_page_without_a_time_is_as_old_as_its_newest_id),
         TEST(a_step_that_waits_or_finds_no_room_leaves_the_node_its_rest),
     };
