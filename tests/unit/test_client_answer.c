@@ -160,6 +160,9 @@ static void a_member_has_the_id_of_the_name(void **state)
     assert_wrong("name");
     rows[1].name = slice_of(NULL, 0);
     assert_believed();
+    question.members_read.after = rows[0].user; /* the same page again, for ever */
+    assert_wrong("out of order");
+    question.members_read.after = number(0);
     rows[1].user = rows[0].user;
     assert_wrong("out of order");
 }
@@ -248,6 +251,23 @@ static void events_and_values_have_their_limits(void **state)
     assert_believed();
 }
 
+static void a_value_was_changed_only_by_a_change_and_to_a_later_revision(void **state)
+{
+    (void)state;
+    question = (struct message){.type = MESSAGE_REGISTER_CHANGE, .register_change.revision = 7};
+    answer = (struct message){.type = MESSAGE_REGISTER_STATE};
+    for (uint64_t revision = 6; revision <= 7; revision++) {
+        answer.register_state = (struct message_register_state){.revision = revision};
+        assert_believed();
+        answer.register_state.was_changed = true;
+        assert_wrong("not asked for");
+    }
+    answer.register_state.revision = 8;
+    assert_believed();
+    question = (struct message){.type = MESSAGE_REGISTER_READ};
+    assert_wrong("not asked for");
+}
+
 static struct message_wide_row wide_rows[2];
 
 /* A row for each letter of `keys`, with a column for each of `columns`; '-' is a removal. */
@@ -331,6 +351,7 @@ int main(void)
         cmocka_unit_test(an_answer_is_of_the_kind_of_its_question),
         cmocka_unit_test(a_preview_is_the_newest_message_or_none),
         cmocka_unit_test(events_and_values_have_their_limits),
+        cmocka_unit_test(a_value_was_changed_only_by_a_change_and_to_a_later_revision),
         cmocka_unit_test(rows_and_their_columns_come_in_order_and_lead_on),
         cmocka_unit_test(a_rows_key_is_neither_empty_nor_too_long),
     };

@@ -160,7 +160,9 @@ static void home_is_where_the_first_contact_is_whoever_tells_of_a_newer_ring(voi
     world_create(&world, &config);
     reach_all();
     for (unsigned i = 0; i < 4; i++) {
-        assert_in_range(send_to(owned_by(i, 4)), 2, 3);
+        for (unsigned again = 0; again < 2; again++) { /* the first replica there, each time */
+            assert_int_equal(send_to(owned_by(i, 4)), i == 3 ? 3 : 2);
+        }
     }
     world_end(&world);
 }
@@ -224,6 +226,28 @@ static void what_had_not_left_yet_goes_elsewhere_even_if_it_may_be_sent_once_onl
     world_drain(&world);
     assert_int_equal(world.completed, 1);
     assert_int_equal(request.error.code, COLUMBA_OK);
+    world_end(&world);
+}
+
+static void each_request_of_a_lost_connection_has_its_own_fate(void **state)
+{
+    (void)state;
+    struct client_request requests[6];
+    world_warm(&world, 3);
+    const struct id some = owned_by(1, 3);
+    world.nodes[1].is_mute = true;
+    for (unsigned i = 0; i < 6; i++) {
+        requests[i] = world_send_request(&some);
+        requests[i].not_idempotent = i % 2 == 1;
+        client_submit(world.client, &requests[i]);
+    }
+    world_drain(&world);
+    world_cut(&world, 1);
+    world_drain(&world);
+    assert_int_equal(world.completed, 6);
+    for (unsigned i = 0; i < 6; i++) {
+        assert_int_equal(requests[i].error.code == COLUMBA_OK, i % 2 == 0);
+    }
     world_end(&world);
 }
 
@@ -341,6 +365,7 @@ int main(void)
         cmocka_unit_test(of_a_large_cluster_that_is_gone_some_are_tried_at_a_time),
         cmocka_unit_test(a_node_that_is_named_is_the_only_one_asked_and_blamed),
         cmocka_unit_test(what_had_not_left_yet_goes_elsewhere_even_if_it_may_be_sent_once_only),
+        cmocka_unit_test(each_request_of_a_lost_connection_has_its_own_fate),
         cmocka_unit_test(a_refusal_is_taken_to_those_connected_at_once),
         cmocka_unit_test(success_leaves_nothing_of_an_error_before),
         cmocka_unit_test(a_write_without_an_answer_tells_what_became_of_it),

@@ -70,8 +70,12 @@ static void options_say_what_is_wrong(void **state)
         assert_true(strlen(columba_options_error(options)) > 0);
     }
     assert_int_equal(columba_options_set_timeout_ms(options, 0), COLUMBA_ERROR_INVALID);
-    assert_int_equal(columba_options_set_consistency(options, (enum columba_consistency)99),
-                     COLUMBA_ERROR_INVALID);
+    for (unsigned number = 0; number < 100; number++) {
+        bool is_level =
+            number <= COLUMBA_CONSISTENCY_EACH_QUORUM || number == COLUMBA_CONSISTENCY_LOCAL_ONE;
+        assert_int_equal(columba_options_set_consistency(options, (enum columba_consistency)number),
+                         is_level ? COLUMBA_ERROR_OK : COLUMBA_ERROR_INVALID);
+    }
     columba_options_destroy(options);
 
     enum columba_consistency level;
@@ -104,6 +108,9 @@ static void a_key_file_holds_digits_or_bytes(void **state)
     key_file_with(digits, 65, COLUMBA_ERROR_OK);
     key_file_with(digits, 64, COLUMBA_ERROR_OK);
     key_file_with(digits, 63, COLUMBA_ERROR_INVALID);
+    key_file_with(digits, 62, COLUMBA_ERROR_INVALID);
+    key_file_with(digits, 2, COLUMBA_ERROR_INVALID);
+    key_file_with(letters(66), 66, COLUMBA_ERROR_INVALID);
     key_file_with("0123456789abcdef\xff\0\n3456789abcdef", 32, COLUMBA_ERROR_OK);
     key_file_with("", 0, COLUMBA_ERROR_INVALID);
     key_file_with("0123456789abcdef0123456789abcde", 31, COLUMBA_ERROR_INVALID);

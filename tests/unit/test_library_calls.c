@@ -365,6 +365,20 @@ static void a_step_that_comes_too_late_is_not_asked_for(void **state)
     garden_end();
 }
 
+static void a_message_is_sent_at_the_level_of_its_call(void **state)
+{
+    (void)state;
+    const struct columba_call all = {.consistency = COLUMBA_CONSISTENCY_ALL};
+    const struct columba_message_send send = {
+        .from = "alice", .to = "garden", .body = "x", .body_bytes = 1};
+    begin(FAKE_WELL, NULL);
+    assert_int_equal(finish(columba_send(client, &send, &all)), COLUMBA_ERROR_OK);
+    assert_int_equal(last_asked(MESSAGE_SEND).send.consistency, COLUMBA_CONSISTENCY_ALL);
+    assert_int_equal(finish(columba_send(client, &send, NULL)), COLUMBA_ERROR_OK);
+    assert_int_equal(last_asked(MESSAGE_SEND).send.consistency, COLUMBA_CONSISTENCY_DEFAULT);
+    end();
+}
+
 static void a_command_is_given_once_and_to_the_first_contact(void **state)
 {
     (void)state;
@@ -713,6 +727,7 @@ int main(void)
         cmocka_unit_test(a_future_has_nothing_of_the_call_before),
         cmocka_unit_test(calls_under_way_hold_so_much_memory_and_no_more),
         cmocka_unit_test(a_step_that_comes_too_late_is_not_asked_for),
+        cmocka_unit_test(a_message_is_sent_at_the_level_of_its_call),
         cmocka_unit_test(a_command_is_given_once_and_to_the_first_contact),
         cmocka_unit_test(a_name_that_was_read_is_not_asked_for_again),
         cmocka_unit_test(each_token_is_new_and_opens_what_lies_ready_for_it),

@@ -474,6 +474,23 @@ static void a_value_is_unsure_only_where_an_answer_was_lost(void **state)
     end();
 }
 
+static void an_empty_value_is_set_and_only_null_removes(void **state)
+{
+    (void)state;
+    const char *const values[] = {"", NULL};
+    begin(FAKE_WELL, NULL);
+    answer_with(MESSAGE_REGISTER_CHANGE, (struct message){.type = MESSAGE_REGISTER_STATE});
+    for (size_t i = 0; i < 2; i++) {
+        const struct columba_cas_change change = {
+            .name = "leader", .revision = 7, .value = values[i]};
+        assert_int_equal(finish(columba_cas(client, &change, NULL)), COLUMBA_ERROR_OK);
+        const struct message asked = last_asked(MESSAGE_REGISTER_CHANGE);
+        assert_int_equal(asked.register_change.is_removal, values[i] == NULL);
+        assert_int_equal(asked.register_change.revision, 7);
+    }
+    end();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -490,6 +507,7 @@ int main(void)
         cmocka_unit_test(reads_and_writes_say_what_was_given),
         cmocka_unit_test(bounds_cursors_names_and_rows_may_be_as_long_as_is_said),
         cmocka_unit_test(a_value_is_unsure_only_where_an_answer_was_lost),
+        cmocka_unit_test(an_empty_value_is_set_and_only_null_removes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

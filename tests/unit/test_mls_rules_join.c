@@ -27,6 +27,10 @@ static void required_capabilities(void **state)
     list[0].proposal.extensions = required(0, 0, 0x7779);
     message = forge_commit_from(as_member(ann), commit);
     assert_int_equal(judge_by(bob, &message), MLS_ERR_LEAF_REQUIRED_CAPABILITY);
+    /* No type of credential is a default one: X.509 has to be listed. */
+    list[0].proposal.extensions = required(0, 0, 2);
+    message = forge_commit_from(as_member(ann), commit);
+    assert_int_equal(judge_by(bob, &message), MLS_ERR_LEAF_REQUIRED_CAPABILITY);
     list[0].proposal.extensions = extension_list(0x7770, "x", false);
     message = forge_commit_from(as_member(ann), commit);
     assert_int_equal(judge_by(bob, &message), MLS_ERR_LEAF_GROUP_EXTENSION);

@@ -122,6 +122,21 @@ static void other_text_or_place_makes_another_nonce(void **state)
     assert_memory_not_equal(sealed[1] + 5, sealed[2] + 5, 24);
 }
 
+static void each_byte_of_a_long_text_has_a_say_in_the_nonce(void **state)
+{
+    (void)state;
+    static uint8_t text[PLAINTEXT_MAX_BYTES], sealed[2][BODY_MAX_BYTES];
+    struct content content = content_of("alice");
+    struct seal_place place = place_of(&content);
+    seal_body(&key, &place, slice_of(text, sizeof(text)), sealed[0]);
+    for (size_t end = sizeof(text); end > 0; end /= 2) {
+        text[end - 1] ^= 1;
+        seal_body(&key, &place, slice_of(text, sizeof(text)), sealed[1]);
+        assert_memory_not_equal(sealed[0] + 5, sealed[1] + 5, 24);
+        text[end - 1] ^= 1;
+    }
+}
+
 static void any_flipped_bit_is_noticed(void **state)
 {
     (void)state;
@@ -240,6 +255,7 @@ int main(void)
         cmocka_unit_test(what_is_sealed_opens),
         cmocka_unit_test(the_same_message_makes_the_same_bytes),
         cmocka_unit_test(other_text_or_place_makes_another_nonce),
+        cmocka_unit_test(each_byte_of_a_long_text_has_a_say_in_the_nonce),
         cmocka_unit_test(any_flipped_bit_is_noticed),
         cmocka_unit_test(a_body_opens_only_in_its_own_place),
         cmocka_unit_test(another_key_is_told_apart_from_an_altered_message),

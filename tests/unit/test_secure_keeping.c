@@ -458,6 +458,22 @@ static void a_label_is_as_short_as_what_it_says(void **state)
     assert_int_equal(label_write(&(struct label){.previous = {{1}}}, bytes), 40);
 }
 
+static void a_file_ends_with_the_chunk_that_was_sealed_as_its_last(void **state)
+{
+    (void)state;
+    const struct attachment attachment = {.key = {1}};
+    uint8_t sealed[1 + CHUNK_SEALED_BYTES - CHUNK_BYTES], opened[1];
+    struct chunks chunks;
+    for (unsigned both = 0; both < 4; both++) {
+        const bool was_last = both & 1, is_last = both & 2;
+        chunks_begin(&chunks, &attachment);
+        chunk_seal(&chunks, slice_of_text("x"), was_last, sealed);
+        chunks_begin(&chunks, &attachment);
+        assert_int_equal(chunk_open(&chunks, slice_of(sealed, sizeof(sealed)), is_last, opened),
+                         was_last == is_last);
+    }
+}
+
 static void a_credential_names_a_user_and_a_device_or_nobody(void **state)
 {
     (void)state;
@@ -495,6 +511,16 @@ static void a_text_that_names_another_sender_is_refused(void **state)
     doing_begin(bob, &doing, message_read);
     doing_end(bob, &doing);
     assert_true(doing.task.problem == ERR_WRONG_KEY && !doing.task.was_taken);
+}
+
+static void a_text_is_refused_under_its_senders_very_next_id(void **state)
+{
+    (void)state;
+    const struct id sender = id_of_name(ID_USER, slice_of_text("ann"));
+    const size_t number = say(ann, "moved");
+    const struct id own = id_in(&sents[number].id), next = message_id_next(&own, &sender);
+    memcpy(sents[number].id.bytes, next.bytes, ID_BYTES);
+    assert_int_equal(hear(bob, number)[0], '[');
 }
 
 static void wrong_digits_confirm_no_new_beginning(void **state)
@@ -685,9 +711,11 @@ int test_secure_keeping(void)
         TEST(a_package_serves_from_its_first_second_to_its_last),
         TEST(a_copy_of_a_file_that_was_restored_before_takes_new_keys_again),
         TEST(a_label_is_as_short_as_what_it_says),
+        TEST(a_file_ends_with_the_chunk_that_was_sealed_as_its_last),
         TEST(a_credential_names_a_user_and_a_device_or_nobody),
         TEST(a_group_is_of_the_conversation_that_its_id_goes_on_from),
         TEST(a_text_that_names_another_sender_is_refused),
+        TEST(a_text_is_refused_under_its_senders_very_next_id),
         TEST(wrong_digits_confirm_no_new_beginning),
         TEST(a_message_is_not_awaited_if_its_time_is_over_when_it_would_be_missed),
         TEST(a_url_is_written_up_to_its_length),

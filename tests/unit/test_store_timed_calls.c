@@ -64,6 +64,34 @@ static void what_waits_has_all_its_lifetime_before_it(void **state)
     SHOWS("briefq ");
 }
 
+static void what_is_on_its_way_stays_beyond_its_lifetime(void **state)
+{
+    (void)state;
+    const struct columba_envelope envelope = {.lifetime_s = 1};
+    device_opens();
+    world.refusals[MESSAGE_SEND] =
+        (struct message_status){.error = ERR_TIMEOUT, .outcome_unknown = true};
+    sent(&(struct columba_message_send){
+        .to = "garden", .body = "brief", .body_bytes = 5, .envelope = &envelope});
+    pass(2 * SECOND);
+    says("bob", "anything");
+    pass(SECOND);
+    assert_int_equal(status_now().queued, 1);
+}
+
+static void what_is_being_hidden_stays_so_when_its_sender_is_unblocked(void **state)
+{
+    (void)state;
+    device_opens();
+    goes_offline();
+    OK(columba_store_delete(store, message_at(0)->number, true));
+    for (unsigned i = 0; i < 2; i++) {
+        OK(columba_store_block(store, "bob", i == 0));
+        settle();
+        SHOWS("");
+    }
+}
+
 static void only_what_was_accepted_or_leaves_waits_for_the_disk(void **state)
 {
     (void)state;
@@ -423,6 +451,8 @@ int test_store_timed_calls(void)
     const struct CMUnitTest tests[] = {
         TIMED_TEST(what_waits_is_shown_with_the_time_at_which_it_was_accepted),
         TIMED_TEST(what_waits_has_all_its_lifetime_before_it),
+        TIMED_TEST(what_is_on_its_way_stays_beyond_its_lifetime),
+        TIMED_TEST(what_is_being_hidden_stays_so_when_its_sender_is_unblocked),
         TIMED_TEST(only_what_was_accepted_or_leaves_waits_for_the_disk),
         TIMED_TEST(what_may_have_arrived_is_repeated_under_its_id),
         TIMED_TEST(what_was_just_written_waits_for_no_other_conversation),

@@ -393,6 +393,20 @@ static void who_is_blocked_elsewhere_is_found_out_every_five_minutes(void **stat
     assert_string_equal(node->contact_name, "eve");
 }
 
+static void half_a_list_of_the_blocked_unblocks_nobody(void **state)
+{
+    (void)state;
+    blocked_there[0] = "carol";
+    blocked_there[1] = "bob";
+    world.script = blocked_by_rows;
+    device_opens();
+    world.held_type = MESSAGE_CONTACTS_READ;
+    pass(5 * MINUTE);
+    world.refusals[MESSAGE_CONTACTS_READ].error = ERR_UNAVAILABLE;
+    arrive();
+    SHOWS("");
+}
+
 /* ---- what the file lacks ---- */
 
 static void without_keys_a_message_that_turns_out_encrypted_is_shown_as_that(void **state)
@@ -565,7 +579,10 @@ static void words_that_are_gone_are_overwritten_once_a_minute(void **state)
     const struct id first = says("bob", "xylophone"), second = says("bob", "quagmire");
     device_is_at_rest();
     bob_changes(&first, CHANGE_DELETION, slice_of(NULL, 0));
-    pass(SECOND);
+    for (unsigned i = 0; i < 10; i++) {
+        says("bob", "talk does not put it off");
+        pass(SECOND / 10);
+    }
     assert_false(files_have("xylophone"));
     bob_changes(&second, CHANGE_DELETION, slice_of(NULL, 0));
     pass(SECOND);
@@ -664,6 +681,7 @@ int test_store_timed_news(void)
         TIMED_TEST(each_who_writes_is_shown_for_ten_seconds_or_until_their_message),
         TIMED_TEST(a_message_is_as_far_as_the_last_of_the_others_is),
         TIMED_TEST(who_is_blocked_elsewhere_is_found_out_every_five_minutes),
+        TIMED_TEST(half_a_list_of_the_blocked_unblocks_nobody),
         TIMED_TEST(without_keys_a_message_that_turns_out_encrypted_is_shown_as_that),
         TIMED_TEST(messages_without_a_body_are_asked_for_in_turn_once_all_has_come),
         TIMED_TEST(a_list_that_lacks_many_asks_for_them_at_once),
