@@ -79,9 +79,8 @@ static void a_device_follows_channels_on_whichever_page(void **state)
     assert_int_equal(ben.count, 5);
 }
 
-static void a_device_that_comes_back_hears_of_a_channel_up_to_its_users_leaving(void **state)
+static void a_channel_is_heard_of_up_to_the_leaving(bool is_new_session)
 {
-    (void)state;
     struct device ben = {.user = "ben", .node = N2};
     world_of_channels_begin();
     done(N1, creating("news", "ann", "ann ben cid"));
@@ -92,13 +91,27 @@ static void a_device_that_comes_back_hears_of_a_channel_up_to_its_users_leaving(
     done(N1, changing(CHANGE_PIN, &first, "ann"));
     done(N1, changing(CHANGE_EDIT, &last, "ann"));
     const struct message late = done(N1, sending("news", "ann", "too late"));
-    ben = (struct device){.user = "ben", .node = N3, .session = 1};
+    if (is_new_session) {
+        ben = (struct device){.user = "ben", .node = N3, .session = 1};
+    }
     device_listen(&ben);
     assert_non_null(device_heard(&ben, HAPPENED_MESSAGE, &last.send.message));
     assert_null(device_heard(&ben, HAPPENED_MESSAGE, &late.send.message));
     for (unsigned i = 0; i < ben.count; i++) {
         assert_int_not_equal(ben.heard[i].event.kind, HAPPENED_CHANGE);
     }
+}
+
+static void a_device_that_comes_back_hears_of_a_channel_up_to_its_users_leaving(void **state)
+{
+    (void)state;
+    a_channel_is_heard_of_up_to_the_leaving(true);
+}
+
+static void so_does_a_session_that_has_not_heard_of_the_leaving_yet(void **state)
+{
+    (void)state;
+    a_channel_is_heard_of_up_to_the_leaving(false);
 }
 
 static void an_inbox_with_channels_is_read(void)
@@ -345,6 +358,7 @@ int test_coordinator_channels(void)
         WORLD_TEST(an_inbox_counts_as_many_channels_as_are_followed_on_whichever_page),
         WORLD_TEST(a_device_follows_channels_on_whichever_page),
         WORLD_TEST(a_device_that_comes_back_hears_of_a_channel_up_to_its_users_leaving),
+        WORLD_TEST(so_does_a_session_that_has_not_heard_of_the_leaving_yet),
         WORLD_TEST(what_an_inbox_counts_is_right_whatever_goes_wrong),
         WORLD_TEST(who_leaves_keeps_what_was_unread_whatever_goes_wrong),
         WORLD_TEST(all_follow_a_new_channel_whatever_goes_wrong),

@@ -8,6 +8,7 @@
 #include "base/sort.h"
 #include "node/core/coordinator/message_row.h"
 #include "node/core/coordinator/read.h"
+#include "node/core/coordinator/reading.h"
 #include "node/core/coordinator/shared_read.h"
 #include "node/core/coordinator/sync.h"
 #include "node/core/machine/clock.h"
@@ -128,6 +129,17 @@ static bool message_take(const struct core *core, struct op *op, const struct pa
     return !is_told || row_keep(op, &sync->rows[sync->row_count - 1]);
 }
 
+/* The session may not have heard of the leaving yet; the member's row has. */
+static bool change_is_outside(const struct sync *sync, const struct group *group, uint64_t stamp)
+{
+    const struct reader_times *times = &sync->times;
+    if (sync->is_channel && times_are_known(sync, group) && !times->is_in) {
+        return !times->is_known || !reading_includes(times->windows, stamp) ||
+               is_outside(sync, stamp);
+    }
+    return is_outside(sync, stamp);
+}
+
 /* The record says which message is read next. */
 static bool record_take(struct op *op, const struct packed_row *packed, const struct group *group)
 {
@@ -150,7 +162,7 @@ static bool record_take(struct op *op, const struct packed_row *packed, const st
         if (is_of_group(item, group) && id_equal(&item->subject, &change)) {
             bool is_of_message = happening_about(item->event.kind) == ABOUT_CHANGE;
             item->record = kept;
-            item->is_hidden = is_outside(sync, cell.timestamp);
+            item->is_hidden = change_is_outside(sync, group, cell.timestamp);
             item->subject = record.message;
             item->awaits = is_of_message && sync->with_messages ? TABLE_MESSAGE : 0;
         }
@@ -215,15 +227,19 @@ static void rows_take(struct core *core, struct op *op, const struct group *grou
             sync->items[i].awaits = 0; /* it is not there; whoever shows it has to ask */
         }
     }
+    if (sync->is_channel && group->table == TABLE_CHANGE) {
+        /* A message is judged by times that were read after it: the user may leave in between. */
+        sync->times = (struct reader_times){.is_known = false};
+    }
     group_load(core, op);
 }
 
 /* A new message is for whoever is told of it, but for a channel's, which is told to whoever reads
  * the log. One that was changed may be from before the user came to the conversation, or have been
- * changed since it left. */
+ * changed since it left; and in a channel so may the change itself. */
 static bool needs_times(const struct sync *sync, const struct group *group, struct slice packed)
 {
-    if (group->table != TABLE_MESSAGE || times_are_known(sync, group)) {
+    if ((group->table != TABLE_MESSAGE && !sync->is_channel) || times_are_known(sync, group)) {
         return false;
     }
     bool needs = sync->is_channel || !reader_rows_are_as_sent(packed);
@@ -296,8 +312,13 @@ static void members_version_read(struct core *core, struct op *op)
             sync->members_version = bytes_get_u64_be(cell.value.data);
         }
     }
-    if (follow != NULL && sync->members_version != 0 &&
-        follow->seen_version == sync->members_version && are_since(sync, sync->packed)) {
+    bool is_in = follow != NULL && sync->members_version != 0 &&
+                 follow->seen_version == sync->members_version;
+    if (is_in && group.table == TABLE_CHANGE) {
+        rows_take(core, op, &group, sync->packed, sync->packed_more);
+        return;
+    }
+    if (is_in && are_since(sync, sync->packed)) {
         sync->times = (struct reader_times){
             .conversation = group.conversation, .is_known = true, .is_in = true};
         rows_take(core, op, &group, sync->packed, sync->packed_more);
