@@ -292,10 +292,18 @@ static void a_certificate_ends_with_its_issuers_at_the_latest(void **state)
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         const struct identity by =
             trust_somebody(&cluster, CERTIFICATE_ISSUER, "by", cases[i].issuers_ms);
-        const struct identity ada = trust_somebody(&by, CERTIFICATE_USER, "ada", cases[i].own_ms);
+        const uint8_t seed[CERTIFY_SEED_BYTES] = {1};
+        const struct certify_wish later = {.kind = CERTIFICATE_USER,
+                                           .name = slice_of_text("ada"),
+                                           .issued_ms = TRUST_ISSUED_MS + 500,
+                                           .expires_ms = cases[i].own_ms};
+        struct identity ada;
         struct certificate shown;
+        assert_true(certify(&by, &later, seed, &ada));
         assert_int_equal(check(&ada, NOW_MS, &shown), CERTIFICATE_FLAWLESS);
         assert_int_equal(shown.expires_ms, cases[i].ends_ms);
+        /* Each is revoked by its own time. */
+        assert_int_equal(shown.issued_ms, later.issued_ms);
         assert_int_equal(shown.issuer_issued_ms, TRUST_ISSUED_MS);
     }
 }

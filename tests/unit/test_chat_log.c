@@ -236,6 +236,43 @@ static void what_a_line_says_besides_is_carried_or_told(void **state)
     chat_log_clear(&log);
 }
 
+static void a_type_is_a_number_from_1_to_255(void **state)
+{
+    (void)state;
+    static const int types[] = {-1, 0, 1, 255, 256, 257};
+    for (size_t i = 0; i < sizeof(types) / sizeof(types[0]); i++) {
+        struct chat_log log;
+        char text[256];
+        snprintf(
+            text, sizeof(text),
+            "{\"conversation\":\"c\",\"sender\":\"a\",\"ts_ms\":1,\"text\":\"x\"}\n"
+            "{\"conversation\":\"c\",\"sender\":\"a\",\"ts_ms\":2,\"text\":\"y\",\"type\":%d}\n",
+            types[i]);
+        assert_true(read_text(&log, text));
+        assert_int_equal(log.bad_lines, types[i] != 1 && types[i] != 255);
+        chat_log_clear(&log);
+    }
+}
+
+static void a_sender_has_left_only_if_the_members_are_said_to_be_all(void **state)
+{
+    (void)state;
+    static const char *const values[] = {"true", "false", "null"};
+    for (size_t i = 0; i < sizeof(values) / sizeof(values[0]); i++) {
+        struct chat_log log;
+        char text[256];
+        snprintf(text, sizeof(text),
+                 "{\"conversation\":\"c\",\"members\":[\"a\"],\"members_are_all\":%s}\n"
+                 "{\"conversation\":\"c\",\"sender\":\"b\",\"ts_ms\":1,\"text\":\"x\"}\n",
+                 values[i]);
+        assert_true(read_text(&log, text));
+        assert_int_equal(log.conversations[0].member_count, 2);
+        assert_false(log.conversations[0].members[0].has_left);
+        assert_int_equal(log.conversations[0].members[1].has_left, i == 0);
+        chat_log_clear(&log);
+    }
+}
+
 /* An id of Columba's stays; another one takes part in the id that is made. */
 static void ids_of_an_export_stay(void **state)
 {
@@ -447,6 +484,8 @@ int main(void)
         cmocka_unit_test(what_is_out_of_order_is_sorted_and_said),
         cmocka_unit_test(times_that_look_like_seconds_are_said),
         cmocka_unit_test(what_a_line_says_besides_is_carried_or_told),
+        cmocka_unit_test(a_type_is_a_number_from_1_to_255),
+        cmocka_unit_test(a_sender_has_left_only_if_the_members_are_said_to_be_all),
         cmocka_unit_test(ids_of_an_export_stay),
         cmocka_unit_test(names_are_in_one_form),
         cmocka_unit_test(what_is_no_such_file_is_refused_with_the_way_out),

@@ -182,6 +182,13 @@ static void it_has_one_form_and_limits(void **state)
     bytes[content_size(&content)] = 0;
     assert_int_equal(content_decode(slice_of(bytes, content_size(&content) + 1), &decoded),
                      ERR_MALFORMED);
+    /* A second, and one more than 32 bits hold. */
+    bytes[content_size(&content)] = 1;
+    assert_int_equal(content_decode(slice_of(bytes, content_size(&content) + 1), &decoded),
+                     COLUMBA_OK);
+    memcpy(bytes + content_size(&content), "\x81\x80\x80\x80\x10", 5);
+    assert_int_equal(content_decode(slice_of(bytes, content_size(&content) + 5), &decoded),
+                     ERR_MALFORMED);
 }
 
 static void who_is_mentioned(void **state)

@@ -66,9 +66,11 @@ static void other_formats_and_sizes_have_their_own_errors(void **state)
     frame_of(bytes, "pigeon");
     bytes[4] = FRAME_FORMAT + 1;
     assert_int_equal(frame_header_decode(bytes, &frame), ERR_PROTOCOL_VERSION);
-    frame_of(bytes, "pigeon");
-    bytes[6] = 1;
-    assert_int_equal(frame_header_decode(bytes, &frame), ERR_MALFORMED);
+    for (unsigned bit = 0; bit < 16; bit++) { /* the reserved ones */
+        frame_of(bytes, "pigeon");
+        bytes[6 + bit / 8] = (uint8_t)(1u << bit % 8);
+        assert_int_equal(frame_header_decode(bytes, &frame), ERR_MALFORMED);
+    }
     frame_of(bytes, "pigeon");
     bytes[0] = 0x80;
     assert_int_equal(frame_header_decode(bytes, &frame), ERR_TOO_LARGE);

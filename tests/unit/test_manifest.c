@@ -81,6 +81,8 @@ static void what_cannot_be_right_is_refused_whatever_its_hash(void **state)
     } wrong[] = {
         {"name", "\"../../node.json\""},
         {"name", "\"/etc/passwd\""},
+        {"name", "\"a/../../node.json\""},
+        {"name", "\"..\""},
         {"name", "\"\""},
         {"name", "7"},
         {"bytes", "-1"},

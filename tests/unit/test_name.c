@@ -85,6 +85,11 @@ static void marks_cannot_be_piled_up(void **state)
     }
     assert_non_null(name_problem(slice_of(name, 1 + 2 * (NAME_MARKS_MAX + 1))));
     assert_null(name_problem(slice_of(name, 1 + 2 * NAME_MARKS_MAX)));
+    /* Each letter may have as many. */
+    char twice[2 * (1 + 2 * NAME_MARKS_MAX)];
+    memcpy(twice, name, sizeof(twice) / 2);
+    memcpy(twice + sizeof(twice) / 2, name, sizeof(twice) / 2);
+    assert_null(name_problem(slice_of(twice, sizeof(twice))));
     /* The longest decomposition there is, as often as it fits. */
     static char long_name[NAME_MAX_BYTES];
     for (size_t i = 0; i + 3 <= sizeof(long_name); i += 3) {

@@ -432,6 +432,24 @@ static void the_last_nonce_is_no_messages(void **state)
     assert_false(noise_open(&cipher, slice_of(NULL, 0), slice_of(sealed, sizeof sealed), opened));
 }
 
+/* Section 12.3. With less of the counter a long session would use a nonce twice. */
+static void the_nonce_has_every_bit_of_the_counter(void **state)
+{
+    (void)state;
+    const uint8_t key[NOISE_KEY_BYTES] = {1};
+    for (unsigned bit = 0; bit < 64; bit++) {
+        uint8_t nonce[12] = {0}, expected[1 + NOISE_TAG_BYTES], sealed[sizeof expected];
+        struct noise_cipher cipher;
+        nonce[4 + bit / 8] = (uint8_t)(1u << bit % 8);
+        crypto_aead_chacha20poly1305_ietf_encrypt(expected, NULL, key, 1, NULL, 0, NULL, nonce,
+                                                  key);
+        noise_cipher_init(&cipher, key);
+        cipher.counter = UINT64_C(1) << bit;
+        noise_seal(&cipher, slice_of(NULL, 0), slice_of(key, 1), sealed);
+        assert_memory_equal(sealed, expected, sizeof expected);
+    }
+}
+
 static void a_protocols_name_that_fits_is_not_hashed(void **state)
 {
     (void)state;
@@ -458,6 +476,7 @@ int main(void)
         cmocka_unit_test(the_secret_of_two_static_keys_is_agreed_on_once),
         cmocka_unit_test(a_message_of_the_handshake_is_bounded),
         cmocka_unit_test(the_last_nonce_is_no_messages),
+        cmocka_unit_test(the_nonce_has_every_bit_of_the_counter),
         cmocka_unit_test(a_protocols_name_that_fits_is_not_hashed),
     };
     return cmocka_run_group_tests(tests, setup, NULL);

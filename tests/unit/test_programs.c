@@ -8,9 +8,12 @@
 
 #include <cmocka.h>
 
+#include <sys/stat.h>
 #include <sys/wait.h>
 
 #include "columba.h"
+#include "columba_store.h"
+#include "directory.h"
 #include "fake_node.h"
 #include "proto/content.h"
 
@@ -149,6 +152,135 @@ static void what_is_stored_is_not_what_was_imported(void **state)
     }
 }
 
+static void file_put(const char *path, const char *mode, const char *text)
+{
+    FILE *out = fopen(path, mode);
+    assert_true(out != NULL && fputs(text, out) >= 0 && fclose(out) == 0);
+}
+
+static void a_file_is_verified_only_if_it_has_all_that_is_there_and_no_bad_line(void **state)
+{
+    (void)state;
+    static const char *const conversations[] = {"a", "a"};
+    write_lines(conversations, 2);
+    assert_int_equal(columba("import %s", file), 0);
+    file_put(file, "a", "{\"conversation\":\"a\"}\n");
+    assert_int_equal(columba("verify %s", file), 2);
+    said("0 missing, 0 extra, 0 different");
+    write_lines(conversations, 1);
+    assert_int_equal(columba("verify %s", file), 2);
+    said("0 missing, 1 extra, 0 different");
+    strcpy(node->rows[1].deleted_sender, "ann"); /* no export has that */
+    assert_int_equal(columba("verify %s", file), 0);
+}
+
+static void an_export_has_each_conversation_once_and_keeps_who_may_read_the_file(void **state)
+{
+    (void)state;
+    static const char *const conversations[] = {"a", "b"};
+    static const mode_t modes[] = {0600, 0640};
+    struct stat about;
+    write_lines(conversations, 2);
+    assert_int_equal(columba("import %s", file), 0);
+    for (uint32_t i = 0; i < node->inbox_count; i++) {
+        node->inbox[i].conversation =
+            id_of_name(ID_CONVERSATION, slice_of_text(node->inbox_names[i]));
+        node->inbox[i].last.bytes[0] = (uint8_t)(9 - i); /* the newest first */
+    }
+    for (size_t i = 0; i < sizeof(modes) / sizeof(modes[0]); i++) {
+        assert_int_equal(chmod(file, modes[i]), 0);
+        assert_int_equal(columba("export a a --user ann --output %s", file), 0);
+        said("2 messages in 3 conversations");
+        assert_int_equal(stat(file, &about), 0);
+        assert_int_equal(about.st_mode & 0777, modes[i]);
+    }
+    fake_refuse(node, (struct message_status){.error = ERR_INVALID});
+    assert_int_equal(columba("export a --output %s", file), 2);
+    said("is left as it was");
+    node->fault = FAKE_WELL;
+    assert_int_equal(columba("verify %s", file), 0);
+    said("2 messages, 0 missing");
+}
+
+static void a_number_is_digits_only_and_within_its_bounds(void **state)
+{
+    (void)state;
+    static const char *const wrong[] = {"0", "86400001", "5000s", "+5000", "''"};
+    for (size_t i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++) {
+        assert_int_equal(columba("--timeout %s ping", wrong[i]), 1);
+        said("--timeout is a number from 1 to 86400000");
+    }
+    assert_int_equal(columba("--timeout 86400000 ping"), 0);
+}
+
+static bool second_ping_refuse(struct fake_node *fake, const struct message *request,
+                               struct message *answer)
+{
+    *answer = (struct message){.type = MESSAGE_STATUS, .status = {.error = ERR_INVALID}};
+    return request->type == MESSAGE_PING && fake->asked[MESSAGE_PING] == 2;
+}
+
+static void one_ping_that_is_lost_is_a_failure(void **state)
+{
+    (void)state;
+    node->script = second_ping_refuse;
+    assert_int_equal(columba("ping --count 3"), 2);
+    said("2 of 3 answered");
+}
+
+static bool revision_7_keep(struct fake_node *fake, const struct message *request,
+                            struct message *answer)
+{
+    (void)fake;
+    bool is_change = request->type == MESSAGE_REGISTER_CHANGE;
+    bool fits = is_change && request->register_change.revision == 7;
+    *answer = (struct message){.type = MESSAGE_REGISTER_STATE,
+                               .register_state = {.revision = fits ? 8 : 7, .was_changed = fits}};
+    return is_change || request->type == MESSAGE_REGISTER_READ;
+}
+
+static void a_change_of_a_value_at_another_revision_is_a_failure(void **state)
+{
+    (void)state;
+    static const char *const changes[] = {"mine", "--remove"};
+    node->script = revision_7_keep;
+    assert_int_equal(columba("cas leader"), 0);
+    for (size_t i = 0; i < sizeof(changes) / sizeof(changes[0]); i++) {
+        assert_int_equal(columba("cas leader %s --revision 7", changes[i]), 0);
+        assert_int_equal(columba("cas leader %s --revision 6", changes[i]), 2);
+        said("it has revision 7, not 6");
+    }
+}
+
+/* It is the same one whether it is typed, or written by any editor. */
+static void the_end_of_its_line_is_no_part_of_a_passphrase(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *text, *refusal;
+    } phrases[] = {{"open sesame\r\n", NULL}, {"open sesame\nand more\n", "one line of text"}};
+    char *folder = directory_create(), path[4096], contact[32];
+    snprintf(path, sizeof(path), "%s/store", folder);
+    snprintf(contact, sizeof(contact), "127.0.0.1:%u", node->port);
+    const struct columba_store_new sealed = {
+        .path = path, .user = "ann", .device = "phone", .passphrase = "open sesame"};
+    struct columba_options *options = columba_options_create();
+    assert_int_equal(columba_options_set_contacts(options, contact), COLUMBA_ERROR_OK);
+    struct columba_client *client = columba_client_create(options, NULL);
+    columba_options_destroy(options);
+    struct columba_store *store = columba_store_open(client, &sealed, NULL);
+    assert_non_null(store);
+    columba_store_close(store);
+    columba_client_destroy(client);
+    for (size_t i = 0; i < sizeof(phrases) / sizeof(phrases[0]); i++) {
+        file_put(file, "w", phrases[i].text);
+        assert_int_equal(columba("search ann word --store %s --passphrase-file %s", path, file),
+                         phrases[i].refusal ? 2 : 0);
+        said(phrases[i].refusal ? phrases[i].refusal : "");
+    }
+    directory_destroy(folder);
+}
+
 /* Whoever writes to a conversation can say any time. */
 static void a_time_that_cannot_be_is_shown_as_a_number(void **state)
 {
@@ -244,6 +376,34 @@ static void tasks_are_told_in_the_units_of_people(void **state)
     assert_null(strstr(output, "thousandths"));
 }
 
+static bool task_go_on(struct fake_node *fake, const struct message *request,
+                       struct message *answer)
+{
+    static const char *const before[] = {"{\"state\":\"running\"}", "{\"state\":\"aborting\"}"};
+    unsigned asked = fake->asked[MESSAGE_ADMIN];
+    if (request->type != MESSAGE_ADMIN || asked > 2) {
+        return false;
+    }
+    *answer = (struct message){.type = MESSAGE_ADMIN_REPLY,
+                               .admin_reply = {.json = slice_of_text(before[asked - 1])}};
+    return true;
+}
+
+static void a_task_is_waited_for_to_its_end_and_only_done_is_good(void **state)
+{
+    (void)state;
+    static const char *const ends[] = {"done", "failed", "aborted"};
+    static char json[64];
+    node->script = task_go_on;
+    node->admin_json = json;
+    for (size_t i = 0; i < sizeof(ends) / sizeof(ends[0]); i++) {
+        snprintf(json, sizeof(json), "{\"id\":\"1.1\",\"state\":\"%s\"}", ends[i]);
+        node->asked[MESSAGE_ADMIN] = 0;
+        assert_int_equal(run("ctl", "tasks wait 1.1"), i == 0 ? 0 : 2);
+        said(ends[i]);
+    }
+}
+
 static void metrics_are_those_of_prometheus(void **state)
 {
     (void)state;
@@ -299,6 +459,17 @@ int main(void)
         cmocka_unit_test_setup_teardown(tasks_are_told_in_the_units_of_people, begin, end),
         cmocka_unit_test_setup_teardown(a_time_that_cannot_be_is_shown_as_a_number, begin, end),
         cmocka_unit_test_setup_teardown(a_send_of_unknown_outcome_tells_the_id_it_had, begin, end),
+        cmocka_unit_test_setup_teardown(
+            a_file_is_verified_only_if_it_has_all_that_is_there_and_no_bad_line, begin, end),
+        cmocka_unit_test_setup_teardown(
+            an_export_has_each_conversation_once_and_keeps_who_may_read_the_file, begin, end),
+        cmocka_unit_test_setup_teardown(a_number_is_digits_only_and_within_its_bounds, begin, end),
+        cmocka_unit_test_setup_teardown(one_ping_that_is_lost_is_a_failure, begin, end),
+        cmocka_unit_test_setup_teardown(a_change_of_a_value_at_another_revision_is_a_failure, begin,
+                                        end),
+        cmocka_unit_test_setup_teardown(the_end_of_its_line_is_no_part_of_a_passphrase, begin, end),
+        cmocka_unit_test_setup_teardown(a_task_is_waited_for_to_its_end_and_only_done_is_good,
+                                        begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -201,6 +201,8 @@ static const struct mistake {
      "1 to 16"},
     {SMALLEST "keyspace: {replication_factor: 3}\n", "c.yaml:3: replication",
      "a quorum of 3 replicas is 2, and the nodes can keep 1"},
+    {SMALLEST "keyspace: {replication_factor: 2}\n", "c.yaml:3: replication",
+     "a quorum of 2 replicas is 2, and the nodes can keep 1"},
     {SMALLEST "nodes:\n  - {name: node1, address: 127.0.0.1}\n", "c.yaml", "UNAVAILABLE"},
     {SMALLEST "keyspace: {replication: {dc1: 1}, replication_factor: 1}\n",
      "c.yaml:3: keyspace.replication_factor", "one of the two"},

@@ -194,11 +194,11 @@ static void greeting_refused(const struct message *hello, enum columba_error err
 }
 
 /* With its certificate, where there are any. */
-static void node_refused(const char *name, const char *text)
+static void node_refused(const char *name, const char *cluster_name, const char *text)
 {
     struct shell_client client;
     const struct identity identity = sealed_node(name);
-    struct message hello = hello_of(PROTOCOL_VERSION_MIN, PROTOCOL_VERSION_MAX, "test");
+    struct message hello = hello_of(PROTOCOL_VERSION_MIN, PROTOCOL_VERSION_MAX, cluster_name);
     hello.hello.role = ROLE_NODE;
     hello.hello.host_id = id_of_name(ID_HOST, slice_of_text(name));
     shell_client_open_plainly(&client, port());
@@ -219,8 +219,9 @@ static void a_greeting_that_does_not_fit_says_what_would(void **state)
     greeting_refused(&newer, ERR_PROTOCOL_VERSION, said);
     struct message elsewhere = hello_of(PROTOCOL_VERSION_MIN, PROTOCOL_VERSION_MAX, "production");
     greeting_refused(&elsewhere, ERR_WRONG_CLUSTER, "belongs to the cluster test");
-    node_refused("stranger", "not in the receiver's list of nodes");
-    node_refused("node0", "node_name");
+    node_refused("stranger", "", "belongs to the cluster test"); /* only clients take any */
+    node_refused("stranger", "test", "not in the receiver's list of nodes");
+    node_refused("node0", "test", "node_name");
 }
 
 static void whoever_does_not_greet_first_is_refused(void **state)

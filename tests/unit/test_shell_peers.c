@@ -185,6 +185,7 @@ static void nobody_takes_the_place_of_a_node_that_is_there(void **state)
     assert_int_equal(takes_the_place(now_ms() + 1000), COLUMBA_OK);
     assert_true(remembered_ms() > made_ms);
     assert_int_equal(takes_the_place(made_ms), ERR_WIPED);
+    assert_int_equal(shell_counter(port(), "peers_wiped"), 1); /* the other refusals are not */
     /* An administrator puts it right. */
     assert_int_equal(forget_node1(), COLUMBA_OK);
     assert_int_equal(remembered_ms(), 0);

@@ -4,6 +4,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
+#include <string.h>
 
 #include <cmocka.h>
 
@@ -55,10 +56,25 @@ static void rot_that_a_compaction_meets_before_the_first_write_is_mended(void **
     shell_cluster_stop(&cluster);
 }
 
+static void a_store_that_cannot_be_opened_is_named(void **state)
+{
+    (void)state;
+    static struct shell_cluster cluster;
+    char text[CONFIG_PROBLEM_BYTES] = "";
+    struct engine *engine;
+    shell_cluster_start_first(&cluster, 1, 0, "");
+    cluster.nodes[0].config.engine = ENGINE_ROCKSDB;
+    assert_int_not_equal(storage_open(&cluster.nodes[0].config, "/dev/null/store", &engine, text),
+                         COLUMBA_OK);
+    assert_non_null(strstr(text, "the store in /dev/null/store cannot be opened: "));
+    shell_cluster_stop(&cluster);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(rot_that_a_compaction_meets_before_the_first_write_is_mended),
+        cmocka_unit_test(a_store_that_cannot_be_opened_is_named),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -349,6 +349,12 @@ static void a_node_has_to_show_its_own_certificate(void **state)
         answer_is(&answer, ERR_WRONG_CLUSTER, "without that node's certificate");
         shell_client_close(&client);
     }
+    struct message joining = shell_hello(ROLE_NODE, 1);
+    joining.hello.role = ROLE_NEWCOMER;
+    assert_true(connect_as(&client, &node7));
+    struct message refusal = shell_client_ask(&client, &joining);
+    answer_is(&refusal, ERR_UNTRUSTED, "an identity of its name");
+    shell_client_close(&client);
     assert_true(connect_as(&client, &node1));
     assert_int_equal(greet(&client, ROLE_NODE, 1).type, MESSAGE_WELCOME);
     shell_client_close(&client);
@@ -377,6 +383,8 @@ static void a_token_is_good_for_one_thing(void **state)
                                       .register_change = {.id = sharing_token_id(app.pair.public),
                                                           .operation = {{3}},
                                                           .takes = true}}};
+    shell_cluster_stop(&cluster);
+    shell_cluster_start(&cluster, 1, "");
     assert_true(connect_as(&client, &app));
     assert_int_equal(greet(&client, ROLE_CLIENT, 0).type, MESSAGE_WELCOME);
     assert_true(shell_client_ask(&client, &lay).register_state.was_changed);
@@ -688,34 +696,48 @@ static void changes_of_members_are_written_down(void **state)
 
 /* Nobody starts the node: who is in by the old key goes, and who has a certificate by the new one
  * comes. */
-static void the_clusters_key_is_changed_while_nodes_run(void **state)
+static void key_change(uint64_t overlap_ms)
 {
-    (void)state;
     struct shell_client client;
     struct message answer;
     char path[4096], text[IDENTITY_FILE_MAX_BYTES];
     const struct message ping = {.type = MESSAGE_PING, .ping = {.token = 1}};
     struct identity old = trust_somebody(&signer, CERTIFICATE_SERVICE, "app", 0);
-    struct identity next = trust_next(&signer, 0);
-    struct identity node = trust_somebody(&next, CERTIFICATE_NODE, "node0", 0);
     shell_cluster_stop(&cluster);
     shell_cluster_start(&cluster, 1, "handshake_timeout: 500ms\n");
     assert_int_equal(ask_as(CERTIFICATE_SERVICE, "app", &ping, &client).type, MESSAGE_PING);
+    const uint64_t until_ms = overlap_ms > 0 ? wall_clock_ms() + overlap_ms : 0;
+    struct identity next = trust_next(&signer, until_ms);
+    struct identity node = trust_somebody(&next, CERTIFICATE_NODE, "node0", 0);
     snprintf(path, sizeof path, "%s/node0.identity", cluster.directory);
     identity_format(&node, "the next", text);
     file_write(path, text);
     assert_true(shell_client_receive(&client, &answer, NULL));
     answer_is(&answer, ERR_UNTRUSTED, "has given up");
+    assert_true(wall_clock_ms() >= until_ms);
     assert_false(shell_client_receive(&client, &answer, NULL));
     shell_client_close(&client);
     assert_true(connect_as(&client, &old));
     answer = greet(&client, ROLE_CLIENT, 0);
-    answer_is(&answer, ERR_UNTRUSTED, "not signed for this cluster");
+    answer_is(&answer, ERR_UNTRUSTED,
+              overlap_ms > 0 ? "has given up" : "not signed for this cluster");
     shell_client_close(&client);
     struct identity new = trust_somebody(&next, CERTIFICATE_SERVICE, "app", 0);
     assert_true(connect_as(&client, &new));
     assert_int_equal(greet(&client, ROLE_CLIENT, 0).type, MESSAGE_WELCOME);
     shell_client_close(&client);
+}
+
+static void the_clusters_key_is_changed_while_nodes_run(void **state)
+{
+    (void)state;
+    key_change(0);
+}
+
+static void who_is_in_by_the_old_key_goes_when_its_time_is_over(void **state)
+{
+    (void)state;
+    key_change(1000);
 }
 
 static void an_expired_certificate_is_refused(void **state)
@@ -970,6 +992,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(one_user_does_not_take_all_places),
         cmocka_unit_test(a_user_gets_no_more_requests_by_connecting_again),
         cmocka_unit_test(the_clusters_key_is_changed_while_nodes_run),
+        cmocka_unit_test(who_is_in_by_the_old_key_goes_when_its_time_is_over),
     };
     setenv("COLUMBA_TEST_SEALED", "1", 1);
     return sodium_init() < 0 ? 1 : cmocka_run_group_tests(tests, start, stop);

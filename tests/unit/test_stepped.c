@@ -213,6 +213,21 @@ static void hints_that_are_given_up_are_told_once_a_minute(void **state)
     assert_int_equal(logged(0, "hints_spoilt"), 0);
 }
 
+static void a_drain_keeps_the_hints_for_the_next_process(void **state)
+{
+    (void)state;
+    stepped_cluster(3, 3, "");
+    chat_create();
+    stepped_pass(1000);
+    stepped_stop(2);
+    sends(1);
+    await(0, "status", "{'nodes': [{'hints': 0}, {'hints': 0}, {'hints': '+'}]}");
+    expect(0, "drain", "{'done': true}");
+    stepped_pass(3000);
+    expect(0, "status", "{'nodes': [{'hints': 0}, {'hints': 0}, {'hints': '+'}]}");
+    assert_int_equal(logged(0, "are not kept for them"), 0);
+}
+
 static int64_t repair_finds(const char *command)
 {
     const int64_t before = number_in(0, "repair progress", "differences");
@@ -495,6 +510,7 @@ int main(void)
         STEPPED_TEST(what_cannot_be_done_is_refused_for_its_reason),
         STEPPED_TEST(nodes_are_told_with_their_addresses_and_ids),
         STEPPED_TEST(hints_that_are_given_up_are_told_once_a_minute),
+        STEPPED_TEST(a_drain_keeps_the_hints_for_the_next_process),
         STEPPED_TEST(a_repair_compares_what_it_is_told_to),
         STEPPED_TEST(the_ranges_of_a_node_are_told_with_when_they_were_repaired),
         STEPPED_TEST(comparisons_that_are_refused_are_told_every_ten_minutes),
