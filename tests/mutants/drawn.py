@@ -15,7 +15,7 @@ LEFT_OUT = ("tests/", "bench/", "examples/", "packaging/", "client/tools/", "cli
             "client/mls/tools/")
 TURNS = {"<": "<=", ">": ">=", "<=": "<", ">=": ">", "&&": "||", "||": "&&", "==": "!=",
          "+ 1": "", "- 1": ""}
-DECLARES = r"(const|struct|enum|static|return)\b|\w+ [*\w]+( =|\[|;)"
+DECLARES = r"(const|struct|enum|static|return|unsigned|void)\b|\w+ [*\w]+( =|\[|;|,)"
 STATEMENT = re.compile(r"[a-z][^={]* [-+|&]?= [^={]+;|[a-z][\w>.\[\]-]*(\+\+|--);|\+\+\*?\w+;"
                        r"|[a-z_]+\([^{]*\);")
 DECIDES = re.compile(r"(if|while|for|return)\b|&&|\|\||\} else if|.*\? ")
