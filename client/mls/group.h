@@ -307,7 +307,6 @@ struct mls_change {
     struct slice reinit_encoded;
     struct slice kem_output;       /* of an external init */
     struct mls_index_list removed; /* ascending */
-    bool has_removed_leaf;         /* external: a resync */
     const struct mls_leaf_node *removed_leaf;
 };
 /* Checks the list against the current epoch, then applies it to `tree`, a clone of its tree. */

@@ -313,7 +313,6 @@ static enum mls_error empty_leaves(const struct mls_epoch *epoch, struct mls_cha
         uint32_t leaf = item->sender.index;
         if (item->proposal.type == MLS_PROPOSAL_REMOVE) {
             leaf = item->proposal.removed;
-            change->has_removed_leaf = true;
             change->removed_leaf = mls_tree_leaf(epoch->tree, leaf);
             change->removes_us = change->removes_us || leaf == epoch->own_leaf;
             if (!mls_index_list_append(&change->removed, leaf)) {

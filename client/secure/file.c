@@ -484,8 +484,7 @@ static bool records_load(struct device *device, int64_t number, struct mls_recor
     if (records == NULL) {
         database_fail(database, ERR_NO_MEMORY, "a group is too large to be read");
     }
-    if (database_end(database) != COLUMBA_OK) {
-        task_fail(device, database->error, "%s", database->text);
+    if (!task_file_end(device)) {
         return false;
     }
     *out_records = records;

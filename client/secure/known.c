@@ -48,8 +48,7 @@ bool known_read(struct device *device, struct slice user, struct known *out)
         database_fail(&device->database, ERR_NO_MEMORY, "no memory for a user's devices");
     }
     known_close(statement, is_there);
-    if (database_end(&device->database) != COLUMBA_OK) {
-        task_fail(device, device->database.error, "%s", device->database.text);
+    if (!task_file_end(device)) {
         return false;
     }
     return roster_read(user, bytes, &judge, &out->roster) == NULL;
@@ -101,10 +100,7 @@ bool known_is_fresh(struct device *device, struct slice user)
 /* False: the task has failed. */
 static bool reading_end(struct device *device)
 {
-    if (database_end(&device->database) != COLUMBA_OK) {
-        task_fail(device, device->database.error, "%s", device->database.text);
-    }
-    return !device->is_over;
+    return task_file_end(device) && !device->is_over;
 }
 
 bool known_doubtful(struct device *device, struct names *out)
