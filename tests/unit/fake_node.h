@@ -631,7 +631,9 @@ static inline void fake_read(struct fake_node *node, struct fake_connection *con
     ssize_t got = recv(connection->fd, connection->bytes + connection->used,
                        FAKE_BUFFER_BYTES - connection->used, 0);
     if (got <= 0) {
+        pthread_mutex_lock(&node->lock);
         fake_disconnect(connection);
+        pthread_mutex_unlock(&node->lock);
         return;
     }
     size_t size = (size_t)got;
@@ -655,8 +657,10 @@ static inline void fake_accept(struct fake_node *node)
     setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
     for (int i = 0; i < FAKE_CONNECTIONS_MAX; i++) {
         if (node->connections[i].fd < 0) {
+            pthread_mutex_lock(&node->lock);
             node->connections[i] =
                 (struct fake_connection){.fd = fd, .bytes = malloc(FAKE_BUFFER_BYTES)};
+            pthread_mutex_unlock(&node->lock);
             return;
         }
     }
