@@ -155,6 +155,7 @@ unread_is_gone scene takeover_unread a take-over that cannot read its own replic
 takeover_seeks_no_heir scene owners_takeover a conversation stays without an owner when the coordinator of a leaving one dies
 silence_keeps_stamp scene change_again_silent a change that is judged anew stays before the act, because a replica was silent
 retry_is_of_channel scene channel what is repeated in a channel is told as if it was sent there first
+retry_mentions_newcomer scene channel_mention_newcomer … or mentions who came after its first attempt
 done_is_known race removed_member who repeats an act that came through late is told so, and nobody else
 takeover_mentions_nobody 200 0 whoever takes a fan-out over does not tell who is mentioned
 signals_wait_for_news 200 0 a receipt is told with the next message only

@@ -51,15 +51,24 @@ static void send_again(struct core *core, struct op *op)
                     send_admitted);
 }
 
-/* May an earlier attempt have been stored when the channel was a group yet? Then that one's stamp
- * counts: those who follow the channel pass over what was sent before. */
-static bool may_be_older(const struct id *message, uint64_t channel_since)
+/* The newest act of a channel that decides who is told, by lying before the message or behind it:
+ * those who follow pass over what was sent to the group, and a mention is not for who came later.
+ */
+static uint64_t deciding_act(const struct fanout_order *order, const struct admission *admission)
+{
+#ifdef COLUMBA_BUG_retry_mentions_newcomer
+    return admission->channel_since;
+#endif
+    return order->mentions.size > 0 ? admission->membership_version : admission->channel_since;
+}
+
+/* May an earlier attempt have been stored before the act? Then that one's stamp counts. */
+static bool may_be_older(const struct id *message, uint64_t act)
 {
 #ifdef COLUMBA_BUG_retry_is_of_channel
     return false;
 #endif
-    uint64_t latest_ms = hlc_unix_ms(channel_since) + CLOCK_AHEAD_MAX_MS;
-    return channel_since != 0 && message_id_unix_ms(message) <= latest_ms;
+    return message_id_unix_ms(message) <= hlc_unix_ms(act) + CLOCK_AHEAD_MAX_MS;
 }
 
 static void stamp_was_read(struct core *core, struct op *op)
@@ -97,6 +106,18 @@ static void stamp_read(struct core *core, struct op *op)
                stamp_was_read);
 }
 
+static void channel_tell(struct core *core, struct op *op)
+{
+    struct send *send = op->request;
+    if (may_be_older(&send->order.message, deciding_act(&send->order, op->admission))) {
+        stamp_read(core, op);
+        return;
+    }
+    /* Somebody may come before those who are mentioned are looked up. */
+    send->order.stamp = send->stamp;
+    fanout_begin(core, op, &send->order, NULL);
+}
+
 static void send_written(struct core *core, struct op *op)
 {
     struct send *send = op->request;
@@ -116,8 +137,8 @@ static void send_written(struct core *core, struct op *op)
     send->order.is_channel = op->admission->channel_since != 0;
     send->order.newest_act = op->admission->membership_version;
     send->order.membership_version = write_membership_version(core, op);
-    if (may_be_older(&send->order.message, op->admission->channel_since)) {
-        stamp_read(core, op);
+    if (send->order.is_channel) {
+        channel_tell(core, op);
     } else {
         fanout_begin(core, op, &send->order, NULL);
     }
