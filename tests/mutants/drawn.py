@@ -1,8 +1,8 @@
 """Mutations that nobody has written: every one that a few rules make of a file.
 
 A comparison that is off by one or the other way round, an `and` for an `or`, a statement that is
-left out: what people get wrong. Not drawn is what cleans up, and whether something happens a
-millisecond sooner. Programs are left to the table.
+left out, and the slips of slips.py: what people get wrong. Not drawn is what cleans up, and whether
+something happens a millisecond sooner.
 
 Each has its switch where it stands. So a test is known to come by it, and by a comparison only
 when both sides are equal.
@@ -11,11 +11,13 @@ import bisect
 import hashlib
 import re
 
-LEFT_OUT = ("tests/", "bench/", "examples/", "packaging/", "client/tools/", "client/chat/",
-            "client/mls/tools/")
+from slips import Slip, slips_of
+from tree import MUTANTS_MAX
+
+LEFT_OUT = ("tests/", "bench/", "examples/", "packaging/", "client/chat/", "client/mls/tools/")
 TURNS = {"<": "<=", ">": ">=", "<=": "<", ">=": ">", "&&": "||", "||": "&&", "==": "!=",
          "+ 1": "", "- 1": ""}
-DECLARES = r"(const|struct|enum|static|return|unsigned|void)\b|\w+ [*\w]+( =|\[|;|,)"
+DECLARES = r"(const|struct|enum|long|static|return|unsigned|void)\b|\w+ [*\w]+( =|\[|;|,)"
 STATEMENT = re.compile(r"[a-z][^={]* [-+|&]?= [^={]+;|[a-z][\w>.\[\]-]*(\+\+|--);|\+\+\*?\w+;"
                        r"|[a-z_]+\([^{]*\);")
 DECIDES = re.compile(r"(if|while|for|return)\b|&&|\|\||\} else if|.*\? ")
@@ -49,6 +51,7 @@ class Mutation:
     def __init__(self, file, line_number, line, at, operator=None, column=0):
         self.file, self.line_number, self.at, self.operator = file, line_number, at, operator
         self.before, self.note, self.applies = line, "", True
+        self.rule = "statement" if operator is None else "operator"
         self.after = ";" if operator is None else \
             line[:column] + TURNS[operator] + line[column + len(operator):]
         self.key = hashlib.sha256(f"{file}\t{line}\t{self.after}".encode()).hexdigest()[:10]
@@ -93,6 +96,7 @@ def mutations_of(name, text):
             found = list(re.finditer(rf"(?<= ){re.escape(operator)}(?= |(?<=1)\W)", code))
             if len(found) == 1 and not (operator[0] in "<>" and re.search(ALIKE, code)):
                 yield Mutation(name, number, line, at + found[0].start(), operator, found[0].start())
+    yield from slips_of(name, text)
 
 
 class Tokens:
@@ -125,25 +129,30 @@ class Tokens:
                 self.last_of_operand(index, 1, binds + 1).end())
 
 
+def around(number, begin, end, head, tail, is_outermost=False):
+    """Of two that begin together the longer one is outside."""
+    length = end - begin + is_outermost
+    return [(begin, (1, -length, number), 0, head), (end, (0, length, -number), 0, tail)]
+
+
 def edits_of(number, mutation, tokens):
     """Offset, rank among those at that offset, length of what is replaced, and the new text."""
+    if isinstance(mutation, Slip):
+        return around(number, *mutation.wrapping(number))
     at, operator = mutation.at, mutation.operator
     if operator in ("+ 1", "- 1"):
-        return [(at + 2, 0, 1, f"!MUTANT({number})")]
+        return around(number, at + 2, at + 3, f"(!MUTANT({number}) * ", ")")
     if operator is None:
-        begin, end = at, at + len(mutation.before) - 1
-        head, middle, tail = f"(MUTANT({number}) ? (void)0 : (void)(", None, "))"
-    else:
-        begin, end = tokens.operands(at)
-        head, middle, tail = {
-            "==": (f"(MUTANT({number}) ^ (", None, "))"),
-            "&&": (f"MUTANT_AND({number}, (", "), (", "))"),
-            "||": (f"MUTANT_OR({number}, (", "), (", "))"),
-        }.get(operator, (f"MUTANT_ORDER({number}, (", f"), {operator}, (", "))"))
-    # Of two that begin together the longer one is outside, and a statement outside of all.
-    length = end - begin + (operator is None)
-    edits = [(begin, -length, 0, head), (end, length, 0, tail)]
-    return edits + ([(at, 0, len(operator), middle)] if middle else [])
+        return around(number, at, at + len(mutation.before) - 1,
+                      f"(MUTANT({number}) ? (void)0 : (void)(", "))", is_outermost=True)
+    head, middle = {
+        "==": (f"(MUTANT({number}) ^ (", operator),
+        "&&": (f"MUTANT_AND({number}, (", "), ("),
+        "||": (f"MUTANT_OR({number}, (", "), ("),
+    }.get(operator, (f"MUTANT_ORDER({number}, (", f"), {operator}, ("))
+    # Its operands are no longer one expression: whatever else is about both is outside.
+    return around(MUTANTS_MAX, *tokens.operands(at), head, "))") + \
+        [(at, (2,), len(operator), middle)]
 
 
 def with_switches(name, text, numbered, origin):

@@ -28,7 +28,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#define MUTANTS_MAX (1u << 18) /* as in tree.py */
+#define MUTANTS_MAX (1u << 20) /* as in tree.py */
 
 /* Come by, and off: the mutated code looks here first, and spares itself the call. */
 bool mutant_is_settled[MUTANTS_MAX];

@@ -11,8 +11,8 @@ WORK = ROOT / "build-mutants"
 SOURCE = WORK / "source"
 BUILDS = {"release": SOURCE / "build", "asan": SOURCE / "build-asan"}  # by their presets
 SWITCH = WORK / "libswitch.so"
-MUTANTS_MAX = 1 << 18  # as in switch.c
-MUTANTS_A_FILE = 256
+MUTANTS_MAX = 1 << 20  # as in switch.c
+MUTANTS_A_FILE = 1024
 
 # What gcc finds in a header's function that it has put into a mutated one is for the tests to find.
 HEAD = "#ifndef __clang__\n" + "".join(
@@ -71,11 +71,12 @@ class Tree:
         for name in self.copied.keys() - names:
             (SOURCE / name).unlink(missing_ok=True)
             del self.copied[name]
-        table = (ROOT / "tests/mutants/table.tsv").stat().st_mtime_ns
+        rules = max(path.stat().st_mtime_ns for path in (ROOT / "tests/mutants").iterdir()
+                    if path.name != "equivalent.tsv")
         for name in names:
             state = [(ROOT / name).stat().st_mtime_ns]
             if name in self.firsts:
-                state += [self.kind.__name__, self.firsts[name], table]
+                state += [self.kind.__name__, self.firsts[name], rules]
             if self.copied.get(name) == state:
                 continue
             content, copy = self.content_of(name), SOURCE / name

@@ -16,7 +16,7 @@ class Mutation:
         self.key = hashlib.sha256("\t".join(line.split("\t")[:3]).encode()).hexdigest()[:10]
         self.shown = f"{self.before} → {self.after}"
         self.before, self.after = map(unescaped, (self.before, self.after))
-        self.line_number = 0
+        self.line_number, self.rule = 0, "written"
         self.body = self.place(sources)
         self.applies = self.body is not None
 
