@@ -51,7 +51,7 @@ class Test:
     def is_steady(self, run):
         """That a failure is no accident of a busy machine."""
         return self.seconds < 0.1 + 4 * self.cpu_seconds and run.seconds < self.limits()[1] \
-            and not self.name.startswith(("shell_", "library", "engine"))
+            and not self.name.startswith(("shell_", "library", "engine", "transcript"))
 
     def start(self, folder, numbers, output=subprocess.DEVNULL, **variables):
         environment = {**os.environ, "TMPDIR": folder, "MUTANTS_REACHED": f"{folder}/reached",

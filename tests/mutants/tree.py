@@ -132,7 +132,9 @@ def targets_of(preset, tests):
     programs = re.findall(r"(?m)^\d+: Test command: (\S*)", lines)
     missing = re.findall(r"(?m)^Could not find executable (\S+)", lines)
     programs = {pathlib.Path(it) for it in programs + missing if it}
-    if any(it.parent != BUILDS[preset] / "bin" for it in programs):
+    player = SOURCE / "tests/transcripts/run"
+    if any(it.parent != BUILDS[preset] / "bin" for it in programs - {player}):
         return []
-    names = {it.name for it in programs}
-    return sorted(names | ({"columba"} if "test_programs" in names else set()))
+    names = {it.name for it in programs - {player}}
+    starts_programs = player in programs or "test_programs" in names
+    return sorted(names | ({"columba", "columbactl", "columbad"} if starts_programs else set()))

@@ -1,0 +1,26 @@
+`columba ping` tells whether a node answers, and how soon.
+
+  $ . "$TRANSCRIPTS/world.sh"; up
+
+  $ columba ping
+  any node: 1 of 1 answered; <time> ms at least, <time> on average, <time> at most
+  $ columba ping $net.1 --count 3
+  127.xxx.xxx.1: 3 of 3 answered; <time> ms at least, <time> on average, <time> at most
+  $ columba ping --format json --count 2
+  {"node":null,"count":2,"lost":0,"min_ms":<time>,"mean_ms":<time>,"max_ms":<time>}
+
+A node that is not there fails it, for people and for programs.
+
+  $ columba ping $net.2 --timeout 50
+  127.xxx.xxx.2: 0 of 1 answered
+  ! columba: ping 127.xxx.xxx.2: NOT_FOUND: the cluster has no node 127.xxx.xxx.2; name one as columbactl status shows it
+  [2]
+  $ columba ping $net.2 --timeout 50 --format json
+  {"node":"127.xxx.xxx.2","count":1,"lost":1,"min_ms":null,"mean_ms":null,"max_ms":null,"error":{"code":"NOT_FOUND","text":"the cluster has no node 127.xxx.xxx.2; name one as columbactl status shows it","doing":"ping 127.xxx.xxx.2","retryable":false,"outcome_unknown":false,"needed":0,"received":0,"retry_after_ms":0}}
+  ! {"program":"columba","message":"ping 127.xxx.xxx.2: NOT_FOUND: the cluster has no node 127.xxx.xxx.2; name one as columbactl status shows it"}
+  [2]
+  $ columba ping --count 0
+  ! columba: --count is a number from 1 to 1000000, not '0'
+  ! usage: columba ping [NODE] [--count N]
+  !        columba --help lists commands and options
+  [1]
