@@ -115,6 +115,7 @@ struct client_request {
 
     /* The client's own. */
     struct list link;
+    uint64_t asked_ms; /* when the attempt began */
     uint64_t deadline_ms;
     struct heap_node due;
     uint32_t slot;

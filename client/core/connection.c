@@ -124,9 +124,10 @@ static void votes_count(struct client *client)
     nodes_clock_count(&client->clock, client->now_ms, offsets_ms, count);
 }
 
-static void time_heard(struct client *client, struct client_node *node, uint64_t unix_ms)
+static void time_heard(struct client *client, struct client_node *node, uint64_t asked_ms,
+                       uint64_t unix_ms)
 {
-    nodes_clock_vote(&client->clock, &node->vote, client->now_ms, unix_ms);
+    nodes_clock_vote(&client->clock, &node->vote, asked_ms, client->now_ms, unix_ms);
     if (nodes_clock_is_due(&client->clock)) {
         votes_count(client);
     }
@@ -155,7 +156,7 @@ static void connection_welcome(struct client *client, struct connection *connect
     }
     connection_move(connection, CONNECTION_READY);
     connection->node->vote = (struct clock_vote){.is_cast = false};
-    time_heard(client, connection->node, welcome->unix_ms);
+    time_heard(client, connection->node, 0, welcome->unix_ms);
     connection->failures = 0;
     connection->node->last_error = COLUMBA_OK;
     link_due(client, connection, UINT64_MAX);
@@ -208,7 +209,8 @@ void client_received(struct client *client, uint32_t number, uint64_t request_id
     struct connection *connection = connection_of(client, number);
     connection->heard_ms = client->now_ms;
     if (connection->state == CONNECTION_READY && !has_wrong_clock(message)) {
-        time_heard(client, connection->node, hlc_unix_ms(clock));
+        time_heard(client, connection->node, request_asked_ms(client, connection, request_id),
+                   hlc_unix_ms(clock));
     }
     if (connection->state == CONNECTION_HANDSHAKE) {
         connection_greeted(client, connection, message);

@@ -225,6 +225,9 @@ void connections_tick(struct client *client);
 void request_route(struct client *client, struct client_request *request);
 void requests_reroute_waiting(struct client *client);
 void requests_fail_unreachable(struct client *client);
+/* When what this answers was sent; 0 if nobody waits for it. */
+uint64_t request_asked_ms(const struct client *client, const struct connection *connection,
+                          uint64_t request_id);
 /* False: what it says cannot be an answer; the connection is not worth keeping. */
 bool request_answered(struct client *client, struct connection *connection, uint64_t request_id,
                       const struct message *message, struct text *out_problem);

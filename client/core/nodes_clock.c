@@ -29,14 +29,18 @@ void nodes_clock_device(struct nodes_clock *clock, uint64_t now_ms, uint64_t uni
     }
 }
 
-void nodes_clock_vote(struct nodes_clock *clock, struct clock_vote *vote, uint64_t now_ms,
-                      uint64_t unix_ms)
+void nodes_clock_vote(struct nodes_clock *clock, struct clock_vote *vote, uint64_t asked_ms,
+                      uint64_t now_ms, uint64_t unix_ms)
 {
     if (!nodes_clock_is_time(unix_ms)) {
         return;
     }
     clock->is_due = clock->is_due || !vote->is_cast || now_ms >= clock->next_ms;
-    vote->offset_ms = (int64_t)unix_ms - (int64_t)now_ms;
+    int64_t least_ms = (int64_t)unix_ms - (int64_t)now_ms;
+    int64_t most_ms = (int64_t)unix_ms - (int64_t)asked_ms;
+    if (!vote->is_cast || vote->offset_ms < least_ms || vote->offset_ms > most_ms) {
+        vote->offset_ms = least_ms;
+    }
     vote->is_cast = true;
 }
 

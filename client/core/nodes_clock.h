@@ -44,9 +44,11 @@ void nodes_clock_init(struct nodes_clock *clock);
 void nodes_clock_device(struct nodes_clock *clock, uint64_t now_ms, uint64_t unix_ms);
 /* Anything else is nonsense, not a clock that is wrong. */
 bool nodes_clock_is_time(uint64_t unix_ms);
-/* A node told the time. What is no time is passed over. */
-void nodes_clock_vote(struct nodes_clock *clock, struct clock_vote *vote, uint64_t now_ms,
-                      uint64_t unix_ms);
+/* A node told the time, at some moment since `asked_ms` (0: nobody knows): its words may have
+ * waited for a program that was stopped. So a vote that agrees with them stays. What is no time is
+ * passed over. */
+void nodes_clock_vote(struct nodes_clock *clock, struct clock_vote *vote, uint64_t asked_ms,
+                      uint64_t now_ms, uint64_t unix_ms);
 /* The votes are to be counted: nodes_clock_count with those of connected nodes. */
 bool nodes_clock_is_due(const struct nodes_clock *clock);
 void nodes_clock_count(struct nodes_clock *clock, uint64_t now_ms, const int64_t *offsets_ms,

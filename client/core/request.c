@@ -169,6 +169,7 @@ static void request_queue(struct client *client, struct client_request *request,
         connection->node->requests++;
     }
     client->slots[request->slot].attempt++;
+    request->asked_ms = client->now_ms;
     heap_insert(&client->due, &request->due, due_ms);
     list_append(&connection->queued, &request->link);
     connection_mark(client, connection, 0);
@@ -286,7 +287,6 @@ void request_disconnected(struct client *client, struct client_request *request,
 static void request_attempt_over(struct client *client, struct client_request *request)
 {
     struct connection *connection = connection_of(client, request->connection);
-    uint64_t asked_ms = client->now_ms - attempt_timeout_ms(client, request);
     struct text text = error_set(request, ERR_TIMEOUT);
     text_add(&text, connection->node->text);
     text_add(&text, " did not answer within ");
@@ -294,7 +294,7 @@ static void request_attempt_over(struct client *client, struct client_request *r
     text_add(&text, " ms");
     request->may_be_applied = request->may_be_applied || is_write(request);
     list_remove(&request->link);
-    if (connection->heard_ms <= asked_ms) {
+    if (connection->heard_ms <= request->asked_ms) {
         connection_mark_silent(client, connection);
     }
     attempt_count(client, request);
@@ -341,6 +341,13 @@ static struct client_request *request_find(const struct client *client, uint64_t
                       slot->request->state == REQUEST_SENT &&
                       slot->request->connection == connection->number;
     return is_current ? slot->request : NULL;
+}
+
+uint64_t request_asked_ms(const struct client *client, const struct connection *connection,
+                          uint64_t request_id)
+{
+    const struct client_request *request = request_find(client, request_id, connection);
+    return request != NULL ? request->asked_ms : 0;
 }
 
 bool request_answered(struct client *client, struct connection *connection, uint64_t request_id,

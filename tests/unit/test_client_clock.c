@@ -161,7 +161,33 @@ static void the_time_is_refreshed_by_replies(void **state)
     send_some(40);
     int64_t error_ms = id_error_ms();
     assert_true(error_ms >= 1800 && error_ms <= 2200);
+    for (unsigned node = 0; node < 3; node++) {
+        world.nodes[node].clock_ms = 0;
+    }
+    world_run(&world, 2000);
+    send_some(40);
+    assert_ids_are_right();
     world_end(&world);
+}
+
+static void an_answer_that_has_waited_does_not_turn_the_time_back(void **state)
+{
+    (void)state;
+    for (unsigned is_given_up = 0; is_given_up < 2; is_given_up++) {
+        struct client_request request = world_send_request(&conversation);
+        world_warm(&world, 1);
+        world.nodes[0].is_mute = true;
+        client_submit(world.client, &request);
+        world_run(&world, 1);
+        uint64_t told = world_clock(&world, 0);
+        world.now_ms += 40000; /* the program is stopped, or the machine sleeps */
+        world_tell_time(&world);
+        client_received(world.client, world.last_connection,
+                        world.last_request_id + ((uint64_t)is_given_up << 32), told,
+                        &(struct message){.type = MESSAGE_STATUS, .status.error = ERR_INVALID});
+        assert_int_equal(client_unix_ms(world.client), WORLD_UNIX_MS + world.now_ms);
+        world_end(&world);
+    }
 }
 
 static void what_is_no_time_is_not_believed(void **state)
@@ -280,9 +306,9 @@ static void the_median_counts_and_the_device_breaks_a_tie(void **state)
     nodes_clock_device(&clock, 0, 9000);
     assert_int_equal(nodes_clock_unix_ms(&clock, 0), 4000);
     /* Not at every reply anew. */
-    nodes_clock_vote(&clock, &vote, 1, 4001);
+    nodes_clock_vote(&clock, &vote, 1, 1, 4001);
     assert_false(nodes_clock_is_due(&clock));
-    nodes_clock_vote(&clock, &vote, 1000, 5000);
+    nodes_clock_vote(&clock, &vote, 1000, 1000, 5000);
     assert_true(nodes_clock_is_due(&clock));
 }
 
@@ -309,6 +335,7 @@ int main(void)
         cmocka_unit_test(steps_of_the_wall_clock_change_nothing),
         cmocka_unit_test(the_greeting_tells_the_time),
         cmocka_unit_test(the_time_is_refreshed_by_replies),
+        cmocka_unit_test(an_answer_that_has_waited_does_not_turn_the_time_back),
         cmocka_unit_test(what_is_no_time_is_not_believed),
         cmocka_unit_test(an_id_found_too_far_ahead_is_taken_to_other_nodes),
         cmocka_unit_test(a_node_that_knows_its_clock_to_be_wrong_moves_no_id),
