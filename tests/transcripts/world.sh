@@ -25,6 +25,15 @@ quietly() {
     command "$@" >"$HOME/out" 2>"$HOME/err" || steady "$HOME/out" "$HOME/err"
 }
 
+# misused COMMAND…: it has to end with 1; shows why, without the lines of the usage.
+misused() {
+    local code=0 why
+    command "$@" 2>"$HOME/err" || code=$?
+    IFS= read -r why <"$HOME/err"
+    echo "! $why"
+    ((code == 1)) || echo "ended with $code"
+}
+
 # eventually COMMAND…: waits until it succeeds. Nodes acknowledge before they have told everybody.
 eventually() {
     local deadline=$((SECONDS + 20))

@@ -9,6 +9,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,6 +17,7 @@
 #include <zlib.h>
 
 #include "client/tools/chat_log.h"
+#include "client/tools/envelope.h"
 #include "client/tools/line_reader.h"
 
 #define NOW_MS UINT64_C(1700000000000)
@@ -113,6 +115,117 @@ static void what_a_message_says_beside_its_text_is_read(void **state)
     assert_true(envelope->mentions_everybody);
     assert_null(log.conversations[0].messages[1].envelope);
     chat_log_clear(&log);
+}
+
+#define ID_ENDING(digit) "\"01a286da-05cf-7236-a09a-123c62fb30d" digit "\""
+#define HASH_ENDING(digits)                                                                        \
+    "{\"media_hash\":\"00112233445566778899aabbccddeeff0123456789abcdeffedcba987654321" digits "\"}"
+
+static const char *envelope_read_text(const char *text, struct envelope_read *out_read)
+{
+    json_t *object = json_loads(text, 0, NULL);
+    assert_non_null(object);
+    const char *problem = envelope_read_json(object, out_read);
+    json_decref(object);
+    return problem;
+}
+
+static void an_envelope_is_written_as_it_was_read_and_is_the_same_as_no_other(void **state)
+{
+    (void)state;
+    static const char *const texts[] = {
+        "{}",
+        "{\"reply_to\":" ID_ENDING("1") "}",
+        "{\"reply_to\":" ID_ENDING("2") "}",
+        "{\"mentions\":[" ID_ENDING("1") "]}",
+        "{\"mentions\":[" ID_ENDING("1") "," ID_ENDING("2") "]}",
+        "{\"mentions\":[" ID_ENDING("1") "," ID_ENDING("3") "]}",
+        "{\"mentions_everybody\":true}",
+        "{\"lifetime_s\":1}",
+        "{\"lifetime_s\":316224000}",
+        "{\"media_bytes\":1}",
+        "{\"media_bytes\":4294967297}",
+        HASH_ENDING("0"),
+        HASH_ENDING("f"),
+    };
+    struct envelope_read one, other;
+    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
+        assert_null(envelope_read_text(texts[i], &one));
+        assert_int_equal(one.is_there, i > 0);
+        json_t *object = json_object();
+        envelope_add_json(object, &one.envelope);
+        char *written = json_dumps(object, JSON_COMPACT);
+        assert_string_equal(written, texts[i]);
+        free(written);
+        json_decref(object);
+        for (size_t k = 0; k < sizeof(texts) / sizeof(texts[0]); k++) {
+            assert_null(envelope_read_text(texts[k], &other));
+            assert_int_equal(envelope_is_same(&one.envelope, &other.envelope), i == k);
+        }
+    }
+    assert_null(envelope_read_text(texts[4], &one));
+    assert_null(envelope_read_text("{\"mentions_everybody\":false,\"mentions\":[" ID_ENDING(
+                                       "2") "," ID_ENDING("1") "," ID_ENDING("2") "]}",
+                                   &other));
+    assert_true(envelope_is_same(&one.envelope, &other.envelope));
+}
+
+static void of_an_envelope_that_is_none_the_wrong_member_is_named(void **state)
+{
+    (void)state;
+    static const char *const texts[] = {
+        "{\"reply_to\":5}",     "{\"reply_to\":\"x\"}",    "{\"mentions\":\"ann\"}",
+        "{\"mentions\":[5]}",   "{\"lifetime_s\":0}",      "{\"lifetime_s\":316224001}",
+        "{\"lifetime_s\":-1}",  "{\"lifetime_s\":\"1h\"}", "{\"media_bytes\":0}",
+        "{\"media_bytes\":-1}", "{\"media_hash\":5}",      HASH_ENDING(""),
+        HASH_ENDING("g"),       HASH_ENDING("0g"),
+    };
+    struct envelope_read read;
+    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
+        const char *problem = envelope_read_text(texts[i], &read);
+        assert_non_null(problem);
+        assert_memory_equal(problem, texts[i] + 1, strcspn(texts[i] + 1, ":"));
+    }
+    json_t *object = json_pack("{s:[]}", "mentions");
+    for (int count = 1; count <= 65; count++) {
+        json_array_append_new(json_object_get(object, "mentions"), json_sprintf("u%d", count));
+        assert_int_equal(envelope_read_json(object, &read) == NULL, count <= 64);
+        assert_true(count > 64 || read.envelope.mention_count == (size_t)count);
+    }
+    json_decref(object);
+}
+
+static void a_lifetime_is_a_number_of_one_unit_from_a_second_to_ten_years(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *text;
+        uint32_t seconds; /* 0: it is none */
+    } cases[] = {{"1", 1},
+                 {"90s", 90},
+                 {"15m", 900},
+                 {"010h", 36000},
+                 {"7d", 604800},
+                 {"4w", 2419200},
+                 {"3660d", 316224000},
+                 {"3661d", 0},
+                 {"316224001", 0},
+                 {"4294967297", 0},
+                 {"99999999999999999999", 0},
+                 {"0", 0},
+                 {"", 0},
+                 {"h", 0},
+                 {"+1", 0},
+                 {"-18446744073709551615", 0},
+                 {"1y", 0},
+                 {"1h30m", 0},
+                 {"1ms", 0}};
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        uint32_t seconds = 0;
+        errno = EINVAL; /* of whatever came before */
+        assert_int_equal(envelope_lifetime(cases[i].text, &seconds), cases[i].seconds > 0);
+        assert_int_equal(seconds, cases[i].seconds);
+    }
 }
 
 static void lines_are_grouped_by_conversation_in_the_order_of_the_file(void **state)
@@ -479,6 +592,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(what_a_message_says_beside_its_text_is_read),
+        cmocka_unit_test(an_envelope_is_written_as_it_was_read_and_is_the_same_as_no_other),
+        cmocka_unit_test(of_an_envelope_that_is_none_the_wrong_member_is_named),
+        cmocka_unit_test(a_lifetime_is_a_number_of_one_unit_from_a_second_to_ten_years),
         cmocka_unit_test(lines_are_grouped_by_conversation_in_the_order_of_the_file),
         cmocka_unit_test(lines_of_one_stamp_keep_the_order_of_the_file),
         cmocka_unit_test(what_is_out_of_order_is_sorted_and_said),
