@@ -213,17 +213,15 @@ static enum tool_exit row_put(struct row_tool *row)
     return row_write(row, true);
 }
 
-/* All rows of a partition have to be meant. */
+/* All rows of a partition have to be meant, and an empty bound is none. */
 static enum tool_exit range_delete(struct row_tool *row)
 {
     const struct row_options *options = row->options;
     struct row_bytes from = {0}, to = {0};
     enum tool_exit result = TOOL_USAGE;
-    if (!options->from && !options->to && !options->is_all) {
+    const bool has_bound = (options->from && options->from[0]) || (options->to && options->to[0]);
+    if (!has_bound && !options->is_all) {
         return tool_wrong(row->tool, "which row? --all removes all of them");
-    }
-    if (options->for_good) {
-        return tool_wrong(row->tool, "--for-good removes one row, which has to be named");
     }
     if ((!options->from || row_bytes_take(&options->given, options->from, &from)) &&
         (!options->to || row_bytes_take(&options->given, options->to, &to)) &&
@@ -398,15 +396,35 @@ static const struct row_action {
                {"scan", 3, false, row_scan},
                {"delete", 3, true, row_delete}};
 
-/* NULL, or why the options do not fit. A condition that was passed over would be a write for sure.
- */
+/* NULL, or why the options do not fit. One that was passed over would write for sure where there
+ * was a condition, or remove more than was meant. */
 static const char *options_problem(const struct tool *tool, const struct row_action *action,
                                    const struct row_options *options)
 {
-    const bool writes_one =
-        (action->run == row_put || action->run == row_delete) && tool->argument_count >= 4;
+    const struct row_given *given = &options->given;
+    const bool is_put = action->run == row_put, scans = action->run == row_scan;
+    const bool deletes = action->run == row_delete;
+    const bool deletes_range = deletes && tool->argument_count < 4;
+    const bool writes_one = is_put || (deletes && !deletes_range);
     if (has_condition(options) && !writes_one) {
         return "conditions are for put and delete of one row";
+    }
+    if ((given->set || options->stamp) && !writes_one) {
+        return "--set and --stamp are for put and delete of one row";
+    }
+    if ((given->first || given->greatest || given->input || options->expires ||
+         options->replaces) &&
+        !is_put) {
+        return "--first, --greatest, --stdin, --expires and --replace are for put";
+    }
+    if ((options->limit || options->cursor || options->is_backwards) && !scans) {
+        return "--limit, --cursor and --backwards are for scan";
+    }
+    if ((options->from || options->to || options->is_all) && !scans && !deletes_range) {
+        return "--from, --to and --all are for scan, and for delete without a ROW";
+    }
+    if (options->for_good && (!deletes || deletes_range)) {
+        return "--for-good removes one row, which has to be named";
     }
     if (options->if_present && options->if_absent) {
         return "--if-present and --if-absent: no row is both";

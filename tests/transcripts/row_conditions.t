@@ -1,0 +1,119 @@
+`columba row` changes a row on a condition, and does nothing where it is not clear what was meant.
+
+  $ . "$TRANSCRIPTS/world.sh"; up
+
+Who is refused is shown the row as it is.
+
+  $ columba row put names all ann owner=17 --if-present
+  ! columba: nothing was changed: the condition does not hold
+  ! columba: there is no such row
+  [2]
+  $ columba row put names all ann owner=17 --first since=2019 --greatest top=3 --if-absent
+  $ columba row put names all ann owner=18 --if-absent
+  ROW owner since top
+  ann 17    2019  3
+  ! columba: nothing was changed: the condition does not hold
+  [2]
+  $ quietly columba row put names all ann note=mine --if-present --format json; gojq -c '.columns |= map(.name)' out
+  {"changed":true,"columns":["note","owner","since","top"],"partition":"all","row":"ann","table":"names"}
+
+All conditions have to hold. `--if-no` means a column by any rule.
+
+  $ changed() { command columba row "$@" --format json > out; echo "$? $(gojq .changed out)"; }
+  $ changed put names all ann owner=18 --if owner=17 --if note=yours
+  2 false
+  $ for name in note since top; do changed put names all ann owner=18 --if-no other --if-no $name; done
+  2 false
+  2 false
+  2 false
+  $ changed put names all ann owner=18 --if owner=17 --if note=mine --if-no other --if-no another
+  0 true
+  $ changed delete names all ann note --if owner=17
+  2 false
+  $ changed delete names all ann note --if owner=18
+  0 true
+  $ columba row get names all ann --serial
+  ROW owner since top
+  ann 18    2019  3
+  $ columba row delete names all ann --for-good --if-present
+  $ columba row put names all ann owner=19 --if-absent
+  ! columba: changing row ann in names all: NOT_FOUND: the row was removed for good
+  [2]
+
+What is misspelt is said.
+
+  $ misused columba row set t p r
+  ! columba: row set: it can be put, get, scan or delete
+  $ misused columba row put t p
+  ! columba: row put TABLE PARTITION ROW
+  $ misused columba row get t p
+  ! columba: row get TABLE PARTITION ROW
+  $ misused columba row scan t
+  ! columba: row scan TABLE PARTITION
+  $ misused columba row delete t
+  ! columba: row delete TABLE PARTITION
+  $ misused columba row put t p r city next=1
+  ! columba: 'city' is no column: NAME=VALUE
+  $ misused columba row delete t p r --set tags --set next=1
+  ! columba: 'tags' is no column: NAME=VALUE
+  $ misused columba row put t p r --greatest top=9223372036854775808
+  ! columba: --greatest is a number from 0 to 9223372036854775807, not '9223372036854775808'
+  $ misused columba row put t p r a=1 --expires soon
+  ! columba: --expires: 'soon' is no time from 1 s to ten years (90s, 24h, 7d)
+  $ misused columba row put t p r a=1 --stamp 0
+  ! columba: --stamp is a number from 1 to 18446744073709551615, not '0'
+  $ misused columba row scan t p --limit 0
+  ! columba: --limit is a number from 1 to 9223372036854775807, not '0'
+  $ misused columba row put t p r a=1 --if owner --if next=1
+  ! columba: 'owner' is no column: NAME=VALUE
+  $ misused columba row put t p r a=1 --if-no owner=17
+  ! columba: --if-no 'owner=17': it takes a column's name, and no value
+  $ misused columba row put t p r a=1 --if-present --if-absent
+  ! columba: --if-present and --if-absent: no row is both
+  $ for wrong in 'get t 123 00' 'get t 00 g0' 'put t 00 00 a=0g' 'scan t 00 --'{from,to,cursor}=x 'delete t 00 --'{from,to}=x
+  > do misused columba row --hex $wrong; done | uniq -c
+        1 ! columba: --hex: '123' is not made of pairs of hexadecimal digits
+        1 ! columba: --hex: 'g0' is not made of pairs of hexadecimal digits
+        1 ! columba: --hex: '0g' is not made of pairs of hexadecimal digits
+        5 ! columba: --hex: 'x' is not made of pairs of hexadecimal digits
+
+All rows of a partition have to be meant: a bound that is empty, as a variable that is not set, is none.
+
+  $ quietly columba row put t p r a=1 --set tags=vip
+  $ misused columba row delete t p
+  ! columba: which row? --all removes all of them
+  $ misused columba row delete t p --from '' --to ''
+  ! columba: which row? --all removes all of them
+  $ misused columba row delete t p --all --for-good
+  ! columba: --for-good removes one row, which has to be named
+
+No option is passed over, for then more would be removed than was meant.
+
+  $ misused columba row delete t p --all --if a=2
+  ! columba: conditions are for put and delete of one row
+  $ misused columba row get t p r --if-absent
+  ! columba: conditions are for put and delete of one row
+  $ misused columba row scan t p --serial
+  ! columba: --serial is for get
+  $ for option in --set=tags=new --limit=1 --cursor=s --stamp=1 --backwards --first=a=1 --greatest=a=1
+  > do misused columba row delete t p --all $option; done
+  ! columba: --set and --stamp are for put and delete of one row
+  ! columba: --limit, --cursor and --backwards are for scan
+  ! columba: --limit, --cursor and --backwards are for scan
+  ! columba: --set and --stamp are for put and delete of one row
+  ! columba: --limit, --cursor and --backwards are for scan
+  ! columba: --first, --greatest, --stdin, --expires and --replace are for put
+  ! columba: --first, --greatest, --stdin, --expires and --replace are for put
+  $ for option in --from=s --to=b --all --expires=1h --stdin=a --replace
+  > do misused columba row delete t p r $option < /dev/null; done
+  ! columba: --from, --to and --all are for scan, and for delete without a ROW
+  ! columba: --from, --to and --all are for scan, and for delete without a ROW
+  ! columba: --from, --to and --all are for scan, and for delete without a ROW
+  ! columba: --first, --greatest, --stdin, --expires and --replace are for put
+  ! columba: --first, --greatest, --stdin, --expires and --replace are for put
+  ! columba: --first, --greatest, --stdin, --expires and --replace are for put
+  $ misused columba row put t p r a=2 --for-good
+  ! columba: --for-good removes one row, which has to be named
+  $ columba row get t p r
+  ROW a tags
+  r   1 vip
