@@ -201,11 +201,13 @@ char *command_store_path(const struct tool *tool, const char *user, const char *
 struct command_names {
     char **names;
     size_t count;
+    bool with_left; /* also those that the user is in no more */
 };
 
 /* All conversations of a user; one whose name is not known is an error. False: said. Either way
  * command_names_clear. */
-bool command_conversations_of(struct tool *tool, const char *user, struct command_names *names);
+bool command_conversations_of(struct tool *tool, const char *user, bool with_left,
+                              struct command_names *names);
 void command_names_clear(struct command_names *names);
 
 #endif

@@ -251,7 +251,7 @@ static bool list(struct tool *tool, const char *user, const char *reader)
 {
     (void)reader;
     struct command_names names = {0};
-    bool is_done = command_conversations_of(tool, user, &names);
+    bool is_done = command_conversations_of(tool, user, false, &names);
     if (is_done && names.count > 0) {
         qsort((void *)names.names, names.count, sizeof(*names.names), name_order);
     }
@@ -368,8 +368,10 @@ static enum tool_exit run(struct tool *tool, const struct conversation_options *
                                                                              : TOOL_FAILED;
         }
     }
-    if (strcmp(what, "leave") == 0 && !given && tool->argument_count == 2) {
-        return leave(tool, tool->arguments[1], by);
+    if (strcmp(what, "leave") == 0) {
+        return given || tool->argument_count > 2
+                   ? tool_wrong(tool, "conversation leave NAME --by USER")
+                   : leave(tool, tool->arguments[1], by);
     }
     return tool_wrong(
         tool, "conversation %s: it can be create, leave, title, set, show, members or list", what);

@@ -185,7 +185,7 @@ static enum tool_exit export_all(struct export *export, const char *user)
 {
     struct tool *tool = export->tool;
     struct command_names names = {0};
-    bool is_good = !user || command_conversations_of(tool, user, &names);
+    bool is_good = !user || command_conversations_of(tool, user, true, &names);
     progress_begin("export", 0);
     for (size_t i = 0; is_good && i < tool->argument_count; i++) {
         is_good = export_one(export, i, tool->arguments[i]);

@@ -66,6 +66,9 @@ static bool name_add(struct tool *tool, void *state, const struct columba_inbox_
 {
     struct command_names *names = state;
     char id[COLUMBA_ID_TEXT_BYTES];
+    if (entry->has_left && !names->with_left) {
+        return true;
+    }
     if (!entry->name[0]) {
         tool_say(tool, "the name of conversation %s cannot be found out now", name_of(entry, id));
         return false;
@@ -81,9 +84,10 @@ static bool name_add(struct tool *tool, void *state, const struct columba_inbox_
     return true;
 }
 
-bool command_conversations_of(struct tool *tool, const char *user, struct command_names *names)
+bool command_conversations_of(struct tool *tool, const char *user, bool with_left,
+                              struct command_names *names)
 {
-    *names = (struct command_names){0};
+    *names = (struct command_names){.with_left = with_left};
     return read_each(tool, (struct columba_inbox_read){.user = user}, UINT64_MAX, name_add, names);
 }
 
@@ -228,11 +232,17 @@ static void print_table(const json_t *conversations)
     scols_unref_table(table);
 }
 
-static enum tool_exit show(struct tool *tool, enum columba_inbox_list list, const char *limit_text)
+/* `lists`: a bit for each one that was asked for. */
+static enum tool_exit show(struct tool *tool, unsigned lists, const char *limit_text)
 {
     enum tool_exit result;
     uint64_t limit = UINT64_MAX;
     const char *user = tool->arguments[0];
+    if (__builtin_popcount(lists) > 1) {
+        return tool_wrong(tool, "--unread, --main, --pinned, --archived or --requests: only one");
+    }
+    const enum columba_inbox_list list =
+        lists ? (enum columba_inbox_list)__builtin_ctz(lists) : COLUMBA_INBOX_ALL;
     if (limit_text && !tool_number(tool, "--limit", limit_text, 1, INT64_MAX, &limit)) {
         return TOOL_USAGE;
     }
@@ -254,22 +264,24 @@ static enum tool_exit show(struct tool *tool, enum columba_inbox_list list, cons
 
 enum tool_exit inbox_command(struct tool *tool, int argc, const char **argv)
 {
-    int list = COLUMBA_INBOX_ALL;
+    int lists = 0;
     char *limit = NULL;
     const struct poptOption table[] = {
-        {"unread", 0, POPT_ARG_VAL, &list, COLUMBA_INBOX_UNREAD,
+        {"unread", 0, POPT_BIT_SET, &lists, 1 << COLUMBA_INBOX_UNREAD,
          "only those with unread messages, or marked as unread", NULL},
-        {"main", 0, POPT_ARG_VAL, &list, COLUMBA_INBOX_MAIN,
+        {"main", 0, POPT_BIT_SET, &lists, 1 << COLUMBA_INBOX_MAIN,
          "only those that are neither pinned nor archived", NULL},
-        {"pinned", 0, POPT_ARG_VAL, &list, COLUMBA_INBOX_PINNED, "only pinned ones", NULL},
-        {"archived", 0, POPT_ARG_VAL, &list, COLUMBA_INBOX_ARCHIVED, "only archived ones", NULL},
-        {"requests", 0, POPT_ARG_VAL, &list, COLUMBA_INBOX_REQUESTS, "only message requests", NULL},
+        {"pinned", 0, POPT_BIT_SET, &lists, 1 << COLUMBA_INBOX_PINNED, "only pinned ones", NULL},
+        {"archived", 0, POPT_BIT_SET, &lists, 1 << COLUMBA_INBOX_ARCHIVED, "only archived ones",
+         NULL},
+        {"requests", 0, POPT_BIT_SET, &lists, 1 << COLUMBA_INBOX_REQUESTS, "only message requests",
+         NULL},
         {"limit", 0, POPT_ARG_STRING, &limit, 0, "at most so many; all without it", "N"},
         POPT_TABLEEND,
     };
     enum tool_exit result;
     if (tool_parse(tool, argc, argv, table, 1, 1, &result)) {
-        result = show(tool, (enum columba_inbox_list)list, limit);
+        result = show(tool, (unsigned)lists, limit);
     }
     free(limit);
     return result;
