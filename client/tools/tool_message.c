@@ -120,7 +120,10 @@ void tool_say_error(struct tool *tool, const char *doing, const struct columba_e
     const char *text = error->text[0] ? error->text : columba_error_text(error->code);
     const char *name = columba_error_name(error->code);
     char said[MESSAGE_BYTES];
-    if (error->needed > 0 && !strstr(text, "needed")) {
+    /* Replicas that refuse these have answered, and none is lacking. */
+    bool is_verdict =
+        error->code == COLUMBA_ERROR_ID_CONFLICT || error->code == COLUMBA_ERROR_TOO_LARGE;
+    if (error->needed > 0 && !is_verdict && !strstr(text, "needed")) {
         snprintf(said, sizeof(said), "%s: %s: %s (%u replicas needed, %u %s)%s", doing, name, text,
                  error->needed, error->received,
                  error->code == COLUMBA_ERROR_UNAVAILABLE ? "alive" : "answered", advice(error));
