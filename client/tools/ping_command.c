@@ -28,13 +28,20 @@ static double now_ms(void)
     return (double)now.tv_sec * 1e3 + (double)now.tv_nsec / 1e6;
 }
 
+/* False: said. */
+static bool ping_ask(struct tool *tool, const char *node)
+{
+    struct columba_future *future = columba_ping(tool->client, node, NULL);
+    bool is_answered = tool_wait(tool, future, "ping %s", node ? node : "any node");
+    columba_future_destroy(future);
+    return is_answered;
+}
+
 static void ping_once(struct tool *tool, const char *node, struct ping *ping)
 {
     double begin_ms = now_ms();
-    struct columba_future *future = columba_ping(tool->client, node, NULL);
-    bool is_answered = tool_wait(tool, future, "ping %s", node ? node : "any node");
+    bool is_answered = ping_ask(tool, node);
     double elapsed_ms = now_ms() - begin_ms;
-    columba_future_destroy(future);
     if (!is_answered) {
         ping->lost++;
         return;
@@ -88,9 +95,9 @@ enum tool_exit ping_command(struct tool *tool, int argc, const char **argv)
         if ((!count || tool_number(tool, "--count", count, 1, COUNT_MAX, &ping.count)) &&
             tool_connect(tool, &result)) {
             const char *node = tool->argument_count > 0 ? tool->arguments[0] : NULL;
-            /* The first one would measure the connecting too. */
-            columba_future_destroy(columba_connect(tool->client, NULL));
-            for (uint64_t i = 0; i < ping.count; i++) {
+            /* The first one would measure the connecting too: it counts only if it is lost. */
+            ping.lost = ping_ask(tool, node) ? 0 : 1;
+            for (uint64_t i = ping.lost; i < ping.count; i++) {
                 ping_once(tool, node, &ping);
             }
             print(tool, node, &ping);

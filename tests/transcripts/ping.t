@@ -19,6 +19,9 @@ A node that is not there fails it, for people and for programs.
   {"node":"127.xxx.xxx.2","count":1,"lost":1,"min_ms":null,"mean_ms":null,"max_ms":null,"error":{"code":"NOT_FOUND","text":"the cluster has no node 127.xxx.xxx.2; name one as columbactl status shows it","doing":"ping 127.xxx.xxx.2","retryable":false,"outcome_unknown":false,"needed":0,"received":0,"retry_after_ms":0}}
   ! {"program":"columba","message":"ping 127.xxx.xxx.2: NOT_FOUND: the cluster has no node 127.xxx.xxx.2; name one as columbactl status shows it"}
   [2]
+  $ columba ping $net.2 -n 2 | head -n 1; grep -c NOT_FOUND err
+  127.xxx.xxx.2: 0 of 2 answered
+  2
   $ columba ping --count 0
   ! columba: --count is a number from 1 to 1000000, not '0'
   ! usage: columba ping [NODE] [--count N]

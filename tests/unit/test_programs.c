@@ -16,6 +16,7 @@
 #include "directory.h"
 #include "fake_node.h"
 #include "proto/content.h"
+#include "ring/consistency.h"
 
 #define OUTPUT_BYTES 16384
 
@@ -317,6 +318,235 @@ static void a_send_of_unknown_outcome_tells_the_id_it_had(void **state)
     assert_null(strstr(output, "--id"));
 }
 
+static struct {
+    uint64_t stamp;
+    uint32_t consistency, limit;
+} row_asked;
+
+static bool outcome_hide(struct fake_node *fake, const struct message *request,
+                         struct message *answer)
+{
+    (void)fake;
+    if (request->type == MESSAGE_WIDE_WRITE) {
+        row_asked.stamp = request->wide_write.stamp;
+    } else if (request->type == MESSAGE_WIDE_READ) {
+        row_asked.consistency = request->wide_read.consistency;
+        row_asked.limit = request->wide_read.limit;
+    }
+    *answer = (struct message){.type = MESSAGE_STATUS,
+                               .status = {.error = ERR_INVALID, .outcome_unknown = true}};
+    return request->type != MESSAGE_CHANGE || fake_change(fake, &request->change) != COLUMBA_OK;
+}
+
+static void a_change_of_unknown_outcome_tells_how_to_make_sure(void **state)
+{
+    (void)state;
+    char id[COLUMBA_ID_TEXT_BYTES], advice[128];
+    struct columba_id change;
+    node->script = outcome_hide;
+    assert_int_equal(columba("--format json pin --from ann --to a --message "
+                             "018bcfe5-6800-7000-8000-000000000001"),
+                     2);
+    memcpy(&change, &node->last_change, sizeof(change));
+    columba_id_to_text(&change, id);
+    snprintf(advice, sizeof(advice), "all the same; the same command with --change %s makes", id);
+    said(advice);
+    said("{\"error\":{\"code\":\"INVALID\"");
+    said("\"retryable\":false,\"outcome_unknown\":true");
+    assert_int_equal(columba("row put t p r a=1"), 2);
+    snprintf(advice, sizeof(advice), "the same command with --stamp %ju makes sure",
+             (uintmax_t)row_asked.stamp);
+    said(advice);
+    assert_int_equal(columba("row put t p r a=1 --if-absent"), 2);
+    said("or be done yet: see row get --serial");
+    assert_int_equal(columba("row get t p r --serial"), 2);
+    assert_int_equal(row_asked.consistency, CONSISTENCY_SERIAL);
+    assert_int_equal(columba("row get t p r"), 2);
+    assert_int_not_equal(row_asked.consistency, CONSISTENCY_SERIAL);
+}
+
+static void a_scan_asks_for_a_hundred_rows_and_never_for_more_than_a_page(void **state)
+{
+    (void)state;
+    node->script = outcome_hide;
+    assert_int_equal(columba("row scan t p"), 2);
+    assert_int_equal(row_asked.limit, 100);
+    assert_int_equal(columba("row scan t p --limit 1001"), 2);
+    assert_int_equal(row_asked.limit, 1000);
+}
+
+static void an_error_is_told_with_the_replicas_that_were_lacking_and_what_helps(void **state)
+{
+    (void)state;
+    static const struct {
+        enum columba_error error;
+        const char *text, *told;
+    } cases[] = {
+        {ERR_UNAVAILABLE, "no", "UNAVAILABLE: no (3 replicas needed, 2 alive)\n"},
+        {ERR_CORRUPT, "no", "CORRUPT: no (3 replicas needed, 2 answered)\n"},
+        {ERR_CORRUPT, "3 are needed", "CORRUPT: 3 are needed\n"},
+        {ERR_TOO_LARGE, "no", "TOO_LARGE: no\n"},
+        {ERR_FORBIDDEN, "needed", "FORBIDDEN: needed; name this user with --by, --from or --user"},
+    };
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        fake_refuse(node, (struct message_status){.error = cases[i].error,
+                                                  .text = slice_of_text(cases[i].text),
+                                                  .needed = 3,
+                                                  .received = 2});
+        assert_int_equal(columba("history a"), 2);
+        said(cases[i].told);
+    }
+    fake_refuse(
+        node, (struct message_status){
+                  .error = ERR_RATE_LIMITED, .needed = 3, .received = 2, .retry_after_ms = 60000});
+    assert_int_equal(columba("--format json history a"), 2);
+    said("\"doing\":\"reading a\",\"retryable\":true,\"outcome_unknown\":false,\"needed\":3,"
+         "\"received\":2,\"retry_after_ms\":60000}}\n");
+}
+
+static bool previews_add(struct fake_node *fake, const struct message *request,
+                         struct message *answer)
+{
+    static const struct message_history_row none[2];
+    if (request->type != MESSAGE_INBOX_READ || !request->inbox_read.with_previews) {
+        return false;
+    }
+    *answer = fake_inbox(fake, &request->inbox_read);
+    answer->inbox.previews = none;
+    answer->inbox.preview_count = answer->inbox.row_count;
+    return true;
+}
+
+static void an_inbox_says_where_it_does_not_know_the_count_or_the_name(void **state)
+{
+    (void)state;
+    node->script = previews_add;
+    node->inbox_count = 2;
+    node->inbox[0] =
+        (struct message_inbox_row){.conversation = id_of_name(ID_CONVERSATION, slice_of_text("a")),
+                                   .last = {{2}},
+                                   .unread = 10000,
+                                   .unread_is_at_least = true,
+                                   .has_unread = true,
+                                   .mentions = 200};
+    node->inbox[1] = (struct message_inbox_row){.conversation = {{7}}, .last = {{1}}};
+    fake_refuse(node, (struct message_status){.error = ERR_UNKNOWN_CONVERSATION});
+    node->refused_type = MESSAGE_CONVERSATION_GET;
+    assert_int_equal(columba("inbox ann"), 0);
+    said(" 10000+ @200 ");
+    said("\n07000000-0000-0000-0000-000000000000     channel ");
+    assert_int_equal(columba("--format json inbox ann"), 0);
+    said("\"unread\":10000,\"unread_is_at_least\":true,\"has_left\":false");
+    said("\"unread\":null,\"unread_is_at_least\":false,\"has_left\":false");
+    assert_int_equal(columba("conversation list ann"), 2);
+    said("columba: the name of conversation 60b9bb1f-0000-0b06-cba8-922449e3ed44 cannot be found");
+    assert_int_equal(columba("conversation create a ann"), 2);
+}
+
+static bool novelties_tell(struct fake_node *fake, const struct message *request,
+                           struct message *answer)
+{
+    static struct message_member_row member = {.name = {(const uint8_t *)"ann", 3}, .role = 4};
+    (void)fake;
+    member.user = id_of_name(ID_USER, member.name);
+    if (request->type == MESSAGE_CONVERSATION_GET) {
+        *answer = (struct message){
+            .type = MESSAGE_CONVERSATION,
+            .conversation = {.conversation = request->conversation_get.conversation,
+                             .name = slice_of_text("a"),
+                             .kind = 4,
+                             .history = 3,
+                             .may_send = 3}};
+        return true;
+    }
+    *answer =
+        (struct message){.type = MESSAGE_MEMBERS, .members = {.rows = &member, .row_count = 1}};
+    return request->type == MESSAGE_MEMBERS_READ;
+}
+
+static void what_only_a_newer_node_knows_of_a_conversation_is_called_other(void **state)
+{
+    (void)state;
+    node->script = novelties_tell;
+    assert_int_equal(columba("conversation show a"), 0);
+    said("\nkind     other\n");
+    said("\nhistory  from other\nsend     other\n");
+    assert_int_equal(columba("--format json conversation members a"), 0);
+    said("\"role\":\"other\"");
+}
+
+static bool contacts_page(struct fake_node *fake, const struct message *request,
+                          struct message *answer)
+{
+    static const struct message_contact_row rows[] = {
+        {{(const uint8_t *)"ben", 3}, CONTACT_ASKS},
+        {{(const uint8_t *)"eve", 3}, CONTACT_BLOCKED}};
+    (void)fake;
+    if (request->type != MESSAGE_CONTACTS_READ) {
+        return false;
+    }
+    uint8_t page = request->contacts_read.after.bytes[0];
+    *answer = (struct message){.type = MESSAGE_CONTACTS,
+                               .contacts = {.rows = &rows[page / 2],
+                                            .row_count = page != 1,
+                                            .more = page < 2,
+                                            .next = {{(uint8_t)(page + 1)}}}};
+    return true;
+}
+
+static void contacts_are_listed_also_behind_a_page_without_any(void **state)
+{
+    (void)state;
+    node->script = contacts_page;
+    assert_int_equal(columba("contacts ann"), 0);
+    assert_string_equal(output, "ask    ben\nblock  eve\nstrangers: allow\n");
+}
+
+#define SLOW_MS 100
+
+static bool third_ping_delay(struct fake_node *fake, const struct message *request,
+                             struct message *answer)
+{
+    (void)answer;
+    if (request->type == MESSAGE_PING && fake->asked[MESSAGE_PING] == 3) {
+        usleep(SLOW_MS * 1000);
+    }
+    return false;
+}
+
+static double monotonic_ms(void)
+{
+    struct timespec now;
+    clock_gettime(CLOCK_MONOTONIC, &now);
+    return (double)now.tv_sec * 1000 + (double)now.tv_nsec / 1000000;
+}
+
+static void pings_are_timed_each_by_itself_and_without_the_connecting(void **state)
+{
+    (void)state;
+    char command[2048];
+    double least, mean, most;
+    snprintf(command, sizeof(command), "%s --contact 127.0.0.1:%u ping --count 3",
+             getenv("COLUMBA_PROGRAM"), node->port);
+    node->script = third_ping_delay;
+    pthread_mutex_lock(&node->lock); /* nobody is welcomed meanwhile */
+    FILE *pipe = popen(command, "r");
+    usleep(SLOW_MS * 1000);
+    double welcome_ms = monotonic_ms();
+    pthread_mutex_unlock(&node->lock);
+    assert_non_null(pipe);
+    output[fread(output, 1, sizeof(output) - 1, pipe)] = '\0';
+    assert_int_equal(pclose(pipe), 0);
+    double all_ms = monotonic_ms() - welcome_ms;
+    assert_int_equal(sscanf(output,
+                            "any node: 3 of 3 answered; %lf ms at least, %lf on average, %lf",
+                            &least, &mean, &most),
+                     3);
+    const double rounding = 0.03, middle = 3 * mean - least - most;
+    assert_true(most >= SLOW_MS && 3 * mean <= all_ms + rounding);
+    assert_true(least > 0 && least <= middle + rounding && middle <= most + rounding);
+}
+
 /* Gossip carries them from whoever can send a packet: keys, versions, whole texts. */
 static void what_nodes_tell_of_each_other_steers_no_terminal(void **state)
 {
@@ -459,6 +689,20 @@ int main(void)
         cmocka_unit_test_setup_teardown(tasks_are_told_in_the_units_of_people, begin, end),
         cmocka_unit_test_setup_teardown(a_time_that_cannot_be_is_shown_as_a_number, begin, end),
         cmocka_unit_test_setup_teardown(a_send_of_unknown_outcome_tells_the_id_it_had, begin, end),
+        cmocka_unit_test_setup_teardown(a_change_of_unknown_outcome_tells_how_to_make_sure, begin,
+                                        end),
+        cmocka_unit_test_setup_teardown(
+            an_error_is_told_with_the_replicas_that_were_lacking_and_what_helps, begin, end),
+        cmocka_unit_test_setup_teardown(an_inbox_says_where_it_does_not_know_the_count_or_the_name,
+                                        begin, end),
+        cmocka_unit_test_setup_teardown(
+            a_scan_asks_for_a_hundred_rows_and_never_for_more_than_a_page, begin, end),
+        cmocka_unit_test_setup_teardown(
+            what_only_a_newer_node_knows_of_a_conversation_is_called_other, begin, end),
+        cmocka_unit_test_setup_teardown(contacts_are_listed_also_behind_a_page_without_any, begin,
+                                        end),
+        cmocka_unit_test_setup_teardown(pings_are_timed_each_by_itself_and_without_the_connecting,
+                                        begin, end),
         cmocka_unit_test_setup_teardown(
             a_file_is_verified_only_if_it_has_all_that_is_there_and_no_bad_line, begin, end),
         cmocka_unit_test_setup_teardown(
