@@ -158,15 +158,17 @@ static void stranger_warn(struct tool *tool, const struct keys *keys, enum certi
 
 /* Nodes take no list that is longer: those that run would keep the old one, and none would start.
  */
-static bool list_is_full(const char *path)
+static bool list_is_full(const char *path, bool *out_is_line_open)
 {
     FILE *file = fopen(path, "r");
     unsigned lines = 0;
+    *out_is_line_open = false;
     if (file == NULL) {
         return false;
     }
     for (int byte; (byte = getc(file)) != EOF;) {
-        lines += byte == '\n';
+        lines += !*out_is_line_open;
+        *out_is_line_open = byte != '\n';
     }
     fclose(file);
     return lines >= REVOKED_MAX;
@@ -185,7 +187,8 @@ static enum tool_exit somebody_revoke(struct tool *tool, const struct keys *keys
     if (!identity_file_path(tool, keys->directory, "cluster", "revoked", path)) {
         return TOOL_FAILED;
     }
-    if (list_is_full(path)) {
+    bool is_line_open; /* an editor has left the last one without its end */
+    if (list_is_full(path, &is_line_open)) {
         tool_say(tool,
                  "%s has %u lines, and nodes take no more: delete those whose certificates have "
                  "ended, or revoke an issuer in place of its users",
@@ -193,10 +196,10 @@ static enum tool_exit somebody_revoke(struct tool *tool, const struct keys *keys
         return TOOL_FAILED;
     }
     FILE *file = fopen(path, "a");
-    bool is_written =
-        file != NULL && fprintf(file, "%s %s %llu%s%s\n", certificate_kind_name(kind),
-                                tool->arguments[2], (unsigned long long)wall_clock_ms(),
-                                has_key ? ":" : "", has_key ? keys->key : "") > 0;
+    bool is_written = file != NULL && fprintf(file, "%s%s %s %llu%s%s\n", is_line_open ? "\n" : "",
+                                              certificate_kind_name(kind), tool->arguments[2],
+                                              (unsigned long long)wall_clock_ms(),
+                                              has_key ? ":" : "", has_key ? keys->key : "") > 0;
     if (file == NULL || fclose(file) != 0 || !is_written) {
         tool_say(tool, "%s: %s", path, strerror(errno));
         return TOOL_FAILED;

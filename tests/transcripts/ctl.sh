@@ -1,0 +1,47 @@
+# For the transcripts of columbactl, in place of world.sh.
+# shellcheck shell=bash source=tests/transcripts/world.sh
+. "$TRANSCRIPTS/world.sh"
+umask 022
+
+# What was said, without the usage, behind the exit code.
+briefly() {
+    command "$@" >"$HOME/out" 2>"$HOME/err"
+    echo -n "[$?] "
+    cat "$HOME/out" "$HOME/err" | grep -v -e '^usage: ' -e '--help lists' | steady
+}
+
+# A filter: dates are told as hours from now.
+ahead() {
+    gojq -Rr 'gsub("(?<t>\\d{4}-\\S+ \\S+Z)";
+        "<in \(((.t | strptime("%Y-%m-%d %H:%M:%SZ") | mktime) - now) / 3600 | round) h>")'
+}
+
+# failing CALL N PROGRAM…: the Nth of these calls of the system fails.
+failing() {
+    ASAN_OPTIONS=detect_leaks=0 briefly strace -o "$HOME/calls" -e "inject=$1:error=EIO:when=$2" "${@:3}"
+}
+
+# How much randomness a program takes at once, and how its files come onto the disk.
+traced() {
+    ASAN_OPTIONS=detect_leaks=0 quietly strace -o "$HOME/calls" -y "$@"
+    sed -nE 's/^getrandom\(.*, (32), 0\).*/\1 random bytes/p; s/^fsync\([0-9]+<.*\/(.*)>.*/sync \1/p
+        s/^rename.*"(.*)".*/rename to \1/p' "$HOME/calls"
+}
+
+# ---- scripted/*.t: the node is that of tests/unit/test_programs.c ----
+
+# answers ANSWER…: what the node says from now on, the last one again and again. It is JSON whose
+# keys need no quotes, or the name of an error and its text.
+answers() {
+    printf '%s\n' "${@//$'\n'/}" | sed -E 's/([{,] *)([a-z_0-9]+):/\1"\2":/g' >"$SCRIPT.answers"
+}
+
+# columbactl, after what it has asked the node.
+ctl() {
+    : >"$SCRIPT"
+    COLUMBA_CONTACT=${CONTACT:-$SCRIPTED_NODE} columbactl "$@" >"$HOME/shown"
+    local code=$?
+    uniq -c "$SCRIPT" | sed -E 's/^ *1 (.*)/? \1/; s/^ *([0-9]+) (.*)/? \2 (\1 times)/'
+    sed 's/ *$//' "$HOME/shown"
+    return "$code"
+}
