@@ -142,14 +142,21 @@ bool identity_file_write_cluster(struct tool *tool, const char *folder,
     char public_path[PATH_MAX], secret_path[PATH_MAX];
     struct identity anybody;
     certify_public(cluster, &anybody);
-    return identity_file_path(tool, folder, "cluster", "identity", public_path) &&
-           identity_file_path(tool, folder, "cluster", "key", secret_path) &&
-           identity_file_write(
-               tool, secret_path,
-               "The key of a Columba cluster. Whoever has this file can be everybody: "
-               "keep it where no node and nobody else can read it.",
-               cluster, replaces) &&
-           identity_file_write(tool, public_path,
-                               "Whom clients of this Columba cluster trust. No secret.", &anybody,
-                               replaces);
+    if (!identity_file_path(tool, folder, "cluster", "identity", public_path) ||
+        !identity_file_path(tool, folder, "cluster", "key", secret_path) ||
+        !identity_file_write(tool, public_path,
+                             "Whom clients of this Columba cluster trust. No secret.", &anybody,
+                             replaces)) {
+        return false;
+    }
+    /* The key comes last: until it is there, all can be done again. */
+    bool is_written =
+        identity_file_write(tool, secret_path,
+                            "The key of a Columba cluster. Whoever has this file can be everybody: "
+                            "keep it where no node and nobody else can read it.",
+                            cluster, replaces);
+    if (!is_written && !replaces) {
+        unlink(public_path);
+    }
+    return is_written;
 }

@@ -7,3 +7,26 @@ A line that somebody has written into the list of the revoked by hand stays a li
   $ echo -n 'user eve 5' >cluster.revoked; quietly columbactl keys revoke operator local; steady <cluster.revoked
   user eve 5
   operator local <now_ms>
+
+The cluster's two files stay a pair, also where one of them is kept somewhere else.
+
+  $ for file in cluster.identity cluster.key; do mkdir ../half; cp $file ../half
+  >     briefly columbactl keys init --in ../half | cut -d: -f-3; ls ../half; rm -r ../half; done
+  [2] columbactl: ../half/cluster.identity: File exists
+  cluster.identity
+  [2] columbactl: ../half/cluster.key: File exists
+  cluster.key
+
+Who is interrupted at any file of a change of the key gives the command again.
+
+  $ cp cluster.key ..; for n in 1 2 3; do failing fsync $n columbactl keys rotate; done; cmp cluster.key ../cluster.key
+  [2] columbactl: ./local.operator: Input/output error
+  columbactl: the key is not changed yet: give the command again
+  [2] ./local.operator
+  columbactl: ./cluster.identity: Input/output error
+  columbactl: the key is not changed yet: give the command again
+  [2] ./local.operator
+  columbactl: ./cluster.key: Input/output error
+  columbactl: the key is not changed yet: give the command again
+  $ quietly columbactl keys rotate; command columbactl keys list --format json | gojq -c '.identities[] | [.name, .signed_by]'
+  ["local","cluster"]
