@@ -117,7 +117,7 @@ static bool has(unsigned seen, enum line line)
     return (seen & 1u << line) != 0;
 }
 
-static const char *lines_problem(unsigned seen)
+static const char *lines_problem(unsigned seen, bool needs_key)
 {
     if (!has(seen, LINE_CLUSTER)) {
         return "the line `cluster` is missing: is it an identity of Columba?";
@@ -137,7 +137,8 @@ static const char *lines_problem(unsigned seen)
     if (has(seen, LINE_KEY) && !has(seen, LINE_CERTIFICATE)) {
         return "a key, but no certificate";
     }
-    if (has(seen, LINE_CERTIFICATE) && !has(seen, LINE_KEY) && !has(seen, LINE_SIGNING)) {
+    if (needs_key && has(seen, LINE_CERTIFICATE) && !has(seen, LINE_KEY) &&
+        !has(seen, LINE_SIGNING)) {
         return "a certificate, but no key to it";
     }
     return NULL;
@@ -155,11 +156,11 @@ static void authority_finish(struct identity_text *read, unsigned seen)
     }
 }
 
-static enum columba_error identity_finish(struct identity_text *read, unsigned seen,
+static enum columba_error identity_finish(struct identity_text *read, unsigned seen, bool needs_key,
                                           char *out_problem)
 {
     struct identity *identity = &read->identity;
-    const char *problem = lines_problem(seen);
+    const char *problem = lines_problem(seen, needs_key);
     if (problem != NULL) {
         snprintf(out_problem, IDENTITY_PROBLEM_BYTES, "%s", problem);
         return ERR_INVALID;
@@ -183,8 +184,8 @@ static enum columba_error identity_finish(struct identity_text *read, unsigned s
     return COLUMBA_OK;
 }
 
-enum columba_error identity_parse(struct slice text, struct identity *out_identity,
-                                  char *out_problem)
+static enum columba_error text_parse(struct slice text, bool needs_key,
+                                     struct identity *out_identity, char *out_problem)
 {
     struct identity_text read = {0};
     unsigned seen = 0;
@@ -199,13 +200,19 @@ enum columba_error identity_parse(struct slice text, struct identity *out_identi
         text = slice_of(text.data + size, text.size - size);
     }
     if (error == COLUMBA_OK) {
-        error = identity_finish(&read, seen, out_problem);
+        error = identity_finish(&read, seen, needs_key, out_problem);
     }
     if (error == COLUMBA_OK) {
         *out_identity = read.identity;
     }
     sodium_memzero(&read, sizeof read);
     return error;
+}
+
+enum columba_error identity_parse(struct slice text, struct identity *out_identity,
+                                  char *out_problem)
+{
+    return text_parse(text, true, out_identity, out_problem);
 }
 
 static ssize_t file_read(const char *path, uint8_t *buffer, size_t size)
@@ -221,7 +228,8 @@ static ssize_t file_read(const char *path, uint8_t *buffer, size_t size)
     return got;
 }
 
-enum columba_error identity_load(const char *path, struct identity *out_identity, char *out_problem)
+static enum columba_error file_parse(const char *path, bool needs_key,
+                                     struct identity *out_identity, char *out_problem)
 {
     uint8_t text[IDENTITY_FILE_MAX_BYTES];
     char problem[IDENTITY_PROBLEM_BYTES];
@@ -230,12 +238,24 @@ enum columba_error identity_load(const char *path, struct identity *out_identity
         snprintf(out_problem, IDENTITY_PROBLEM_BYTES, "%s: %s", path, strerror(errno));
         return ERR_IO;
     }
-    enum columba_error error = identity_parse(slice_of(text, (size_t)size), out_identity, problem);
+    enum columba_error error =
+        text_parse(slice_of(text, (size_t)size), needs_key, out_identity, problem);
     if (error != COLUMBA_OK) {
         snprintf(out_problem, IDENTITY_PROBLEM_BYTES, "%.200s: %.300s", path, problem);
     }
     sodium_memzero(text, sizeof text);
     return error;
+}
+
+enum columba_error identity_load(const char *path, struct identity *out_identity, char *out_problem)
+{
+    return file_parse(path, true, out_identity, out_problem);
+}
+
+enum columba_error identity_load_certified(const char *path, struct identity *out_identity,
+                                           char *out_problem)
+{
+    return file_parse(path, false, out_identity, out_problem);
 }
 
 static size_t line_format(char *out, size_t room, const char *word, const uint8_t *bytes,

@@ -45,6 +45,9 @@ enum columba_error identity_parse(struct slice text, struct identity *out_identi
 /* The same from a file; ERR_IO too. */
 enum columba_error identity_load(const char *path, struct identity *out_identity,
                                  char *out_problem);
+/* The same, also of a certificate whose key is on a device: for who certifies. */
+enum columba_error identity_load_certified(const char *path, struct identity *out_identity,
+                                           char *out_problem);
 /* For a file; `comment` is its first line. out_text: IDENTITY_FILE_MAX_BYTES, terminated. */
 void identity_format(const struct identity *identity, const char *comment, char *out_text);
 void identity_wipe(struct identity *identity);

@@ -36,7 +36,7 @@ static bool identity_add(void *context, const char *path, enum certificate_kind 
     json_t *row = json_object();
     json_object_set_new(row, "name", json_string(name));
     json_object_set_new(row, "kind", json_string(certificate_kind_name(kind)));
-    if (identity_load(path, &identity, problem) == COLUMBA_OK) {
+    if (identity_load_certified(path, &identity, problem) == COLUMBA_OK) {
         enum certificate_flaw flaw =
             credentials_check(identity_credentials(&identity), &judge, &shown);
         snprintf(problem, sizeof problem, "%s", certificate_flaw_text(flaw));

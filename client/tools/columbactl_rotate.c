@@ -33,7 +33,7 @@ static bool somebody_renew(void *context, const char *path, enum certificate_kin
     struct rotation *rotation = context;
     char problem[IDENTITY_PROBLEM_BYTES];
     struct identity identity;
-    if (identity_load(path, &identity, problem) != COLUMBA_OK) {
+    if (identity_load_certified(path, &identity, problem) != COLUMBA_OK) {
         tool_say(rotation->tool, "left as it is: %s", problem);
         return true;
     }

@@ -30,3 +30,10 @@ Who is interrupted at any file of a change of the key gives the command again.
   columbactl: the key is not changed yet: give the command again
   $ quietly columbactl keys rotate; command columbactl keys list --format json | gojq -c '.identities[] | [.name, .signed_by]'
   ["local","cluster"]
+
+A certificate whose key is on a device is no damaged file.
+
+  $ quietly columbactl keys user zoe --key $key --days 2; quietly columbactl keys rotate --overlap 0
+  $ command columbactl keys list | ahead | grep -o '<.*'; stat -c %a zoe.user
+  <in 48 h> the cluster's key
+  644
