@@ -459,6 +459,9 @@ enum tool_exit each_backup(struct tool *tool, int argc, const char **argv)
         bool verifies = tool->argument_count > 0 && strcmp(tool->arguments[0], "verify") == 0;
         if (tool->argument_count > 0 && !verifies) {
             result = tool_wrong(tool, "backup --to DIR, or backup verify DIR?");
+        } else if (verifies && (given.to || given.label || given.keep || given.snapshot)) {
+            result = tool_wrong(tool, "backup verify [DIR] checks all that are there: it goes "
+                                      "without --to, --label, --keep and --snapshot");
         } else if (verifies) {
             result = backups_verify(tool, given.node);
         } else if (given.snapshot) {

@@ -86,7 +86,7 @@ static bool key_read(struct tool *tool, enum certificate_kind kind, const char *
 {
     size_t got = 0;
     if (kind == CERTIFICATE_ISSUER || kind == CERTIFICATE_NODE) {
-        tool_wrong(tool, "--key: a %s's own key is made here", certificate_kind_name(kind));
+        tool_wrong(tool, "--key: the %s's own key is made here", certificate_kind_name(kind));
         return false;
     }
     if (sodium_hex2bin(out_key, NOISE_KEY_BYTES, digits, strlen(digits), NULL, &got, NULL) != 0 ||
@@ -226,6 +226,21 @@ static enum tool_exit cluster_rotate(struct tool *tool, const struct keys *keys)
     return rotate_run(tool, keys->directory, now, days == 0 ? 0 : now + days * DAY_MS);
 }
 
+/* One that would do nothing, though somebody relies on it; NULL: none. */
+static const char *option_astray(const struct tool *tool, const struct keys *keys, bool revokes,
+                                 bool rotates)
+{
+    const bool has_name = tool->argument_count > (revokes || rotates ? 2u : 1u);
+    if (keys->overlap != NULL && !(rotates && tool->argument_count == 1)) {
+        return "--overlap is for the cluster's key; anybody else's old one counts until it is "
+               "revoked";
+    }
+    if ((keys->days != NULL || keys->signer != NULL) && (!has_name || revokes)) {
+        return "--days and --signer are for an identity that is made";
+    }
+    return keys->key != NULL && !has_name ? "--key is somebody's: whose?" : NULL;
+}
+
 static enum tool_exit keys_make(struct tool *tool, const struct keys *keys)
 {
     const char *word = tool->arguments[0];
@@ -233,6 +248,10 @@ static enum tool_exit keys_make(struct tool *tool, const struct keys *keys)
     bool rotates = strcmp(word, "rotate") == 0;
     size_t place = revokes || rotates ? 1 : 0; /* of the kind; then comes the name */
     uint64_t days = 0;
+    const char *astray = option_astray(tool, keys, revokes, rotates);
+    if (astray != NULL) {
+        return tool_wrong(tool, "%s", astray);
+    }
     if (tool->argument_count == 1 && strcmp(word, "init") == 0) {
         return cluster_make(tool, keys);
     }

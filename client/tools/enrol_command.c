@@ -271,6 +271,8 @@ enum tool_exit enrol_command(struct tool *tool, int argc, const char **argv)
         const char *path = tool->arguments[0];
         if (token && tool->argument_count == 2) {
             result = tool_wrong(tool, "CERTIFIED, or a token: one of them");
+        } else if (user && !token) {
+            result = tool_wrong(tool, "--user goes with --token");
         } else if (token) {
             result = token_use(tool, path, token, user);
         } else if (tool->argument_count == 1) {

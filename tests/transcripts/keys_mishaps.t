@@ -37,3 +37,16 @@ A certificate whose key is on a device is no damaged file.
   $ command columbactl keys list | ahead | grep -o '<.*'; stat -c %a zoe.user
   <in 48 h> the cluster's key
   644
+
+An option that would do nothing is refused, for somebody relies on it.
+
+  $ for words in 'rotate operator local' 'rotate data' init; do briefly columbactl keys $words --overlap 0; done | uniq -c
+        3 [1] columbactl: --overlap is for the cluster's key; anybody else's old one counts until it is revoked
+  $ for words in 'revoke user zoe --days' 'revoke user zoe --signer' 'rotate --days' 'rotate data --days'; do
+  >     briefly columbactl keys $words 3; done | uniq -c
+        4 [1] columbactl: --days and --signer are for an identity that is made
+  $ briefly columbactl keys data --key $key; briefly columba enrol eve.user --user eve
+  [1] columbactl: --key is somebody's: whose?
+  [1] columba: --user goes with --token
+  $ for option in to label keep snapshot; do briefly columbactl backup verify --$option 1 --timeout 1; done | uniq -c
+        4 [1] columbactl: backup verify [DIR] checks all that are there: it goes without --to, --label, --keep and --snapshot
