@@ -36,6 +36,9 @@ static bool text_write(struct tool *tool, const char *path, const char *text)
     if (file >= 0) {
         close(file);
     }
+    if (file >= 0 && !is_written) {
+        unlink(path);
+    }
     return is_written;
 }
 
@@ -103,7 +106,9 @@ static bool key_append(struct tool *tool, const char *path, char *text)
     bool fits =
         key && snprintf(text + used, room, "\n%.*s\n", (int)strcspn(key, "\n"), key) < (int)room;
     explicit_bzero(kept, sizeof(kept));
-    if (!fits) {
+    if (key && !fits) {
+        tool_say(tool, "what was certified is too long for an identity");
+    } else if (!fits) {
         tool_say(tool, "%s: there is no key in it: `enrol %s` makes one", path, path);
     }
     return fits;

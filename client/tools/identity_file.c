@@ -95,8 +95,14 @@ static bool text_replace(const char *path, mode_t mode, const char *text)
         return false;
     }
     unlink(next); /* of a program that ended here */
-    return text_write(next, mode, text, stat(path, &like) == 0 ? &like : NULL) &&
-           rename(next, path) == 0;
+    bool is_replaced = text_write(next, mode, text, stat(path, &like) == 0 ? &like : NULL) &&
+                       rename(next, path) == 0;
+    if (!is_replaced) {
+        int failed = errno;
+        unlink(next); /* a secret may be in it */
+        errno = failed;
+    }
+    return is_replaced;
 }
 
 bool identity_file_write_text(struct tool *tool, const char *path, const char *text, mode_t mode,

@@ -50,3 +50,14 @@ An option that would do nothing is refused, for somebody relies on it.
   [1] columba: --user goes with --token
   $ for option in to label keep snapshot; do briefly columbactl backup verify --$option 1 --timeout 1; done | uniq -c
         4 [1] columbactl: backup verify [DIR] checks all that are there: it goes without --to, --label, --keep and --snapshot
+
+Of what could not be written nothing stays, and what is too long is called that.
+
+  $ failing fsync 1 columba enrol eve.user; briefly columba enrol eve.user | cut -c-3
+  [2] columba: eve.user: Input/output error
+  [0]
+  $ failing rename,renameat,renameat2 1 columbactl keys rotate operator local; ls local.*
+  [2] columbactl: ./local.operator: Input/output error
+  local.operator
+  $ yes '#' | head -c 4026 | briefly columba enrol eve.user -
+  [2] columba: what was certified is too long for an identity
