@@ -27,5 +27,5 @@ columba_unit_test(programs LIBS columba_tool columba_proto LABELS threads)
 if(COLUMBA_TESTS)
     add_dependencies(test_programs columba_cli columbactl)
     set_tests_properties(programs PROPERTIES
-        ENVIRONMENT COLUMBA_PROGRAM=$<TARGET_FILE:columba_cli>)
+        ENVIRONMENT "COLUMBA_PROGRAM=$<TARGET_FILE:columba_cli>;COLUMBA_BUILD_DIR=${CMAKE_BINARY_DIR};COLUMBA_TRANSCRIPTS=${CMAKE_SOURCE_DIR}/tests/transcripts")
 endif()

@@ -178,15 +178,19 @@ static bool print_answer(struct tool *tool, const struct ctl_command *command, c
         json_decref(answer);
         return false;
     }
+    bool is_shown = true;
     if (tool->is_json) {
         printable_json(stdout, text);
         putchar('\n');
         tool->has_printed = true;
     } else if (command->show && make_printable(answer, 0)) {
         command->show(answer);
+    } else if (command->show) {
+        tool_say(tool, "the node's answer cannot be shown: --format json prints it as it is");
+        is_shown = false;
     }
     json_decref(answer);
-    return true;
+    return is_shown;
 }
 
 /* What changes a node asks for one node only, so that a list of contacts does not decide which. */
@@ -315,7 +319,9 @@ static enum tool_exit watch(struct tool *tool, const struct ctl_command *command
         fflush(stdout);
         columba_client_destroy(tool->client);
         tool->client = NULL;
-        nanosleep(&pause, NULL);
+        if (result == TOOL_DONE) {
+            nanosleep(&pause, NULL);
+        }
     }
     return result;
 }

@@ -652,6 +652,97 @@ static void metrics_are_those_of_prometheus(void **state)
     said("columba_latency_seconds_sum{node=\"a\\\"b\",of=\"send\"} 2.5\n");
 }
 
+/* Adds the question to `file`; which one it is. */
+static unsigned question_note(const struct message_admin *admin)
+{
+    unsigned count = 0;
+    FILE *asked = fopen(file, "a+");
+    fwrite(admin->command.data, 1, admin->command.size, asked);
+    for (uint32_t i = 0; i < admin->argument_count; i++) {
+        const struct slice word = admin->arguments[i];
+        fprintf(asked, " %.*s", word.size ? (int)word.size : 2,
+                word.size ? (const char *)word.data : "''");
+    }
+    fputc('\n', asked);
+    rewind(asked);
+    for (int byte; (byte = getc(asked)) != EOF;) {
+        count += byte == '\n';
+    }
+    fclose(asked);
+    return count;
+}
+
+/* By the line of that number in `file`.answers, or the last: JSON, or an error's name and text. */
+static bool transcript_answer(struct fake_node *fake, const struct message *request,
+                              struct message *answer)
+{
+    static const enum columba_error errors[] = {ERR_INVALID, ERR_NOT_FOUND, ERR_IN_USE,
+                                                ERR_UNAVAILABLE, ERR_UNKNOWN_KEYSPACE};
+    static char line[OUTPUT_BYTES];
+    char path[sizeof(file) + 16];
+    (void)fake;
+    if (request->type != MESSAGE_ADMIN) {
+        return false;
+    }
+    snprintf(path, sizeof(path), "%s.answers", file);
+    FILE *answers = fopen(path, "r");
+    for (unsigned n = question_note(&request->admin);
+         n > 0 && fgets(line, sizeof(line), answers);) {
+        n--;
+    }
+    fclose(answers);
+    line[strcspn(line, "\n")] = '\0';
+    *answer = (struct message){.type = MESSAGE_ADMIN_REPLY, .admin_reply = {slice_of_text(line)}};
+    for (size_t i = 0; i < sizeof(errors) / sizeof(errors[0]); i++) {
+        const size_t size = strlen(error_name(errors[i]));
+        if (strncmp(line, error_name(errors[i]), size) == 0) {
+            *answer = (struct message){
+                .type = MESSAGE_STATUS,
+                .status = {.error = errors[i], .text = slice_of_text(line + size + 1)}};
+        }
+    }
+    return true;
+}
+
+/* Of tests/transcripts/scripted. With COLUMBA_UPDATE=--update it is written anew. */
+static void transcript_play(const char *name)
+{
+    char command[512];
+    snprintf(command, sizeof(command),
+             "export SCRIPT=%s SCRIPTED_NODE=127.0.0.1:%u; trap 'rm -f $SCRIPT.answers' EXIT; "
+             "cd \"$COLUMBA_TRANSCRIPTS\" && ./run $COLUMBA_UPDATE scripted/%s.t",
+             file, node->port, name);
+    node->script = transcript_answer;
+    node_meet();
+    int status = system(command);
+    node_meet();
+    assert_int_equal(status, 0);
+}
+
+static void all_that_nodes_tell_is_shown(void **state)
+{
+    (void)state;
+    transcript_play("nodes");
+}
+
+static void tasks_are_begun_and_their_ends_told(void **state)
+{
+    (void)state;
+    transcript_play("tasks");
+}
+
+static void changes_of_the_ring_wait_for_their_turn(void **state)
+{
+    (void)state;
+    transcript_play("topology");
+}
+
+static void a_change_that_cannot_be_is_given_up(void **state)
+{
+    (void)state;
+    transcript_play("patience");
+}
+
 static int begin(void **state)
 {
     (void)state;
@@ -685,6 +776,10 @@ int main(void)
         cmocka_unit_test_setup_teardown(what_nodes_tell_of_each_other_steers_no_terminal, begin,
                                         end),
         cmocka_unit_test_setup_teardown(status_says_who_joins_and_who_leaves, begin, end),
+        cmocka_unit_test_setup_teardown(all_that_nodes_tell_is_shown, begin, end),
+        cmocka_unit_test_setup_teardown(tasks_are_begun_and_their_ends_told, begin, end),
+        cmocka_unit_test_setup_teardown(changes_of_the_ring_wait_for_their_turn, begin, end),
+        cmocka_unit_test_setup_teardown(a_change_that_cannot_be_is_given_up, begin, end),
         cmocka_unit_test_setup_teardown(metrics_are_those_of_prometheus, begin, end),
         cmocka_unit_test_setup_teardown(tasks_are_told_in_the_units_of_people, begin, end),
         cmocka_unit_test_setup_teardown(a_time_that_cannot_be_is_shown_as_a_number, begin, end),
