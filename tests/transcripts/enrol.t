@@ -1,0 +1,130 @@
+`columba enrol` makes an identity whose key never leaves the device.
+
+  $ . "$TRANSCRIPTS/ctl.sh"; trusted; up; quietly columbactl keys issuer web --in keys
+  $ holds() { echo "$(stat -c '%a %n' "$1"*):" $(grep -v '^#' "$1" | cut -d' ' -f1); }
+  $ who() { briefly columba inbox "$2" --identity "$1" | cut -c-60; }
+
+It is begun with a key, whose public half is certified, and finished with the certificate.
+
+  $ traced columba enrol ada.user; public=$(cat out); steady <out; holds ada.user
+  32 random bytes
+  sync ada.user
+  <key1>
+  600 ada.user: key
+  $ briefly columba enrol ada.user
+  [2] columba: ada.user: File exists: it may be in use; with what was certified for it, it is finished: enrol FILE CERTIFIED
+  $ quietly columbactl keys user ada --key $public --in keys
+  $ touch ada.user.new; traced columba enrol ada.user keys/ada.user; cat out; holds ada.user
+  sync ada.user.new
+  rename to ada.user
+  ada.user
+  600 ada.user: cluster certificate key
+  $ who ada.user ada; who ada.user bob
+  [0] 
+  [2] columba: reading the inbox of bob: FORBIDDEN: the identi
+
+A newer certificate takes the place of the one before. It may come from standard input.
+
+  $ quietly columbactl keys rotate user ada --key $public --in keys --days 9
+  $ head -c -1 keys/ada.user | columba enrol ada.user - --format json; holds ada.user
+  {"file":"ada.user"}
+  600 ada.user: cluster certificate key
+  $ grep -vFxf ada.user keys/ada.user; who ada.user ada
+  [0] 
+
+What does not fit, and a disk that fails, leave the file as it was, and no copy of its key.
+
+  $ columba enrol bob.user --format json; cp ada.user before
+  {"file":"bob.user","public_key":"<key2>"}
+  $ quietly columbactl keys user bob --key $(gojq -r .public_key out) --in keys
+  $ briefly columba enrol ada.user keys/bob.user --format json
+  [2] {"error":{"code":"FAILED","text":"key and certificate do not make an identity: the certificate is for another key"}}
+  {"program":"columba","message":"key and certificate do not make an identity: the certificate is for another key"}
+  $ briefly columba enrol keys/bob.user keys/bob.user
+  [2] columba: keys/bob.user: there is no key in it: `enrol keys/bob.user` makes one
+  $ briefly columba enrol ada.user nothing; briefly columba enrol nothing keys/ada.user
+  [2] columba: nothing: No such file or directory
+  [2] columba: nothing: No such file or directory
+  $ padded() { cat keys/ada.user; yes '#' | head -c $(($1 - $(wc -c <keys/ada.user))); }
+  $ padded 5000 | briefly columba enrol ada.user -; printf 'a\0b' | briefly columba enrol ada.user -
+  [2] columba: -: this is too long for an identity, or none
+  [2] columba: -: this is too long for an identity, or none
+  $ failing fsync 1 columba enrol ada.user keys/ada.user; failing write 1 columba enrol ada.user keys/ada.user
+  [2] columba: ada.user.new: Input/output error
+  [2] columba: ada.user.new: Input/output error
+  $ failing rename,renameat,renameat2 1 columba enrol ada.user keys/ada.user; cmp ada.user before; ls ada.*
+  [2] columba: ada.user: Input/output error
+  ada.user
+  $ padded 4000 | briefly columba enrol ada.user -
+  [0] ada.user
+  $ briefly columba enrol nowhere/eve.user --format json
+  [2] {"error":{"code":"FAILED","text":"nowhere/eve.user: No such file or directory"}}
+  {"program":"columba","message":"nowhere/eve.user: No such file or directory"}
+
+Who cannot send a key gets a token. It is good once, and is not used up by a mistake.
+
+  $ quietly columba token dora --issuer keys/web.issuer; token=$(cat out); cut -c-14 out
+  columba-token-
+  $ briefly columba enrol ada.user --token $token | cut -c-60
+  [2] columba: ada.user: File exists: it may be in use; with w
+  $ briefly columba enrol dora.user --token $token --user eve --format json | tail -1; test ! -e dora.user
+  {"program":"columba","message":"using the token: INVALID: the token is for another user"}
+  $ briefly columba enrol dora.user --token $token --timeout 50 --contact $net.9 | cut -c-50
+  [2] columba: using the token: NO_NODE: 127.xxx.xxx
+  $ briefly columba enrol dora.user --token $token --consistency SOME
+  [1] columba: --consistency: there is no level 'SOME'
+  $ COLUMBA_IDENTITY= columba enrol dora.user --token $token --user dora; holds dora.user; who dora.user dora
+  dora.user
+  600 dora.user: cluster certificate issuer key
+  [0] 
+  $ briefly columba enrol again.user --token $token; test ! -e again.user
+  [2] columba: using the token: NOT_FOUND: the token was used before: have a new one made
+
+For programs, with a time for the token and one for the identity, whose key is named beforehand.
+
+  $ quietly columba token eve --issuer - --minutes 1440 --days 3 --format json <keys/web.issuer; cp out made
+  $ gojq -c '.token |= .[:14]' made | steady
+  {"public_key":"<key3>","token":"columba-token-","user":"eve"}
+  $ gojq -r .token made | columba enrol keys/eve.user --token - --format json
+  {"file":"keys/eve.user"}
+  $ grep -c "^certificate .*$(gojq -r .public_key made)" keys/eve.user
+  1
+  $ cp dora.user keys; command columbactl keys list --in keys | ahead | grep ^user.*issuer
+  user     dora  1d320c68-0000-c369-ee37-2367c95dc6d4 for ever             an issuer
+  user     eve   ce8827fa-0000-a917-2cbc-fbe65f13b7cf <in 72 h> an issuer
+
+An identity that could not be kept is a failure.
+
+  $ failing fsync 2 columba enrol fay.user --token $(command columba token fay --issuer keys/web.issuer)
+  [2] columba: fay.user: Input/output error
+
+A token can be used for 15 minutes, or as long as was said: the end is in its certificate.
+
+  $ minutes() { perl -MMIME::Base64=decode_base64url -ne '$_ = decode_base64url(substr $_, 14);
+  >     for $at (0 .. length() - 16) { ($from, $to) = unpack "x$at Q>2";
+  >     printf "%.0f\n", ($to - $from) / 60000 and last if abs($from / 1000 - time) < 600 }'; }
+  $ echo $token | minutes; gojq -r .token made | minutes
+  15
+  1440
+
+What is refused:
+
+  $ briefly columba token eve; briefly columba token eve --issuer nothing
+  [1] columba: who certifies? --issuer FILE
+  [2] columba: nothing: No such file or directory
+  $ briefly columba token eve --issuer dora.user --format json | tail -1
+  {"program":"columba","message":"making a token: INVALID: the issuer is none: `columbactl keys issuer` makes one"}
+  $ briefly columba token eve --issuer keys/web.issuer --consistency SOME
+  [1] columba: --consistency: there is no level 'SOME'
+  $ for option in minutes={0,1441} days={0,36501}; do briefly columba token eve --issuer keys/web.issuer --$option; done
+  [1] columba: --minutes is a number from 1 to 1440, not '0'
+  [1] columba: --minutes is a number from 1 to 1440, not '1441'
+  [1] columba: --days is a number from 1 to 36500, not '0'
+  [1] columba: --days is a number from 1 to 36500, not '36501'
+  $ briefly columba enrol x keys/ada.user --token $token
+  [1] columba: CERTIFIED, or a token: one of them
+  $ briefly columba enrol x --token abc; briefly columba enrol x --token ${token%????}
+  [1] columba: --token: a token begins with columba-token-
+  [1] columba: --token: the token cannot be read: it is not whole
+  $ padded 5000 | briefly columba enrol x --token -; test ! -e x
+  [2] columba: -: this is too long for an identity, or none

@@ -1,0 +1,149 @@
+`columbactl keys` makes a cluster's key and the identities that it certifies. No node is asked.
+
+  $ . "$TRANSCRIPTS/ctl.sh"; mkdir k; cd k
+  $ holds() { for f; do echo "$(stat -c '%a %n' "$f"):" $(grep -v '^#' "$f" | cut -d' ' -f1); done; }
+
+Nothing goes without the cluster's key, which is made once.
+
+  $ briefly columbactl keys node n1
+  [2] columbactl: ./cluster.key: No such file or directory (`keys init` makes the cluster's)
+  $ briefly columbactl keys list
+  [2] columbactl: ./cluster.identity: No such file or directory (`keys init` makes the cluster's)
+  $ columbactl keys init; cp cluster.key ../first
+  ./cluster.key
+  $ briefly columbactl keys init; cmp cluster.key ../first
+  [2] columbactl: ./cluster.identity: File exists: it may be in use; move it away to have a new one, or have `keys rotate` replace it
+
+Each kind has what it needs, and what is secret only its owner can read. With --key the secret
+stays on a device. An issuer signs for users, and for nobody else.
+
+  $ key=$(printf '%064d' 7)
+  $ columbactl keys node n1; columbactl keys operator ops --days 36500
+  ./n1.node
+  ./ops.operator
+  $ columbactl keys service app --days 1 --format json; columbactl keys issuer web
+  {"file":"./app.service"}
+  ./web.issuer
+  $ columbactl keys user 'Ada L.' --key $key --days 90; grep -c "^certificate .*$key" Ada*
+  ./Ada L..user
+  1
+  $ mkdir ../public; columbactl keys user bob --signer web.issuer --in ../public; mv ../public/bob.user .
+  ../public/bob.user
+  $ holds *
+  644 Ada L..user: cluster certificate
+  600 app.service: cluster certificate key
+  600 bob.user: cluster certificate issuer key
+  644 cluster.identity: cluster
+  600 cluster.key: cluster signing
+  600 n1.node: cluster certificate key gossip
+  600 ops.operator: cluster certificate key
+  600 web.issuer: cluster certificate signing
+  $ head -qn1 cluster.* n1.node Ada*
+  # Whom clients of this Columba cluster trust. No secret.
+  # The key of a Columba cluster. Whoever has this file can be everybody: keep it where no node and nobody else can read it.
+  # The node n1 of a Columba cluster. Whoever has this file is taken for it.
+  # The user Ada L. of a Columba cluster. No secret: the line `key` of the device belongs to it.
+  $ briefly columbactl keys service more --signer web.issuer
+  [2] columbactl: that key may not sign for a service: only the cluster's own (cluster.key) signs all, and an issuer's signs for users
+  $ briefly columbactl keys user eve --signer ops.operator
+  [2] columbactl: that key may not sign for a user: only the cluster's own (cluster.key) signs all, and an issuer's signs for users
+  $ briefly columbactl keys user eve --signer nothing
+  [2] columbactl: nothing: No such file or directory
+
+`keys list` shows who has which, and what is wrong with a file. Other files are not looked at.
+
+  $ echo nonsense >bad.user; cp ops.operator copy.operator; touch .user notes notes.txt
+  $ mkdir ../other; quietly columbactl keys init --in ../other; quietly columbactl keys node far --in ../other
+  $ cp ../other/far.node .
+  $ command columbactl keys list | ahead
+  Kind     Name   ID                                   Valid until          Signed by
+  user     Ada L. cdd8c70d-0000-d682-cce5-7edf4b22620d <in 2160 h> the cluster's key
+  service  app    34c95fa3-0000-becf-1fd4-68f3e77c6ec4 <in 24 h> the cluster's key
+  user     bad    cc9fdbb1-0000-575d-3d85-5bc85563eb4d                      ./bad.user: line 1: not a line of an identity: cluster, signer, before, certificate, issuer, authority, key, gossip, gossiped, signing
+  user     bob    b95dd7f3-0000-8325-27ee-c0c967b8cfed for ever             an issuer
+  operator copy   91b5afb4-0000-ba10-20d4-9ba2bcf18afc <in 876000 h> the cluster's key
+  node     far    20fe7880-97e1-45a8-8160-3bfb7916f6d5                      the certificate was not signed for this cluster, or was altered
+  node     n1     7a3d6901-6a2f-4a2b-efde-441cb87f2cab for ever             the cluster's key
+  operator ops    91b5afb4-0000-ba10-20d4-9ba2bcf18afc <in 876000 h> the cluster's key
+  issuer   web    b0c94da0-0000-7748-6ad2-3bb4fdf24f23 for ever             the cluster's key
+  $ command columbactl keys list --in ../k --format json | gojq -r '.identities[] | [.kind, .name, .id[:8],
+  >   .signed_by, (.issued_ms | values |= (. / 1000 - now | fabs < 600)), has("expires_ms"),
+  >   (select(.expires_ms) | (.expires_ms - .issued_ms) / 60000 | round), .problem] | tojson'
+  ["user","Ada L.","cdd8c70d","cluster",true,true,129600,null]
+  ["service","app","34c95fa3","cluster",true,true,1440,null]
+  ["user","bad","cc9fdbb1",null,null,false,"../k/bad.user: line 1: not a line of an identity: cluster, signer, before, certificate, issuer, authority, key, gossip, gossiped, signing"]
+  ["user","bob","b95dd7f3","issuer",true,true,null]
+  ["operator","copy","91b5afb4","cluster",true,true,52560000,null]
+  ["node","far","20fe7880",null,null,false,"the certificate was not signed for this cluster, or was altered"]
+  ["node","n1","7a3d6901","cluster",true,true,null]
+  ["operator","ops","91b5afb4","cluster",true,true,52560000,null]
+  ["issuer","web","b0c94da0","cluster",true,true,null]
+
+An identity that is there may be in use: only `keys rotate` replaces it, in one step.
+
+  $ cp n1.node ../before; briefly columbactl keys node n1; cmp n1.node ../before
+  [2] columbactl: ./n1.node: File exists: it may be in use; move it away to have a new one, or have `keys rotate` replace it
+  $ touch n1.node.new; traced columbactl keys rotate node n1; cat ../out; holds n1.*
+  32 random bytes
+  sync n1.node.new
+  rename to ./n1.node
+  ./n1.node
+  600 n1.node: cluster certificate key gossip
+  $ grep -Fxf ../before n1.node | cut -d' ' -f1 | xargs
+  # cluster gossip
+  $ briefly columbactl keys rotate node n2
+  [2] columbactl: ./n2.node: No such file or directory: `keys node n2` makes a first one
+  $ traced columbactl keys init --in "$(mktemp -d ../XXXX)"
+  32 random bytes
+  sync cluster.identity
+  sync cluster.key
+
+The new file is whose the old one was: root changes the keys of a node that is not root.
+
+  $ chown 1:2 n1.node 2>/dev/null; owner=$(stat -c %u:%g n1.node)
+  $ quietly columbactl keys rotate node n1; test $owner = $(stat -c %u:%g n1.node)
+  $ failing fchown 1 columbactl keys rotate node n1
+  [2] columbactl: ./n1.node: Input/output error
+
+Where the disk fails, nothing is left of the new one, and the old one stays.
+
+  $ cp n1.node ../before; failing fsync 1 columbactl keys rotate node n1
+  [2] columbactl: ./n1.node: Input/output error
+  $ failing write 1 columbactl keys node n2; cmp n1.node ../before; ls n[12]*
+  [2] columbactl: ./n2.node: Input/output error
+  n1.node
+  $ failing rename,renameat,renameat2 1 columbactl keys rotate node n1; cmp n1.node ../before
+  [2] columbactl: ./n1.node: Input/output error
+  $ failing getdents64 1 columbactl keys list; failing getdents64 1 columbactl keys list --in ../k
+  [2] columbactl: .: Input/output error
+  [2] columbactl: ../k: Input/output error
+  $ briefly columbactl keys init --in nowhere
+  [2] columbactl: nowhere/cluster.identity: No such file or directory
+
+What is refused:
+
+  $ for name in '' .n a/b 'a b' $'a\tb'; do briefly columbactl keys node "$name"; done | uniq -c
+        5 [1] columbactl: whose name, without spaces and / and not beginning with a dot?
+  $ for words in node 'node a b' 'rotate user' 'revoke user'; do briefly columbactl keys $words; done | uniq -c
+        4 [1] columbactl: whose name, without spaces and / and not beginning with a dot?
+  $ briefly columbactl keys user $'a\nb'
+  [1] columbactl: whose name, without spaces and / and not beginning with a dot?
+  $ for words in 'init x' 'list x' 'data x' 'revoke data' 'rotate x y'; do briefly columbactl keys $words; done | cut -c-50
+  [1] columbactl: 'init' is no kind of identity: nod
+  [1] columbactl: 'list' is no kind of identity: nod
+  [1] columbactl: 'data' is no kind of identity: nod
+  [1] columbactl: 'data' is no kind of identity: nod
+  [1] columbactl: 'x' is no kind of identity: node, 
+  $ briefly columbactl keys revoke
+  [1] columbactl: whom? keys revoke node|operator|service|user|issuer NAME
+  $ briefly columbactl keys user eve --days 0; briefly columbactl keys user eve --days 36501
+  [1] columbactl: --days is a number from 1 to 36500, not '0'
+  [1] columbactl: --days is a number from 1 to 36500, not '36501'
+  $ for digits in ${key%??} ${key}00 ${key}x; do briefly columbactl keys user eve --key $digits; done | uniq -c
+        3 [1] columbactl: --key: 64 hexadecimal digits, as `columba enrol FILE` prints them
+  $ briefly columbactl keys node n2 --key $key; briefly columbactl keys issuer i --key $key
+  [1] columbactl: --key: the node's own key is made here
+  [1] columbactl: --key: the issuer's own key is made here
+  $ long=$(printf './%.0s' {1..2045})
+  $ for words in init list data rotate 'node n' 'revoke node n'; do briefly columbactl keys $words --in $long | cut -c-20; done | uniq -c
+        6 [2] columbactl: ././
