@@ -323,11 +323,8 @@ bool command_print_page(struct tool *tool, const struct columba_session_page *pa
         json_decref(conversations);
         tool->has_printed = true;
     }
-    if (fflush(stdout) != 0) {
-        tool_say(tool, "standard output cannot be written");
-        return false;
-    }
-    return true;
+    /* A write that failed on the way may have left nothing to flush. tool_run says it. */
+    return fflush(stdout) == 0 && !ferror(stdout);
 }
 
 /* Waits; an interrupt ends it. */
