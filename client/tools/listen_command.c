@@ -411,6 +411,11 @@ static bool listener_open(struct tool *tool, struct listener *listener, const ch
         }
         return listener->session != NULL;
     }
+    if (listener->keys || tool->secret.key_file || tool->secret.passphrase_file) {
+        *out_exit =
+            tool_wrong(tool, "--keys, --store-key-file and --passphrase-file go with --secure");
+        return false;
+    }
     const struct columba_session_new open = {
         .user = user, .device = listener->device ? listener->device : DEVICE_DEFAULT};
     listener->session = columba_session_open(tool->client, &open, &error);

@@ -81,6 +81,20 @@ A device that is unlinked is gone for good.
   $ columba devices bob forget phone | head -n 1
   ! columba: after the user comes nothing, or: unlink DEVICE
 
+Keys are of no use without --secure.
+
+  $ columba sync bob --device laptop --keys file
+  ! columba: --keys, --store-key-file and --passphrase-file go with --secure
+  ! usage: columba sync USER [--device DEVICE] [--secure]
+  !        columba --help lists commands and options
+  [1]
+  $ columba sync bob --store-key-file file | head -n 1; columba listen bob --passphrase-file file --device '' | head -n 1
+  ! columba: --keys, --store-key-file and --passphrase-file go with --secure
+  ! columba: --keys, --store-key-file and --passphrase-file go with --secure
+  $ columba sync bob --device ''
+  ! columba: listening: INVALID: the name of the device is missing
+  [1]
+
 Without a node `sync` fails, and `listen` goes on asking until it is ended.
 
   $ export COLUMBA_CONTACT=$net.2
