@@ -89,7 +89,7 @@ static bool page_take(struct talk *talk)
     } else if (columba_future_code(next) != COLUMBA_ERROR_OK) {
         tool_say_error(talk->tool, "listening", columba_future_error(next));
         is_good = columba_future_error(next)->retryable;
-        talk->has_failed = !is_good;
+        talk->has_failed = talk->has_failed || !is_good;
         usleep(is_good ? 500000 : 0);
     } else {
         is_good = command_print_page(talk->tool, columba_future_session(next), talk->user, true);
