@@ -253,6 +253,36 @@ static const struct action *action_find(const struct tool *tool)
     return NULL;
 }
 
+/* Before the device is made, which may be its user's first. False: said. */
+static bool usage_check(struct tool *tool, const struct action *action,
+                        struct secure_options *options)
+{
+    const struct file_place *place = &options->place;
+    bool has_place = place->directory || place->endpoint || place->ca_file;
+    bool is_change = action->run == secure_edit_run || action->run == secure_react_run ||
+                     action->run_so == delete_run;
+    struct columba_id message;
+    const char *problem = NULL;
+    if ((options->reply_to || options->attach) && action->run_so != send_run) {
+        problem = "--reply-to and --attach go with send";
+    } else if (options->for_me && action->run_so != delete_run) {
+        problem = "--for-me goes with delete";
+    } else if (options->type && !options->attach) {
+        problem = "--type goes with --attach";
+    } else if (has_place && !options->attach && action->run_so != save_run) {
+        problem = "--directory, --endpoint and --endpoint-ca go with --attach, and with save";
+    }
+    if (problem) {
+        tool_wrong(tool, "%s", problem);
+        return false;
+    }
+    if (is_change) {
+        return command_message_id(tool, "ID", tool->arguments[3], &message);
+    }
+    return !options->reply_to ||
+           command_message_id(tool, "--reply-to", options->reply_to, &options->envelope.reply_to);
+}
+
 static enum tool_exit action_run(struct tool *tool, struct secure_options *options)
 {
     const struct action *action = action_find(tool);
@@ -261,14 +291,7 @@ static enum tool_exit action_run(struct tool *tool, struct secure_options *optio
         return tool_wrong(tool, "'%s' with these arguments is nothing that can be done",
                           tool->arguments[0]);
     }
-    if ((options->reply_to || options->attach) && action->run_so != send_run) {
-        return tool_wrong(tool, "--reply-to and --attach go with send");
-    }
-    if (options->for_me && action->run_so != delete_run) {
-        return tool_wrong(tool, "--for-me goes with delete");
-    }
-    if (options->reply_to &&
-        !command_message_id(tool, "--reply-to", options->reply_to, &options->envelope.reply_to)) {
+    if (!usage_check(tool, action, options)) {
         return TOOL_USAGE;
     }
     if (!tool_connect(tool, &result)) {
