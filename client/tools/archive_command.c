@@ -164,6 +164,11 @@ static enum tool_exit archive(struct archiving *it)
         return tool_wrong(it->tool, "'%s' with these arguments is nothing that can be done",
                           it->tool->arguments[0]);
     }
+    bool takes_key =
+        action->run == recover_run || action->run == join_run || action->run == delete_run;
+    if (it->recovery.passphrase_file && !takes_key) {
+        return tool_wrong(it->tool, "--recovery-key-file goes with recover and delete");
+    }
     if (!tool_connect(it->tool, &result)) {
         return result;
     }

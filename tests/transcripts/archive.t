@@ -1,0 +1,133 @@
+`columba archive` keeps a device's encrypted history on the nodes for the user's other devices, and
+`columba search` looks through what a device has.
+
+  $ . "$TRANSCRIPTS/world.sh"; up
+  $ quietly columba conversation create garden --by bob --member ann
+  $ quietly columba conversation create shed --by bob --member ann
+  $ eventually says shed columba inbox ann; eventually says garden columba inbox ann
+  $ columba archive key ann
+  ! columba: ~/share/columba/ann/terminal%20of%20*: it has no archive: create or join one (glob)
+  [2]
+  $ columba archive sync ann
+  ! columba: saving to the archive: NOT_FOUND: this device has no archive: create or join one
+  [2]
+  $ for text in 'red tomatoes' $'green\ntomatoes \e[0m' potatoes; do quietly columba secure send bob garden "$text"; done
+  $ has() { command columba archive sync ann; says . columba search ann "$1"; }; eventually has potatoes
+
+The recovery key is printed when it is made, and again when it is asked for.
+
+  $ columba archive create ann >/dev/null; cp out key; tr 0-9a-f x <key; cat err
+  xxxxxxxx-xxxxxxxx-xxxxxxxx-xxxxxxxx-xxxxxxxx-xxxxxxxx-xxxxxxxx-xxxxxxxx
+  columba: keep this recovery key away from your devices: whoever has it reads your history, and nobody can make it again
+  $ command columba archive key ann | cmp - key
+  $ columba archive key ann --format json | sed "s/$(<key)/<the key>/"
+  {"archive":true,"loaded":0,"unsaved":0,"recovery_key":"<the key>"}
+  $ columba archive sync ann
+  messages loaded: 0, still to be saved: 0
+
+A new device loads it by that key.
+
+  $ new() { columba archive "$@" ann --device new --store new; }
+  $ new recover </dev/null
+  ! columba: with which key? --recovery-key-file FILE
+  [2]
+  $ new recover --recovery-key-file nothing
+  ! columba: nothing: No such file or directory
+  [2]
+  $ tr 0-9a-f 1-9a-f0 <key >wrong; new recover --recovery-key-file wrong
+  ! columba: loading the archive: WRONG_KEY: the user has no archive with this recovery key: it is mistyped, or the archive was deleted
+  [2]
+  $ new recover --recovery-key-file key
+  messages loaded: 3, still to be saved: 0
+  $ columba search ann potatoes --store new
+  <now>  garden  bob: potatoes
+
+A linked one needs no key, once it is shared with it.
+
+  $ columba archive share ann tablet
+  ! columba: sharing the archive: NOT_FOUND: ann has no device tablet: link it first
+  [2]
+  $ quietly columba secure devices ann -d tablet --format json
+  $ quietly columba secure link ann tablet $(gojq -r .digits out) -d "terminal of $(uname -n)"
+  $ columba archive join ann -d tablet
+  ! columba: loading the archive: NOT_FOUND: no device has shared the archive with this one in the last day: do that, or give the recovery key
+  [2]
+  $ columba archive share ann tablet
+  messages loaded: 0, still to be saved: 0
+  $ columba archive join ann -d tablet --format json
+  {"archive":true,"loaded":3,"unsaved":0}
+
+A search finds messages that have all words, the newest first; what was not encrypted among others
+that are says so.
+
+  $ quietly columba send --from bob --to garden 'forged tomatoes'; eventually has forged
+  $ quietly columba send --from bob --to shed 'tinned tomatoes'; eventually has tinned
+  $ columba search ann TOMA
+  <now>  shed  bob: tinned tomatoes
+  <now>  garden  [not encrypted] bob: forged tomatoes
+  <now>  garden  bob: green
+      tomatoes \x1b[0m
+  <now>  garden  bob: red tomatoes
+  $ columba search ann 'tomatoes red' --format json
+  {"user":"ann","text":"tomatoes red","more":false,"messages":[{"conversation":"garden","id":"<id1>","sender":"bob","ts_ms":<now_ms>,"text":"red tomatoes","encrypted":true}]}
+  $ columba search ann tomatoes --in garden --limit 1 --format json
+  {"user":"ann","text":"tomatoes","more":true,"messages":[{"conversation":"garden","id":"<id2>","sender":"bob","ts_ms":<now_ms>,"text":"forged tomatoes","encrypted":false}]}
+  $ columba search ann ' '
+  ! columba: there is no word to search for
+  [2]
+  $ columba search ann tomatoes --limit 0 | head -n 1
+  ! columba: --limit is a number from 1 to 10000, not '0'
+  $ columba search bob tomatoes --store nothing
+  ! columba: nothing is kept here for bob (nothing): 'columba chat bob' keeps what it shows
+  [2]
+  $ columba search bob tomatoes --store new
+  ! columba: opening the store: WRONG_STORE: ./new: the store belongs to device "new" of "ann": give each device a file of its own. It was left as it is
+  [2]
+  $ quietly columba search cid tomatoes >/dev/null; ls share/columba
+  ann
+  bob
+  $ HOME=. XDG_DATA_HOME= command columba search ann tomatoes
+  columba: which store? --store FILE
+  usage: columba search USER TEXT [--store FILE] [--in CONVERSATION] [--limit N]
+         columba --help lists commands and options
+  [1]
+
+An earlier archive is deleted by its key, the present one without.
+
+  $ quietly columba archive create ann
+  $ columba archive delete ann --recovery-key-file key
+  messages loaded: 0, still to be saved: 0
+  $ new sync
+  ! columba: saving to the archive: WRONG_KEY: the user has no archive with this recovery key: it is mistyped, or the archive was deleted
+  [2]
+  $ columba archive delete ann --format json
+  {"archive":false,"loaded":0,"unsaved":0}
+  $ columba archive delete ann
+  ! columba: deleting the archive: NOT_FOUND: this device has no archive: create or join one
+  [2]
+
+An archive is not made with a key of one's own, which would be found out when it is needed.
+
+  $ columba archive create ann --recovery-key-file key
+  ! columba: --recovery-key-file goes with recover and delete
+  ! usage: columba archive create|key|sync|join|recover|delete USER | share USER DEVICE
+  !        columba --help lists commands and options
+  [1]
+  $ columba archive share ann | head -n 1
+  ! columba: 'share' with these arguments is nothing that can be done
+  $ columba archive create ann tablet | head -n 1
+  ! columba: 'create' with these arguments is nothing that can be done
+
+It needs its files; and a node, except to show the key.
+
+  $ HOME=. XDG_DATA_HOME= command columba archive key ann
+  columba: there is no folder for it: set HOME, or give --store FILE
+  [2]
+  $ columba archive key ann --store key
+  ! columba: opening what is kept on this device: WRONG_STORE: ./key: it is no store of Columba. It was left as it is
+  [2]
+  $ node_stop 1; columba archive sync ann --timeout 50
+  ! columba: fetching what has come: * (glob)
+  [2]
+  $ columba archive key ann -d tablet --timeout 50 | tr 0-9a-f x
+  xxxxxxxx-xxxxxxxx-xxxxxxxx-xxxxxxxx-xxxxxxxx-xxxxxxxx-xxxxxxxx-xxxxxxxx
