@@ -84,6 +84,11 @@ static void print_commands(const struct tool *tool, const struct tool_command *c
            tool->program);
 }
 
+static void print_version(const struct tool *tool)
+{
+    printf("%s %s\n", tool->program, columba_version());
+}
+
 static void print_command(const struct tool *tool, const struct poptOption *options)
 {
     printf("usage: %s %s %s\n", tool->program, tool->command, tool->usage);
@@ -178,7 +183,7 @@ enum tool_exit tool_parse_globals(struct tool *tool, int argc, const char **argv
     if (result != TOOL_DONE) {
         /* said */
     } else if (tool->show_version) {
-        printf("%s %s\n", tool->program, columba_version());
+        print_version(tool);
     } else if (tool->show_help) {
         print_commands(tool, commands, count, options);
     } else if (tool->show_manual) {
@@ -250,6 +255,10 @@ bool tool_parse(struct tool *tool, int argc, const char **argv, const struct pop
     tool->context = poptGetContext(tool->program, argc, argv, table, 0);
     *out_exit = read_options(tool, tool->context);
     if (*out_exit != TOOL_DONE) {
+        return false;
+    }
+    if (tool->show_version) {
+        print_version(tool);
         return false;
     }
     if (tool->show_help) {
