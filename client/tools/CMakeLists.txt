@@ -20,7 +20,7 @@ columba_program(columbactl
 
 columba_unit_test(chat_log LIBS columba_tool)
 columba_unit_test(chat_places LIBS columba_tool)
-columba_unit_test(printable LIBS columba_tool)
+columba_unit_test(printable SOURCES qr_code.c LIBS columba_tool PkgConfig::QRENCODE)
 columba_unit_test(chat_formats LIBS columba_tool)
 columba_fuzz_target(chat_log LIBS columba_tool)
 columba_unit_test(programs LIBS columba_tool columba_proto LABELS threads)

@@ -8,10 +8,15 @@
 
 #include <cmocka.h>
 
+#include <pty.h>
+#include <qrencode.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "client/tools/printable.h"
+#include "client/tools/qr_code.h"
+#include "client/tools/tool.h"
 
 static void shows(const char *text, const char *expected)
 {
@@ -81,6 +86,9 @@ static void lines_of_a_text_are_indented_and_a_nul_is_seen(void **state)
     char *shown = written("one\ntwo", 7, "    ");
     assert_string_equal(shown, "one\n    two");
     free(shown);
+    shown = written("\r\x1b\n\xff", 4, " ");
+    assert_string_equal(shown, "\\x0d\\x1b\n \\xff");
+    free(shown);
     shown = written("alice\0evil", 10, NULL);
     assert_string_equal(shown, "alice\\x00evil");
     free(shown);
@@ -94,9 +102,68 @@ static void json_stays_json(void **state)
     FILE *out = open_memstream(&copy, &copy_bytes);
     assert_non_null(out);
     printable_json(out, "{\"a\":\"\x7f é \u202e \xc2\x9b \U000e0041\"}");
+    printable_json(out, "\n\t\xff.");
     assert_int_equal(fclose(out), 0);
-    assert_string_equal(copy, "{\"a\":\"\\u007f é \\u202e \\u009b \\udb40\\udc41\"}");
+    assert_string_equal(copy, "{\"a\":\"\\u007f é \\u202e \\u009b \\udb40\\udc41\"}\n\t\\ufffd.");
     free(copy);
+}
+
+/* What a terminal is sent, up to a mark behind it. */
+static void qr_code_shown(const char *text, char *out_shown, size_t room)
+{
+    int reader, writer;
+    size_t size = 0;
+    assert_int_equal(openpty(&reader, &writer, NULL, NULL, NULL), 0);
+    FILE *terminal = fdopen(writer, "w");
+    qr_code_print(terminal, text);
+    assert_true(fputc('.', terminal) == '.' && fflush(terminal) == 0);
+    do {
+        assert_true(size < room && read(reader, &out_shown[size], 1) == 1);
+    } while (out_shown[size++] != '.');
+    out_shown[size - 1] = '\0';
+    assert_true(fclose(terminal) == 0 && close(reader) == 0);
+}
+
+/* Light on black, two modules to a character, with a margin of two. */
+static void a_qr_code_has_the_digits_and_nothing_between_them(void **state)
+{
+    (void)state;
+    char shown[4096], expected[4096], *at = expected;
+    bool is_dark[26][25] = {{false}};
+    QRcode *code = QRcode_encodeString("0123456789", 0, QR_ECLEVEL_M, QR_MODE_8, 1);
+    assert_int_equal(code->width, 21);
+    for (int i = 0; i < 21 * 21; i++) {
+        is_dark[2 + i / 21][2 + i % 21] = code->data[i] & 1;
+    }
+    QRcode_free(code);
+    for (int y = 0; y < 26; y += 2) {
+        at = stpcpy(at, "\033[40;97m");
+        for (int x = 0; x < 25; x++) {
+            bool below = is_dark[y + 1][x];
+            at = stpcpy(at, is_dark[y][x] ? (below ? " " : "▄") : (below ? "▀" : "█"));
+        }
+        at = stpcpy(at, "\033[0m\r\n");
+    }
+    qr_code_shown("01234 /:56789", shown, sizeof(shown));
+    assert_string_equal(shown, expected);
+    qr_code_shown("no digits", shown, sizeof(shown));
+    assert_string_equal(shown, "");
+}
+
+static void no_text_of_the_manual_steers_roff(void **state)
+{
+    (void)state;
+    const struct poptOption options[] = {
+        {"hidden", 0, POPT_ARG_NONE | POPT_ARGFLAG_DOC_HIDDEN, NULL, 0, "not shown", NULL},
+        {"a-b", 0, POPT_ARG_STRING, NULL, 0, ".keys\\n\n.it's", "'X'"},
+        POPT_TABLEEND};
+    char page[256] = "";
+    FILE *kept = stdout;
+    stdout = fmemopen(page, sizeof(page), "w");
+    tool_manual_options(options);
+    fclose(stdout);
+    stdout = kept;
+    assert_string_equal(page, ".TP\n\\fB\\-\\-a\\-b\\fR \\fI\\&'X'\\fR\n\\&.keys\\en .it's\n");
 }
 
 int main(void)
@@ -107,6 +174,8 @@ int main(void)
         cmocka_unit_test(letters_stand_in_the_order_they_are_in),
         cmocka_unit_test(lines_of_a_text_are_indented_and_a_nul_is_seen),
         cmocka_unit_test(json_stays_json),
+        cmocka_unit_test(a_qr_code_has_the_digits_and_nothing_between_them),
+        cmocka_unit_test(no_text_of_the_manual_steers_roff),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

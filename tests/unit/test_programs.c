@@ -11,6 +11,8 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 
+#include "base/bytes.h"
+#include "base/hlc.h"
 #include "columba.h"
 #include "columba_store.h"
 #include "directory.h"
@@ -251,6 +253,75 @@ static void a_change_of_a_value_at_another_revision_is_a_failure(void **state)
         assert_int_equal(columba("cas leader %s --revision 6", changes[i]), 2);
         said("it has revision 7, not 6");
     }
+}
+
+static uint64_t gap_since_ms;
+
+/* An inbox of one row a page. */
+static bool gap_tell(struct fake_node *fake, const struct message *request, struct message *answer)
+{
+    if (request->type == MESSAGE_INBOX_READ) {
+        struct message_inbox_read read = request->inbox_read;
+        read.limit = 1;
+        *answer = fake_inbox(fake, &read);
+    } else if (request->type == MESSAGE_SYNC) {
+        *answer = fake_sync(fake, &request->sync);
+        answer->sync_events.has_gap = true;
+        answer->sync_events.gap_since_ms = gap_since_ms;
+    }
+    return request->type == MESSAGE_INBOX_READ || request->type == MESSAGE_SYNC;
+}
+
+static void a_gap_is_told_with_the_conversations_where_something_came_since(void **state)
+{
+    (void)state;
+    for (uint32_t i = 0; i < 3; i++) {
+        node->inbox[i].conversation =
+            id_of_name(ID_CONVERSATION, slice_of_text(node->inbox_names[i]));
+        bytes_put_u64_be(node->inbox[i].last.bytes, hlc_of_unix_ms(61001 - i));
+    }
+    node->script = gap_tell;
+    gap_since_ms = 61000;
+    assert_int_equal(columba("sync ann"), 0);
+    assert_string_equal(output, "[gap] what came since 1970-01-01 00:01:01Z may be missing here: "
+                                "see the histories of a, b\n");
+    assert_int_equal(columba("sync ann --format json"), 0);
+    assert_string_equal(
+        output, "{\"event\":\"gap\",\"conversation\":null,\"conversation_id\":null,"
+                "\"id\":null,\"own\":false,\"at_ms\":61000,\"conversations\":[\"a\",\"b\"]}\n");
+    gap_since_ms = COLUMBA_TIME_MAX_MS;
+    assert_int_equal(columba("sync ann"), 0);
+    said("since 9999-12-31 23:59:59Z may");
+    gap_since_ms++;
+    assert_int_equal(columba("sync ann"), 0);
+    said("since 253402300800000 ms may");
+    gap_since_ms = 0;
+    node->has_unfollowed = true;
+    assert_int_equal(columba("sync ann"), 0);
+    said("since some time may be missing here: see the histories of a, b, c\n"
+         "[more channels than are followed] see the inbox for the others\n");
+    fake_refuse(node, (struct message_status){.error = ERR_INVALID});
+    node->refused_type = MESSAGE_INBOX_READ;
+    assert_int_equal(columba("sync ann"), 0);
+    said("looking for what may be missing: INVALID");
+    said("see the histories\n");
+}
+
+static bool last_question_refuse(struct fake_node *fake, const struct message *request,
+                                 struct message *answer)
+{
+    (void)fake;
+    *answer = (struct message){.type = MESSAGE_STATUS, .status = {.error = ERR_INVALID}};
+    return request->type == MESSAGE_SYNC && request->sync.is_last;
+}
+
+/* What it has printed will come again. */
+static void a_sync_whose_end_the_nodes_do_not_take_is_a_failure(void **state)
+{
+    (void)state;
+    node->script = last_question_refuse;
+    assert_int_equal(columba("sync ann"), 2);
+    said("ending the session of ann: INVALID");
 }
 
 /* It is the same one whether it is typed, or written by any editor. */
@@ -805,6 +876,10 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_number_is_digits_only_and_within_its_bounds, begin, end),
         cmocka_unit_test_setup_teardown(one_ping_that_is_lost_is_a_failure, begin, end),
         cmocka_unit_test_setup_teardown(a_change_of_a_value_at_another_revision_is_a_failure, begin,
+                                        end),
+        cmocka_unit_test_setup_teardown(
+            a_gap_is_told_with_the_conversations_where_something_came_since, begin, end),
+        cmocka_unit_test_setup_teardown(a_sync_whose_end_the_nodes_do_not_take_is_a_failure, begin,
                                         end),
         cmocka_unit_test_setup_teardown(the_end_of_its_line_is_no_part_of_a_passphrase, begin, end),
         cmocka_unit_test_setup_teardown(a_task_is_waited_for_to_its_end_and_only_done_is_good,

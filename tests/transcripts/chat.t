@@ -1,0 +1,118 @@
+`columba chat` in a terminal of tmux: keys go in, and the screen and the nodes show what came of them.
+
+  $ . "$TRANSCRIPTS/world.sh"; up
+  $ terminal() { tmux -u -S "$HOME/tmux" -f /dev/null "$@"; }
+  $ trap 'terminal kill-server; nodes_end' EXIT
+  $ export SHELL=/bin/bash; terminal new-session -d -x 120 -y 24 cat
+  $ chat() { terminal respawn-pane -k "TERM=screen-256color columba chat $* 2>said; echo ended with \$?; cat"; }
+  $ keys() { terminal send-keys "$@"; }
+  $ shows() { eventually says "$1" tmux -u -S "$HOME/tmux" capture-pane -p || terminal capture-pane -p; }
+  $ ends() { shows 'ended with'; terminal capture-pane -p | grep 'ended with'; steady said; }
+  $ briefly() { script -qec "$1" /dev/null </dev/null | tr -d '\r' | sed -E 's/terminal%20of%20[^.:]*/<chat>/' | steady; }
+  $ nodes_say() { eventually says "$1" columba "${@:2}"; }
+  $ quietly columba conversation create garden --by bob --member ann --member cid
+  $ quietly columba send --from bob --to garden 'Any tomatoes?'; first=$(<out); nodes_say garden inbox ann --unread
+  $ "$(type -P columba)" listen bob >heard & node_pids[9]=$!; nodes_say online presence bob
+
+What is opened is read. A message is answered, changed, reacted to and deleted.
+
+  $ chat ann; shows garden; keys Enter; shows 'Any tomatoes'; terminal display -p '#{mouse_any_flag}'
+  1
+  $ nodes_say '"conversations":\[\]' inbox ann --unread --format json
+  $ keys Up; shows 'r reply'; keys r Plenty; eventually grep -q 'typing by ann' heard
+  $ keys Enter; nodes_say "Plenty.*$first" history garden --format json
+  $ shows 'Plenty ✓'; keys Up; shows 'e edit'; keys e ' more' Enter; nodes_say 'Plenty more' history garden
+  $ quietly columba mark-read --user bob --conversation garden
+  $ keys Up; shows 'i info'; keys i; shows 'read: bob'
+  $ keys Up; shows 'r reply'; keys + yes Enter; nodes_say yes history garden
+  $ columba history garden
+  <now>  <id1>  bob: Any tomatoes?
+  <now>  <id2>  ann: (answers <id1>) Plenty more [edited] {yes}
+  $ keys Up; shows 'd delete'; keys d e; nodes_say deleted history garden
+  $ keys Up Up; shows 'r reply'; keys d m; gone() { ! says tomatoes columba history garden --as ann; }; eventually gone
+  $ columba history garden
+  <now>  <id1>  bob: Any tomatoes?
+  <now>  <id2>  ann: [deleted]
+
+What the nodes have refused is sent again on request.
+
+  $ quietly columba conversation set garden --may-send admins; keys Beans Enter; shows 'you: Beans'
+  $ keys Up; shows 's send again'
+  $ quietly columba conversation set garden --may-send all; keys s; eventually grep -q 'ann: Beans' heard
+  $ node_stop 9
+
+Somebody is blocked by a message of theirs.
+
+  $ quietly columba send --from cid --to garden Spam; shows 'cid: Spam'
+  $ keys Up; shows 'd delete'; keys d b; nodes_say 'block.*cid|cid.*block' contacts ann
+
+What is chosen for a conversation is chosen on all devices.
+
+  $ chosen() { keys F4 "${@:2}"; nodes_say "$1" inbox ann --format json; }
+  $ chosen '"marked_unread":true' u; chosen '"muted_until_ms":[1-9]' m a; chosen '"archived":true' a
+  $ chosen '"pinned":true' p
+
+No second chat is the same device.
+
+  $ briefly 'columba chat ann'
+  columba: opening this device's keys: IN_USE: ~/share/columba/ann/<chat>.keys: another process has this device open
+  columba: end the program that is this device now, a chat perhaps; or, for a second program beside it, give it a --device of its own
+  $ briefly 'columba chat ann --plain'
+  columba: opening what is kept on this device: IN_USE: ~/share/columba/ann/<chat>: another process has this store open; end it, or open the store to read only
+  columba: for a second chat beside it, give it a --device of its own
+
+A new conversation is encrypted. What was typed last is sent before the chat ends.
+
+  $ keys F2 bob Enter shed Enter; shows 'nothing was said here yet'; keys Spades Enter C-c; ends
+  ended with 0
+  $ columba history shed
+  <now>  <id3>  ann: [secure] [for the members' devices alone]
+
+With --secure all is encrypted, with --plain nothing. What was begun is kept as a draft.
+
+  $ quietly columba conversation create pond --by bob --member ann
+  $ chat ann --secure --no-mouse; shows pond; terminal display -p '#{mouse_any_flag}'
+  0
+  $ keys pond Enter; shows 'nothing was said here yet'; keys Frogs Enter Toads C-c; ends
+  ended with 0
+  $ chat ann --plain --store plain --device second; shows pond
+  $ keys F2 bob Enter lawn Enter; shows 'nothing was said here yet'; keys Moles Enter C-c; ends; ls plain; test ! -e plain.keys
+  ended with 0
+  plain
+  $ columba history pond; columba history lawn
+  <now>  <id4>  ann: [secure] [for the members' devices alone]
+  <now>  <id5>  ann: Moles
+
+A device that is not linked is told so, and is refused with --secure. A signal ends a chat as ^C does.
+
+  $ chat ann --device third; shows 'this device is not linked, and reads'
+  $ kill $(pgrep -P $(terminal display -p '#{pane_pid}')); ends | sed -E "s/ [0-9]{5}//g; s/'terminal of .*'/<chat>/"
+  ended with 0
+  columba: this device is not linked to ann yet, and can read nothing. On one that is: columba secure link ann 'third' --device <chat>
+  $ chat ann --device third --secure; ends | head -n 1
+  ended with 2
+
+Without a node what is written waits.
+
+  $ node_stop 1; chat ann --timeout 100; shows pond; keys pond Enter; shows Toads; keys Enter; shows 'Toads ○'
+  $ keys C-c; ends
+  ended with 0
+  columba: 1 not sent yet: kept, and sent when this chat is opened again
+
+It needs a terminal that is known, and a place for its files.
+
+  $ columba chat cid
+  ! columba: a chat needs a terminal; see send, history and listen
+  ! usage: columba chat USER [--secure|--plain] [--device DEVICE] [--store FILE] [--no-mouse]
+  !        columba --help lists commands and options
+  [1]
+  $ briefly 'columba chat cid </dev/null; columba chat cid | cat' | grep -c 'needs a terminal'; find share -path '*/cid/*'
+  2
+  $ TERM=nonsense briefly 'columba chat cid --plain' | head -n 1
+  columba: this machine does not know terminals of the kind TERM=nonsense; most are like TERM=xterm
+  $ briefly 'columba chat cid --plain --store-key-file nothing'
+  columba: nothing: No such file or directory
+  $ briefly 'HOME=. XDG_DATA_HOME= columba chat cid'
+  columba: there is no folder for it: set HOME, or give --store FILE
+  $ columba chat cid --secure --plain | head -n 1
+  ! columba: --secure or --plain, not both

@@ -1,0 +1,112 @@
+A second device reads nothing until the first one has let it in, by the digits that it shows.
+
+  $ . "$TRANSCRIPTS/world.sh"; up
+  $ secure() { columba secure "$@" | sed -E 's/\b[0-9]{5}\b/#/g'; return "${PIPESTATUS[0]}"; }
+  $ secure devices ann --device phone
+  phone  since <now>
+  $ secure devices ann --format json; digits=$(gojq -r .digits out)
+  {"user":"ann","devices":[{"device":"phone","since_ms":<now_ms>}],"digits":"# # # # # #","linked":false,"verified":false,"problem":null}
+  ! {"program":"columba","message":"this device is not linked to ann yet, and can read nothing. On one that is: columba secure link ann 'secure terminal' # # # # # # --device 'phone'"}
+  $ quietly columba sync ann --secure; grep -c "link ann 'secure terminal' $digits --device 'phone'" err
+  1
+  $ secure link ann 'secure terminal' $digits
+  ! columba: only a linked device can do that, and this command acts as 'secure terminal', which is not. Run it where one is, with its name: --device 'phone'
+  [2]
+  $ secure unlink ann phone
+  ! columba: only a linked device can do that, and this command acts as 'secure terminal', which is not. Run it where one is, with its name: --device 'phone'
+  [2]
+  $ secure link ann 'secure terminal' $(tr 0-9 1-90 <<<$digits) -d phone
+  ! columba: linking secure terminal: WRONG_KEY: the device secure terminal that the nodes show has other digits: if yours are those that it shows itself, somebody is between you and it
+  [2]
+  $ secure link ann 'secure terminal' $(printf %0200d 0) $(printf %0200d 0) -d phone
+  ! columba: these are more digits than there are to compare
+  [2]
+  $ secure link ann 'secure terminal' $digits -d phone
+  phone  since <now>
+  secure terminal  since <now>
+  $ secure devices ann --format json
+  {"user":"ann","devices":[{"device":"phone","since_ms":<now_ms>},{"device":"secure terminal","since_ms":<now_ms>}],"digits":"# # # # # #","linked":true,"verified":false,"problem":null}
+
+Two people compare digits, which are the same for both.
+
+  $ secure devices ann bob
+  bob has no device that reads encrypted messages yet
+  $ secure verify ann bob
+  bob has no device that reads encrypted messages yet
+  $ secure verify ann ann
+  ! columba: ann compares digits with others: with whom?
+  [2]
+  $ secure verify bob ann --keys bobs; digits=$(head -n 2 out | xargs); ls share/columba
+      # # # # # #
+      # # # # # #
+  ann sees the same digits (secure verify ann bob) if nobody is between you. Then:
+      columba secure verify bob ann DIGITS
+  ann
+  $ secure verify ann bob $(tr 0-9 1-90 <<<$digits)
+  ! columba: verifying bob: WRONG_KEY: the digits are not those of ann and bob here: one of you sees devices that the other does not have
+  [2]
+  $ secure verify ann bob --format json; [[ $(gojq -r .digits out) == "$digits" ]]
+  {"user":"bob","devices":[{"device":"secure terminal","since_ms":<now_ms>}],"digits":"# # # # # # # # # # # #","linked":true,"verified":false,"problem":null}
+  $ secure verify ann bob $digits
+      # # # # # #
+      # # # # # #
+  bob: digits were compared, and no device has changed there since
+  $ secure verify ann bob "$digits" --format json
+  {"user":"bob","devices":[{"device":"secure terminal","since_ms":<now_ms>}],"digits":"# # # # # # # # # # # #","linked":true,"verified":true,"problem":null}
+
+In a terminal they are a QR code too.
+
+  $ script -qec 'columba secure verify ann bob' /dev/null </dev/null | grep -c $'^\e\\[40;97m'
+  15
+  $ script -qec 'columba secure refused ann --device watch >/dev/null' /dev/null </dev/null | grep -c $'^\e\\[40;97m'
+  13
+
+`devices unlink` ends a device's session, and tells that it keeps its keys; `secure unlink` does both.
+
+  $ quietly columba sync ann -d phone; quietly columba sync ann --device old; columba devices ann unlink old
+  ! columba: if it is linked for encrypted conversations it still has their keys, can send there, and can link others. On a linked device: columba secure unlink ann 'old'
+  $ secure unlink ann 'secure terminal' -d phone
+  phone  since <now>
+  $ command columba devices ann | cut -d ' ' -f 1
+  phone
+  $ secure unlink ann nothing -d phone
+  ! columba: unlinking nothing: NOT_FOUND: ann has no device nothing
+  [2]
+  $ secure devices bob ann --keys bobs; columba sync bob --secure --keys bobs
+  phone  since <now>
+  [devices] ann has removed a device: secure terminal
+
+Who has lost all devices begins anew on another one, and those who knew her are told.
+
+  $ secure reset ann -d "ann's"
+  ann's  since <now>
+  ! columba: whoever sends next in a conversation puts the other devices out first. A thief who still has a valid identity can delay that by 60 s for each 16 members: have it revoked
+  ! columba: in a cluster without keys, nobody does before comparing digits with you
+  $ secure unlink ann "ann's" -d laptop
+  ! columba: only a linked device can do that, and this command acts as 'laptop', which is not. Run it where one is, with its name: --device 'DEVICE'
+  [2]
+  $ secure devices bob ann --keys bobs
+  phone  since <now>
+  ! columba: what the nodes show as the devices of ann is refused: a device has begun anew, and nobody certifies devices here
+  $ columba sync bob --secure --keys bobs
+  [devices] ann: what the nodes show as this user's devices is refused: a device has begun anew, and nobody certifies devices here. What was known before holds
+
+A list of devices that the nodes have made up is refused, and counted.
+
+  $ quietly columba conversation create garden --member ann
+  $ quietly columba send --from ann --to garden hello --mention ann; quietly columba history garden --format json
+  $ roster="mls roster $(gojq -r '.messages[0].mentions[0]' out)"; quietly columba cas "$roster" --format json
+  $ quietly columba cas "$roster" forged --revision $(gojq .revision out)
+  $ secure devices bob ann --keys bobs --format json
+  {"user":"ann","devices":[{"device":"phone","since_ms":<now_ms>}],"digits":"# # # # # # # # # # # #","linked":true,"verified":false,"problem":"it is older than one that was shown before"}
+  ! {"program":"columba","message":"what the nodes show as the devices of ann is refused: it is older than one that was shown before"}
+  $ columba sync bob --secure --keys bobs --format json
+  {"event":"devices","conversation":null,"conversation_id":null,"id":null,"own":false,"problem":"what the nodes show as this user's devices is refused: it is older than one that was shown before. What was known before holds","by":"ann"}
+  $ secure refused bob --keys bobs --format json
+  {"rosters":2,"packages":0,"commits":0,"replays":0,"splits":0,"forgeries":0,"welcomes":0,"withheld":0,"last_ms":<now_ms>}
+
+Keys are one device's.
+
+  $ secure devices cid --keys bobs
+  ! columba: opening this device's keys: WRONG_STORE: ./bobs: it belongs to another user or device: give each a file of its own. It was left as it is
+  [2]
