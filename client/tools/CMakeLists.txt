@@ -21,7 +21,12 @@ columba_program(columbactl
 columba_unit_test(chat_log LIBS columba_tool)
 columba_unit_test(chat_places LIBS columba_tool)
 columba_unit_test(printable SOURCES qr_code.c LIBS columba_tool PkgConfig::QRENCODE)
-columba_unit_test(chat_formats LIBS columba_tool)
+set(log_calls calloc fdopen fopen fsync ftruncate malloc mkdir open open_memstream pwrite read realloc
+    reallocarray remove rename renameat2 scandir statvfs symlink write)
+list(TRANSFORM log_calls PREPEND -Wl,--wrap=)
+columba_unit_test(chat_formats LIBS columba_tool ${log_calls}
+    SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/call_faults.c
+            ${CMAKE_SOURCE_DIR}/tests/unit/test_chat_irc.c)
 columba_fuzz_target(chat_log LIBS columba_tool)
 columba_unit_test(programs LIBS columba_tool columba_proto LABELS threads)
 if(COLUMBA_TESTS)

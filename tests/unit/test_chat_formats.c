@@ -1,172 +1,11 @@
 /*
  * Chat logs as other programs write them: what is read of each, and what is said about the rest.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <cmocka.h>
+#include "chat_files.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/stat.h>
-#include <time.h>
-#include <unistd.h>
+#include <errno.h>
 
-#include "client/tools/chat_log.h"
-#include "directory.h"
-
-#define NOW_MS UINT64_C(1800000000000)
-
-static char *folder;
-static char said[8192];
-static struct chat_log chat;
-
-static void complain(void *user, enum chat_remark remark, uint64_t line, const char *what)
-{
-    (void)user;
-    size_t used = strlen(said);
-    snprintf(said + used, sizeof(said) - used, "%c %" PRIu64 " %s\n", "bnf"[remark], line, what);
-}
-
-static void write_file(const char *name, const char *content)
-{
-    char path[512];
-    snprintf(path, sizeof(path), "%s/%s", folder, name);
-    for (char *slash = strchr(path + strlen(folder) + 1, '/'); slash;
-         slash = strchr(slash + 1, '/')) {
-        *slash = '\0';
-        mkdir(path, 0700);
-        *slash = '/';
-    }
-    FILE *file = fopen(path, "w");
-    assert_non_null(file);
-    assert_true(fputs(content, file) >= 0);
-    assert_int_equal(fclose(file), 0);
-}
-
-static bool read_log(const char *format, const char *name, struct chat_log_options options)
-{
-    char path[512];
-    snprintf(path, sizeof(path), "%s/%s", folder, name);
-    options.path = path;
-    options.format = format;
-    options.now_ms = NOW_MS;
-    options.say = complain;
-    said[0] = '\0';
-    chat_log_clear(&chat);
-    return chat_log_read(&chat, &options);
-}
-
-static void read_text(const char *format, const char *name, const char *content)
-{
-    write_file(name, content);
-    if (!read_log(format, name, (struct chat_log_options){0})) {
-        fail_msg("%s is refused: %s", name, said);
-    }
-}
-
-/* "sender@seconds:text|" of every message of a conversation. */
-static void has(size_t number, const char *name, const char *expected)
-{
-    char found[4096] = "";
-    assert_true(number < chat.conversation_count);
-    const struct chat_conversation *conversation = &chat.conversations[number];
-    assert_string_equal(conversation->name, name);
-    for (size_t i = 0; i < conversation->message_count; i++) {
-        const struct chat_message *message = &conversation->messages[i];
-        size_t used = strlen(found);
-        snprintf(found + used, sizeof(found) - used, "%s@%" PRIu64 ":%s|", message->sender,
-                 message->ts_ms / 1000, message->text);
-    }
-    assert_string_equal(found, expected);
-}
-
-static bool was_said(const char *text)
-{
-    return strstr(said, text) != NULL;
-}
-
-/* 2024-05-01 00:00:00 UTC */
-#define MAY_1 "1714521600"
-
-/* ---- IRC ---------------------------------------------------------------------------------------
- */
-
-static void irssi_logs_tell_the_day_in_lines_of_their_own(void **state)
-{
-    (void)state;
-    read_text("irc", "#garden.log",
-              "--- Log opened Wed May 01 00:00:00 2024\n"
-              "00:00 -!- ann [~a@host] has joined #garden\n"
-              "00:01 <@ann> hello\n"
-              "00:01 < ben> hi <there>\n"
-              "00:02  * ann waves\n"
-              "--- Day changed Thu May 02 2024\n"
-              "00:00 <ann> next\n");
-    has(0, "#garden",
-        "ann@1714521660:hello|ben@1714521660:hi <there>|ann@1714521720:/me waves|"
-        "ann@1714608000:next|");
-    assert_true(was_said("an event (a join, a part, a mode) is left out 1 times"));
-    assert_true(was_said("taken as UTC; --timezone"));
-    assert_int_equal(chat.bad_lines, 0);
-}
-
-static void weechat_logs_have_tabs(void **state)
-{
-    (void)state;
-    read_text("irc", "irc.libera.#garden.weechatlog",
-              "2024-05-01 00:00:01\t-->\tann (~a@host) has joined #garden\n"
-              "2024-05-01 00:00:02\t@ann\thello\tthere\n"
-              "2024-05-01 00:00:03\t *\tann waves\n"
-              "2024-05-01 00:00:04\t--\tMode #garden [+o ann]\n"
-              "2024-05-01 00:00:05\tben\t* not an action\n");
-    has(0, "#garden",
-        "ann@1714521602:hello\tthere|ann@1714521603:/me waves|ben@1714521605:* not an action|");
-}
-
-static void hexchat_logs_tell_the_year_once(void **state)
-{
-    (void)state;
-    read_text("irc", "hexchat.log",
-              "**** BEGIN LOGGING AT Wed May  1 00:00:00 2024\n\n"
-              "May 01 00:00:01 *\tNow talking on #garden\n"
-              "May 01 00:00:02 <ann>\thello\n"
-              "May 01 00:00:03 *\tben has quit (bye)\n");
-    has(0, "hexchat", "Now@1714521601:/me talking on #garden|ann@1714521602:hello|");
-}
-
-static void bracketed_times_take_the_day_from_the_files_name_and_go_past_midnight(void **state)
-{
-    (void)state;
-    read_text("irc", "#garden_2024-05-01.log",
-              "[23:59:59] <ann> late\n"
-              "[00:00:01] <ben> early\n"
-              "[00:00:02] *** Joins: eve (e@host)\n"
-              "[00:00:03] -ben- a notice\n"
-              "[00:00:04] <\xe9ve> caf\xe9\n"
-              "gibberish\n");
-    has(0, "#garden",
-        "ann@1714607999:late|ben@1714608001:early|ben@1714608003:a notice|"
-        "éve@1714608004:café|");
-    assert_int_equal(chat.bad_lines, 1);
-    assert_true(was_said("b 6 no line of an IRC log"));
-    assert_true(was_said("Latin-1"));
-}
-
-static void a_time_without_a_day_needs_one(void **state)
-{
-    (void)state;
-    write_file("plain.log", "[12:00] <ann> hello\n");
-    assert_false(read_log("irc", "plain.log", (struct chat_log_options){0}));
-    assert_true(was_said("--date YYYY-MM-DD"));
-    assert_true(read_log("irc", "plain.log",
-                         (struct chat_log_options){.date = "2024-05-01", .conversation = "yard"}));
-    has(0, "yard", "ann@1714564800:hello|");
-}
+#include "call_faults.h"
 
 /* ---- WhatsApp ----------------------------------------------------------------------------------
  */
@@ -220,6 +59,65 @@ static void the_order_of_day_and_month_follows_from_the_file(void **state)
     read_text("whatsapp", "fi.txt", "[1.2.2024 klo 8.00.05] Ann: a\n");
     has(0, "fi", "Ann@1706774405:a|");
     assert_true(was_said("the day is taken for it"));
+}
+
+#define NO_BEGIN "b 1 no message of WhatsApp begins like this\n"
+
+static void stamps_of_whatsapp_are_read_in_all_their_forms_and_no_others(void **state)
+{
+    (void)state;
+    ROWS("whatsapp", "%s a: x\n", {"2024/05/01 23:59:59 -", "23:59:59 a: x|"},
+         {" \u200f\u00a0\ufeff[2024.5.1., 1.02] \u200e", "01:02:00 a: x|"},
+         {"2024-5-1 11:02 a.m. -", "11:02:00 a: x|"}, {"2024-5-1 12:02am -", "00:02:00 a: x|"},
+         {"2024-5-1 11:02 pm -", "23:02:00 a: x|"}, {"2024-5-1 12:02 PM -", "12:02:00 a: x|"},
+         {"5/5/24 1:02 -", "2024-05-05 01:02:00 a: x|"}, {"2024-5-1 13:02 pm -", NO_BEGIN},
+         {"2024-5-1 1:02 xm -", NO_BEGIN}, {"2024-5-1 1:02 px -", NO_BEGIN},
+         {"2024-5-1 24:00 -", NO_BEGIN}, {"2024-5-1 1:60 -", NO_BEGIN},
+         {"2024-5-1 1:02:60 -", NO_BEGIN}, {"2024-5-1 1:02.03 -", NO_BEGIN},
+         {"2024-5-1 001:02 -", NO_BEGIN}, {"2024-5-1 1h02 -", NO_BEGIN},
+         {"2024-5-1 1: -", NO_BEGIN}, {"2024-5-1 :02 -", NO_BEGIN}, {"2024-5/1 1:02 -", NO_BEGIN},
+         {"2024_5_1 1:02 -", NO_BEGIN}, {"[2024-5-1 1:02 -", NO_BEGIN},
+         {"2024-5-1 1:02 +", NO_BEGIN}, {"2024-2-30 1:02 -", "b 1 there is no such day\n"},
+         {"1969-12-31 23:59:59 -",
+          "b 1 its time lies before 1970 (-1000 ms), which cannot be stored\n"},
+         {"1/2/24 1:02 am - b: y\n3/3/24 1:02 -",
+          "2024-01-02 01:02:00 b: y|2024-03-03 01:02:00 a: x|"
+          "n 0 whether the day or the month comes first cannot be told: the month is taken for "
+          "it\n"},
+         {"13/1/24 1:02 am -", "2024-01-13 01:02:00 a: x|"},
+         {"\b\n2024-5-1 1:02 -", "01:02:00 a: x|b 1 " TOO_LONG});
+}
+
+static void a_message_of_whatsapp_may_be_empty_or_tell_of_a_file(void **state)
+{
+    (void)state;
+    ROWS("whatsapp", "2024-5-1 0:00 - %s\n", {"a:", "00:00:00 a: |"}, {"a: b:", "00:00:00 a: b:|"},
+         {"a: <attached: b c.MOV> d", "00:00:00 a: <attached: b c.MOV> d {video b c.MOV}|"},
+         {"a: \u200eDOC-1.x (y)", "00:00:00 a: \u200eDOC-1.x (y) {file DOC-1.x}|"},
+         {"a: <attached b.jpg>", "00:00:00 a: <attached b.jpg>|"},
+         {"a: IMG-1.jpg y", "00:00:00 a: IMG-1.jpg y|"},
+         {"a: IMG_1.jpg (y)", "00:00:00 a: IMG_1.jpg (y)|"},
+         {"a: img-1.jpg (y)", "00:00:00 a: img-1.jpg (y)|"},
+         {"a: IMG-1 (y.)", "00:00:00 a: IMG-1 (y.)|"}, {"a: A.B- (y)", "00:00:00 a: A.B- (y)|"});
+    assert_true(read_log("whatsapp", "log", (struct chat_log_options){0}));
+    assert_true(was_said("its times have no zone and are taken as UTC"));
+}
+
+static void a_message_of_many_lines_may_be_as_long_as_a_body_and_is_never_cut(void **state)
+{
+    (void)state;
+    static char content[COLUMBA_BODY_MAX_BYTES + 2048];
+    static const size_t more[] = {0, 1, 1024};
+    for (size_t i = 0; i < sizeof(more) / sizeof(more[0]); i++) {
+        int head = sprintf(content, "2024-5-1 0:00 - %0500d: ", 0);
+        size_t size = COLUMBA_BODY_MAX_BYTES + more[i];
+        for (size_t at = 0; at < size; at++) {
+            content[(size_t)head + at] = at % 100 == 50 ? '\n' : 'x';
+        }
+        read_text("whatsapp", "long", content);
+        assert_int_equal(chat.bad_lines, i > 0);
+        assert_true(i > 0 || chat.messages[0].text_bytes == size);
+    }
 }
 
 /* ---- Telegram ----------------------------------------------------------------------------------
@@ -280,98 +178,74 @@ static void a_chat_of_telegram(void **state)
 static void all_chats_of_telegram(void **state)
 {
     (void)state;
-    read_text(
-        "telegram", "all.json",
-        "{\"about\": \"x\", \"personal_information\": {\"user_id\": 1, \"list\": [1, 2]}, "
-        "\"chats\": {\"about\": \"y\", \"list\": ["
-        "{\"name\": \"A\", \"type\": \"personal_chat\", \"id\": 1, \"messages\": [" SMALL(
-            "1",
-            "one") "]}, {\"type\": \"saved_messages\", \"id\": 2, \"messages\": [" SMALL("1",
-                                                                                         "two") "]}"
-                                                                                                ", "
-                                                                                                "{"
-                                                                                                "\""
-                                                                                                "na"
-                                                                                                "me"
-                                                                                                "\""
-                                                                                                ": "
-                                                                                                "\""
-                                                                                                "A"
-                                                                                                "\""
-                                                                                                ", "
-                                                                                                "\""
-                                                                                                "ty"
-                                                                                                "pe"
-                                                                                                "\""
-                                                                                                ": "
-                                                                                                "\""
-                                                                                                "pe"
-                                                                                                "rs"
-                                                                                                "on"
-                                                                                                "al"
-                                                                                                "_c"
-                                                                                                "ha"
-                                                                                                "t"
-                                                                                                "\""
-                                                                                                ", "
-                                                                                                "\""
-                                                                                                "id"
-                                                                                                "\""
-                                                                                                ": "
-                                                                                                "3,"
-                                                                                                " "
-                                                                                                "\""
-                                                                                                "me"
-                                                                                                "ss"
-                                                                                                "ag"
-                                                                                                "es"
-                                                                                                "\""
-                                                                                                ": "
-                                                                                                "[]"
-                                                                                                "},"
-                                                                                                " "
-                                                                                                "{"
-                                                                                                "\""
-                                                                                                "na"
-                                                                                                "me"
-                                                                                                "\""
-                                                                                                ": "
-                                                                                                "\""
-                                                                                                "A"
-                                                                                                "\""
-                                                                                                ", "
-                                                                                                "\""
-                                                                                                "id"
-                                                                                                "\""
-                                                                                                ": "
-                                                                                                "4,"
-                                                                                                " "
-                                                                                                "\""
-                                                                                                "me"
-                                                                                                "ss"
-                                                                                                "ag"
-                                                                                                "es"
-                                                                                                "\""
-                                                                                                ": "
-                                                                                                "[" SMALL(
-                                                                                                    "1",
-                                                                                                    "three") "]}]}}");
+    /* clang-format off */
+    read_text("telegram", "all.json",
+        "{`about`: `x`, `personal_information`: {`user_id`: 1, `list`: [1, 2]}, `list`: [3],"
+        "`chats`: {`about`: `y`, `chats`: 1, `list`: ["
+        "{`name`: `A`, `type`: `personal_chat`, `id`: 1, `messages`: [" SMALL("1", "one") "]},"
+        "{`type`: `saved_messages`, `id`: 2, `x`: `y`, `messages`: [" SMALL("1", "two") "]},"
+        "{`name`: `A`, `type`: `personal_chat`, `id`: 3, `list`: [4], `messages`: []},"
+        "{`name`: `A`, `id`: 4, `x`: 5, `messages`: [" SMALL("1", "three") "]}]},"
+        "`left_chats`: {`list`: [{`name`: `Ann`, `messages`: [" SMALL("1", "four") "]}]}}");
+    /* clang-format on */
+    has(3, "Ann", "Ann@" MAY_1 ":four|");
     has(0, "A", "Ann@" MAY_1 ":one|");
     has(1, "Saved Messages", "Ann@" MAY_1 ":two|");
     has(2, "A (4)", "Ann@" MAY_1 ":three|");
 }
 
+#define NO_DATE "b 1 it is no message with a date\n"
+#define TELEGRAM_FRAME                                                                             \
+    "{`name`:`log`,`messages`:[{`from`:`a`,`from_id`:`u`,`date`:`2024-05-01T01:02:03`,%s}]}"
+
+static void messages_of_telegram_have_times_and_media(void **state)
+{
+    (void)state;
+    ROWS("telegram", TELEGRAM_FRAME, {"`text`:[1,`x`,{},{`text`:`y`}]", "01:02:03 a: xy|"},
+         {"`date_unixtime`:`1714521607`", "00:00:07 a: |"},
+         {"`date_unixtime`:`1714521607s`", NO_DATE}, {"`date`:`2024-05-01T01:02`", NO_DATE},
+         {"`date`:`2024-04-31T01:02:03`", NO_DATE}, {"`date`:`2024-05-01T24:00:00`", NO_DATE},
+         {"`date`:`2024-05-02T-1:59:59`", NO_DATE},
+         {"`file`:`f`,`media_type`:`audio_file`", "01:02:03 a:  {audio f}|"},
+         {"`file`:`f`,`media_type`:`video_message`", "01:02:03 a:  {video f}|"},
+         {"`file`:`f`,`media_type`:`animation`", "01:02:03 a:  {video f}|"},
+         {"`file`:`f.tgs`,`media_type`:`sticker`", "01:02:03 a:  {image f.tgs}|"},
+         {"`file`:`f.png`", "01:02:03 a:  {image f.png}|"},
+         {"`file`:`f.pdf`", "01:02:03 a:  {file f.pdf}|"},
+         {"`type`:`service`,`actor_id`:`v`,`action`:`pin`,`photo`:`p`",
+          "01:02:03 v: pin {system -}|"},
+         {"`poll`:1,`location_information`:1,`contact_information`:1,`forwarded_from`:1,"
+          "`reply_to_message_id`:1,`inline_bot_buttons`:1",
+          "01:02:03 a: |" ONCE("`poll`", "message") ONCE("`location_information`", "message")
+              ONCE("`contact_information`", "message") ONCE("`forwarded_from`", "message") ONCE(
+                  "`reply_to_message_id`", "message") ONCE("`inline_bot_buttons`", "message")});
+}
+
+static void a_chat_of_telegram_has_a_name_in_any_case(void **state)
+{
+    (void)state;
+    ROWS("telegram", "{%s`messages`\t:\r\n[" SMALL("1", "x") "],`n`:1}",
+         {"", "[telegram] 00:00:00 Ann: x|"},
+         {"`name`:null,`type`:null,`id`:`7`,", "[telegram] 00:00:00 Ann: x|"},
+         {"`id`:7\b,`type`:`personal_chat`,", "[7] 00:00:00 Ann: x|"});
+    assert_true(read_log("telegram", "log", (struct chat_log_options){.conversation = "yard"}));
+    has(0, "yard", "Ann@" MAY_1 ":x|");
+}
+
+#define BROKEN "f 0 the JSON document is damaged or breaks off\n"
+#define DAMAGED "f 0 the JSON document is damaged: "
+
 static void what_is_no_export_of_telegram_is_refused(void **state)
 {
     (void)state;
-    static const char *const contents[] = {
-        "",         "[]", "{}", "{\"messages\": [{]}", "{\"messages\": ", "{\"messages\": [1, 2",
-        "{\"a\" 1}"};
-    for (size_t i = 0; i < sizeof(contents) / sizeof(contents[0]); i++) {
-        write_file("no.json", contents[i]);
-        assert_false(read_log("telegram", "no.json", (struct chat_log_options){0}));
-        assert_true(was_said("f 0 "));
-    }
+    ROWS("telegram", "%s", {"", BROKEN}, {"[]", BROKEN}, {"{`a` 1}", BROKEN}, {"{1 :1}", BROKEN},
+         {"{`a`:1 `b`:2}", BROKEN}, {"{`messages`: ", BROKEN}, {"{`messages`:[", BROKEN},
+         {"{`messages`:[1 2]}", NO_DATE BROKEN}, {"{`messages`:[1]}", NO_DATE},
+         {"{`chats`:{`list`:{}}}", BROKEN}, {"{`chats`:{`list`:[1]}}", BROKEN},
+         {"{`messages`:[{]}", DAMAGED "string or '}' expected near ']'\n"},
+         {"{`a`:nil}", DAMAGED "no such value\n"},
+         {"{}", "f 0 it has no `messages`: it is no export of Telegram\n"},
+         {"PK\x03\x04", "f 0 this is a zip archive: unpack it first\n"});
 }
 
 /* ---- Slack -------------------------------------------------------------------------------------
@@ -437,6 +311,66 @@ static void what_is_no_folder_of_slack_is_refused(void **state)
     assert_true(was_said("2024-05-01.json: not JSON"));
 }
 
+#define SLACK_FRAME "[{`ts`:`" MAY_1 "`,%s}]"
+
+static void a_day_of_slack_has_senders_references_and_files(void **state)
+{
+    (void)state;
+    ROWS("slack", SLACK_FRAME,
+         {"`ts`:`" MAY_1 ".5`,`user`:`U`,`username`:`n`", "00:00:00.500 U: |"},
+         {"`username`:`n`,`bot_profile`:{`name`:`p`}", "00:00:00 n: |"},
+         {"`bot_profile`:{`name`:`p`},`bot_id`:`B`", "00:00:00 p: |"},
+         {"`bot_id`:`B`", "00:00:00 B: |"}, {"`ts`:`0`", "1970-01-01 00:00:00 slack: |"},
+         {"`text`:`<#C1> <!t^1|@team> <!t|all> <u|u> <@U|x> &gt;&amp;lt; &am <`",
+          "00:00:00 slack: #C1 @team @all u @U >&lt; &am <|"},
+         {"`subtype`:`file_share`,`file`:{`name`:`a.mp3`,`permalink`:`p`}",
+          "00:00:00 slack:  {audio p}|"},
+         {"`files`:[{`url_private`:`u`,`permalink`:`p`}]", "00:00:00 slack:  {file u}|"},
+         {"`subtype`:`pinned_item`,`file`:{`permalink`:`p`}", "00:00:00 slack:  {system p}|"},
+         {"`subtype`:`bot_message`,`files`:[{`name`:`a.png`}]", "00:00:00 slack: |"},
+         {"`subtype`:`thread_broadcast`", "00:00:00 slack: |"},
+         {"`subtype`:`file_comment`", "00:00:00 slack: |"},
+         {"`subtype`:`me_message`", "00:00:00 slack: |"},
+         {"`subtype`:`reply_broadcast`", "00:00:00 slack: |"},
+         {"`attachments`:[]", "00:00:00 slack: |" ONCE("`attachments`", "message")},
+         {"`ts`:`1900000000`",
+          "b 1 its time 1900000000000 lies in the future (milliseconds are expected)\n"});
+    write_file("log", "[{`ts`:`-1`},{`ts`:`99999999999999999`},3]");
+    assert_true(read_log("slack", "log", (struct chat_log_options){0}));
+    assert_int_equal(chat.bad_lines, 3);
+    assert_true(was_said("/log: message 1 of the export has no \"ts\"") &&
+                was_said("message 2 of"));
+}
+
+static void slack_write(void)
+{
+    write_file(
+        "team/users.json",
+        "[{`id`:`U1`,`real_name`:`Ann A`},{`id`:`U2`},{`id`:`U3`,`name`:`c`,`real_name`:`C`}]");
+    write_file("team/groups.json",
+               "[{`name`:`g`,`members`:[`U1`,`U2`]},{`name`:`idle`,`members`:[`U1`]}]");
+    write_file("team/mpims.json", "[{`id`:`M`,`members`:[`U3`,`U1`,`U2`]},{`id`:`N`}]");
+    static const char *const days[] = {"team/M/1.json",     "team/N/1.json",   "team/g/1.json",
+                                       "team/other/1.json", "team/idle/1.txt", "team/.git/1.json"};
+    for (size_t i = 0; i < sizeof(days) / sizeof(days[0]); i++) {
+        write_file(days[i], "[{`ts`:`" MAY_1 "`,`user`:`U3`,`text`:`<@U1>`}]");
+    }
+}
+
+static void every_folder_of_slack_that_has_days_is_a_conversation(void **state)
+{
+    (void)state;
+    slack_write();
+    assert_true(read_log("slack", "team", (struct chat_log_options){0}));
+    assert_string_equal(outcome(), "[c, Ann A, U2] 00:00:00 c: @Ann A|[N] 00:00:00 c: @Ann A|"
+                                   "[g] 00:00:00 c: @Ann A|[other] 00:00:00 c: @Ann A|");
+    assert_int_equal(chat.conversations[2].member_count, 3);
+    assert_string_equal(chat.conversations[2].members[1].name, "Ann A");
+    write_file("odd/g/1.json", "{}");
+    assert_false(read_log("slack", "odd", (struct chat_log_options){0}));
+    assert_true(was_said("odd/g/1.json: it is no list, as Slack's are"));
+}
+
 /* ---- all ---------------------------------------------------------------------------------------
  */
 
@@ -452,31 +386,102 @@ static void a_time_without_a_zone_is_of_the_zone_that_is_set(void **state)
     tzset();
 }
 
-static int make_folder(void **state)
+static void what_is_too_long_for_a_link_or_a_file_stays_text(void **state)
 {
     (void)state;
-    setenv("TZ", "UTC", 1);
-    tzset();
-    folder = directory_create();
-    return 0;
+    char content[2048];
+    for (int over = 0; over < 2; over++) {
+        snprintf(content, sizeof(content), "[{`ts`:`1`,`text`:`<u|%0*d>`}]", 1021 + over, 0);
+        read_text("slack", "log", content);
+        assert_int_equal(chat.messages[0].text[0], over ? 'u' : '0');
+        assert_int_equal(chat.messages[0].text_bytes, over ? 1024 : 1025);
+        snprintf(content, sizeof(content), "2024-5-1 0:00 - a: <attached: %0*d>", 255 + over, 0);
+        read_text("whatsapp", "log", content);
+        assert_int_equal(chat.messages[0].type, over ? COLUMBA_TYPE_TEXT : COLUMBA_TYPE_FILE);
+    }
 }
 
-static int remove_folder(void **state)
+static void the_kind_of_a_file_follows_from_its_ending(void **state)
 {
     (void)state;
-    chat_log_clear(&chat);
-    directory_destroy(folder);
-    return 0;
+    static const char *const kinds[][8] = {
+        {"image", "a.b.JPG", ".jpeg", ".png", ".gif", ".webp", ".heic"},
+        {"video", ".mp4", ".mov", ".3gp", ".webm"},
+        {"audio", ".opus", ".ogg", ".m4a", ".mp3", ".aac", ".amr", ".wav"},
+        {"file", "png", ".png.x", ".pngs"}};
+    for (size_t i = 0; i < 4 * 8; i++) {
+        const char *name = i % 8 > 0 ? kinds[i / 8][i % 8] : NULL;
+        assert_true(!name || chat_type_of_file(name) == chat_type_of_name(kinds[i / 8][0]));
+    }
+}
+
+/* Which tells a message again when it was edited between two exports. */
+static void the_id_that_a_message_had_makes_its_id_here_and_not_its_text(void **state)
+{
+    (void)state;
+    static const char *const files[][4] = {
+        {"slack", "[{`ts`:`1.0001`,`text`:`x`}]", "[{`ts`:`1.0001`,`text`:`y`}]",
+         "[{`ts`:`1.0002`,`text`:`x`}]"},
+        {"telegram", "{`messages`:[" SMALL("1", "x") "]}", "{`messages`:[" SMALL("1", "y") "]}",
+         "{`messages`:[" SMALL("2", "x") "]}"}};
+    for (size_t i = 0; i < 2; i++) {
+        struct columba_id ids[3];
+        for (size_t k = 0; k < 3; k++) {
+            read_text(files[i][0], "log", files[i][1 + k]);
+            ids[k] = chat.messages[0].id;
+        }
+        assert_memory_equal(&ids[0], &ids[1], sizeof(ids[0]));
+        assert_memory_not_equal(&ids[0], &ids[2], sizeof(ids[0]));
+    }
+}
+
+void *__wrap_reallocarray(void *old, size_t count, size_t size);
+void *__wrap_reallocarray(void *old, size_t count, size_t size)
+{
+    return realloc(old, count * size);
+}
+
+static void a_log_is_read_whole_or_it_is_said_why_not(void **state)
+{
+    (void)state;
+    static const char *const logs[][3] = {
+        {"jsonl", "log",
+         "{`conversation`:`c`,`members`:[`a`],`created_at_ms`:1}\n{`conversation`:`d`,"
+         "`sender`:`b`,`ts_ms`:1,`text`:`x`,`media_url`:`u`,`mentions`:[`a`]}\n"},
+        {"jsonl", "log", "{`conversation`:`c`,`members`:[],`created_at_ms`:1}"},
+        {"irc", "log", "2024-05-01 00:00 <a> \xe9\n00:01 <b> x\n"},
+        {"whatsapp", "log", "2024-5-1 0:00 - a: x\ny\n"},
+        {"telegram", "log",
+         "{`chats`:{`list`:[{`messages`:[" SMALL("1", "x") ",{`from`:`b`,`date_unixtime`:`" MAY_1
+                                                           "`,`text`:[`y`]}]}]}}"},
+        {"slack", "team", NULL}};
+    static const struct {
+        const char *calls;
+        int error;
+        const char *reason; /* NULL: it does no harm */
+    } faults[] = {{"malloc calloc realloc open_memstream", ENOMEM, "f 0 out of memory"},
+                  {"open read", EIO, "f 0 Input/output error\n"},
+                  {"read", EINTR, NULL}};
+    const struct chat_log_options options = {.timezone = "UTC"};
+    slack_write();
+    for (size_t i = 0; i < sizeof(logs) / sizeof(logs[0]); i++) {
+        char whole[1024];
+        write_file("log", logs[i][2] ? logs[i][2] : "");
+        assert_true(read_log(logs[i][0], logs[i][1], options));
+        strcpy(whole, outcome());
+        for (size_t f = 0; f < (logs[i][2] ? 3 : 1); f++) {
+            for (unsigned k = 1; fault_is_due(faults[f].calls, k, faults[f].error); k++) {
+                bool is_read = read_log(logs[i][0], logs[i][1], options);
+                assert_int_equal(is_read, !fault_end() || !faults[f].reason);
+                assert_true(is_read ? strcmp(outcome(), whole) == 0 : was_said(faults[f].reason));
+            }
+        }
+    }
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(irssi_logs_tell_the_day_in_lines_of_their_own),
-        cmocka_unit_test(weechat_logs_have_tabs),
-        cmocka_unit_test(hexchat_logs_tell_the_year_once),
-        cmocka_unit_test(bracketed_times_take_the_day_from_the_files_name_and_go_past_midnight),
-        cmocka_unit_test(a_time_without_a_day_needs_one),
         cmocka_unit_test(both_kinds_of_whatsapp_files_are_read),
         cmocka_unit_test(the_order_of_day_and_month_follows_from_the_file),
         cmocka_unit_test(a_line_of_blanks_is_passed_over),
@@ -486,6 +491,17 @@ int main(void)
         cmocka_unit_test(a_folder_of_slack),
         cmocka_unit_test(what_is_no_folder_of_slack_is_refused),
         cmocka_unit_test(a_time_without_a_zone_is_of_the_zone_that_is_set),
+        cmocka_unit_test(stamps_of_whatsapp_are_read_in_all_their_forms_and_no_others),
+        cmocka_unit_test(a_message_of_whatsapp_may_be_empty_or_tell_of_a_file),
+        cmocka_unit_test(a_message_of_many_lines_may_be_as_long_as_a_body_and_is_never_cut),
+        cmocka_unit_test(messages_of_telegram_have_times_and_media),
+        cmocka_unit_test(a_chat_of_telegram_has_a_name_in_any_case),
+        cmocka_unit_test(a_day_of_slack_has_senders_references_and_files),
+        cmocka_unit_test(every_folder_of_slack_that_has_days_is_a_conversation),
+        cmocka_unit_test(what_is_too_long_for_a_link_or_a_file_stays_text),
+        cmocka_unit_test(the_kind_of_a_file_follows_from_its_ending),
+        cmocka_unit_test(the_id_that_a_message_had_makes_its_id_here_and_not_its_text),
+        cmocka_unit_test(a_log_is_read_whole_or_it_is_said_why_not),
     };
-    return cmocka_run_group_tests(tests, make_folder, remove_folder);
+    return cmocka_run_group_tests(tests, make_folder, remove_folder) + chat_irc_tests();
 }

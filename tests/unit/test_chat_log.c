@@ -13,6 +13,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <unistd.h>
 #include <zlib.h>
 
@@ -304,6 +305,14 @@ static void what_is_out_of_order_is_sorted_and_said(void **state)
                                         LINE("c", "b", "50", "a")));
     has_texts(&log, "abcde");
     chat_log_clear(&log);
+
+    assert_true(read_text(&log, LINE("a", "a", "9", "") LINE("b", "a", "9", "")
+                                    LINE("c", "a", "9", "") LINE("d", "a", "9", "")
+                                        LINE("c", "a", "8", "") LINE("b", "a", "8", "")
+                                            LINE("d", "a", "8", "") LINE("c", "a", "7", "")));
+    assert_non_null(strstr(notes.text, "5: this message is older"));
+    assert_non_null(strstr(notes.text, "0: 4 messages in 3 conversations"));
+    chat_log_clear(&log);
 }
 
 static void times_that_look_like_seconds_are_said(void **state)
@@ -315,6 +324,14 @@ static void times_that_look_like_seconds_are_said(void **state)
     assert_int_equal(log.message_count, 2);
     assert_int_equal(log.conversations[0].messages[0].ts_ms, 0);
     assert_non_null(strstr(notes.text, "line 2: are they seconds?"));
+    chat_log_clear(&log);
+    assert_true(read_text(&log,
+                          LINE("a", "a", "100000000", "") LINE("b", "a", "100000000000", "")
+                              LINE("c", "a", "100000001", "") LINE("d", "a", "99999999999", "")
+                                  LINE("e", "a", "1700000060000", "")));
+    assert_int_equal(log.message_count, 5);
+    assert_string_equal(notes.text, "0: 2 times lie in the first three years after 1970, the first "
+                                    "in line 3: are they seconds? milliseconds are expected\n");
     chat_log_clear(&log);
 }
 
@@ -445,6 +462,8 @@ static void what_is_no_such_file_is_refused_with_the_way_out(void **state)
     refused(array, strlen(array), "--format telegram");
     refused(document, strlen(document), "--format telegram");
     refused("PK\x03\x04xxxx", 8, "unpack");
+    refused(" {\t\r\n}", 6, "--format telegram");
+    refused("\xfe\xff", 2, "UTF-16");
     refused("\xff\xfe{\0\"\0", 6, "UTF-16");
 }
 
@@ -562,6 +581,7 @@ static void a_text_may_be_as_long_as_a_body_and_no_longer(void **state)
         char *content = long_line(cases[i].bytes);
         assert_true(read_text(&log, content));
         assert_int_equal(log.bad_lines, cases[i].bad_lines);
+        assert_int_equal(log.messages[log.message_count - 1].line, 2);
         assert_int_equal(log.message_count, 2 - cases[i].bad_lines);
         assert_string_equal(log.messages[log.message_count - 1].text, "after");
         chat_log_clear(&log);
@@ -577,6 +597,10 @@ static void a_file_that_is_not_there_or_breaks_off_is_said(void **state)
     assert_false(read_path(&log, "/nowhere/at/all.jsonl"));
     assert_int_equal(said.count, 1);
     assert_int_equal(said.lines[0], 0);
+    assert_string_equal(said.texts[0], "No such file or directory");
+    chat_log_clear(&log);
+    assert_false(read_path(&log, "/"));
+    assert_string_equal(said.texts[0], "it is a folder: --format slack reads those of Slack");
     chat_log_clear(&log);
 
     const char text[] = LINE("c", "a", "1", "x");
@@ -586,6 +610,268 @@ static void a_file_that_is_not_there_or_breaks_off_is_said(void **state)
     assert_false(read_path(&log, path));
     assert_non_null(strstr(said.texts[0], "too early"));
     chat_log_clear(&log);
+}
+
+/* Reads what printf makes, in which a ` stands for a quotation mark. */
+__attribute__((format(printf, 2, 3))) static void read_made(struct chat_log *log,
+                                                            const char *format, ...)
+{
+    char text[4096];
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(text, sizeof(text), format, arguments);
+    va_end(arguments);
+    for (char *at = text; (at = strchr(at, '`')) != NULL;) {
+        *at = '"';
+    }
+    assert_true(read_text(log, text));
+}
+
+#define IN_C "`conversation`:`c`,"
+#define BY_A IN_C "`sender`:`a`,`ts_ms`:1,"
+#define SAYS BY_A "`text`:`x`,"
+#define NO_HEX "\"text_hex\" is no even number of hexadecimal digits"
+#define NO_TYPE                                                                                    \
+    "\"type\" is none of text, image, file, audio, video, system, or a number from 1 to 255"
+#define NO_MEMBER "\"members\" is not a list of names, or of objects with name and read_up_to"
+#define NO_MEDIUM "size or hash of a medium without its \"media_url\""
+#define HASH "`media_hash`:`000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f`"
+
+static void each_bad_line_has_its_reason(void **state)
+{
+    (void)state;
+    static const char *const rows[][2] = {
+        {"`sender`:`a`", "\"conversation\" is missing"},
+        {"`conversation`:`c`", "\"sender\" is missing"},
+        {IN_C "`sender`:1", "\"sender\" is not a text"},
+        {IN_C "`members`:[],`sender`:`a`", "\"ts_ms\" is missing"},
+        {IN_C "`members`:[],`text`:`x`", "\"sender\" is missing"},
+        {IN_C "`members`:[],`ts_ms`:1", "\"sender\" is missing"},
+        {IN_C "`sender`:`a`,`ts_ms`:1.0", "\"ts_ms\" is not a whole number"},
+        {BY_A "`text_hex`:`abc`", NO_HEX},
+        {BY_A "`text_hex`:`g000`", NO_HEX},
+        {BY_A "`text_hex`:`0\\u0000`", NO_HEX},
+        {SAYS "`type`:true", NO_TYPE},
+        {SAYS "`id`:1.5", "\"id\" is neither a text nor a whole number"},
+        {SAYS "`problem`:`WRONG_KEY`", "its text could not be opened when it was written here"},
+        {SAYS "`reply_to`:1", "\"reply_to\" is no message's id"},
+        {SAYS "`media_bytes`:1", NO_MEDIUM},
+        {SAYS HASH, NO_MEDIUM},
+        {SAYS "`media_url`:`a\\u0000`",
+         "the media URL has 2 bytes: up to 2048 without NUL are possible"},
+        {"`text`:1,`text`:2", "not JSON: duplicate object key near '\"text\"' at column 16"},
+        {IN_C "`members`:`a`", "\"members\" is not a list"},
+        {IN_C "`members`:[1]", NO_MEMBER},
+        {IN_C "`members`:[{`name`:`a`,`read_up_to`:`x`}]", NO_MEMBER},
+        {IN_C "`members`:[``]", "\"members\" has 0 bytes: 1 to 512 are possible"},
+        {"`conversation`:``,`members`:[`a`]",
+         "\"conversation\" has 0 bytes: 1 to 512 are possible"},
+        {"`conversation`:`\\n`,`members`:[],`created_at_ms`:1",
+         "the name in \"conversation\" contains a control character"},
+        {"`conversation`:`\\n`,`sender`:`a`,`ts_ms`:1,`text`:``",
+         "the name in \"conversation\" contains a control character"},
+    };
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        struct chat_log log;
+        read_made(&log, "{%s}\n{" SAYS "`id`:null,`type`:null,`encrypted`:true}\n", rows[i][0]);
+        assert_string_equal(said.texts[0], rows[i][1]);
+        assert_true(said.count == 1 && said.lines[0] == 1 && log.bad_lines == 1);
+        assert_true(log.conversation_count == 1 && log.message_count == 1);
+        assert_string_equal(notes.text, "");
+        chat_log_clear(&log);
+    }
+}
+
+static void names_urls_and_lifetimes_have_their_limits(void **state)
+{
+    (void)state;
+    for (int over = 0; over < 2; over++) {
+        struct chat_log log;
+        read_made(&log,
+                  "{`conversation`:`%0*d`,`members`:[`a`]}\n{" SAYS "`media_url`:`%0*d`}\n"
+                  "{" IN_C "`sender`:`a`,`text`:``,`lifetime_s`:7,`ts_ms`:%llu}\n",
+                  COLUMBA_NAME_MAX_BYTES + over, 0, COLUMBA_MEDIA_URL_MAX_BYTES + over, 0,
+                  (unsigned long long)NOW_MS - 6999 - (unsigned)over);
+        assert_int_equal(log.bad_lines, over ? 2 : 0);
+        assert_int_equal(log.message_count, over ? 0 : 2);
+        assert_true(!over || strstr(said.texts[0], "has 513 bytes: 1 to 512"));
+        chat_log_clear(&log);
+    }
+}
+
+/* Else a file that is imported again, by a later version, is there twice. */
+static void ids_are_the_same_in_every_version(void **state)
+{
+    (void)state;
+    struct chat_log log;
+    static const char *const ids[] = {
+        "00000000-0001-7800-8028-809af08e3308", "00000000-0001-7801-803e-1b3fb4921819",
+        "00000000-0001-7802-8029-dd8a3ff2675d", "00000000-0002-7800-803e-1b3fe6a569b0"};
+    read_made(&log,
+              "{" SAYS "`type`:1}\n{" SAYS "`id`:7}\n{" IN_C "`sender`:`b`,`ts_ms`:1,`text`:``}\n"
+              "{" IN_C "`sender`:`a`,`ts_ms`:2,`text_hex`:`19af`,`id`:`7`}\n");
+    for (size_t i = 0; i < 4; i++) {
+        char id[COLUMBA_ID_TEXT_BYTES];
+        columba_id_to_text(&log.messages[i].id, id);
+        assert_string_equal(id, ids[i]);
+        assert_int_equal(log.messages[i].has_foreign_id, i % 2);
+    }
+    assert_string_equal(log.messages[3].text, "\x19\xaf");
+    chat_log_clear(&log);
+}
+
+static void many_messages_of_one_time_move_closer_and_many_names_stay_apart(void **state)
+{
+    (void)state;
+    enum { MANY = 1100 };
+    struct chat_log log;
+    FILE *file = fopen(path, "w");
+    for (int i = 0; i < 2 * MANY + 4; i++) {
+        fprintf(file, LINE("c", "u%d", "%d", ""), i % MANY, 1 + (i > 1) + (i > 2 * MANY + 1));
+    }
+    assert_int_equal(fclose(file), 0);
+    assert_true(read_path(&log, path));
+    assert_int_equal(log.conversations[0].member_count, MANY);
+    assert_int_equal(log.conversations[0].members[MANY - 1].number, MANY - 1);
+    assert_int_equal(log.messages[1].place, CHAT_PLACE_FIRST + 256);
+    assert_int_equal(log.messages[3].place, CHAT_PLACE_FIRST + 14); /* in a sixteenth */
+    assert_int_equal(log.messages[2 * MANY + 3].place, CHAT_PLACE_FIRST + 256);
+    assert_int_equal(chat_place_step(CHAT_PLACE_FIRST), 1);
+    chat_log_clear(&log);
+}
+
+static void of_all_that_is_said_of_a_conversation_the_most_holds(void **state)
+{
+    (void)state;
+    struct chat_log log;
+    char id[COLUMBA_ID_TEXT_BYTES];
+    const struct columba_id marker = columba_message_id_make(1, 77, "a");
+    columba_id_to_text(&marker, id);
+    read_made(
+        &log,
+        "{`conversation`:`b`,`sender`:`z`,`ts_ms`:1,`text`:``,`created_at_ms`:3,`members_are_all`:"
+        "true}\n"
+        "{" SAYS "`id`:`%s`,`created_at_ms`:5}\n{" SAYS "`id`:`%s`,`created_at_ms`:-1}\n"
+        "{" IN_C "`members`:[`b`,`a`,{`name`:`b`,`read_up_to`:`%s`},`b`],`members_are_all`:true}\n"
+        "{" IN_C "`members`:[],`created_at_ms`:5}\n{" IN_C "`members`:[],`created_at_ms`:-1}\n",
+        id, id, id);
+    const struct chat_conversation *b = &log.conversations[0], *c = &log.conversations[1];
+    assert_true(b->created_at_ms == 3 && !b->members_are_all && !b->members[0].has_left);
+    assert_true(c->created_at_ms == 5 && c->members_are_all && c->member_count == 2);
+    assert_true(!c->members[0].has_left && !c->members[0].has_marker && c->members[1].has_marker);
+    assert_memory_equal(&c->members[1].marker, &marker, sizeof(marker));
+    assert_true(log.message_count == 2 && c->message_count == 1 && !c->messages[0].has_foreign_id);
+    assert_true(said.count == 1 && said.lines[0] == 3);
+    assert_string_equal(said.texts[0], "the id of line 2 once more");
+    chat_log_clear(&log);
+}
+
+static void of_many_kinds_that_are_left_out_the_last_are_told_together(void **state)
+{
+    (void)state;
+    struct chat_log log;
+    char keys[1024] = "";
+    for (int i = 0; i < 18; i++) {
+        sprintf(keys + strlen(keys), ",`%040d`:1", i);
+    }
+    read_made(&log, "{" SAYS "`id`:1%s}\n{" SAYS "`%040d`:1}\n", keys, 14);
+    assert_non_null(strstr(notes.text, "014\" is left out 2 times, first in line 1\n"
+                                       "0: other things is left out 3 times, first in line 1\n"));
+    chat_log_clear(&log);
+}
+
+static void a_message_is_told_from_a_stored_one_by_any_of_its_parts(void **state)
+{
+    (void)state;
+    static const char *const told[] = {NULL,
+                                       "why",
+                                       NULL,
+                                       "deleted since",
+                                       "another sender",
+                                       "another time",
+                                       "another text",
+                                       "another text",
+                                       "another type",
+                                       "another media URL",
+                                       "another reply, mention, lifetime or medium"};
+    struct chat_log log;
+    uint8_t hash[COLUMBA_MEDIA_HASH_BYTES];
+    for (uint8_t i = 0; i < sizeof(hash); i++) {
+        hash[i] = i;
+    }
+    const struct columba_id bob = columba_user_id("bob");
+    const struct columba_envelope envelope = {
+        .mentions = &bob, .mention_count = 1, .media_hash = hash};
+    read_made(&log, "{" BY_A "`text`:`xy`,`media_url`:`u`,`mentions`:[`bob`]," HASH "}\n{" SAYS
+                    "`mentions`:[`eve`]}\n");
+    for (size_t i = 0; i < sizeof(told) / sizeof(told[0]); i++) {
+        const struct columba_message got = {
+            .problem = i == 1 || i == 2 ? COLUMBA_ERROR_WRONG_KEY : COLUMBA_ERROR_OK,
+            .problem_text = i == 1 ? "why" : "",
+            .is_deleted = i == 3,
+            .from = i == 4 ? "ab" : "a",
+            .created_at_ms = i == 5 ? 2 : 1,
+            .body = i == 6 ? "xz" : "xy",
+            .body_bytes = i == 7 ? 3 : 2,
+            .type = i == 8 ? COLUMBA_TYPE_FILE : COLUMBA_TYPE_TEXT,
+            .media_url = i == 9 ? "" : "u",
+            .envelope = i == 10 ? &(struct columba_envelope){.lifetime_s = 0} : &envelope};
+        const char *what = chat_message_difference(&log.messages[0], &got);
+        const char *expected = i == 2 ? columba_error_text(got.problem) : told[i];
+        assert_string_equal(what ? what : "", expected ? expected : "");
+    }
+    chat_log_clear(&log);
+}
+
+/* What the bytes are read as, or why not, if they come on standard input so many at a time. */
+static const char *read_in_pieces(const void *bytes, size_t size, size_t piece)
+{
+    static char text[BYTE_SOURCE_PROBLEM_BYTES];
+    struct byte_source source;
+    int ends[2];
+    assert_int_equal(socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK, 0, ends), 0);
+    for (size_t at = 0; at < size; at += piece) {
+        assert_true(
+            write(ends[1], (const char *)bytes + at, size - at < piece ? size - at : piece) > 0);
+    }
+    assert_true(dup2(ends[0], STDIN_FILENO) == 0 && close(ends[0]) == 0 && close(ends[1]) == 0);
+    assert_true(byte_source_open(&source, "-"));
+    size_t used = 0;
+    ssize_t got;
+    while ((got = byte_source_read(&source, text + used, 4)) > 0) {
+        used += (size_t)got;
+    }
+    strcpy(got < 0 ? text : text + used, got < 0 ? source.problem : "");
+    byte_source_close(&source);
+    return text;
+}
+
+static void a_pipe_may_give_its_bytes_in_any_pieces(void **state)
+{
+    (void)state;
+    static const char *const plain[] = {
+        "a", "PK\x03.", "\x1f.", "\xff.", "\xfe.", "\xef\xbb.", "abcd\xef\xbb\xbf", "abcd\xff\xfe"};
+    char packed[128] = "";
+    write_file("\xef", 1, true);
+    append("\xbb", true);
+    append("\xbfone two", true);
+    FILE *file = fopen(path, "r");
+    const size_t size = fread(packed, 1, sizeof(packed), file);
+    fclose(file);
+    for (size_t piece = 1; piece < size; piece += 1 + piece / 4) {
+        for (size_t i = 0; i < sizeof(plain) / sizeof(plain[0]); i++) {
+            assert_string_equal(read_in_pieces(plain[i], strlen(plain[i]), piece), plain[i]);
+        }
+        assert_string_equal(read_in_pieces("\xef\xbb\xbfone", 6, piece), "one");
+        assert_string_equal(read_in_pieces(packed, size, piece), "one two");
+        assert_non_null(strstr(read_in_pieces(packed, size + 9, piece), "9 bytes after the end"));
+        assert_string_equal(read_in_pieces(packed, 33, piece),
+                            "the compressed file ends too early");
+        packed[size - 5] ^= 1;
+        assert_string_equal(read_in_pieces(packed, size, piece),
+                            "the compressed data are damaged: incorrect data check");
+        packed[size - 5] ^= 1;
+    }
 }
 
 int main(void)
@@ -611,6 +897,14 @@ int main(void)
         cmocka_unit_test(bad_lines_are_named_and_the_rest_goes_on),
         cmocka_unit_test(a_text_may_be_as_long_as_a_body_and_no_longer),
         cmocka_unit_test(a_file_that_is_not_there_or_breaks_off_is_said),
+        cmocka_unit_test(each_bad_line_has_its_reason),
+        cmocka_unit_test(names_urls_and_lifetimes_have_their_limits),
+        cmocka_unit_test(ids_are_the_same_in_every_version),
+        cmocka_unit_test(many_messages_of_one_time_move_closer_and_many_names_stay_apart),
+        cmocka_unit_test(of_all_that_is_said_of_a_conversation_the_most_holds),
+        cmocka_unit_test(of_many_kinds_that_are_left_out_the_last_are_told_together),
+        cmocka_unit_test(a_message_is_told_from_a_stored_one_by_any_of_its_parts),
+        cmocka_unit_test(a_pipe_may_give_its_bytes_in_any_pieces),
     };
     return cmocka_run_group_tests(tests, make_path, remove_path);
 }

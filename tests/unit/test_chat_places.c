@@ -14,6 +14,10 @@
 
 static struct chat_message store[LINES_MAX];
 static size_t stored_count;
+/* How the next file is, and what is known of the stored messages beside id and text. */
+static bool ends_file;
+static struct chat_message line_kind;
+static struct columba_message stored_kind;
 static const char letters[] = "abcdefghijklmnopqrstuvwxyz";
 
 /* Returns how many were displaced. Every two letters have one hash. */
@@ -21,7 +25,7 @@ static size_t import(const char *file)
 {
     static struct chat_message lines[LINES_MAX];
     static struct chat_stored stored[LINES_MAX];
-    const struct chat_stamp stamp = {lines, strlen(file), stored, stored_count, false};
+    const struct chat_stamp stamp = {lines, strlen(file), stored, stored_count, ends_file};
     size_t displaced = 0;
     for (uint32_t i = 0; i < stamp.count; i++) {
         lines[i] =
@@ -32,10 +36,14 @@ static size_t import(const char *file)
                                   .hash = (uint32_t)(file[i] - 'a') % 13,
                                   .place = CHAT_PLACE_FIRST + i * chat_place_step(stamp.count)};
         chat_message_make_id(&lines[i]);
+        lines[i].has_own_id = line_kind.has_own_id;
+        lines[i].has_foreign_id = line_kind.has_foreign_id;
     }
     for (size_t i = 0; i < stored_count; i++) {
-        stored[i] = chat_stored_of(
-            &(struct columba_message){.id = store[i].id, .body = store[i].text, .body_bytes = 1});
+        stored_kind.id = store[i].id;
+        stored_kind.body = store[i].text;
+        stored_kind.body_bytes = 1;
+        stored[i] = chat_stored_of(&stored_kind);
     }
     assert_true(stamp.count == 0 || stored_count == 0 || chat_places_find(&stamp, &displaced));
     for (size_t i = 0; i < stamp.count; i++) {
@@ -78,6 +86,10 @@ static void lines_meet_and_new_ones_find_their_places(void **state)
     assert_string_equal(after("abc", "cba"), "abc");
     assert_string_equal(after("aba", "bac"), "abac");
     assert_string_equal(after("ab", "bn"), "abn"); /* of a's hash, with another text */
+    assert_string_equal(after("aba", "cbdae"), "acbdae");
+    assert_string_equal(after("ab", "cbdae"), "dacbe");
+    assert_string_equal(after("aaa", "bcdaeaf"), "bcdaeaaf");
+    assert_string_equal(after("ab", "cdbefag"), "efacdbg");
 }
 
 static void without_room_the_order_gives_way_and_it_is_said(void **state)
@@ -93,6 +105,63 @@ static void without_room_the_order_gives_way_and_it_is_said(void **state)
     assert_memory_equal(history(), "acbb", 4);
     assert_int_equal(import(file), 0);
     assert_int_equal(stored_count, 302);
+}
+
+static void a_file_that_ends_in_a_stamp_has_its_first_lines(void **state)
+{
+    (void)state;
+    ends_file = true;
+    assert_string_equal(after("de", "abc"), "abcde");
+    assert_string_equal(after("de", "ef"), "def");
+    ends_file = false;
+}
+
+static void a_hash_is_enough_where_texts_cannot_be_compared(void **state)
+{
+    (void)state;
+    static const struct columba_message kinds[] = {{.edit_number = 1},
+                                                   {.is_deleted = true},
+                                                   {.problem = COLUMBA_ERROR_WRONG_KEY},
+                                                   {.is_encrypted = true}};
+    for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
+        stored_kind = kinds[i];
+        assert_string_equal(after("ab", "bnc"), kinds[i].is_encrypted ? "abnc" : "abc");
+    }
+    line_kind = (struct chat_message){.has_foreign_id = true};
+    assert_string_equal(after("ab", "bnc"), "abc");
+    line_kind = (struct chat_message){.has_own_id = true}; /* which alone tells it */
+    assert_int_equal(strlen(after("ab", "ba")), 4);
+    line_kind = (struct chat_message){0};
+    after("a", "");
+    store[0].sender = "bob";
+    chat_message_make_id(&store[0]);
+    import("a");
+    assert_int_equal(stored_count, 2);
+}
+
+static void an_import_that_broke_off_goes_on_with_the_ids_it_would_have_given(void **state)
+{
+    (void)state;
+    char file[301] = {0};
+    memset(file, 'a', 300);
+    after(file, "");
+    const struct columba_id last = store[299].id;
+    stored_count = 7;
+    assert_int_equal(import(file), 0);
+    assert_memory_equal(&store[299].id, &last, sizeof(last));
+}
+
+static void there_is_room_for_255_lines_between_two(void **state)
+{
+    (void)state;
+    for (size_t count = 255; count <= 256; count++) {
+        char file[300] = "a";
+        after("ac", "");
+        memset(file + 1, 'b', count);
+        strcat(file, "cd");
+        assert_int_equal(import(file), count == 255 ? 0 : 256);
+        assert_string_equal(history() + count, count == 255 ? "bcd" : "bbd");
+    }
 }
 
 static size_t count_of(const char *text, char letter)
@@ -133,6 +202,10 @@ int main(void)
         cmocka_unit_test(lines_meet_and_new_ones_find_their_places),
         cmocka_unit_test(without_room_the_order_gives_way_and_it_is_said),
         cmocka_unit_test(each_line_is_there_as_often_as_in_the_file_that_has_it_most),
+        cmocka_unit_test(a_file_that_ends_in_a_stamp_has_its_first_lines),
+        cmocka_unit_test(a_hash_is_enough_where_texts_cannot_be_compared),
+        cmocka_unit_test(an_import_that_broke_off_goes_on_with_the_ids_it_would_have_given),
+        cmocka_unit_test(there_is_room_for_255_lines_between_two),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
