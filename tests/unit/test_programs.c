@@ -106,6 +106,83 @@ static void a_conversation_that_is_refused_is_counted_and_the_rest_goes_on(void 
     said("\"failed\":0");
 }
 
+/* Not those by which a log is aligned, which have an end. */
+static bool refuse_verifying(struct fake_node *fake, const struct message *request,
+                             struct message *answer)
+{
+    *answer = (struct message){.type = MESSAGE_STATUS, .status = fake->refusal};
+    return request->type == MESSAGE_HISTORY_READ && id_is_zero(&request->history_read.before);
+}
+
+static void what_is_wrong_with_the_cluster_ends_the_work_on_a_log_and_is_said_once(void **state)
+{
+    (void)state;
+    enum { COUNT = 40, VERIFYING = 255 };
+    static const struct {
+        const char *command;
+        int refused;
+        enum columba_error error;
+        const char *doing;
+        size_t times; /* that it is said; 0: any */
+        const char *end;
+        int next; /* is not asked */
+    } rows[] = {
+        {"import", MESSAGE_HISTORY_READ, ERR_INVALID, "looking for what is stored already: ", 1, "",
+         MESSAGE_CONVERSATION_CREATE},
+        {"verify", MESSAGE_HISTORY_READ, ERR_INVALID, "looking for what is stored already: ", 1, "",
+         0},
+        {"import", MESSAGE_CONVERSATION_CREATE, ERR_INVALID, "importing c", 20,
+         "… 20 more failures", MESSAGE_CONVERSATION_GET},
+        {"import", MESSAGE_CONVERSATION_GET, ERR_INVALID, "importing c", 20,
+         "40 conversations failed", MESSAGE_HISTORY_IMPORT},
+        {"import", MESSAGE_HISTORY_IMPORT, ERR_INVALID, "importing c", 20,
+         "40 conversations failed", MESSAGE_INBOX_IMPORT},
+        {"import", MESSAGE_CONVERSATION_CREATE, ERR_MALFORMED, "importing c", 1,
+         "the import broke off", MESSAGE_CONVERSATION_GET},
+        {"import", MESSAGE_HISTORY_IMPORT, ERR_UNAVAILABLE, "importing c", 1, "it may be run again",
+         MESSAGE_INBOX_IMPORT},
+        {"verify", VERIFYING, ERR_INVALID, "reading c", COUNT, "", 0},
+        {"verify", VERIFYING, ERR_MALFORMED, "reading c", 1, "", 0},
+        {"verify", VERIFYING, ERR_UNAVAILABLE, "reading c", 1, "", 0},
+        {"export c0 c1 -o", MESSAGE_HISTORY_READ, ERR_INVALID, "reading c", 1, "left as it was", 0},
+        {"export c0 -o", MESSAGE_MEMBERS_READ, ERR_INVALID, "INVALID", 1, "", MESSAGE_HISTORY_READ},
+        {"import --live", MESSAGE_CONVERSATION_CREATE, ERR_INVALID, "making a conversation: ", 0,
+         "", MESSAGE_MARK_READ},
+        {"import --live", MESSAGE_MARK_READ, ERR_INVALID, "marking as read: ", 0, "", MESSAGE_SYNC},
+        {"import --live", MESSAGE_SYNC, ERR_UNLINKED, "ann: UNLINKED", 1, "", MESSAGE_SEND},
+        {"import --live", MESSAGE_SEND, ERR_INVALID, "sending: ", 0, "", MESSAGE_DEVICE_UNLINK},
+    };
+    const char *conversations[COUNT];
+    for (size_t i = 0; i < COUNT; i++) {
+        snprintf(node->inbox_names[i], sizeof(node->inbox_names[i]), "c%zu", i);
+        conversations[i] = node->inbox_names[i];
+    }
+    node->inbox_count = COUNT;
+    write_lines(conversations, COUNT);
+    assert_int_equal(columba("import %s", file), 0);
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        fake_refuse(node, (struct message_status){.error = rows[i].error});
+        node->refused_type = rows[i].refused;
+        node->script = rows[i].refused == VERIFYING ? refuse_verifying : NULL;
+        node->asked[rows[i].next] = 0;
+        assert_int_equal(columba("%s %s", rows[i].command, file), 2);
+        size_t times = 0;
+        for (const char *at = output; (at = strstr(at, rows[i].doing)) != NULL; at++) {
+            times++;
+        }
+        assert_true(rows[i].times == 0 ? times > 0 : times == rows[i].times);
+        assert_int_equal(node->asked[rows[i].next], 0);
+        said(rows[i].end);
+    }
+    /* An inbox may not have got the message yet. */
+    write_lines(conversations, 1);
+    fake_refuse(node, (struct message_status){.error = ERR_UNKNOWN_MESSAGE});
+    node->refused_type = MESSAGE_MARK_READ;
+    node->asked[MESSAGE_MARK_READ] = 0;
+    assert_int_equal(columba("import --live %s", file), 2);
+    assert_int_equal(node->asked[MESSAGE_MARK_READ], 10);
+}
+
 static void messages_that_are_stored_otherwise_are_counted_and_fail_the_import(void **state)
 {
     (void)state;
@@ -841,6 +918,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(
             a_conversation_that_is_refused_is_counted_and_the_rest_goes_on, begin, end),
+        cmocka_unit_test_setup_teardown(
+            what_is_wrong_with_the_cluster_ends_the_work_on_a_log_and_is_said_once, begin, end),
         cmocka_unit_test_setup_teardown(
             messages_that_are_stored_otherwise_are_counted_and_fail_the_import, begin, end),
         cmocka_unit_test_setup_teardown(what_is_stored_is_not_what_was_imported, begin, end),

@@ -1,0 +1,105 @@
+`columba export` writes conversations as JSON Lines: members and what they have read, then messages.
+
+  $ . "$TRANSCRIPTS/world.sh"; . "$TRANSCRIPTS/logs.sh"; up
+  $ { said garden ben 0 zero; said garden ann 1 one; said garden ben 2 two '"type":77'; said garden ann 3 gone
+  >   said garden ann 4 '' '"text_hex":"ff00"'; said hall ann 5 five; said yard ben 6 six
+  > } | quietly columba import -
+  $ one=$(id_of garden one); of_one="--to garden --message $one"
+  $ quietly columba send --from ben --to garden --reply-to $one --expires 1h --type file --media-url http://x see
+  $ quietly columba edit --from ann $of_one first
+  $ quietly columba delete --from ann --to garden --message $(id_of garden gone)
+  $ quietly columba react --from ann $of_one +; quietly columba react --from ben $of_one -- -
+  $ quietly columba column set --from ann $of_one colour red
+  $ eventually says see columba inbox ben; quietly columba mark-read --user ben --conversation garden
+  $ columba export garden
+  {"conversation":"garden","created_at_ms":1714521600000,"members":[{"name":"ben","read_up_to":"<id1>"},{"name":"ann","read_up_to":"<id2>"}],"members_are_all":true}
+  {"conversation":"garden","id":"<id3>","sender":"ben","ts_ms":1714521600000,"text":"zero"}
+  {"conversation":"garden","id":"<id4>","sender":"ann","ts_ms":1714521601000,"text":"first"}
+  {"conversation":"garden","id":"<id5>","sender":"ben","ts_ms":1714521602000,"text":"two","type":77}
+  {"conversation":"garden","id":"<id2>","sender":"ann","ts_ms":1714521604000,"text_hex":"ff00"}
+  {"conversation":"garden","id":"<id1>","sender":"ben","ts_ms":<now_ms>,"text":"see","type":"file","media_url":"http://x","reply_to":"<id4>","lifetime_s":3600}
+  ! columba: 3 reactions and columns are left out
+
+Each conversation is there once, however often it is named. With `--output` the numbers are told.
+
+  $ columba export hall hall; columba export hall --format json | wc -l
+  {"conversation":"hall","created_at_ms":1714521605000,"members":[{"name":"ann","read_up_to":"<id6>"}],"members_are_all":true}
+  {"conversation":"hall","id":"<id6>","sender":"ann","ts_ms":1714521605000,"text":"five"}
+  2
+  $ columba export hall hall --user ann --output all; gojq -r 'select(.members).conversation' all
+  6 messages in 2 conversations
+  ! columba: 3 reactions and columns are left out
+  hall
+  garden
+  $ columba export --user ben -o ben --format json
+  {"messages":6,"conversations":2}
+  ! {"program":"columba","message":"3 reactions and columns are left out"}
+  $ columba export --user nobody
+
+Importing an export changes nothing, though a message was edited; unless the file says something else.
+
+  $ columba import all; columba verify all; command columba export hall garden 2>/dev/null | cmp - all
+  6 messages in 2 conversations with 3 members; 0 bad lines, 0 conversations failed
+  6 messages, 0 missing, 0 extra, 0 different
+  $ sed s/first/best/ all | columba import -
+  6 messages in 2 conversations with 3 members; 0 bad lines, 0 conversations failed
+  ! columba: importing garden: 1 messages differ from what is stored; kept
+  ! columba: 1 messages differ from what is stored under their ids, which was kept: another key, another text, or a file that was changed (verify names them)
+  [2]
+
+Another cluster has the same afterwards: ids, times, members and what they have read.
+
+  $ node_stop 1; up; columba import all; command columba export hall garden | cmp - all
+  6 messages in 2 conversations with 3 members; 0 bad lines, 0 conversations failed
+
+What cannot be opened is left out, and then the export has failed: the one before it stays.
+
+  $ printf %032d 1 >key; chmod 600 key; cp all before
+  $ for i in $(seq 21); do said hall ann 7 $i; done | quietly columba import - --key-file key
+  $ fewer columba export hall -o all
+  ! columba: hall: message <id7> is left out: the message is sealed and no key was given
+  19:! columba: hall: message <id25> is left out: the message is sealed and no key was given
+  20:! columba: hall: message <id26> is left out: the message is sealed and no key was given
+  21:! columba: 21 messages are left out, since they could not be opened: is it the right --key-file?
+  22:! columba: all is left as it was
+  [2]
+  $ cmp all before; ls all*
+  all
+  $ columba export hall -o all --key-file key; wc -l <all
+  22 messages in 1 conversations
+  ! columba: 1 messages are stored unsealed although a key is set
+  23
+
+What else may go wrong:
+
+  $ columba export
+  ! columba: which conversations? their names, or --user USER for all of a user
+  ! usage: columba export CONVERSATION \xe2\x80\xa6 [--user USER] [--output FILE] (esc)
+  !        columba --help lists commands and options
+  [1]
+  $ columba export nowhere garden
+  ! columba: reading conversation nowhere: UNKNOWN_CONVERSATION: there is no such conversation; make it with: columba conversation create NAME --member USER \xe2\x80\xa6 (esc)
+  [2]
+  $ columba export nowhere --user ann -o new --format json
+  {"error":{"code":"UNKNOWN_CONVERSATION","text":"there is no such conversation","doing":"reading conversation nowhere","retryable":false,"outcome_unknown":false,"needed":0,"received":0,"retry_after_ms":0}}
+  ! {"program":"columba","message":"reading conversation nowhere: UNKNOWN_CONVERSATION: there is no such conversation; make it with: columba conversation create NAME --member USER \xe2\x80\xa6"} (esc)
+  [2]
+  $ columba export garden -o no/folder
+  ! columba: no/folder: No such file or directory
+  [2]
+  $ columba export garden -o /dev/full
+  ! columba: the output cannot be written: No space left on device
+  [2]
+  $ command columba export garden >/dev/full
+  columba: the output cannot be written: No space left on device
+  columba: standard output cannot be written
+  [2]
+  $ columba export --user '' garden
+  ! columba: reading the inbox of : INVALID: the name of the user is missing
+  [2]
+
+A link stays one.
+
+  $ ln -s all link; columba export garden -o link; test -L link && wc -l <all
+  5 messages in 1 conversations
+  6

@@ -1,0 +1,116 @@
+`columba import --dry-run` reads a chat log and tells what it has. No node is asked.
+
+  $ . "$TRANSCRIPTS/world.sh"; . "$TRANSCRIPTS/logs.sh"
+  $ { said a ann 2 x; said a ben 1 x; said a eve 3 x; said b ann 1 x; said b cy 2 x
+  >   echo '{"conversation":"a","members":["ann","ben","dan","fay"],"members_are_all":true}'; } >log
+  $ columba import log --dry-run
+  5 messages in 2 conversations with 6 members; 0 bad lines, 0 conversations failed; nothing was written (--dry-run)
+  ! columba: log: line 2: this message is older than one before it in its conversation
+  ! columba: log: 1 messages in 1 conversations are not in the order of their times: they were sorted (--sort expects that)
+  $ gzip <log | columba import - --dry-run --sort --format jsonl --format json
+  {"messages":5,"conversations":2,"members":6,"bad_lines":0,"failed":0,"differing":0,"dry_run":true}
+
+Bad lines are named, twenty of them, and fail it. What is left out is said all the same.
+
+  $ (said a ann 1 x '"mood":1'; yes 1 | head -n 22) >bad
+  $ fewer columba import bad --dry-run
+  1 messages in 1 conversations with 1 members; 22 bad lines, 0 conversations failed; nothing was written (--dry-run)
+  20:! columba: bad: line 20: not JSON: '[' or '{' expected near '1' at column 1
+  21:! columba: bad: line 21: not JSON: '[' or '{' expected near '1' at column 1
+  22:! columba: bad: "mood" is left out 1 times, first in line 1
+  23:! columba: bad: \xe2\x80\xa6 2 more bad lines (esc)
+  [2]
+  $ head -n 21 bad | fewer columba import - --dry-run --format json --format text
+  1 messages in 1 conversations with 1 members; 20 bad lines, 0 conversations failed; nothing was written (--dry-run)
+  19:! columba: -: line 19: not JSON: '[' or '{' expected near '1' at column 1
+  20:! columba: -: line 20: not JSON: '[' or '{' expected near '1' at column 1
+  21:! columba: -: line 21: not JSON: '[' or '{' expected near '1' at column 1
+  22:! columba: -: "mood" is left out 1 times, first in line 1
+  [2]
+  $ columba import --dry-run - <<<'12:00 <ann> hello'
+  0 messages in 0 conversations with 0 members; 1 bad lines, 0 conversations failed; nothing was written (--dry-run)
+  ! columba: -: line 1: not JSON: '[' or '{' expected near '12' at column 2
+  ! columba: -: no line of it is a message; --format says what it is: slack, telegram, whatsapp or irc
+  [2]
+  $ columba import --dry-run --format whatsapp - <<<'12:00 <ann> hello'
+  0 messages in 0 conversations with 0 members; 1 bad lines, 0 conversations failed; nothing was written (--dry-run)
+  ! columba: -: line 1: no message of WhatsApp begins like this
+  [2]
+  $ columba import --dry-run --format telegram - <<<'{"messages":[1]}'
+  0 messages in 0 conversations with 0 members; 1 bad lines, 0 conversations failed; nothing was written (--dry-run)
+  ! columba: -: message 1: it is no message with a date
+  [2]
+  $ columba import --dry-run - </dev/null
+  0 messages in 0 conversations with 0 members; 0 bad lines, 0 conversations failed; nothing was written (--dry-run)
+  $ columba import nowhere; columba verify nowhere
+  ! columba: nowhere: No such file or directory
+  ! columba: nowhere: No such file or directory
+  [2]
+
+Options are checked before the file is read.
+
+  $ wrong() { columba import nowhere "$@" >shown; echo "$? $(head -n 1 shown)"; }
+  $ wrong --format csv; wrong more; columba import | head -n 1
+  1 ! columba: --format: there is no format 'csv'
+  1 ! columba: 'more' is one argument too many (a text with spaces stands in quotes)
+  ! columba: an argument is missing
+  $ for day in 2024-02-30 2024-5-1 2024-05-01x today; do wrong --date $day; done
+  1 ! columba: --date: '2024-02-30' is no day, as YYYY-MM-DD
+  1 ! columba: --date: '2024-5-1' is no day, as YYYY-MM-DD
+  1 ! columba: --date: '2024-05-01x' is no day, as YYYY-MM-DD
+  1 ! columba: --date: 'today' is no day, as YYYY-MM-DD
+  $ for zone in Mars/Olympus ../zoneinfo/UTC; do wrong --timezone $zone; done
+  1 ! columba: --timezone: there is no zone 'Mars/Olympus' in /usr/share/zoneinfo
+  1 ! columba: --timezone: there is no zone '../zoneinfo/UTC' in /usr/share/zoneinfo
+  $ wrong --rate 5; wrong --devices 5
+  1 ! columba: --rate is of --live
+  1 ! columba: --devices is of --live
+  $ for n in 0 1000001; do wrong --live --rate $n; wrong --live --devices $n; done
+  1 ! columba: --rate is a number from 1 to 1000000, not '0'
+  1 ! columba: --devices is a number from 1 to 1000000, not '0'
+  1 ! columba: --rate is a number from 1 to 1000000, not '1000001'
+  1 ! columba: --devices is a number from 1 to 1000000, not '1000001'
+  $ wrong --live --rate 1000000 --devices 1000000
+  2 ! columba: nowhere: No such file or directory
+  $ for command in import verify export 'import --live'; do
+  >   columba $command log --key-file nowhere >shown; echo "$? $(grep -c key-file shown)"
+  > done
+  2 1
+  2 1
+  2 1
+  2 1
+
+They tell what a log does not: its name, its day, its zone. The zone of this machine does not count.
+
+  $ up; echo '12:00 <ann> hello' >irc
+  $ columba import irc --format irc --conversation yard --date 2024-02-29 --timezone Asia/Tokyo
+  1 messages in 1 conversations with 1 members; 0 bad lines, 0 conversations failed
+  $ TZ=Asia/Tokyo columba import irc --format irc --conversation yard --date 2024-02-29
+  1 messages in 1 conversations with 1 members; 0 bad lines, 0 conversations failed
+  ! columba: irc: its times have no zone and are taken as UTC; --timezone Europe/Berlin, say, tells another
+  $ columba history yard
+  2024-02-29 03:00:00Z  <id1>  ann: hello
+  2024-02-29 12:00:00Z  <id2>  ann: hello
+  $ columba verify irc --format irc --conversation yard --date 2024-03-01 --timezone UTC
+  1 messages, 1 missing, 2 extra, 0 different
+  ! columba: yard: message <id1>: not in the file
+  ! columba: yard: message <id2>: not in the file
+  ! columba: yard: message <id3>: missing
+  [2]
+
+On a terminal each step has its bar, which is wiped before anything is said.
+
+  $ bars import log --sort
+  stored already [##############################] 2/2
+  conversations [##############################] 2/2
+  channels [##############################] 2/2
+  messages [##############################] 5/5
+  inboxes [##############################] 6/6
+  5 messages in 2 conversations with 6 members; 0 bad lines, 0 conversations failed
+  $ bars verify log --sort
+  stored already [##############################] 2/2
+  verify [##############################] 5/5
+  5 messages, 0 missing, 0 extra, 0 different
+  $ bars export a b -o copy | sed 's/ \[.*//'
+  export
+  5 messages in 2 conversations
