@@ -106,8 +106,7 @@ static bool take_time(const json_t *message, int64_t *out_ms)
     int second;
     if (seconds[0]) {
         char *end;
-        *out_ms = strtoll(seconds, &end, 10) * 1000;
-        return *end == '\0';
+        return !__builtin_mul_overflow(strtoll(seconds, &end, 10), 1000, out_ms) && *end == '\0';
     }
     if (sscanf(text_of(message, "date"), "%4d-%2d-%2dT%2d:%2d:%2d", &time.year, &time.month,
                &time.day, &hour, &minute, &second) != 6) {

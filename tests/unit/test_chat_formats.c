@@ -203,7 +203,9 @@ static void messages_of_telegram_have_times_and_media(void **state)
     (void)state;
     ROWS("telegram", TELEGRAM_FRAME, {"`text`:[1,`x`,{},{`text`:`y`}]", "01:02:03 a: xy|"},
          {"`date_unixtime`:`1714521607`", "00:00:07 a: |"},
-         {"`date_unixtime`:`1714521607s`", NO_DATE}, {"`date`:`2024-05-01T01:02`", NO_DATE},
+         {"`date_unixtime`:`1714521607s`", NO_DATE},
+         {"`date_unixtime`:`18446745788231152`", NO_DATE},
+         {"`date_unixtime`:`-18446742359187951`", NO_DATE}, {"`date`:`2024-05-01T01:02`", NO_DATE},
          {"`date`:`2024-04-31T01:02:03`", NO_DATE}, {"`date`:`2024-05-01T24:00:00`", NO_DATE},
          {"`date`:`2024-05-02T-1:59:59`", NO_DATE},
          {"`file`:`f`,`media_type`:`audio_file`", "01:02:03 a:  {audio f}|"},
