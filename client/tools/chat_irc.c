@@ -277,6 +277,10 @@ static bool take_stamped(struct irc *irc, uint64_t line, const struct chat_time 
         chat_reading_leave_out(reading, line, "an event (a join, a part, a mode)");
         return true;
     }
+    if (!is_known && irc->day.year > 0) {
+        chat_reading_bad(reading, line, "there is no such day");
+        return true;
+    }
     if (!is_known) {
         return chat_reading_fail(reading,
                                  "line %" PRIu64 " has a time and no day, and no line "

@@ -89,6 +89,7 @@ static void stamps_of_irc_are_read_in_all_their_forms_and_no_others(void **state
          {"2024-05/01 01:02", NO_TIME}, {"2024-05-01_01:02", NO_TIME}, {"Mai 01 01:02", NO_TIME},
          {"May01 01:02", NO_TIME}, {"May x 01:02", NO_TIME}, {"May 01,01:02", NO_TIME},
          {"==", NO_TIME}, {"**", NO_TIME}, {"--- Log", NO_TIME}, {"===", EVENT}, {"***", EVENT},
+         {"2024-04-31 01:02", "b 1 there is no such day\n"},
          {"\b\n01:02", "01:02:00 a: x|b 1 " TOO_LONG});
 }
 
