@@ -231,10 +231,11 @@ static bool take_message(const char *text, char *out_nick, const char **out_text
         *out_text = *end ? end + 1 : end;
         return !is_event(text) && take_nick(nick, (size_t)(end - nick), out_nick);
     }
-    if (*text == '-' && (end = strstr(text, "- ")) != NULL && end > text + 1 &&
-        take_nick(text + 1, strcspn(text + 1, ":-"), out_nick)) {
+    if (*text == '-' && (end = strstr(text + 1, "- ")) != NULL) {
+        const char *colon = memchr(text, ':', (size_t)(end - text)); /* -nick:#channel- */
         *out_text = end + 2;
-        return out_nick[0] != '!' && out_nick[0] != '-';
+        return text[1] != '-' &&
+               take_nick(text + 1, (size_t)((colon ? colon : end) - text - 1), out_nick);
     }
     return false;
 }
