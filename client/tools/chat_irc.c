@@ -79,7 +79,8 @@ static const char *take_date(const char *text, struct chat_time *out_day)
     return text;
 }
 
-/* "Mon DD " before the clock, HexChat: the year is the log's. */
+/* "Mon DD " before the clock, HexChat: the year is the log's, or the next where the month has
+ * fallen by more than half of one. */
 static const char *take_month_day(const struct irc *irc, const char *text,
                                   struct chat_time *out_day)
 {
@@ -93,7 +94,8 @@ static const char *take_month_day(const struct irc *irc, const char *text,
     if (!text || *text != ' ') {
         return NULL;
     }
-    *out_day = (struct chat_time){.year = irc->day.year, .month = month, .day = day};
+    bool is_next_year = irc->day.year > 0 && month < irc->day.month - 6;
+    *out_day = (struct chat_time){.year = irc->day.year + is_next_year, .month = month, .day = day};
     return text + 1;
 }
 

@@ -127,6 +127,9 @@ static void the_day_of_irc_goes_on_by_marks_and_by_times_that_fall(void **state)
           "01:00:00 a: y|13:00:00 a: x|n 2 this message is older than "
           "one before it in its conversation\nn 0 1 messages in 1 conversations are not in the "
           "order of their times: they were sorted (--sort expects that)\n"});
+    ROWS("irc", "%s",
+         {"Dec 31 23:59 <a> x\nJan 01 00:01 <a> y\nFeb 01 00:01 <a> z\n",
+          "2024-12-31 23:59:00 a: x|2025-01-01 00:01:00 a: y|2025-02-01 00:01:00 a: z|"});
 }
 
 static void the_name_of_a_file_tells_the_conversation_unless_one_is_given(void **state)
