@@ -152,6 +152,20 @@ static bool take_members(struct slack *slack, const json_t *channel)
 /* ---- texts -------------------------------------------------------------------------------------
  */
 
+/* The first character, of which Slack escapes three. Returns how many bytes it was written in. */
+static size_t take_character(const char *text, char *out_character)
+{
+    static const char *const escapes[] = {"&amp;", "&lt;", "&gt;"};
+    for (size_t i = 0; i < sizeof(escapes) / sizeof(escapes[0]); i++) {
+        if (strncmp(text, escapes[i], strlen(escapes[i])) == 0) {
+            *out_character = "&<>"[i];
+            return strlen(escapes[i]);
+        }
+    }
+    *out_character = *text;
+    return 1;
+}
+
 /* What stands between < and >: "@U1", "#C1|garden", "!here", "https://x|label". */
 static void put_reference(const struct slack *slack, FILE *out, const char *begin, size_t size)
 {
@@ -160,8 +174,11 @@ static void put_reference(const struct slack *slack, FILE *out, const char *begi
         fwrite(begin, 1, size, out);
         return;
     }
-    memcpy(reference, begin, size);
-    reference[size] = '\0';
+    size_t used = 0;
+    for (size_t at = 0; at < size;) {
+        at += take_character(begin + at, &reference[used++]);
+    }
+    reference[used] = '\0';
     char *label = strchr(reference, '|');
     if (label) {
         *label++ = '\0';
@@ -184,28 +201,20 @@ static void put_reference(const struct slack *slack, FILE *out, const char *begi
 /* As it is shown: references by name, and the three characters that Slack escapes. */
 static bool make_text(struct slack *slack, const char *text)
 {
-    static const char *const escapes[][2] = {{"&amp;", "&"}, {"&lt;", "<"}, {"&gt;", ">"}};
     size_t size = 0;
     free(slack->text);
     slack->text = NULL;
     FILE *out = open_memstream(&slack->text, &size);
     while (out && *text) {
         const char *end = *text == '<' ? strchr(text, '>') : NULL;
-        size_t step = 0;
-        for (size_t i = 0; i < 3; i++) {
-            if (strncmp(text, escapes[i][0], strlen(escapes[i][0])) == 0) {
-                fputs(escapes[i][1], out);
-                step = strlen(escapes[i][0]);
-            }
-        }
         if (end) {
             put_reference(slack, out, text + 1, (size_t)(end - text - 1));
-            step = (size_t)(end - text) + 1;
-        } else if (step == 0) {
-            fputc(*text, out);
-            step = 1;
+            text = end + 1;
+        } else {
+            char character;
+            text += take_character(text, &character);
+            fputc(character, out);
         }
-        text += step;
     }
     return out && fclose(out) == 0;
 }

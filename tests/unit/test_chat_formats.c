@@ -325,6 +325,7 @@ static void a_day_of_slack_has_senders_references_and_files(void **state)
          {"`bot_id`:`B`", "00:00:00 B: |"}, {"`ts`:`0`", "1970-01-01 00:00:00 slack: |"},
          {"`text`:`<#C1> <!t^1|@team> <!t|all> <u|u> <@U|x> &gt;&amp;lt; &am <`",
           "00:00:00 slack: #C1 @team @all u @U >&lt; &am <|"},
+         {"`text`:`<http://x?a&amp;b> <u|&lt;&gt;>`", "00:00:00 slack: http://x?a&b <> (u)|"},
          {"`subtype`:`file_share`,`file`:{`name`:`a.mp3`,`permalink`:`p`}",
           "00:00:00 slack:  {audio p}|"},
          {"`files`:[{`url_private`:`u`,`permalink`:`p`}]", "00:00:00 slack:  {file u}|"},
