@@ -14,6 +14,7 @@
  */
 #include <ctype.h>
 #include <dirent.h>
+#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -354,14 +355,14 @@ static int is_visible(const struct dirent *entry)
     return entry->d_name[0] != '.';
 }
 
-/* Names sort by day. False: no memory. */
+/* Names sort by day. False: it cannot be read, or no memory (said). */
 static bool take_channel(struct slack *slack, const char *path, const char *folder)
 {
     const json_t *channel = json_object_get(slack->channels, folder);
     const char *name = text_of(channel, "name");
     struct dirent **days = NULL;
     int count = scandir(path, &days, is_day, alphasort);
-    bool goes_on = true;
+    bool goes_on = count >= 0 || chat_reading_fail(slack->reading, "%s: %s", path, strerror(errno));
     chat_name_clean(slice_of_text(name[0] ? name : folder), slack->conversation);
     if (count > 0) {
         goes_on = take_members(slack, channel);
@@ -381,7 +382,7 @@ static bool take_folder(struct slack *slack, const char *folder)
     static const char *const lists[] = {"channels.json", "groups.json", "mpims.json", "dms.json"};
     struct dirent **entries = NULL;
     int count = scandir(folder, &entries, is_visible, alphasort);
-    bool goes_on = count >= 0;
+    bool goes_on = count >= 0 || chat_reading_fail(slack->reading, "%s", strerror(errno));
     load_users(slack, folder);
     for (size_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++) {
         load_channels(slack, folder, lists[i]);

@@ -374,6 +374,17 @@ static void every_folder_of_slack_that_has_days_is_a_conversation(void **state)
     assert_true(was_said("odd/g/1.json: it is no list, as Slack's are"));
 }
 
+static void a_folder_of_slack_that_cannot_be_read_is_not_passed_over(void **state)
+{
+    (void)state;
+    slack_write();
+    for (unsigned k = 1; fault_is_due("scandir", k, EACCES); k++) {
+        bool is_read = read_log("slack", "team", (struct chat_log_options){0});
+        assert_int_equal(is_read, fault_end() == NULL);
+        assert_true(is_read || (was_said("f 0 ") && was_said("Permission denied")));
+    }
+}
+
 /* ---- all ---------------------------------------------------------------------------------------
  */
 
@@ -501,6 +512,7 @@ int main(void)
         cmocka_unit_test(a_chat_of_telegram_has_a_name_in_any_case),
         cmocka_unit_test(a_day_of_slack_has_senders_references_and_files),
         cmocka_unit_test(every_folder_of_slack_that_has_days_is_a_conversation),
+        cmocka_unit_test(a_folder_of_slack_that_cannot_be_read_is_not_passed_over),
         cmocka_unit_test(what_is_too_long_for_a_link_or_a_file_stays_text),
         cmocka_unit_test(the_kind_of_a_file_follows_from_its_ending),
         cmocka_unit_test(the_id_that_a_message_had_makes_its_id_here_and_not_its_text),
