@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -63,8 +64,10 @@ static bool set_timezone(struct chat_options *options)
 {
     const char *zone = options->timezone ? options->timezone : "UTC";
     char path[256];
+    struct stat about;
     snprintf(path, sizeof(path), "/usr/share/zoneinfo/%s", zone);
-    if (options->timezone && (strstr(zone, "..") || access(path, R_OK) != 0)) {
+    if (options->timezone && (strstr(zone, "..") || access(path, R_OK) != 0 ||
+                              stat(path, &about) != 0 || !S_ISREG(about.st_mode))) {
         tool_wrong(options->tool, "--timezone: there is no zone '%s' in /usr/share/zoneinfo", zone);
         return false;
     }

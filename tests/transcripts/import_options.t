@@ -62,6 +62,8 @@ Options are checked before the file is read.
   $ for zone in Mars/Olympus ../zoneinfo/UTC; do wrong --timezone $zone; done
   1 ! columba: --timezone: there is no zone 'Mars/Olympus' in /usr/share/zoneinfo
   1 ! columba: --timezone: there is no zone '../zoneinfo/UTC' in /usr/share/zoneinfo
+  $ wrong --timezone Europe
+  1 ! columba: --timezone: there is no zone 'Europe' in /usr/share/zoneinfo
   $ wrong --rate 5; wrong --devices 5
   1 ! columba: --rate is of --live
   1 ! columba: --devices is of --live
