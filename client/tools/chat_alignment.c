@@ -11,7 +11,6 @@
 struct alignment {
     struct tool *tool;
     struct flight *flight;
-    const struct columba_call *call;
     uint64_t done;
     size_t displaced;
     bool has_failed;
@@ -151,8 +150,8 @@ static void page_ask(struct walk *walk, const struct columba_id *read_to)
     if (read_to && (!read.after || memcmp(read_to, read.after, sizeof(*read_to)) > 0)) {
         read.after = read_to;
     }
-    if (!flight_submit(flight, columba_history(flight->client, &read, walk->alignment->call), 0,
-                       page_landed, walk)) {
+    if (!flight_submit(flight, columba_history(flight->client, &read, NULL), 0, page_landed,
+                       walk)) {
         out_of_memory(walk->alignment);
         walk_end(walk);
     }
@@ -180,10 +179,9 @@ static void page_landed(struct flight *flight, struct columba_future *future, vo
     walk_end(walk);
 }
 
-bool chat_align(struct chat_log *log, struct tool *tool, struct flight *flight,
-                const struct columba_call *call)
+bool chat_align(struct chat_log *log, struct tool *tool, struct flight *flight)
 {
-    struct alignment alignment = {.tool = tool, .flight = flight, .call = call};
+    struct alignment alignment = {.tool = tool, .flight = flight};
     progress_begin("stored already", log->conversation_count);
     for (size_t i = 0; i < log->conversation_count && !alignment.has_failed; i++) {
         if (log->conversations[i].message_count == 0) {

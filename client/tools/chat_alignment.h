@@ -14,7 +14,6 @@
 #include "client/tools/tool.h"
 
 /* False: the cluster could not be asked (said). */
-bool chat_align(struct chat_log *log, struct tool *tool, struct flight *flight,
-                const struct columba_call *call);
+bool chat_align(struct chat_log *log, struct tool *tool, struct flight *flight);
 
 #endif

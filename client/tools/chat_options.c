@@ -12,6 +12,8 @@
 
 /* "YYYY-MM-DD" */
 #define DATE_BYTES 16u
+/* Of each call, without --timeout: a log takes long, and a node may restart meanwhile. */
+#define TIMEOUT_MS 30000u
 
 static void say(void *user, enum chat_remark remark, uint64_t line, const char *what)
 {
@@ -100,6 +102,7 @@ bool chat_options_read(struct chat_options *options, struct tool *tool, const ch
     const char *format;
     options->tool = tool;
     options->path = path;
+    tool->timeout_ms = tool->timeout_ms > 0 ? tool->timeout_ms : TIMEOUT_MS;
     *out_exit = TOOL_USAGE;
     *log = (struct chat_log){0};
     if (!choose_formats(options, &format) || !set_timezone(options) || !check_date(options)) {

@@ -55,7 +55,8 @@ struct chat_options {
             "messages out of order are expected: sort them and say nothing", NULL                  \
     }
 
-/* Reads the file, with messages. False: it cannot be read, or an option is wrong: *out_exit. */
+/* Reads the file, with messages, and gives the tool more time for its calls unless --timeout has
+ * told it. False: the file cannot be read, or an option is wrong: *out_exit. */
 bool chat_options_read(struct chat_options *options, struct tool *tool, const char *path,
                        struct chat_log *log, enum tool_exit *out_exit);
 void chat_options_clear(struct chat_options *options);

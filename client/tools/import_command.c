@@ -36,8 +36,6 @@
 #define BATCH_BYTES (256u << 10)
 /* Of each message beside body and sender, as COLUMBA_IMPORT_MAX_BYTES counts. */
 #define ROW_OVERHEAD_BYTES 160u
-/* A node may restart meanwhile. */
-#define TIMEOUT_MS 30000u
 
 struct import {
     struct tool *tool;
@@ -63,8 +61,6 @@ struct job {
     size_t owner_count; /* step 4: conversations of its rows */
     size_t owners[];
 };
-
-static const struct columba_call call = {.timeout_ms = TIMEOUT_MS};
 
 /* --- calls -------------------------------------------------------------------------------------
  */
@@ -176,7 +172,7 @@ static void create_conversation(struct import *import, size_t number, const char
         .created_at_ms = created_at(conversation),
     };
     import->members += count;
-    submit(import, columba_conversation_create(import->flight.client, &create, &call),
+    submit(import, columba_conversation_create(import->flight.client, &create, NULL),
            count * COLUMBA_ID_TEXT_BYTES, number, 1);
 }
 
@@ -203,7 +199,7 @@ static void find_channels(struct import *import)
         if (!import->has_failed[i]) {
             submit(import,
                    columba_conversation_get(import->flight.client,
-                                            import->log.conversations[i].name, &call),
+                                            import->log.conversations[i].name, NULL),
                    0, i, 1);
         }
     }
@@ -246,7 +242,7 @@ static size_t import_batch(struct import *import, size_t number,
     }
     submit(import,
            columba_history_import(import->flight.client, import->log.conversations[number].name,
-                                  rows, taken, &call),
+                                  rows, taken, NULL),
            bytes, number, taken);
     return taken;
 }
@@ -270,7 +266,7 @@ static void send_inbox_rows(struct import *import)
 {
     if (import->row_count > 0 && !import->is_aborted) {
         submit(import,
-               columba_inbox_import(import->flight.client, import->rows, import->row_count, &call),
+               columba_inbox_import(import->flight.client, import->rows, import->row_count, NULL),
                import->row_count * sizeof(import->rows[0]), import->row_owners[0],
                import->row_count);
     }
@@ -373,7 +369,7 @@ static enum tool_exit import_log(struct import *import)
         tool_say(import->tool, "out of memory");
         return TOOL_FAILED;
     }
-    if (!chat_align(&import->log, import->tool, &import->flight, &call)) {
+    if (!chat_align(&import->log, import->tool, &import->flight)) {
         return TOOL_FAILED;
     }
     create_conversations(import);

@@ -12,8 +12,6 @@
 
 #define CALLS_MAX 64u
 #define BYTES_MAX (8u << 20)
-/* A node may restart meanwhile. */
-#define TIMEOUT_MS 30000u
 #define ATTEMPTS_MAX 10u
 /* A user reads with one of so many messages that come. */
 #define READS_EACH 16u
@@ -56,8 +54,6 @@ struct job {
     uint32_t attempts;
 };
 
-static const struct columba_call call = {.timeout_ms = TIMEOUT_MS};
-
 static struct columba_client *client_of(const struct live *live)
 {
     return live->devices.clients.each[0];
@@ -76,7 +72,7 @@ static struct columba_future *job_ask(const struct job *job)
     const char *conversation = conversation_name(live, job->conversation);
     if (job->member) {
         return columba_mark_read(client_of(live), job->member->name, conversation,
-                                 columba_id_is_zero(&job->mark) ? NULL : &job->mark, &call);
+                                 columba_id_is_zero(&job->mark) ? NULL : &job->mark, NULL);
     }
     const struct chat_message *message = job->message;
     const struct columba_message_send send = {.from = message->sender,
@@ -86,7 +82,7 @@ static struct columba_future *job_ask(const struct job *job)
                                               .type = message->type,
                                               .media_url = message->media_url,
                                               .message = job->attempts > 0 ? &message->id : NULL};
-    return columba_send(client_of(live), &send, &call);
+    return columba_send(client_of(live), &send, NULL);
 }
 
 static void job_landed(struct flight *flight, struct columba_future *future, void *user);
@@ -243,7 +239,7 @@ static void conversation_create(struct live *live, struct chat_conversation *con
     const struct columba_conversation_new create = {
         .name = conversation->name, .members = names, .member_count = conversation->member_count};
     if (!names ||
-        !flight_submit(&live->flight, columba_conversation_create(client_of(live), &create, &call),
+        !flight_submit(&live->flight, columba_conversation_create(client_of(live), &create, NULL),
                        0, created, live)) {
         tool_say(live->tool, "out of memory");
         live->is_aborted = true;
@@ -289,7 +285,7 @@ static void devices_unlink(struct live *live)
 {
     for (size_t i = 0; i < live->devices.count && !live->is_aborted; i++) {
         struct columba_future *future = columba_device_unlink(
-            client_of(live), live->devices.all[i].user, live->devices.name, &call);
+            client_of(live), live->devices.all[i].user, live->devices.name, NULL);
         if (!flight_submit(&live->flight, future, 0, unlinked, live)) {
             tool_say(live->tool, "out of memory");
             live->is_aborted = true;
@@ -492,7 +488,7 @@ static void inbox_read(struct inbox *inbox, const struct columba_inbox_cursor *c
     struct live *live = inbox->live;
     const struct columba_inbox_read read = {
         .user = inbox->device->user, .cursor = cursor, .limit = INBOX_ROWS};
-    if (!flight_submit(&live->flight, columba_inbox(client_of(live), &read, &call), 0, inbox_came,
+    if (!flight_submit(&live->flight, columba_inbox(client_of(live), &read, NULL), 0, inbox_came,
                        inbox)) {
         tool_say(live->tool, "out of memory");
         live->is_aborted = true;

@@ -21,7 +21,6 @@
 
 /* Conversations read at once; each has one page under way. */
 #define CALLS_MAX 16u
-#define TIMEOUT_MS 30000u
 
 struct verify {
     struct tool *tool;
@@ -45,8 +44,6 @@ struct walk {
     struct columba_id after;
     bool has_after;
 };
-
-static const struct columba_call call = {.timeout_ms = TIMEOUT_MS};
 
 /* Names a difference, the first of them only: a wrong key makes every message one. */
 static void point_out(struct walk *walk, const struct columba_id *id, const char *what)
@@ -119,7 +116,7 @@ static void read_page(struct walk *walk)
                                               .limit = COLUMBA_PAGE_MAX_ROWS,
                                               .oldest_first = true};
     struct flight *flight = &walk->verify->flight;
-    if (!flight_submit(flight, columba_history(flight->client, &read, &call), 0, page_landed,
+    if (!flight_submit(flight, columba_history(flight->client, &read, NULL), 0, page_landed,
                        walk)) {
         tool_say(walk->verify->tool, "out of memory");
         walk->verify->has_failed = true;
@@ -235,7 +232,7 @@ static enum tool_exit run(struct verify *verify, struct chat_options *options)
     }
     verify->flight =
         (struct flight){.client = tool->client, .calls_max = CALLS_MAX, .bytes_max = SIZE_MAX};
-    if (!chat_align(&verify->log, tool, &verify->flight, &call)) {
+    if (!chat_align(&verify->log, tool, &verify->flight)) {
         return TOOL_FAILED;
     }
     read_conversations(verify);

@@ -116,3 +116,13 @@ On a terminal each step has its bar, which is wiped before anything is said.
   $ bars export a b -o copy | sed 's/ \[.*//'
   export
   5 messages in 2 conversations
+
+A node that does not answer is waited for as long as `--timeout` says.
+
+  $ kill -STOP ${node_pids[1]}
+  $ for command in import verify 'import --live'; do
+  >   timeout 20 columba $command log --sort --timeout 20 2>/dev/null; echo $?
+  > done
+  2
+  2
+  2
