@@ -97,7 +97,7 @@ static void compare(struct walk *walk, const struct columba_message *got)
         verify->different++;
         point_out(walk, &got->id, what);
     }
-    if (verify->tool->key_file && !got->is_encrypted) {
+    if (verify->tool->key_file && !got->is_encrypted && !got->is_deleted) {
         verify->unsealed++;
         point_out(walk, &got->id, "not sealed");
     }

@@ -173,3 +173,12 @@ and what is not sealed is named when a key is given.
   ! {"program":"columba","message":"zero: message <id41>: not sealed"}
   ! {"program":"columba","message":"2 messages are stored unsealed although a key is set: whoever runs the nodes can read them and could have written them"}
   [2]
+
+Nobody can read what was deleted, so it does not count as unsealed.
+
+  $ gone=$(command columba export safe --key-file key | gojq -r 'select(.text == "gone").id')
+  $ quietly columba delete --from ann --to safe --message $gone --key-file key
+  $ columba verify safe --key-file key
+  2 messages, 0 missing, 0 extra, 1 different
+  ! columba: safe: message <id39>: deleted since
+  [2]
