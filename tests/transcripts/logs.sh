@@ -11,7 +11,7 @@ said() {
 texts() { command columba export "$1" | gojq -r '.text // empty' | xargs; }
 
 # id_of CONVERSATION TEXT
-id_of() { command columba export "$1" | gojq -r --arg text "$2" 'select(.text == $text).id'; }
+id_of() { command columba export "$1" | gojq -r "select(.text == \"$2\").id"; }
 
 # fewer COMMAND…: shows of many lines the first, and the last four with their numbers.
 fewer() {

@@ -245,6 +245,7 @@ static void what_is_no_export_of_telegram_is_refused(void **state)
          {"{`messages`:[1 2]}", NO_DATE BROKEN}, {"{`messages`:[1]}", NO_DATE},
          {"{`chats`:{`list`:{}}}", BROKEN}, {"{`chats`:{`list`:[1]}}", BROKEN},
          {"{`messages`:[{]}", DAMAGED "string or '}' expected near ']'\n"},
+         {"{`a`:`b``c`:1}", BROKEN}, {"{`a``b`}", BROKEN}, {"{`messages`:1]}", BROKEN},
          {"{`a`:nil}", DAMAGED "no such value\n"},
          {"{}", "f 0 it has no `messages`: it is no export of Telegram\n"},
          {"PK\x03\x04", "f 0 this is a zip archive: unpack it first\n"});

@@ -548,6 +548,7 @@ static void bad_lines_are_named_and_the_rest_goes_on(void **state)
     assert_int_equal(said.count, 9);
     assert_memory_equal(said.lines, expected, sizeof(expected));
     assert_non_null(strstr(said.texts[0], "not JSON"));
+    assert_string_equal(said.texts[1], "not a JSON object");
     assert_non_null(strstr(said.texts[4], "future"));
     assert_non_null(strstr(said.texts[5], "\"text\" is missing"));
     chat_log_clear(&log);
@@ -836,6 +837,7 @@ static const char *read_in_pieces(const void *bytes, size_t size, size_t piece)
     }
     assert_true(dup2(ends[0], STDIN_FILENO) == 0 && close(ends[0]) == 0 && close(ends[1]) == 0);
     assert_true(byte_source_open(&source, "-"));
+    memset(text, '?', sizeof(text));
     size_t used = 0;
     ssize_t got;
     while ((got = byte_source_read(&source, text + used, 4)) > 0) {

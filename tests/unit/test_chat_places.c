@@ -90,6 +90,8 @@ static void lines_meet_and_new_ones_find_their_places(void **state)
     assert_string_equal(after("ab", "cbdae"), "dacbe");
     assert_string_equal(after("aaa", "bcdaeaf"), "bcdaeaaf");
     assert_string_equal(after("ab", "cdbefag"), "efacdbg");
+    assert_string_equal(after("ab", "cba"), "acb");
+    assert_string_equal(after("aba", "bacad"), "cabad");
 }
 
 static void without_room_the_order_gives_way_and_it_is_said(void **state)
