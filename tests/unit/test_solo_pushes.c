@@ -2,6 +2,8 @@
  */
 #include "solo.h"
 
+#include <stdio.h>
+
 #include "node/core/state.h"
 #include "proto/act.h"
 #include "proto/change.h"
@@ -10,13 +12,23 @@
 #define DEVICES_WOKEN_MAX 32u
 
 static struct event last_handed;
+/* "user/device/token " of each, "!" in front where it is urgent. */
+static char woken[256];
+static struct push_target last_woken;
 
 static void push_hear(const struct push_target *push)
 {
     if (push->token.size == 0) {
         last_handed = (struct event){.type = EVENT_PUSHED,
                                      .pushed = {push->conversation, push->message, true}};
+        return;
     }
+    const size_t at = strlen(woken);
+    snprintf(woken + at, sizeof woken - at, "%s%.*s/%.*s/%.*s ", push->is_urgent ? "!" : "",
+             (int)push->user.size, (const char *)push->user.data, (int)push->device.size,
+             (const char *)push->device.data, (int)push->token.size,
+             (const char *)push->token.data);
+    last_woken = *push;
 }
 
 /* The push service has taken them all. */
@@ -44,6 +56,7 @@ static struct id club_start(void)
     solo_start();
     solo.on_push = push_hear;
     last_handed = (struct event){0};
+    woken[0] = '\0';
     device_set("ann", TEXT("phone"), "token");
     device_set("ben", TEXT("phone"), "token");
     device_set("cy", TEXT("phone"), "token");
@@ -292,6 +305,67 @@ static void a_change_that_is_taken_over_goes_to_the_group_that_it_was_made_in(vo
     assert_int_equal(solo_counters().log_events - events, 2);
 }
 
+/* ---- who wants to be woken ---- */
+
+static void a_push_says_whom_to_wake_for_what_and_is_urgent_between_two(void **state)
+{
+    (void)state;
+    const struct id club = club_start();
+    device_set("cy", TEXT("phone"), "");
+    const struct id hello = send_text(club, "ann", "hello");
+    solo_wait(10);
+    assert_id_equal(last_woken.conversation, club);
+    assert_id_equal(last_woken.message, hello);
+    send_text(conversation_make("two", "ann", "ben", NULL), "ben", "hello");
+    solo_wait(10);
+    assert_string_equal(woken, "ben/phone/token !ann/phone/token ");
+}
+
+static void ben_rules(const char *other, enum contact_rule rule)
+{
+    assert_asked(MESSAGE(CONTACT_SET, .contact_set = {TEXT("ben"), TEXT(other), rule, 0}),
+                 COLUMBA_OK);
+}
+
+static void whatever_read_fails_just_those_are_woken_who_want_it(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *other; /* for whom ben has the rule; "": strangers */
+        enum contact_rule rule;
+        uint64_t muted_ms;
+        bool is_channel, is_woken;
+    } cases[] = {{"ann", CONTACT_BLOCKED, 0, false, false},
+                 {"cy", CONTACT_BLOCKED, 0, false, true},
+                 {"", CONTACT_BLOCKED, 0, false, true},
+                 {"ann", CONTACT_ALLOWED, 1, false, true},
+                 {"ann", CONTACT_ALLOWED, DAY_MS, false, false},
+                 {"ann", CONTACT_ALLOWED, DAY_MS, true, true}};
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        unsigned at = 1;
+        do {
+            solo_reopen(0, 1);
+            solo.config.fanout_members_max = 3;
+            const struct id club = club_start();
+            device_set("cy", TEXT("phone"), "");
+            if (cases[i].is_channel) {
+                members_change(club, ACT_ADD, "dan");
+            }
+            ben_rules(cases[i].other, cases[i].rule);
+            assert_asked(MESSAGE(INBOX_SET,
+                                 .inbox_set = {.user = user_of("ben"),
+                                               .conversation = club,
+                                               .choices = INBOX_CHOICE_MUTED,
+                                               .muted_until_ms = solo.unix_ms + cases[i].muted_ms}),
+                         COLUMBA_OK);
+            send_content(club, mention_of(cases[i].is_channel ? "ben" : "cy"));
+            solo.failing_read = at++;
+            solo_wait(OUTBOX_BACKOFF_MAX_MS);
+            assert_string_equal(woken, cases[i].is_woken ? "ben/phone/token " : "");
+        } while (solo.failing_read == 0);
+    }
+}
+
 int test_solo_pushes(void)
 {
     const struct CMUnitTest tests[] = {
@@ -308,6 +382,8 @@ int test_solo_pushes(void)
         TEST(a_take_over_that_finds_no_memory_holds_the_others_up_for_a_moment),
         TEST(entries_are_hurried_when_a_node_is_lost_and_only_then),
         TEST(a_change_that_is_taken_over_goes_to_the_group_that_it_was_made_in),
+        TEST(a_push_says_whom_to_wake_for_what_and_is_urgent_between_two),
+        TEST(whatever_read_fails_just_those_are_woken_who_want_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

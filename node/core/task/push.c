@@ -174,6 +174,16 @@ static bool is_muted(const struct core *core, const struct op *part)
            bytes_get_u64_be(cell.value.data) > clock_message_ms(core);
 }
 
+/* What cannot be read may say that the member is not to be woken: it is read again later. */
+static void member_put_off(struct core *core, const struct op *op, struct op *part)
+{
+    const struct push_member *member = part->request;
+    struct push *push = op->request;
+    push->was_crowded = push->was_crowded || part->status.error == ERR_OVERLOADED;
+    member_leave(push, &member->user);
+    part_end(core, part);
+}
+
 /* A conversation that is muted wakes nobody but whom the message mentions. */
 static void mention_read(struct core *core, struct op *part)
 {
@@ -185,9 +195,10 @@ static void mention_read(struct core *core, struct op *part)
         return;
     }
     const struct push *push = op->request;
-    bool is_known = part->status.error == COLUMBA_OK && choice_find(part, &row);
-    if (is_known && !(row_find(row.row, COLUMN_INBOX_MENTIONED, &cell) &&
-                      ids_include(cell.value, &push->message))) {
+    if (part->status.error != COLUMBA_OK) {
+        member_put_off(core, op, part);
+    } else if (choice_find(part, &row) && !(row_find(row.row, COLUMN_INBOX_MENTIONED, &cell) &&
+                                            ids_include(cell.value, &push->message))) {
         part_end(core, part);
     } else {
         listeners_ask(core, part);
@@ -219,16 +230,6 @@ static bool is_request(const struct op *part)
     return part->status.error == COLUMBA_OK && choice_find(part, &row) &&
            row_find(row.row, COLUMN_INBOX_REQUEST, &cell) && cell.value.size == 1 &&
            cell.value.data[0] != 0;
-}
-
-/* What cannot be read may say that the member is not to be woken: it is read again later. */
-static void member_put_off(struct core *core, const struct op *op, struct op *part)
-{
-    const struct push_member *member = part->request;
-    struct push *push = op->request;
-    push->was_crowded = push->was_crowded || part->status.error == ERR_OVERLOADED;
-    member_leave(push, &member->user);
-    part_end(core, part);
 }
 
 /* What has just come is in the row only when it is folded, which costs more and is seldom needed.
