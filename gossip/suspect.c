@@ -49,7 +49,8 @@ void gossip_suspect_started(struct gossip *gossip, uint16_t slot)
     struct gossip_row *row = gossip_row(gossip, slot);
     row->reprieves = 0;
     row->suspected_until_ms = 0;
-    look_at(gossip, ends_ms(gossip, row));
+    /* None ends sooner, and from then on gossip_suspect_plan sees when it gets shorter. */
+    look_at(gossip, gossip->now_ms + gossip->config.probe_interval_ms);
 }
 
 bool gossip_suspect_confirm(struct gossip *gossip, uint16_t slot, const uint32_t *suspecters,
