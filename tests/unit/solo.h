@@ -154,6 +154,8 @@ int test_solo_runs(void);
 int test_solo_pushes(void);
 int test_solo_repair(void);
 int test_solo_trim(void);
+int test_solo_hints(void);
+int test_solo_tasks(void);
 int test_solo_mishaps(void);
 
 #endif

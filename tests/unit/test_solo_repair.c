@@ -39,6 +39,10 @@ static const struct message *compared(const struct said *asked)
     assert_true(peers.count < QUESTIONS_MAX);
     struct question *question = &peers.questions[peers.count++];
     *question = (struct question){solo.now_ms, asked->to, asked->message.compare};
+    assert_int_equal(question->compare.topology_version, solo.topology->version);
+    assert_in_range(question->compare.unix_ms, solo.unix_ms - solo.config.forget_after_ms,
+                    solo.unix_ms - CLOCK_WRONG_MS);
+    assert_true(question->compare.lost != 0 || !core_is_rebuilding(solo.core));
     const struct read_query query = compare_query(solo.core, &question->compare);
     const struct slice found = found_view(peers.engine, &query).packed;
     struct writer summary = writer_with(found.size + 1);
@@ -167,8 +171,7 @@ static void each_comparison_has_a_key_of_its_own_and_says_what_is_over(void **st
     solo_wait(SECOND_MS);
     assert_int_equal(task->state, TASK_DONE);
     assert_int_not_equal(peers.questions[0].compare.hash_key, peers.questions[1].compare.hash_key);
-    assert_in_range(peers.questions[0].compare.unix_ms, solo.unix_ms - solo.config.forget_after_ms,
-                    solo.unix_ms - CLOCK_WRONG_MS);
+    assert_int_equal(peers.questions[0].compare.lost, 0);
 }
 
 static void questions_keep_to_the_rate_and_to_a_part_of_it_where_the_other_is_busy(void **state)
@@ -213,6 +216,10 @@ static void rows_that_are_mended_count_against_the_rate_and_show_in_the_task(voi
     assert_int_equal(task->state, TASK_DONE);
     assert_int_equal(task->found, 1);
     assert_int_equal(task->mended, 1);
+    task = all_order(); /* the peer has not kept it */
+    solo_wait(3 * SECOND_MS);
+    assert_true(task->found == 1 && task->mended == 1);
+    assert_int_equal(solo_counters().comparison_repairs, 2);
 }
 
 static const struct message *said_instead;
@@ -732,6 +739,21 @@ static void who_gains_ranges_has_settled_when_it_has_them(void **state)
     assert_true(core_has_settled(solo.core));
 }
 
+static void whatever_allocation_fails_rows_have_come_or_are_left_to_comparisons(void **state)
+{
+    (void)state;
+    for (unsigned at = 1; at <= 40; at++) {
+        ring_open(3);
+        rows_put(peers.engine, 2, 1);
+        rebuilding_start();
+        solo_wait(solo.config.write_timeout_ms - 1);
+        solo.failing_allocation = at;
+        solo_wait(2 * solo.config.read_timeout_ms);
+        assert_false(core_is_rebuilding(solo.core));
+        assert_true(solo_counters().rows_streamed == 2 || solo_counters().comparisons > 0);
+    }
+}
+
 int test_solo_repair(void)
 {
     const struct CMUnitTest tests[] = {
@@ -762,6 +784,7 @@ int test_solo_repair(void)
         TEST(where_most_rows_are_here_it_leaps_ever_further_up_to_a_point),
         TEST(requests_are_taken_by_the_versions_that_were_set),
         TEST(who_gains_ranges_has_settled_when_it_has_them),
+        TEST(whatever_allocation_fails_rows_have_come_or_are_left_to_comparisons),
     };
     const int failed = cmocka_run_group_tests(tests, NULL, NULL);
     peers_close();

@@ -161,6 +161,86 @@ static void a_step_that_waits_or_finds_no_room_leaves_the_node_its_rest(void **s
     solo_operations_free();
 }
 
+/* It was heard then, and has got so far in this host's log of this incarnation. */
+static void device_confirms(unsigned device, uint64_t seen_ms, uint16_t host, uint64_t incarnation,
+                            uint64_t sequence)
+{
+    struct writer seen = writer_with(KIB), confirmed = writer_with(KIB);
+    writer_u64(&seen, seen_ms);
+    writer_u64(&seen, 1);
+    writer_u8(&seen, 1);
+    writer_u64(&confirmed, 1);
+    writer_id(&confirmed, &solo.topology->nodes[host].host_id);
+    writer_u64(&confirmed, incarnation);
+    writer_u64(&confirmed, sequence);
+    writer_u32(&confirmed, 0);
+    const struct cell cells[] = {
+        {.column = COLUMN_POSITION_SEEN, .value = writer_done(&seen)},
+        {.column = COLUMN_POSITION_CONFIRMED, .value = writer_done(&confirmed)}};
+    for (size_t i = 0; i < COUNT_OF(cells); i++) {
+        const struct slice row =
+            packed_of(TABLE_POSITION, id_bytes(id_of_number(device)), cells[i]);
+        assert_peer_asked(write_of(PARTITION_USER, ANN, row), COLUMBA_OK);
+    }
+}
+
+static void rows_go_as_far_as_the_slowest_device_has_confirmed_this_very_log(void **state)
+{
+    (void)state;
+    static const struct {
+        uint16_t host;
+        uint64_t incarnation, sequence;
+        unsigned away_percent; /* of the retention */
+        unsigned gone;
+    } cases[] = {{SELF, 1, 2, 0, 2}, {SELF, 1, 5, 0, 4},   {SELF, 2, 2, 0, 0},
+                 {PEER, 1, 2, 0, 0}, {SELF, 1, 2, 124, 2}, {SELF, 1, 2, 126, 4}};
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        solo_reopen(0, 1);
+        settled_start();
+        device_confirms(1,
+                        solo.unix_ms - solo.config.log_retention_ms / 100 * cases[i].away_percent,
+                        cases[i].host, cases[i].incarnation, cases[i].sequence);
+        device_confirms(2, solo.unix_ms, SELF, 1, 4);
+        for (unsigned sequence = 1; sequence <= 6; sequence++) {
+            user_row_put(ANN, sequence, solo.unix_ms);
+        }
+        assert_int_equal(trimmed_in_a_round(), cases[i].gone);
+    }
+}
+
+static void what_nobody_confirms_stays_a_quarter_longer_than_the_retention(void **state)
+{
+    (void)state;
+    settled_start();
+    device_link(ANN);
+    const uint64_t limit_ms = solo.unix_ms - solo.config.log_retention_ms / 4 * 5;
+    user_row_put(ANN, 1, limit_ms - SECOND_MS);
+    user_row_put(ANN, 2, limit_ms + 2 * ROUND_MS);
+    assert_int_equal(trimmed_in_a_round(), 1);
+    user_row_put(ANN, 2, 0); /* nor does a last row go whose time is not known */
+    assert_int_equal(trimmed_in_a_round(), 0);
+}
+
+static void the_first_round_comes_soon_and_after_any_failure_the_next_in_its_time(void **state)
+{
+    (void)state;
+    for (unsigned at = 0; solo.failing_allocation == 0; at++) {
+        solo_reopen(0, 1);
+        solo.config.trim_first_ms = SECOND_MS;
+        solo.config.trim_round_ms = ROUND_MS;
+        solo_start();
+        user_row_put(ANN, 1, solo.unix_ms);
+        solo_wait(SECOND_MS - 1);
+        assert_int_equal(solo_counters().log_rows_trimmed, 0);
+        solo.failing_allocation = at == 0 ? 0 : at - 1;
+        solo.failing_read = at == 1;
+        solo_wait(ROUND_MS - SECOND_MS);
+        assert_true(at > 1 || solo_counters().log_rows_trimmed == 1 - at);
+        solo_wait(ROUND_MS);
+        assert_int_equal(solo_counters().log_rows_trimmed, 1);
+    }
+}
+
 int test_solo_trim(void)
 {
     const struct CMUnitTest tests[] = {
@@ -171,6 +251,9 @@ int test_solo_trim(void)
         TEST(no_row_goes_for_its_age_before_the_clock_has_settled),
         TEST(a_channels_page_without_a_time_is_as_old_as_its_newest_id),
         TEST(a_step_that_waits_or_finds_no_room_leaves_the_node_its_rest),
+        TEST(rows_go_as_far_as_the_slowest_device_has_confirmed_this_very_log),
+        TEST(what_nobody_confirms_stays_a_quarter_longer_than_the_retention),
+        TEST(the_first_round_comes_soon_and_after_any_failure_the_next_in_its_time),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,245 @@
+/* What a node that has missed something is sent, and what stays when that goes wrong. */
+#include "solo.h"
+
+#include "node/core/state.h"
+#include "node/core/task/hint_replay.h"
+#include "proto/codec.h"
+#include "proto/happening.h"
+
+#define MISSED_MAX 8u
+
+/* By the message's number. */
+static struct {
+    enum columba_error refusal[MISSED_MAX]; /* the first time */
+    unsigned given[MISSED_MAX];
+    unsigned count;
+} missed;
+
+static const struct message *peer_takes(const struct said *asked)
+{
+    static struct message answer = {.type = MESSAGE_WRITTEN};
+    const struct message *message = &asked->message;
+    const bool is_write = message->type == MESSAGE_WRITE;
+    const uint8_t number = (is_write ? message->write.partition : message->fanout.message).bytes[0];
+    assert_int_equal(is_write ? message->write.topology_version : message->fanout.topology_version,
+                     solo.topology->version);
+    answer.written.error = missed.given[number]++ == 0 ? missed.refusal[number] : COLUMBA_OK;
+    return &answer;
+}
+
+static void away_start(unsigned nodes, unsigned factor)
+{
+    solo_reopen(nodes, factor);
+    memset(&missed, 0, sizeof missed);
+    solo.peers = peer_takes;
+    solo_start();
+    solo_peer_is(PEER, false);
+}
+
+static struct message *next_write(void)
+{
+    const struct id numbered = {{(uint8_t)missed.count++}};
+    return message_write_of(numbered, id_at(solo.unix_ms, "ann"), "hello");
+}
+
+/* A second apart: a write and a fan-out each. */
+static void rows_miss(unsigned rows)
+{
+    while (rows-- > 0) {
+        hints_keep(solo.core, PEER, next_write());
+        const struct id numbered = {{(uint8_t)missed.count++}};
+        hints_keep(solo.core, PEER,
+                   fanout_of(user_of("ann"), HAPPENED_MESSAGE, conversation_of("club"), numbered));
+        solo_wait(SECOND_MS);
+    }
+}
+
+/* A digit for each message. */
+static void assert_given(const char *times)
+{
+    char given[MISSED_MAX + 1] = "";
+    for (unsigned i = 0; i < missed.count; i++) {
+        given[i] = (char)('0' + missed.given[i]);
+    }
+    assert_string_equal(given, times);
+}
+
+static void what_will_never_be_taken_goes_and_all_else_is_sent_again(void **state)
+{
+    (void)state;
+    static const enum columba_error errors[] = {
+        ERR_ID_CONFLICT,   ERR_MALFORMED,     ERR_INVALID,
+        ERR_TOO_LARGE,     ERR_NOT_SUPPORTED, ERR_NOT_A_REPLICA, /* from here on: not now */
+        ERR_OVERLOADED,    ERR_UNAVAILABLE,   ERR_STALE_TOPOLOGY,
+        ERR_SHUTTING_DOWN, ERR_DISK_FULL,     ERR_IO,
+        ERR_NO_MEMORY,     ERR_STARTING};
+    away_start(2, 2);
+    for (size_t i = 0; i < COUNT_OF(errors); i++) {
+        const bool is_for_good = i < 6;
+        const struct core_counters before = solo_counters();
+        memset(&missed, 0, sizeof missed);
+        missed.refusal[0] = errors[i];
+        hints_keep(solo.core, PEER, next_write());
+        solo_peer_is(PEER, true);
+        solo_wait(4 * HINT_PAUSE_MS);
+        assert_given(is_for_good ? "1" : "2");
+        assert_int_equal(solo_counters().hints_refused - before.hints_refused, is_for_good);
+        assert_int_equal(solo_counters().hints_delivered - before.hints_delivered, !is_for_good);
+        assert_int_equal(solo_counters().hint_bytes, 0);
+    }
+}
+
+static void rows_in_front_of_the_first_that_fails_go_and_the_rest_comes_after_a_pause(void **state)
+{
+    (void)state;
+    struct hinted kept;
+    away_start(2, 2);
+    const uint64_t first_ms = solo.unix_ms;
+    rows_miss(4);
+    missed.refusal[5] = missed.refusal[7] = ERR_OVERLOADED;
+    solo_peer_is(PEER, true);
+    solo_wait(HINT_PAUSE_MS - 1);
+    assert_given("11111111");
+    core_hinted_get(solo.core, PEER, &kept);
+    assert_int_equal(kept.messages, 4);
+    assert_in_range(kept.since_ms - first_ms, SECOND_MS, 2 * SECOND_MS);
+    solo_wait(10);
+    assert_given("11112222");
+    solo_start();
+    solo_wait(SECOND_MS);
+    assert_given("11112222");
+}
+
+static void hints_pause(bool are_paused, bool gives_up)
+{
+    solo_step(&(struct event){.type = EVENT_HINTS, .hints = {are_paused, gives_up}});
+}
+
+static void a_row_that_a_pause_interrupts_stays_whole_and_may_be_given_up_meanwhile(void **state)
+{
+    (void)state;
+    for (unsigned gives_up = 0; gives_up <= 1; gives_up++) {
+        away_start(2, 2);
+        solo.config.hint_bytes_per_s = 100; /* about a message a second */
+        solo_start();
+        solo_peer_is(PEER, false);
+        rows_miss(2);
+        solo_peer_is(PEER, true);
+        solo_wait(500);
+        hints_pause(true, false);
+        solo_wait(10 * SECOND_MS);
+        assert_given("1000");
+        assert_int_equal(solo_counters().hints, 4);
+        hints_pause(gives_up, gives_up);
+        solo_wait(10 * SECOND_MS);
+        solo_start();
+        solo_wait(10 * SECOND_MS);
+        assert_given(gives_up ? "1000" : "2111");
+    }
+}
+
+static void whatever_allocation_or_read_fails_all_is_given_in_the_end(void **state)
+{
+    (void)state;
+    unsigned *const failing[] = {&solo.failing_allocation, &solo.failing_read};
+    for (size_t i = 0; i < COUNT_OF(failing); i++) {
+        for (unsigned at = 1; *failing[i] == 0; at++) {
+            away_start(2, 2);
+            rows_miss(2);
+            solo_peer_is(PEER, true);
+            *failing[i] = at;
+            solo_wait(3 * SECOND_MS);
+            for (unsigned number = 0; number < missed.count; number++) {
+                assert_in_range(missed.given[number], 1, 2);
+            }
+            assert_int_equal(solo_counters().hints + solo_counters().hints_unreadable, 0);
+            assert_int_equal(hint_replay_next_due_ms(solo.core), UINT64_MAX);
+        }
+    }
+}
+
+static void so_many_nodes_are_given_theirs_at_a_time_and_then_the_next(void **state)
+{
+    (void)state;
+    away_start(HINT_REPLAYS_MAX + 2, HINT_REPLAYS_MAX + 2);
+    solo.peers = NULL;
+    solo_peer_is(PEER, true);
+    solo_wait(2 * SECOND_MS);
+    for (uint16_t node = PEER; node <= HINT_REPLAYS_MAX + 1; node++) {
+        hints_keep(solo.core, node, next_write());
+    }
+    solo_wait(HINT_PAUSE_MS + solo.config.write_timeout_ms - 1);
+    assert_int_equal(solo_sent_count(MESSAGE_WRITE), HINT_REPLAYS_MAX);
+    solo_wait(10);
+    assert_int_equal(solo_sent(MESSAGE_WRITE)->to, HINT_REPLAYS_MAX + 1);
+    solo.peers = peer_takes;
+    solo_wait(5 * SECOND_MS);
+}
+
+static void of_a_fan_out_those_users_are_left_that_are_the_nodes_own(void **state)
+{
+    (void)state;
+    away_start(2, 1);
+    struct id users[7];
+    for (unsigned i = 0; i < COUNT_OF(users); i++) {
+        users[i] = id_placed(PARTITION_USER, i % 2 == 1, i);
+    }
+    id_keyspace_set(&users[6], 1 + TOKEN_STRETCHES); /* which is not there any more */
+    struct message *fanout = fanout_of(users[1], HAPPENED_MESSAGE, users[0], id_of_number(1));
+    hints_keep(solo.core, PEER, fanout);
+    fanout->fanout.users = users;
+    fanout->fanout.user_count = COUNT_OF(users);
+    fanout->fanout.mentioned_count = 4;
+    hints_keep(solo.core, PEER, fanout);
+    solo_peer_is(PEER, true);
+    solo_wait(SECOND_MS);
+    assert_int_equal(solo_sent_count(MESSAGE_FANOUT), 1);
+    const struct message_fanout *sent = &solo_sent(MESSAGE_FANOUT)->message.fanout;
+    assert_int_equal(sent->user_count, 3);
+    assert_int_equal(sent->mentioned_count, 2);
+    for (unsigned i = 0; i < 3; i++) {
+        assert_id_equal(sent->users[i], users[2 * i]);
+    }
+}
+
+static void what_is_no_hint_is_counted_and_holds_up_no_row_behind_it(void **state)
+{
+    (void)state;
+    away_start(2, 2);
+    const struct {
+        uint8_t format;
+        const struct message *message;
+    } rows[] = {{HINT_ROW_FORMAT, NULL},
+                {HINT_ROW_FORMAT + 1, next_write()},
+                {HINT_ROW_FORMAT, MESSAGE(STATUS, .status = {.error = ERR_IO})},
+                {HINT_ROW_FORMAT, next_write()}};
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        struct codec_encoding encoding;
+        struct writer row = writer_with(KIB);
+        writer_u8(&row, rows[i].format);
+        writer_u64(&row, solo.unix_ms);
+        if (rows[i].message != NULL && codec_prepare(rows[i].message, &encoding) == COLUMBA_OK) {
+            codec_encode(&encoding, 0, 0, row.at);
+            row.at += FRAME_HEADER_BYTES + encoding.payload_bytes;
+        }
+        local_put(local_hint_key(&solo.topology->nodes[PEER].host_id, 1 + i), writer_done(&row));
+    }
+    solo_start();
+    solo_wait(SECOND_MS);
+    assert_given("01");
+    assert_int_equal(solo_counters().hints_unreadable, 2);
+}
+
+int test_solo_hints(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(what_will_never_be_taken_goes_and_all_else_is_sent_again),
+        TEST(rows_in_front_of_the_first_that_fails_go_and_the_rest_comes_after_a_pause),
+        TEST(a_row_that_a_pause_interrupts_stays_whole_and_may_be_given_up_meanwhile),
+        TEST(whatever_allocation_or_read_fails_all_is_given_in_the_end),
+        TEST(so_many_nodes_are_given_theirs_at_a_time_and_then_the_next),
+        TEST(of_a_fan_out_those_users_are_left_that_are_the_nodes_own),
+        TEST(what_is_no_hint_is_counted_and_holds_up_no_row_behind_it),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
