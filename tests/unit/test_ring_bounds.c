@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "ring/absence.h"
 #include "ring/document.h"
 #include "ring/problem.h"
 #include "ring/ring_difference.h"
@@ -397,7 +398,8 @@ static void whichever_allocation_fails_a_change_says_so(void **state)
     step(keyspace_with(RING_KEYSPACE_CREATE, "b", 3));
     const struct ring_change changes[] = {change_of(RING_JOIN, ""), change_of(RING_LEAVE, "n3"),
                                           keyspace_with(RING_KEYSPACE_ALTER, "b", 1),
-                                          change_of(RING_KEYSPACE_DROP, "b")};
+                                          change_of(RING_KEYSPACE_DROP, "b"),
+                                          change_of(RING_KEYSPACE_CREATE, "c")};
     for (size_t i = 0; i < sizeof changes / sizeof changes[0]; i++) {
         bool has_failed = true;
         for (int good = 0; has_failed; good++) {
@@ -410,6 +412,351 @@ static void whichever_allocation_fails_a_change_says_so(void **state)
             allocations_left = -1;
             assert_int_equal(error, has_failed ? ERR_NO_MEMORY : COLUMBA_OK);
         }
+    }
+}
+
+static void a_node_is_in_one_state_and_says_so_of_this_version(void **state)
+{
+    (void)state;
+    static const char moves[] = "node \"n0\" moves to no tokens, or to more than 256, or joins";
+    static const char goes_on[] = "node \"n0\" is to go on with what it still does";
+    static const struct {
+        struct topology_node_spec is;
+        const char *problem;
+    } cases[] = {
+        {{.state = MEMBER_LEFT + 1}, "node \"n0\" is in a state that is not known here"},
+        {{.is_moving = true}, moves},
+        {{.is_moving = true, .other_count = 1, .state = MEMBER_LEAVING}, moves},
+        {{.goes_on = true, .is_moving = true, .other_count = 1}, goes_on},
+        {{.goes_on = true, .state = MEMBER_JOINING}, goes_on},
+        {{.goes_on = true, .state = MEMBER_LEAVING}, goes_on},
+        {{.goes_on = true, .is_gone = true, .since = 2}, NULL},
+        {{.other_count = 1, .since = 1}, "node \"n0\" has tokens from before an earlier version"},
+        {{.state = MEMBER_JOINING}, "node \"n1\" joins, leaves or moves while another change ends"},
+    };
+    const struct topology_node_spec was = cluster->nodes[0];
+    cluster->spec.version = cluster->nodes[1].since = 2;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct topology_node_spec *node = &cluster->nodes[0];
+        *node = was;
+        node->others = tokens + 512;
+        node->other_count = cases[i].is.other_count;
+        node->state = cases[i].is.state;
+        node->since = cases[i].is.since;
+        node->is_moving = cases[i].is.is_moving;
+        node->is_gone = cases[i].is.is_gone;
+        node->goes_on = cases[i].is.goes_on;
+        spec_judged(cases[i].problem);
+    }
+}
+
+static void each_byte_may_stand_in_an_address_or_a_name_or_not(void **state)
+{
+    (void)state;
+    struct topology_node_spec *node = &cluster->nodes[3];
+    for (unsigned number = 1; number < 256; number++) {
+        const uint8_t byte = (uint8_t)number;
+        node->address = slice_of(&byte, 1);
+        spec_judged(strchr("0123456789abcdefABCDEF.:", byte) ? NULL : "needs an IPv4 or IPv6");
+        node->address = slice_of_text("::1");
+        node->datacenter = slice_of(&byte, 1);
+        spec_judged(byte >= ' ' && byte != 0x7f ? NULL : "needs a data centre and a rack");
+        node->datacenter = slice_of_text("dc2");
+    }
+}
+
+static void each_keyspace_has_its_own_number_levels_and_factors_judged(void **state)
+{
+    (void)state;
+    static const char number[] = "keyspace \"c\" has a number that is not its own";
+    static const char level[] = "keyspace \"c\" has a default consistency that is no level";
+    static const struct {
+        uint16_t number;
+        enum consistency read, write;
+        uint32_t other_factor;
+        const char *problem;
+    } cases[] = {
+        {4, CONSISTENCY_ONE, CONSISTENCY_ALL, 1, NULL},
+        {1, CONSISTENCY_ONE, CONSISTENCY_ALL, 1, number},
+        {2 + TOKEN_STRETCHES, CONSISTENCY_ONE, CONSISTENCY_ALL, 1, number},
+        {101, CONSISTENCY_ONE, CONSISTENCY_ALL, 1, number},
+        {4, CONSISTENCY_SERIAL, CONSISTENCY_ALL, 1, level},
+        {4, CONSISTENCY_ONE, CONSISTENCY_SERIAL, 1, level},
+        {4, CONSISTENCY_ONE, CONSISTENCY_ALL, 0, "keyspace \"c\" needs a replication factor"},
+        {4, CONSISTENCY_ONE, CONSISTENCY_ALL, 17, "\"dc1\" has a replication factor above 16"},
+    };
+    struct topology_keyspace others[4];
+    for (uint16_t i = 0; i < 4; i++) {
+        others[i] = now->keyspaces[0];
+        others[i].name = slice_of(&"abcd"[i], 1);
+        others[i].number = (uint16_t)(i == 3 ? 100 : 2 + i);
+        others[i].factor_count = 0;
+    }
+    cluster->spec.others = others;
+    cluster->spec.other_count = 4;
+    cluster->spec.keyspace_last = 100;
+    cluster->spec.keyspace.is_changing = true;
+    cluster->spec.keyspace.since = cluster->spec.version;
+    cluster->factors[0].other = 2;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        const struct topology_factor_spec own = {slice_of_text("dc1"), 2, cases[i].other_factor};
+        others[2] = (struct topology_keyspace){
+            others[2].name, cases[i].number, cases[i].read, cases[i].write, 0, &own, 1};
+        spec_judged(cases[i].problem);
+    }
+}
+
+/* It is on the disks of running clusters. */
+static void a_document_has_these_bytes_and_every_field_comes_back(void **state)
+{
+    (void)state;
+    /* clang-format off */
+    static const char bytes[] =
+        "\5" "\0\0\0\0\0\0\0\7" "\4test" "\4chat" "\1\4" "\1\6" "\1\3dc1\2\3" "\0\2"
+        "\0\1\0\0\0\0\0\0\0\0\0\0\0\0\0\0" "\2n0\2\5" "\011127.0.0.1" "\x23\x52" "\3dc1\2r1"
+        "\0\1\0\0\0\0\0\0\0\x08" "\2" "\0\1\0\0\0\0\0\0\0\x09"
+        "\0\2\0\0\0\0\0\0\0\0\0\0\0\0\0\0" "\2n1\4\3"
+        "\x3c" "\0\x0b" "\0\1" "\1k\0\x0a" "\4\1" "\x1e" "\1\3dc2\1\0";
+    /* clang-format on */
+    static const uint64_t token = 8, other = 9;
+    const struct topology_factor_spec own = {slice_of_text("dc2"), 1, 0};
+    const struct topology_keyspace keyspace = {slice_of_text("k"), 10, 4, 1, 30, &own, 1};
+    struct topology_spec *spec = &cluster->spec;
+    spec->version = 7;
+    spec->node_count = 2;
+    spec->keyspace = (struct topology_keyspace_spec){
+        spec->keyspace.name, cluster->factors, 1, 6, true, 1, 4, 60};
+    spec->others = &keyspace;
+    spec->other_count = 1;
+    spec->keyspace_last = 11;
+    cluster->factors[0].other = 3;
+    ring_cluster_tokens(cluster, 0, &token, 1);
+    cluster->nodes[0].others = &other;
+    cluster->nodes[0].other_count = 1;
+    cluster->nodes[0].is_gone = true;
+    cluster->nodes[0].state = MEMBER_LEAVING;
+    cluster->nodes[0].since = 5;
+    cluster->nodes[1].state = MEMBER_LEFT;
+    cluster->nodes[1].since = 3;
+    const struct slice expected = slice_of(bytes, sizeof bytes - 1);
+    assert_int_equal(encoded().size, expected.size);
+    assert_memory_equal(document, bytes, expected.size);
+
+    enum columba_error error = ERR_NO_MEMORY;
+    for (int good = 0; error != COLUMBA_OK; good++) {
+        allocations_left = good;
+        error = document_decode(expected, &arena, spec);
+        assert_int_equal(error, allocations_left < 0 ? ERR_NO_MEMORY : COLUMBA_OK);
+        allocations_left = -1;
+    }
+    assert_true(slice_equal(encoded(), expected));
+    assert_int_equal(document_version(expected), 7);
+    assert_int_equal(document_version(slice_of(bytes, 8)), 0);
+    document[0] = DOCUMENT_FORMAT - 1;
+    assert_int_equal(decoded(slice_of(document, expected.size)), ERR_OLDER_FORMAT);
+    document[0] = 0;
+    assert_int_equal(decoded(slice_of(document, expected.size)), ERR_MALFORMED);
+}
+
+static void a_new_keyspace_has_the_levels_it_is_given_or_the_default_ones(void **state)
+{
+    (void)state;
+    cluster->spec.keyspace.read_consistency = CONSISTENCY_ONE;
+    spec_take();
+    struct ring_change change = change_of(RING_KEYSPACE_CREATE, "a");
+    step(change);
+    change.name = slice_of_text("b");
+    change.write = CONSISTENCY_ALL;
+    step(change);
+    for (unsigned i = 0; i < 3; i++) {
+        assert_int_equal(now->keyspaces[i].read_consistency, CONSISTENCY_ONE);
+        assert_int_equal(now->keyspaces[i].write_consistency,
+                         i < 2 ? CONSISTENCY_QUORUM : CONSISTENCY_ALL);
+    }
+    change.kind = RING_KEYSPACE_ALTER;
+    change.write = CONSISTENCY_ONE;
+    assert_string_equal(step(change), "\"b\" has another consistency or retention");
+    change.sets_retention = true;
+    change.retention_s = 60;
+    assert_string_equal(step(change), "\"b\" has another consistency or retention");
+    change.name = slice_of_text("c");
+    ring_cluster_refused(now, &change, &arena,
+                         "keyspace \"c\" is not there: see `columbactl keyspace list`");
+}
+
+static void a_number_is_passed_over_whose_tokens_are_taken_and_the_last_is_the_last(void **state)
+{
+    (void)state;
+    step(change_of(RING_KEYSPACE_CREATE, "a"));
+    step(change_of(RING_KEYSPACE_CREATE, "b"));
+    const struct topology_keyspace others[] = {now->keyspaces[1], now->keyspaces[2]};
+    struct topology *first = now; /* has their names */
+    cluster->spec.others = others;
+    cluster->spec.other_count = 2;
+    cluster->spec.keyspace_last = TOKEN_STRETCHES;
+    now = ring_cluster_topology(cluster);
+    step(change_of(RING_KEYSPACE_CREATE, "c"));
+    assert_int_equal(now->keyspaces[3].number, TOKEN_STRETCHES + 3);
+    cluster->spec.keyspace_last = UINT16_MAX;
+    spec_take();
+    const struct ring_change create = change_of(RING_KEYSPACE_CREATE, "c");
+    ring_cluster_refused(now, &create, &arena,
+                         "keyspace \"c\" cannot be made: there were 65,535 of them, and none may "
+                         "have the number of an earlier one");
+    topology_destroy(first);
+}
+
+static void who_comes_has_its_own_host_id_tokens_and_the_place_that_it_takes(void **state)
+{
+    (void)state;
+    struct ring_change change = change_of(RING_JOIN, "n1");
+    struct topology_node_spec coming = *change.node;
+    change.node = &coming;
+    for (uint32_t count = 0; count <= TOKENS_PER_NODE_MAX + 1; count += TOKENS_PER_NODE_MAX + 1) {
+        coming.token_count = count;
+        ring_cluster_refused(
+            now, &change, &arena,
+            "node \"new\" cannot join: more data centres, nodes or tokens than there may be");
+    }
+    change.kind = RING_REPLACE;
+    coming.datacenter = slice_of_text("dc2");
+    ring_cluster_refused(now, &change, &arena,
+                         "node \"new\" has to stand where the one did that it replaces: datacenter "
+                         "\"dc1\", rack \"r1\"");
+    coming.host_id = cluster->nodes[2].host_id;
+    ring_cluster_refused(now, &change, &arena,
+                         "node \"n2\" is part of the cluster already: give another node_name");
+}
+
+/* So many members, and behind them so many that have left: the second of them longest ago. */
+static void crowd_take(unsigned members, unsigned left)
+{
+    ring_cluster_destroy(cluster);
+    cluster = ring_cluster_create(members + left);
+    cluster->spec.version = NODES_MAX;
+    for (unsigned i = 0; i < members + left; i++) {
+        ring_cluster_tokens(cluster, i, tokens + i, 1);
+        cluster->nodes[i].state = i < members ? MEMBER_NORMAL : MEMBER_LEFT;
+        cluster->nodes[i].since = i < members ? 0 : i == members + 1 ? 1 : NODES_MAX - i + 1;
+    }
+    ring_cluster_factor(cluster, "dc1", 3);
+    spec_take();
+}
+
+static void in_a_full_list_the_oldest_that_left_makes_room_and_no_member_does(void **state)
+{
+    (void)state;
+    crowd_take(NODES_MAX - 3, 3);
+    step(change_of(RING_REPLACE, "n1"));
+    for (unsigned i = 0; i < 3; i++) {
+        assert_int_equal(topology_has_left(now, &cluster->nodes[NODES_MAX - 3 + i].host_id),
+                         i != 1);
+    }
+    crowd_take(NODES_MAX, 0);
+    struct ring_change change = change_of(RING_REPLACE, "n1");
+    ring_cluster_refused(now, &change, &arena, "node \"new\" is one more than there may ever be");
+    change.kind = RING_JOIN;
+    ring_cluster_refused(
+        now, &change, &arena,
+        "node \"new\" cannot join: more data centres, nodes or tokens than there may be");
+}
+
+static void who_is_gone_for_good_stays_so_until_its_own_part_is_taken_back(void **state)
+{
+    (void)state;
+    const struct slice also = slice_of_text("n3");
+    struct ring_change leave = change_of(RING_LEAVE, "n0");
+    assert_true(ring_change_goes_along(&leave));
+    leave.are_gone = true;
+    assert_false(ring_change_goes_along(&leave));
+    leave.others = &also;
+    leave.other_count = 1;
+    step(leave);
+    step(change_of(RING_ABORT, "n3"));
+    assert_true(now->is_parting && node_named("n0")->is_gone && !node_named("n3")->is_gone);
+    assert_string_equal(step(change_of(RING_FINISH, "")), "\"n0\" leaves");
+    const struct ring_change stranger = change_of(RING_ABORT, "nobody");
+    ring_cluster_refused(now, &stranger, &arena, "node \"nobody\" does not join, leave or move");
+    assert_string_equal(step(change_of(RING_FINISH, "")), "\"n0\" has handed over what it held");
+    assert_true(node_named("n0")->is_gone);
+}
+
+/* A node that was away reads them all at once. */
+static void what_several_versions_changed_is_told_too(void **state)
+{
+    (void)state;
+    struct topology_problem told;
+    struct topology *first = ring_cluster_topology(cluster);
+    struct ring_change move = change_of(RING_MOVE, "n1");
+    move.token_count = 5;
+    step(move);
+    step(change_of(RING_FINISH, ""));
+    step(change_of(RING_JOIN, ""));
+    struct topology *joining = now;
+    const struct ring_change back = change_of(RING_ABORT, "");
+    now = ring_cluster_next(joining, &back, &arena);
+    ring_difference(first, now, &told);
+    assert_string_equal(told.text, "\"n1\" has 5 tokens; \"new\" does not stay");
+    step(change_of(RING_FINISH, ""));
+    ring_difference(joining, now, &told);
+    assert_string_equal(told.text, "\"new\" does not join after all");
+    topology_destroy(first);
+    topology_destroy(joining);
+}
+
+/* n0 to n2 in dc1 and n3 in dc2 have everything, and writes name this level. */
+static void all_have_all(enum consistency write)
+{
+    cluster->spec.keyspace.factor_count = 0;
+    ring_cluster_factor(cluster, "dc1", 3);
+    ring_cluster_factor(cluster, "dc2", 1);
+    cluster->spec.keyspace.write_consistency = write;
+    spec_take();
+}
+
+static void who_could_acknowledge_alone_at_the_level_of_writes_takes_the_newest_along(void **state)
+{
+    (void)state;
+    static const struct {
+        enum consistency write;
+        uint8_t away;
+        bool all, newest;
+    } cases[] = {
+        {CONSISTENCY_QUORUM, 0x3, false, false},       {CONSISTENCY_QUORUM, 0x7, false, true},
+        {CONSISTENCY_QUORUM, 0xf, true, false},        {CONSISTENCY_ONE, 0x8, false, false},
+        {CONSISTENCY_LOCAL_QUORUM, 0x1, false, false}, {CONSISTENCY_LOCAL_QUORUM, 0x3, false, true},
+        {CONSISTENCY_LOCAL_QUORUM, 0x8, false, true},  {CONSISTENCY_LOCAL_ONE, 0x1, false, false},
+        {CONSISTENCY_LOCAL_ONE, 0x3, false, true},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        const uint8_t away[NODES_MAX / 8] = {cases[i].away};
+        all_have_all(cases[i].write);
+        struct ring_change create = change_of(RING_KEYSPACE_CREATE, "a");
+        create.write = CONSISTENCY_QUORUM;
+        step(create);
+        const struct absence_losses losses = absence_losses(now, away);
+        assert_int_equal((int)(losses.all * 100 + 0.5), 100 * cases[i].all);
+        assert_int_equal((int)(losses.newest * 100 + 0.5), 100 * cases[i].newest);
+    }
+}
+
+static void a_change_holds_up_only_writes_that_would_succeed_without_it(void **state)
+{
+    (void)state;
+    static const struct {
+        enum consistency write;
+        uint8_t away; /* the last bit: who joins */
+        bool holds_up;
+    } cases[] = {{CONSISTENCY_QUORUM, 0x10, false},
+                 {CONSISTENCY_QUORUM, 0x11, true},
+                 {CONSISTENCY_ALL, 0x10, true},
+                 {CONSISTENCY_ALL, 0x1f, false},
+                 {CONSISTENCY_ONE, 0x11, false}};
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        const uint8_t away[NODES_MAX / 8] = {cases[i].away};
+        all_have_all(cases[i].write);
+        step(change_of(RING_JOIN, ""));
+        assert_int_equal(absence_holds_up(now, away), cases[i].holds_up);
     }
 }
 
@@ -434,6 +781,18 @@ int main(void)
         TEST(keyspaces_come_change_and_go_each_by_itself),
         TEST(who_may_not_leave_is_told_whose_factor_keeps_it),
         TEST(whichever_allocation_fails_a_change_says_so),
+        TEST(a_node_is_in_one_state_and_says_so_of_this_version),
+        TEST(each_byte_may_stand_in_an_address_or_a_name_or_not),
+        TEST(each_keyspace_has_its_own_number_levels_and_factors_judged),
+        TEST(a_document_has_these_bytes_and_every_field_comes_back),
+        TEST(a_new_keyspace_has_the_levels_it_is_given_or_the_default_ones),
+        TEST(a_number_is_passed_over_whose_tokens_are_taken_and_the_last_is_the_last),
+        TEST(who_comes_has_its_own_host_id_tokens_and_the_place_that_it_takes),
+        TEST(in_a_full_list_the_oldest_that_left_makes_room_and_no_member_does),
+        TEST(who_is_gone_for_good_stays_so_until_its_own_part_is_taken_back),
+        TEST(what_several_versions_changed_is_told_too),
+        TEST(who_could_acknowledge_alone_at_the_level_of_writes_takes_the_newest_along),
+        TEST(a_change_holds_up_only_writes_that_would_succeed_without_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
