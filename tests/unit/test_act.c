@@ -34,6 +34,12 @@ static void an_act_comes_back_as_it_was(void **state)
     for (size_t cut = 0; cut < size; cut++) {
         assert_int_equal(act_record_decode(slice_of(bytes, cut), &read), ERR_MALFORMED);
     }
+    static const size_t zeroed[] = {0, 1, 4}; /* the format, the kind, a letter of who did it */
+    for (size_t i = 0; i < sizeof zeroed / sizeof zeroed[0]; i++) {
+        act_record_encode(&act, bytes);
+        bytes[zeroed[i]] = 0;
+        assert_int_equal(act_record_decode(slice_of(bytes, size), &read), ERR_MALFORMED);
+    }
 }
 
 static struct slice named(const char *a, const char *b, uint8_t *buffer)
@@ -91,6 +97,10 @@ static void a_pair_keeps_its_name_for_ever(void **state)
     size_t room = NAME_MAX_BYTES - strlen("direct:a,");
     half[room] = '\0';
     assert_int_equal(named("a", half, buffer).size, NAME_MAX_BYTES); /* as it is, if it fits */
+    half[room] = 'x';
+    half[room + 1] = '\0';
+    assert_int_equal(named("a", half, buffer).data[strlen("direct:")], '#');
+    assert_int_equal(named("a", "b,c", buffer).data[strlen("direct:")], '#');
     assert_true(slice_equal(named("#a", "b", buffer),
                             slice_of_text("direct:#cef66f1b0000842fe98da23aeec6fd3b")));
     assert_true(slice_equal(named("a,b", "c", buffer),
@@ -129,6 +139,7 @@ static void what_begins_like_a_pairs_name_is_one(void **state)
     uint8_t buffer[NAME_MAX_BYTES];
     assert_true(pair_is_named(slice_of_text("direct:")));
     assert_false(pair_is_named(slice_of_text("direct")));
+    assert_false(pair_is_named(slice_of_text("directors")));
     assert_int_equal(named("", "bob", buffer).data[strlen("direct:")], '#');
 }
 

@@ -125,6 +125,12 @@ static void an_issuer_speaks_for_users_only(void **state)
     /* Whom the cluster's key has made a service signs nothing. */
     made = issued(CERTIFICATE_USER, CERTIFICATE_SERVICE);
     assert_int_equal(check(&made, NOW_MS, &shown), CERTIFICATE_EXCEEDED);
+    for (enum certificate_kind kind = CERTIFICATE_OPERATOR; kind <= CERTIFICATE_TOKEN; kind++) {
+        const bool is_users = kind == CERTIFICATE_USER || kind == CERTIFICATE_TOKEN;
+        made = issued(kind, CERTIFICATE_ISSUER);
+        assert_int_equal(check(&made, NOW_MS, &shown),
+                         is_users ? CERTIFICATE_FLAWLESS : CERTIFICATE_EXCEEDED);
+    }
     /* Without the issuer's own certificate it is nobody's. */
     ada.credentials_bytes = CERTIFICATE_BYTES;
     assert_int_equal(check(&ada, NOW_MS, &shown), CERTIFICATE_FOREIGN);
@@ -339,6 +345,42 @@ static void a_node_that_is_certified_again_is_as_a_new_one_and_hears_the_old(voi
     assert_memory_not_equal(new.gossip, old.gossip, sizeof old.gossip);
 }
 
+static void a_key_of_the_cluster_counts_whole_and_the_one_before_for_its_time(void **state)
+{
+    (void)state;
+    struct authority next = trust_next(&cluster, UNTIL_MS).cluster;
+    assert_true(authority_counts(&next, next.key, UNTIL_MS));
+    assert_true(authority_counts(&next, next.before, UNTIL_MS - 1));
+    assert_false(authority_counts(&next, next.before, UNTIL_MS));
+    struct authority alike = next;
+    alike.key[SIGNING_PUBLIC_BYTES - 1] ^= 1;
+    assert_false(authority_knows(&next, alike.key) || authority_counts(&next, alike.key, 1));
+    alike.before_until_ms = 0;
+    assert_false(authority_knows(&alike, next.before));
+}
+
+static void the_old_key_vouches_for_the_next_until_it_ends_itself(void **state)
+{
+    (void)state;
+    const struct identity next = trust_next(&cluster, UNTIL_MS);
+    const struct identity new = trust_somebody(&next, CERTIFICATE_NODE, "node1", 0);
+    const struct identity theirs = trust_somebody(&other, CERTIFICATE_NODE, "node1", 0);
+    assert_int_equal(check_by(&cluster, &new, UNTIL_MS - 1), CERTIFICATE_FLAWLESS);
+    assert_int_equal(check_by(&cluster, &new, UNTIL_MS), CERTIFICATE_EXPIRED);
+    assert_int_equal(check_by(&next, &theirs, UNTIL_MS), CERTIFICATE_FOREIGN);
+}
+
+/* Nodes that were certified by different versions have to hear each other. */
+static void the_key_of_gossip_follows_from_the_clusters_for_ever(void **state)
+{
+    (void)state;
+    uint8_t key[NOISE_KEY_BYTES];
+    crypto_generichash(key, sizeof key, (const uint8_t *)"columba gossip 1", 16, cluster.signing,
+                       32);
+    const struct identity node = trust_somebody(&cluster, CERTIFICATE_NODE, "node1", 0);
+    assert_memory_equal(node.gossip, key, sizeof key);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -359,6 +401,9 @@ int main(void)
         cmocka_unit_test(a_certificate_ends_with_its_issuers_at_the_latest),
         cmocka_unit_test(a_certificate_tells_from_which_known_key_it_follows),
         cmocka_unit_test(a_node_that_is_certified_again_is_as_a_new_one_and_hears_the_old),
+        cmocka_unit_test(a_key_of_the_cluster_counts_whole_and_the_one_before_for_its_time),
+        cmocka_unit_test(the_old_key_vouches_for_the_next_until_it_ends_itself),
+        cmocka_unit_test(the_key_of_gossip_follows_from_the_clusters_for_ever),
     };
     return cmocka_run_group_tests(tests, setup, NULL);
 }

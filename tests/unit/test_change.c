@@ -137,6 +137,30 @@ static void marks_come_back_as_they_were_written(void **state)
     assert_false(mark_next(&reader, &read) || mark_reader_failed(&reader));
 }
 
+static void a_mark_has_a_key_of_its_kind_and_no_flag_that_is_not_known(void **state)
+{
+    (void)state;
+    const struct slice x = slice_of_text("x");
+    const struct {
+        struct mark mark;
+        size_t flag_at; /* 0: none */
+    } wrong[] = {{{MARK_COLUMN, false, slice_of_text(""), x}, 0},
+                 {{MARK_REACTION, false, x, x}, 0},
+                 {{MARK_COLUMN, false, x, x}, 1},
+                 {{MARK_COLUMN, false, x, x}, 13}};
+    for (size_t i = 0; i < sizeof wrong / sizeof wrong[0]; i++) {
+        uint8_t bytes[64];
+        struct writer writer = writer_of(bytes, sizeof(bytes));
+        struct mark_reader reader;
+        struct mark read;
+        mark_write(&wrong[i].mark, &writer);
+        bytes[wrong[i].flag_at] |= wrong[i].flag_at > 0 ? 0x80 : 0;
+        mark_reader_init(&reader, writer_done(&writer));
+        assert_false(mark_next(&reader, &read));
+        assert_true(mark_reader_failed(&reader));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -145,6 +169,7 @@ int main(void)
         cmocka_unit_test(an_edit_comes_back_as_it_was),
         cmocka_unit_test(marks_are_read_one_after_the_other),
         cmocka_unit_test(marks_come_back_as_they_were_written),
+        cmocka_unit_test(a_mark_has_a_key_of_its_kind_and_no_flag_that_is_not_known),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

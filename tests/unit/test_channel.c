@@ -439,6 +439,56 @@ static void a_key_serves_its_number_of_records_and_no_other(void **state)
     }
 }
 
+static void a_first_message_of_another_kind_is_unknown_and_a_bad_key_is_not_answered(void **state)
+{
+    (void)state;
+    static const uint8_t changes[][2] = {{CHANNEL_HEADER_BYTES, 'X'},
+                                         {PATTERN_AT - 1, CHANNEL_VERSION + 1},
+                                         {PATTERN_AT, 0},
+                                         {PATTERN_AT, 4},
+                                         {PATTERN_AT, 5}};
+    struct line line;
+    line_prepare(&line, LINE_IK);
+    for (size_t i = 0; i < sizeof changes / sizeof *changes; i++) {
+        line_begin(&line);
+        line.bytes[changes[i][0]] = changes[i][1];
+        assert_int_equal(line_pass(&line), CHANNEL_UNKNOWN);
+    }
+    line_begin(&line);
+    line.size = PATTERN_AT + NOISE_KEY_BYTES;
+    line.bytes[0] = 0x80;
+    line.bytes[1] = (uint8_t)(line.size - CHANNEL_HEADER_BYTES);
+    assert_int_equal(line_pass(&line), CHANNEL_UNKNOWN);
+    line_prepare(&line, LINE_XX);
+    line_begin(&line);
+    memset(line.bytes + PATTERN_AT + 1, 0, NOISE_KEY_BYTES);
+    assert_int_equal(line_pass(&line), CHANNEL_NOT_GENUINE);
+}
+
+static void a_certificate_is_of_the_whole_key_and_a_greeting_is_no_record(void **state)
+{
+    (void)state;
+    const struct identity cluster = trust_cluster(1);
+    struct certificate alike;
+    struct line line;
+    line_prepare(&line, LINE_XX);
+    assert_true(certificate_view(line.client.identity.credentials, &alike));
+    alike.key[NOISE_KEY_BYTES - 1] ^= 1;
+    certificate_sign(&alike, cluster.cluster.name, cluster.signing,
+                     line.client.identity.credentials);
+    assert_int_equal(line_shake(&line), CHANNEL_FINE);
+    assert_int_equal(line.server.channel.flaw, CERTIFICATE_FOREIGN);
+
+    uint8_t record[CHANNEL_OVERHEAD_BYTES + 2], plain[2];
+    size_t size;
+    channel_seal(&line.client.channel, slice_of_text("hi"), record);
+    record[0] |= 0x80;
+    assert_int_equal(channel_record_bytes(slice_of(record, 1)), 0);
+    assert_int_equal(
+        channel_unseal(&line.server.channel, slice_of(record, sizeof record), plain, &size),
+        CHANNEL_UNKNOWN);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -462,6 +512,8 @@ int main(void)
         cmocka_unit_test(a_responder_need_not_hear_what_is_said_early),
         cmocka_unit_test(credentials_are_whole_and_nothing_stands_behind_them),
         cmocka_unit_test(a_key_serves_its_number_of_records_and_no_other),
+        cmocka_unit_test(a_first_message_of_another_kind_is_unknown_and_a_bad_key_is_not_answered),
+        cmocka_unit_test(a_certificate_is_of_the_whole_key_and_a_greeting_is_no_record),
     };
     return cmocka_run_group_tests(tests, setup, NULL);
 }

@@ -508,6 +508,41 @@ static void a_sender_has_no_say_in_the_keyspace_of_a_name(void **state)
     arena_clear(&arena);
 }
 
+static void a_field_is_whole_of_a_type_of_this_schema_and_comes_once(void **state)
+{
+    (void)state;
+#define PAYLOAD(text)                                                                              \
+    {                                                                                              \
+        (const uint8_t *)text, sizeof(text) - 1                                                    \
+    }
+    static const struct slice wrong[] = {PAYLOAD("\x78"),
+                                         PAYLOAD("\x78\x80"),
+                                         PAYLOAD("\x7a\x02x"),
+                                         PAYLOAD("\x79"
+                                                 "1234567"),
+                                         PAYLOAD("\x7d"
+                                                 "123"),
+                                         PAYLOAD("\x7b"),
+                                         PAYLOAD("\xf8\x80\x80\x80\x80\x00"),
+                                         PAYLOAD("\x08\x01\x12\x00\x08\x01")};
+    for (size_t i = 0; i < sizeof wrong / sizeof wrong[0]; i++) {
+        assert_int_equal(decode(MESSAGE_STATUS, wrong[i]), ERR_MALFORMED);
+    }
+    static uint8_t large[FRAME_PAYLOAD_MAX_BYTES + 1];
+    assert_int_equal(decode(MESSAGE_STATUS, slice_of(large, sizeof large)), ERR_TOO_LARGE);
+}
+
+/* Nobody waits for an answer to them. */
+static void these_are_told_and_all_others_asked(void **state)
+{
+    (void)state;
+    for (uint32_t type = 0; type <= UINT8_MAX; type++) {
+        static const uint8_t told[] = {MESSAGE_OUTBOX_DONE, MESSAGE_TELL, MESSAGE_NEWS,
+                                       MESSAGE_RELAYED};
+        assert_int_equal(message_is_told(type), memchr(told, (int)type, sizeof told) != NULL);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -536,6 +571,8 @@ int main(void)
         cmocka_unit_test(fields_are_bounded_even_if_unknown),
         cmocka_unit_test(tokens_are_aligned_wherever_they_came),
         cmocka_unit_test(a_sender_has_no_say_in_the_keyspace_of_a_name),
+        cmocka_unit_test(a_field_is_whole_of_a_type_of_this_schema_and_comes_once),
+        cmocka_unit_test(these_are_told_and_all_others_asked),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -257,6 +257,26 @@ static void a_sender_has_a_name(void **state)
                      ERR_INVALID);
 }
 
+static void each_part_stands_alone_and_a_mention_is_of_a_whole_id(void **state)
+{
+    (void)state;
+    static const struct id alike[] = {{{1, [15] = 1}}, {{1, [15] = 2}}, {{1, [15] = 3}}};
+    struct content parts[] = {sample(), sample(), sample()}, decoded;
+    uint8_t bytes[256];
+    parts[0].reply_to = alike[0];
+    parts[1].media_bytes = 300;
+    parts[2].mentions = slice_of(alike, 2 * ID_BYTES);
+    for (unsigned i = 0; i < 3; i++) {
+        content_encode(&parts[i], bytes);
+        assert_int_equal(content_decode(slice_of(bytes, content_size(&parts[i])), &decoded),
+                         COLUMBA_OK);
+        assert_true(id_equal(&decoded.reply_to, &parts[i].reply_to));
+        assert_int_equal(decoded.media_bytes, parts[i].media_bytes);
+        assert_int_equal(content_mentions(&decoded, &alike[1]), i == 2);
+        assert_false(content_mentions(&decoded, &alike[2]));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -269,6 +289,7 @@ int main(void)
         cmocka_unit_test(unknown_forms_and_flags_are_refused),
         cmocka_unit_test(texts_have_limits),
         cmocka_unit_test(a_sender_has_a_name),
+        cmocka_unit_test(each_part_stands_alone_and_a_mention_is_of_a_whole_id),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

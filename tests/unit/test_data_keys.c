@@ -40,6 +40,9 @@ static void the_last_key_writes_and_all_are_found(void **state)
     assert_ptr_equal(data_keys_find(&keys, keys.of[0].id), &keys.of[0]);
     assert_null(data_keys_find(&keys, (const uint8_t[DATA_KEY_ID_BYTES]){0}));
     assert_null(data_keys_find(NULL, keys.of[0].id));
+    struct data_key alike = keys.of[0];
+    alike.id[DATA_KEY_ID_BYTES - 1] ^= 1;
+    assert_null(data_keys_find(&keys, alike.id));
 }
 
 static void what_is_no_list_of_keys_is_refused_by_its_line(void **state)

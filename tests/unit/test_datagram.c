@@ -91,6 +91,7 @@ static void of_an_earlier_start_nothing_is_taken(void **state)
     (void)state;
     uint8_t old[SEALED_BYTES], fresh[SEALED_BYTES];
     seal(old);
+    seal(old); /* with a counter that the later start has not had */
     start(&sender, 1, START_MS + 1);
     seal(fresh);
     assert_true(open_at(0, fresh));
@@ -190,6 +191,26 @@ static void one_sender_too_many_takes_the_place_of_who_is_silent_longest(void **
     assert_true(open_at(3, sealed[5]));
 }
 
+static void no_packet_counts_twice_in_whatever_order_and_start(void **state)
+{
+    (void)state;
+    static const unsigned order[] = {70, 72, 68, 69, 75, 71, 130, 74, 131};
+    uint8_t sealed[132][SEALED_BYTES];
+    for (uint8_t life = 0; life < 2; life++) {
+        const uint8_t random[DATAGRAM_RANDOM_BYTES] = {[DATAGRAM_RANDOM_BYTES - 1] = life};
+        datagrams_init(&sender, key, &(struct id){{1}}, START_MS, random);
+        for (unsigned i = 0; i < 132; i++) {
+            seal(sealed[i]);
+        }
+        for (size_t i = 0; i < sizeof order / sizeof *order; i++) {
+            assert_true(open_at(0, sealed[order[i]]));
+            for (size_t before = 0; before <= i; before++) {
+                assert_false(open_at(0, sealed[order[before]]));
+            }
+        }
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -204,6 +225,7 @@ int main(void)
         cmocka_unit_test_setup(the_window_moves_whole, setup),
         cmocka_unit_test_setup(an_empty_packet_is_one, setup),
         cmocka_unit_test_setup(one_sender_too_many_takes_the_place_of_who_is_silent_longest, setup),
+        cmocka_unit_test_setup(no_packet_counts_twice_in_whatever_order_and_start, setup),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

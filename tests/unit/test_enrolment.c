@@ -72,6 +72,10 @@ static void nobody_else_is_one(void **state)
     assert_true(identity_is_token(&token));
     assert_false(identity_is_token(&ada));
     assert_false(identity_is_token(&cluster));
+    char text[ENROLMENT_TEXT_BYTES];
+    enrolment_format(&token, text);
+    text[strlen(text) - 1] = '!';
+    problem_is(text, "it is not whole");
 }
 
 static void what_lies_ready_is_for_one(void **state)
@@ -94,6 +98,8 @@ static void what_begins_like_a_token_is_meant_as_one(void **state)
     assert_true(enrolment_is_meant(slice_of_text(ENROLMENT_BEGIN)));
     assert_false(enrolment_is_meant(slice_of("\0" ENROLMENT_BEGIN, sizeof ENROLMENT_BEGIN)));
     assert_false(enrolment_is_meant(slice_of("  " ENROLMENT_BEGIN, 1)));
+    assert_false(enrolment_is_meant(slice_of(ENROLMENT_BEGIN, strlen(ENROLMENT_BEGIN) - 1)));
+    assert_false(enrolment_is_meant(slice_of_text("columba-token+")));
     struct identity emptied = token;
     emptied.credentials_bytes = 0;
     assert_false(identity_is_token(&emptied));

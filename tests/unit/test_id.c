@@ -48,6 +48,8 @@ static void text_goes_both_ways(void **state)
     id_to_text(&id, again);
     assert_string_equal(again, text);
     assert_true(id_from_text("01234567-89AB-CDEF-0123-456789ABCDEF", &id));
+    id_to_text(&id, again);
+    assert_string_equal(again, text);
 }
 
 static void other_text_is_no_id(void **state)
@@ -78,8 +80,11 @@ static void a_message_id_is_a_uuid_of_version_7(void **state)
     assert_string_equal(text, "01234567-89ab-7fff-bfff");
     assert_true(message_id_is_valid(&id));
     assert_int_equal(message_id_unix_ms(&id), 0x0123456789ab);
-    id.bytes[6] = 0x4f;
-    assert_false(message_id_is_valid(&id));
+    for (unsigned bits = 0; bits < 64; bits++) {
+        id.bytes[6] = (uint8_t)(bits << 4);
+        id.bytes[8] = (uint8_t)(bits >> 4 << 6);
+        assert_int_equal(message_id_is_valid(&id), id.bytes[6] == 0x70 && id.bytes[8] == 0x80);
+    }
 }
 
 static void a_message_id_serves_its_sender_only(void **state)
@@ -113,6 +118,20 @@ static void the_next_id_is_above_even_over_a_carry(void **state)
     assert_true(id_compare(&carried, &last) > 0);
 }
 
+static void digits_and_dashes_have_their_places(void **state)
+{
+    (void)state;
+    for (int byte = 1; byte < 256; byte++) {
+        char text[] = "01234567-89ab-cdef-0123-456789abcdef";
+        struct id id;
+        text[8] = (char)byte;
+        assert_int_equal(id_from_text(text, &id), byte == '-');
+        text[8] = '-';
+        text[byte % 2] = (char)byte;
+        assert_int_equal(id_from_text(text, &id), strchr("0123456789abcdefABCDEF", byte) != NULL);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -123,6 +142,7 @@ int main(void)
         cmocka_unit_test(a_message_id_is_a_uuid_of_version_7),
         cmocka_unit_test(a_message_id_serves_its_sender_only),
         cmocka_unit_test(the_next_id_is_above_even_over_a_carry),
+        cmocka_unit_test(digits_and_dashes_have_their_places),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

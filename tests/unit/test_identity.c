@@ -106,6 +106,30 @@ static void a_file_that_is_no_identity_is_named(void **state)
     close(input);
 }
 
+static void a_line_that_is_missing_is_missed(void **state)
+{
+    (void)state;
+    const struct identity next = trust_next(&cluster, 9000);
+    const struct identity issuer = trust_somebody(&next, CERTIFICATE_ISSUER, "backend", 0);
+    const struct identity node = trust_somebody(&next, CERTIFICATE_NODE, "node1", 0);
+    const struct identity ada = trust_somebody(&issuer, CERTIFICATE_USER, "ada", 0);
+    const struct {
+        const struct identity *of;
+        const char *line, *problem;
+    } cases[] = {{&node, "\nsigner ", "a key from before, but no signer"},
+                 {&node, "\ngossiped ", "but not what was gossiped under it"},
+                 {&ada, "\ncertificate ", "an issuer, but no certificate"},
+                 {&ada, "\nissuer ", "an authority, but no issuer"},
+                 {&ada, "\nkey ", "a certificate, but no key to it"}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        char text[IDENTITY_FILE_MAX_BYTES];
+        identity_format(cases[i].of, "", text);
+        strstr(text, cases[i].line)[1] = '#';
+        problem_is(text, cases[i].problem);
+    }
+    problem_is("cluster " KEY "x\nkey\n", "line 1: too few or too many");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -113,6 +137,7 @@ int main(void)
         cmocka_unit_test(the_clusters_key_is_enough),
         cmocka_unit_test(what_is_wrong_is_said),
         cmocka_unit_test(a_file_that_is_no_identity_is_named),
+        cmocka_unit_test(a_line_that_is_missing_is_missed),
     };
     return cmocka_run_group_tests(tests, setup, NULL);
 }

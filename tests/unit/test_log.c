@@ -5,6 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>
+#include <time.h>
 
 #include <cmocka.h>
 
@@ -43,6 +44,8 @@ static void a_line_says_when_how_bad_and_what(void **state)
     log_info(&log, "peer_connected", "%s is connected", "node2");
     assert_string_equal(last_line,
                         "2026-11-21T07:11:57.123Z INFO  peer_connected: node2 is connected\n");
+    log_info(&log, "disk", "a \"quoted\" path\\");
+    assert_non_null(strstr(last_line, "disk: a \"quoted\" path\\\n"));
     log.format = LOG_JSON;
     log_error(&log, "disk", "a \"quoted\" path\\");
     assert_string_equal(last_line,
@@ -122,6 +125,18 @@ static void no_line_is_longer_than_the_limit_whatever_its_event(void **state)
     assert_int_equal(line_count, 65);
 }
 
+static void every_day_has_the_date_that_the_c_library_gives_it(void **state)
+{
+    (void)state;
+    for (time_t seconds = 0; seconds < (time_t)140 * 365 * 86400; seconds += 86399) {
+        char ours[LOG_TIME_BYTES], theirs[LOG_TIME_BYTES];
+        struct tm parts;
+        log_time((uint64_t)seconds * 1000 + 7, ours);
+        strftime(theirs, sizeof theirs, "%Y-%m-%dT%H:%M:%S.007Z", gmtime_r(&seconds, &parts));
+        assert_string_equal(ours, theirs);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -131,6 +146,7 @@ int main(void)
         cmocka_unit_test(hostile_bytes_cannot_forge_a_line),
         cmocka_unit_test(a_long_message_is_cut_and_still_ends_its_line),
         cmocka_unit_test(no_line_is_longer_than_the_limit_whatever_its_event),
+        cmocka_unit_test(every_day_has_the_date_that_the_c_library_gives_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -368,6 +368,9 @@ static void a_memo_forgets_one_for_each_that_has_no_room(void **state)
         assert_non_null(memo_find(&memo, &kept[i]));
         const struct memo_name for_else = memo_name_of(MEMO_SECRET, &part, 1);
         assert_null(memo_find(&memo, &for_else));
+        struct memo_name alike = kept[i];
+        alike.bytes[sizeof alike.bytes - 1] ^= 1;
+        assert_null(memo_find(&memo, &alike));
     }
     for (uint8_t i = 0; i < MEMO_WAYS + 3; i++) {
         const uint8_t *value = memo_find(&memo, &kept[i]);

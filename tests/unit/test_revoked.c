@@ -61,6 +61,16 @@ static void with_an_issuer_go_its_users(void **state)
     list_is("issuer back end 2000");
     assert_true(is_revoked(&ada));
     assert_false(is_revoked(&bob));
+    /* By the time of the issuer's own certificate, whenever it has signed. */
+    struct certificate shown = {
+        .kind = CERTIFICATE_USER,
+        .issued_ms = 3000,
+        .is_issued = true,
+        .issuer = certificate_subject(CERTIFICATE_ISSUER, slice_of_text("back end")),
+        .issuer_issued_ms = 1999};
+    assert_true(revoked_includes(&revoked, &shown));
+    shown.issuer_issued_ms++;
+    assert_false(revoked_includes(&revoked, &shown));
 }
 
 /* Anybody can have another's public key certified for himself, and then be revoked. */
@@ -78,7 +88,13 @@ static void a_key_is_revoked_for_whom_the_line_names(void **state)
     snprintf(text, sizeof text, "user eve 2000:%s", key);
     list_is(text);
     assert_false(is_revoked(&phone));
+    key[sizeof key - 2] = key[sizeof key - 2] == '0' ? '1' : '0';
+    snprintf(text, sizeof text, "user ada 2000:%s", key);
+    list_is(text);
+    assert_false(is_revoked(&phone));
 }
+
+#define KEY "000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f"
 
 static void a_wrong_line_changes_nothing(void **state)
 {
@@ -93,7 +109,11 @@ static void a_wrong_line_changes_nothing(void **state)
                                         "operator ops -5",
                                         "operator 99999",
                                         "operator ops 5:",
-                                        "operator ops 5:8f2c"};
+                                        "operator ops 5:8f2c",
+                                        "operator ops /",
+                                        "operator ops 5:" KEY "x",
+                                        "operator ops 5:" KEY "00",
+                                        "issuer back end 5:" KEY};
     char problem[REVOKED_PROBLEM_BYTES];
     struct identity ops = trust_somebody(&cluster, CERTIFICATE_OPERATOR, "ops", 0);
     list_is("operator ops 2000");
@@ -120,7 +140,9 @@ static void more_lines_than_there_may_be_are_refused(void **state)
     struct slice whole = slice_of((const uint8_t *)text, size);
     assert_int_equal(revoked_parse(whole, &revoked, problem), ERR_INVALID);
     assert_string_equal(problem, "more than 10000 lines");
-    whole.size -= sizeof line - 1;
+    whole.size--; /* the last one counts without its end */
+    assert_int_equal(revoked_parse(whole, &revoked, problem), ERR_INVALID);
+    whole.size -= sizeof line - 2;
     assert_int_equal(revoked_parse(whole, &revoked, problem), COLUMBA_OK);
     free(text);
 }

@@ -65,6 +65,11 @@ static void a_roster_is_written_by_whose_it_is(void **state)
     assert_true(sharing_may_read(&roster));
     assert_true(sharing_may_write(&roster, &ada));
     assert_false(sharing_may_write(&roster, &bob));
+    for (unsigned i = 0; i < 12; i++) {
+        struct id alike = ada;
+        alike.bytes[i] ^= 1;
+        assert_false(sharing_may_write(&roster, &alike));
+    }
     struct id nobodys = sharing_id(ID_REGISTER, NAME("mls roster ada"));
     assert_false(sharing_may_write(&nobodys, &ada));
 }
@@ -134,6 +139,12 @@ static void welcomes_and_hidings_are_read_by_their_user(void **state)
         assert_int_equal(sharing_readers_of(&places[i], &bob, &found), READERS_NOT_THIS_USER);
         assert_int_equal(sharing_is_private(&places[i], &ada), i == 1);
         assert_false(sharing_is_private(&places[i], &bob));
+    }
+    const struct sharing_place others[] = {table(NAME("mls hidings\0sixteen letters."), NAME("")),
+                                           table(NAME("scores\0sixteen letters."), NAME(""))};
+    for (unsigned i = 0; i < 2; i++) { /* though they go on like a group's id */
+        assert_int_equal(sharing_writers_of(&others[i], &found), WRITERS_NONE);
+        assert_int_equal(sharing_readers_of(&others[i], &ada, &found), READERS_NOT_THIS_USER);
     }
 }
 

@@ -73,12 +73,28 @@ static void what_steers_a_terminal_is_hidden(void **state)
     hides("\x9b \xe2\x82", "? ??");
 }
 
+static void just_these_characters_are_not_shown(void **state)
+{
+    (void)state;
+    static const uint32_t hidden[][2] = {{0, 0x1f},        {0x7f, 0x9f},     {0x2028, 0x202e},
+                                         {0x2066, 0x2069}, {0xfff9, 0xfffb}, {0xe0000, 0xe007f}};
+    size_t at = 0;
+    for (uint32_t character = 0; character <= 0xe0100; character++) {
+        at += at < 5 && character > hidden[at][1];
+        assert_true(utf8_is_shown(character) ==
+                    (character < hidden[at][0] || character > hidden[at][1]));
+    }
+    assert_int_equal(utf8_length(slice_of("\xc3\xbc", 1)), 0);
+    assert_int_equal(utf8_length(slice_of("a", 0)), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(characters_of_every_length_are_found),
         cmocka_unit_test(what_only_looks_like_it_is_refused),
         cmocka_unit_test(what_steers_a_terminal_is_hidden),
+        cmocka_unit_test(just_these_characters_are_not_shown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -42,6 +42,7 @@ static void columns_come_back_in_their_order(void **state)
         wide_column_write(&writer, &columns[i]);
         size += wide_column_size(&columns[i]);
         assert_true(i == 0 || wide_column_compare(&columns[i - 1], &columns[i]) < 0);
+        assert_true(i == 0 || wide_column_compare(&columns[i], &columns[i - 1]) > 0);
     }
     assert_int_equal(writer_done(&writer).size, size);
     struct reader reader = reader_of(writer_done(&writer));
@@ -105,6 +106,9 @@ static void half_a_column_is_refused(void **state)
         assert_false(wide_column_next(&reader, &column));
         assert_true(reader.failed);
     }
+    memset(bytes + 10, 0, 8); /* it says that it expires, and never does */
+    struct reader reader = reader_of(writer_done(&writer));
+    assert_false(wide_column_next(&reader, &column));
 }
 
 static void only_elements_are_told_apart_by_their_values(void **state)
@@ -114,6 +118,8 @@ static void only_elements_are_told_apart_by_their_values(void **state)
         .kind = WIDE_LAST, .name = slice_of_text("a"), .value = slice_of_text("2")};
     struct wide_column other = {.kind = WIDE_LAST, .name = one.name, .value = slice_of_text("1")};
     assert_int_equal(wide_column_compare(&one, &other), 0);
+    const struct wide_column longer = {.kind = WIDE_LAST, .name = slice_of_text("AA")};
+    assert_true(wide_column_compare(&longer, &one) < 0); /* nor by the length of their names */
     one.kind = other.kind = WIDE_ELEMENT;
     assert_true(wide_column_compare(&one, &other) > 0);
     other.name = slice_of_text("b");
