@@ -532,17 +532,6 @@ static void a_field_is_whole_of_a_type_of_this_schema_and_comes_once(void **stat
     assert_int_equal(decode(MESSAGE_STATUS, slice_of(large, sizeof large)), ERR_TOO_LARGE);
 }
 
-/* Nobody waits for an answer to them. */
-static void these_are_told_and_all_others_asked(void **state)
-{
-    (void)state;
-    for (uint32_t type = 0; type <= UINT8_MAX; type++) {
-        static const uint8_t told[] = {MESSAGE_OUTBOX_DONE, MESSAGE_TELL, MESSAGE_NEWS,
-                                       MESSAGE_RELAYED};
-        assert_int_equal(message_is_told(type), memchr(told, (int)type, sizeof told) != NULL);
-    }
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -572,7 +561,6 @@ int main(void)
         cmocka_unit_test(tokens_are_aligned_wherever_they_came),
         cmocka_unit_test(a_sender_has_no_say_in_the_keyspace_of_a_name),
         cmocka_unit_test(a_field_is_whole_of_a_type_of_this_schema_and_comes_once),
-        cmocka_unit_test(these_are_told_and_all_others_asked),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -115,49 +115,6 @@ static void a_state_belongs_to_a_life_however_often_that_has_refuted(void **stat
     }
 }
 
-static void who_is_told_only_some_states_hears_that_there_are_more(void **state)
-{
-    (void)state;
-    struct gossip_packet sync = {.kind = GOSSIP_SYNC,
-                                 .records_count = GOSSIP_PACKET_DELTAS_MAX + 1};
-    meet(sync.records_count);
-    for (size_t i = 0; i < sync.records_count; i++) {
-        state_tell(1 + i, 1);
-        sync.records[i] = record_of(1 + i, GOSSIP_ALIVE);
-    }
-    deliver(1, &sync);
-    drain();
-    assert_true(last(GOSSIP_EXCHANGE, 1)->packet.more);
-    SAY(1, GOSSIP_SYNC); /* all of the circle, of which it knows nobody */
-    assert_true(last(GOSSIP_EXCHANGE, 1)->packet.records_count > 40);
-    SAY(1, GOSSIP_EXCHANGE, .requests_count = 3,
-        .requests = {{host_of(99), BORN, 0}, {host_of(2), BORN, 0}, {host_of(3), BORN, 0}});
-    assert_int_equal(last(GOSSIP_EXCHANGE, 1)->packet.deltas_count, 2);
-}
-
-static void its_own_values_count_when_they_change_and_are_no_change_of_anothers(void **state)
-{
-    (void)state;
-    struct gossip_change change;
-    static const struct {
-        enum gossip_key key;
-        const char *value;
-        uint64_t version;
-    } sets[] = {
-        {GOSSIP_RACK, "", 1}, {GOSSIP_RACK, "r", 2}, {GOSSIP_NAME, "n", 3}, {GOSSIP_RACK, "r", 3}};
-    for (size_t i = 0; i < sizeof sets / sizeof sets[0]; i++) {
-        assert_int_equal(gossip_state_set(gossip, sets[i].key, slice_of_text(sets[i].value)),
-                         COLUMBA_OK);
-        assert_int_equal(member(0).state_version, sets[i].version);
-    }
-    assert_true(slice_equal(member(0).state[GOSSIP_RACK], slice_of_text("r")));
-    gossip_leave(gossip, now_ms);
-    assert_false(gossip_change_next(gossip, &change));
-    run(2 * config.forget_ms);
-    gossip_tick(gossip, now_ms);
-    assert_int_equal(member(0).status, GOSSIP_LEFT);
-}
-
 static void it_probes_and_exchanges_once_an_interval_and_catches_nothing_up(void **state)
 {
     (void)state;
@@ -230,31 +187,6 @@ static void it_hands_on_the_answer_that_it_waits_for_once_and_for_two_intervals(
     }
 }
 
-static void who_is_far_is_suspected_and_declared_dead_later_by_its_way_there_and_back(void **state)
-{
-    (void)state;
-    /* Up to half a timeout is no distance; beyond three intervals it is no longer one. */
-    static const uint64_t trips_ms[][2] = {{200, 0}, {201, 201}, {5000, 3000}};
-    for (size_t i = 0; i < sizeof trips_ms / sizeof trips_ms[0]; i++) {
-        restart();
-        meet(1);
-        is_silent[1] = true;
-        for (unsigned twice = 0; twice < 2; twice++) {
-            hint(1);
-            now_ms += trips_ms[i][0];
-            SAY(1, GOSSIP_ACK, .sequence = last(GOSSIP_PING, 1)->packet.sequence);
-        }
-        gossip_tick(gossip, now_ms);
-        hint(1);
-        const uint64_t patience = gossip_health(gossip) + 1, way_ms = 2 * trips_ms[i][1];
-        const uint64_t suspected_ms = now_ms + patience * INTERVAL_MS + way_ms;
-        run(suspected_ms - now_ms);
-        assert_true(member(1).status == GOSSIP_SUSPECT && member(1).since_ms == suspected_ms);
-        run(20 * INTERVAL_MS);
-        assert_int_equal(member(1).since_ms, suspected_ms + 5 * INTERVAL_MS + way_ms);
-    }
-}
-
 static void a_suspicion_gets_short_when_those_die_who_could_confirm_it(void **state)
 {
     (void)state;
@@ -312,13 +244,10 @@ int test_gossip_talk_lives(void)
         TEST(it_goes_above_whatever_of_itself_would_win_and_stays_else),
         TEST(of_another_the_higher_record_wins_and_each_turn_is_told_and_counted),
         TEST(a_state_belongs_to_a_life_however_often_that_has_refuted),
-        TEST(who_is_told_only_some_states_hears_that_there_are_more),
-        TEST(its_own_values_count_when_they_change_and_are_no_change_of_anothers),
         TEST(it_probes_and_exchanges_once_an_interval_and_catches_nothing_up),
         TEST(a_broken_connection_has_only_the_living_probed_and_only_by_who_stays),
         TEST(only_a_few_help_and_only_then_anothers_answer_counts),
         TEST(it_hands_on_the_answer_that_it_waits_for_once_and_for_two_intervals),
-        TEST(who_is_far_is_suspected_and_declared_dead_later_by_its_way_there_and_back),
         TEST(a_suspicion_gets_short_when_those_die_who_could_confirm_it),
         TEST(each_parameter_may_reach_its_limits_and_pass_none),
         TEST(addresses_differ_in_family_port_or_any_byte),

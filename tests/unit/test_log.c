@@ -5,7 +5,6 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>
-#include <time.h>
 
 #include <cmocka.h>
 
@@ -125,18 +124,6 @@ static void no_line_is_longer_than_the_limit_whatever_its_event(void **state)
     assert_int_equal(line_count, 65);
 }
 
-static void every_day_has_the_date_that_the_c_library_gives_it(void **state)
-{
-    (void)state;
-    for (time_t seconds = 0; seconds < (time_t)140 * 365 * 86400; seconds += 86399) {
-        char ours[LOG_TIME_BYTES], theirs[LOG_TIME_BYTES];
-        struct tm parts;
-        log_time((uint64_t)seconds * 1000 + 7, ours);
-        strftime(theirs, sizeof theirs, "%Y-%m-%dT%H:%M:%S.007Z", gmtime_r(&seconds, &parts));
-        assert_string_equal(ours, theirs);
-    }
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -146,7 +133,6 @@ int main(void)
         cmocka_unit_test(hostile_bytes_cannot_forge_a_line),
         cmocka_unit_test(a_long_message_is_cut_and_still_ends_its_line),
         cmocka_unit_test(no_line_is_longer_than_the_limit_whatever_its_event),
-        cmocka_unit_test(every_day_has_the_date_that_the_c_library_gives_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -111,9 +111,9 @@ static void a_wrong_line_changes_nothing(void **state)
                                         "operator ops 5:",
                                         "operator ops 5:8f2c",
                                         "operator ops /",
-                                        "operator ops 5:" KEY "x",
-                                        "operator ops 5:" KEY "00",
-                                        "issuer back end 5:" KEY};
+                                        ("operator ops 5:" KEY "x"),
+                                        ("operator ops 5:" KEY "00"),
+                                        ("issuer back end 5:" KEY)};
     char problem[REVOKED_PROBLEM_BYTES];
     struct identity ops = trust_somebody(&cluster, CERTIFICATE_OPERATOR, "ops", 0);
     list_is("operator ops 2000");

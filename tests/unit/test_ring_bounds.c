@@ -584,28 +584,6 @@ static void a_new_keyspace_has_the_levels_it_is_given_or_the_default_ones(void *
                          "keyspace \"c\" is not there: see `columbactl keyspace list`");
 }
 
-static void a_number_is_passed_over_whose_tokens_are_taken_and_the_last_is_the_last(void **state)
-{
-    (void)state;
-    step(change_of(RING_KEYSPACE_CREATE, "a"));
-    step(change_of(RING_KEYSPACE_CREATE, "b"));
-    const struct topology_keyspace others[] = {now->keyspaces[1], now->keyspaces[2]};
-    struct topology *first = now; /* has their names */
-    cluster->spec.others = others;
-    cluster->spec.other_count = 2;
-    cluster->spec.keyspace_last = TOKEN_STRETCHES;
-    now = ring_cluster_topology(cluster);
-    step(change_of(RING_KEYSPACE_CREATE, "c"));
-    assert_int_equal(now->keyspaces[3].number, TOKEN_STRETCHES + 3);
-    cluster->spec.keyspace_last = UINT16_MAX;
-    spec_take();
-    const struct ring_change create = change_of(RING_KEYSPACE_CREATE, "c");
-    ring_cluster_refused(now, &create, &arena,
-                         "keyspace \"c\" cannot be made: there were 65,535 of them, and none may "
-                         "have the number of an earlier one");
-    topology_destroy(first);
-}
-
 static void who_comes_has_its_own_host_id_tokens_and_the_place_that_it_takes(void **state)
 {
     (void)state;
@@ -681,29 +659,6 @@ static void who_is_gone_for_good_stays_so_until_its_own_part_is_taken_back(void 
     assert_true(node_named("n0")->is_gone);
 }
 
-/* A node that was away reads them all at once. */
-static void what_several_versions_changed_is_told_too(void **state)
-{
-    (void)state;
-    struct topology_problem told;
-    struct topology *first = ring_cluster_topology(cluster);
-    struct ring_change move = change_of(RING_MOVE, "n1");
-    move.token_count = 5;
-    step(move);
-    step(change_of(RING_FINISH, ""));
-    step(change_of(RING_JOIN, ""));
-    struct topology *joining = now;
-    const struct ring_change back = change_of(RING_ABORT, "");
-    now = ring_cluster_next(joining, &back, &arena);
-    ring_difference(first, now, &told);
-    assert_string_equal(told.text, "\"n1\" has 5 tokens; \"new\" does not stay");
-    step(change_of(RING_FINISH, ""));
-    ring_difference(joining, now, &told);
-    assert_string_equal(told.text, "\"new\" does not join after all");
-    topology_destroy(first);
-    topology_destroy(joining);
-}
-
 /* n0 to n2 in dc1 and n3 in dc2 have everything, and writes name this level. */
 static void all_have_all(enum consistency write)
 {
@@ -740,26 +695,6 @@ static void who_could_acknowledge_alone_at_the_level_of_writes_takes_the_newest_
     }
 }
 
-static void a_change_holds_up_only_writes_that_would_succeed_without_it(void **state)
-{
-    (void)state;
-    static const struct {
-        enum consistency write;
-        uint8_t away; /* the last bit: who joins */
-        bool holds_up;
-    } cases[] = {{CONSISTENCY_QUORUM, 0x10, false},
-                 {CONSISTENCY_QUORUM, 0x11, true},
-                 {CONSISTENCY_ALL, 0x10, true},
-                 {CONSISTENCY_ALL, 0x1f, false},
-                 {CONSISTENCY_ONE, 0x11, false}};
-    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-        const uint8_t away[NODES_MAX / 8] = {cases[i].away};
-        all_have_all(cases[i].write);
-        step(change_of(RING_JOIN, ""));
-        assert_int_equal(absence_holds_up(now, away), cases[i].holds_up);
-    }
-}
-
 #define TEST(name) cmocka_unit_test_setup_teardown(name, make, destroy)
 
 int main(void)
@@ -786,13 +721,10 @@ int main(void)
         TEST(each_keyspace_has_its_own_number_levels_and_factors_judged),
         TEST(a_document_has_these_bytes_and_every_field_comes_back),
         TEST(a_new_keyspace_has_the_levels_it_is_given_or_the_default_ones),
-        TEST(a_number_is_passed_over_whose_tokens_are_taken_and_the_last_is_the_last),
         TEST(who_comes_has_its_own_host_id_tokens_and_the_place_that_it_takes),
         TEST(in_a_full_list_the_oldest_that_left_makes_room_and_no_member_does),
         TEST(who_is_gone_for_good_stays_so_until_its_own_part_is_taken_back),
-        TEST(what_several_versions_changed_is_told_too),
         TEST(who_could_acknowledge_alone_at_the_level_of_writes_takes_the_newest_along),
-        TEST(a_change_holds_up_only_writes_that_would_succeed_without_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

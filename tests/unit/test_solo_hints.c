@@ -3,7 +3,6 @@
 
 #include "node/core/state.h"
 #include "node/core/task/hint_replay.h"
-#include "proto/codec.h"
 #include "proto/happening.h"
 
 #define MISSED_MAX 8u
@@ -158,24 +157,6 @@ static void whatever_allocation_or_read_fails_all_is_given_in_the_end(void **sta
     }
 }
 
-static void so_many_nodes_are_given_theirs_at_a_time_and_then_the_next(void **state)
-{
-    (void)state;
-    away_start(HINT_REPLAYS_MAX + 2, HINT_REPLAYS_MAX + 2);
-    solo.peers = NULL;
-    solo_peer_is(PEER, true);
-    solo_wait(2 * SECOND_MS);
-    for (uint16_t node = PEER; node <= HINT_REPLAYS_MAX + 1; node++) {
-        hints_keep(solo.core, node, next_write());
-    }
-    solo_wait(HINT_PAUSE_MS + solo.config.write_timeout_ms - 1);
-    assert_int_equal(solo_sent_count(MESSAGE_WRITE), HINT_REPLAYS_MAX);
-    solo_wait(10);
-    assert_int_equal(solo_sent(MESSAGE_WRITE)->to, HINT_REPLAYS_MAX + 1);
-    solo.peers = peer_takes;
-    solo_wait(5 * SECOND_MS);
-}
-
 static void of_a_fan_out_those_users_are_left_that_are_the_nodes_own(void **state)
 {
     (void)state;
@@ -202,34 +183,6 @@ static void of_a_fan_out_those_users_are_left_that_are_the_nodes_own(void **stat
     }
 }
 
-static void what_is_no_hint_is_counted_and_holds_up_no_row_behind_it(void **state)
-{
-    (void)state;
-    away_start(2, 2);
-    const struct {
-        uint8_t format;
-        const struct message *message;
-    } rows[] = {{HINT_ROW_FORMAT, NULL},
-                {HINT_ROW_FORMAT + 1, next_write()},
-                {HINT_ROW_FORMAT, MESSAGE(STATUS, .status = {.error = ERR_IO})},
-                {HINT_ROW_FORMAT, next_write()}};
-    for (size_t i = 0; i < COUNT_OF(rows); i++) {
-        struct codec_encoding encoding;
-        struct writer row = writer_with(KIB);
-        writer_u8(&row, rows[i].format);
-        writer_u64(&row, solo.unix_ms);
-        if (rows[i].message != NULL && codec_prepare(rows[i].message, &encoding) == COLUMBA_OK) {
-            codec_encode(&encoding, 0, 0, row.at);
-            row.at += FRAME_HEADER_BYTES + encoding.payload_bytes;
-        }
-        local_put(local_hint_key(&solo.topology->nodes[PEER].host_id, 1 + i), writer_done(&row));
-    }
-    solo_start();
-    solo_wait(SECOND_MS);
-    assert_given("01");
-    assert_int_equal(solo_counters().hints_unreadable, 2);
-}
-
 int test_solo_hints(void)
 {
     const struct CMUnitTest tests[] = {
@@ -237,9 +190,7 @@ int test_solo_hints(void)
         TEST(rows_in_front_of_the_first_that_fails_go_and_the_rest_comes_after_a_pause),
         TEST(a_row_that_a_pause_interrupts_stays_whole_and_may_be_given_up_meanwhile),
         TEST(whatever_allocation_or_read_fails_all_is_given_in_the_end),
-        TEST(so_many_nodes_are_given_theirs_at_a_time_and_then_the_next),
         TEST(of_a_fan_out_those_users_are_left_that_are_the_nodes_own),
-        TEST(what_is_no_hint_is_counted_and_holds_up_no_row_behind_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,6 +6,7 @@
 
 #include "node/core/replica/compare.h"
 #include "node/core/state.h"
+#include "node/core/task/givers.h"
 #include "proto/happening.h"
 #include "proto/wide.h"
 #include "ring_cluster.h"
@@ -320,6 +321,22 @@ static void who_is_missed_by_one_that_stays_has_not_settled(void **state)
     }
 }
 
+static void who_stays_where_replicas_get_fewer_gains_what_the_others_had(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < 4; i++) {
+        const bool is_thinned = i >= 2, stays = i % 2 == 1;
+        const struct replica_set both = {.node = {PEER, SELF},
+                                         .count = 2,
+                                         .settled = 2,
+                                         .after = stays ? 2 : 1,
+                                         .is_thinned = is_thinned};
+        assert_int_equal(givers_gains(&solo.core->cluster, &both), is_thinned && stays);
+        assert_int_equal(givers_of(solo.core, &both).losing, stays ? 1 : 0);
+        assert_false(givers_lacks(solo.core, &both)); /* before the gain has begun */
+    }
+}
+
 static const struct message *logs_said;
 
 static const struct message *as_said(const struct said *asked)
@@ -494,7 +511,7 @@ static void orders_add_up_and_can_be_stopped_also_while_nothing_is_compared(void
         solo_peer_is(THIRD, false);
         for (uint64_t piece = 1; piece <= 2; piece++) {
             const uint64_t first = piece << CHANGES_SHIFT;
-            solo_step(&(struct event){.type = EVENT_REPAIR, .repair = {first - 1, first}});
+            solo_step(&(struct event){.type = EVENT_REPAIR, .repair = {first - 1, first, 0}});
         }
         solo_wait(SECOND_MS);
         assert_int_equal(core_tasks(solo.core)->running, 1);
@@ -516,6 +533,7 @@ int test_solo_tasks(void)
         TEST(all_replicas_are_told_what_goes_when_all_can_be_reached),
         TEST(whatever_fails_all_goes_that_is_not_its_own_and_nothing_else),
         TEST(all_logs_are_read_back_and_folded_before_a_clearing_is_over),
+        TEST(who_stays_where_replicas_get_fewer_gains_what_the_others_had),
         TEST(who_is_missed_by_one_that_stays_has_not_settled),
         TEST(a_gain_is_over_when_the_logs_have_come_too_and_is_quick_whatever_the_rate),
         TEST(whatever_allocation_fails_each_event_of_the_others_logs_comes_once),

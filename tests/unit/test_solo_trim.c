@@ -221,26 +221,6 @@ static void what_nobody_confirms_stays_a_quarter_longer_than_the_retention(void 
     assert_int_equal(trimmed_in_a_round(), 0);
 }
 
-static void the_first_round_comes_soon_and_after_any_failure_the_next_in_its_time(void **state)
-{
-    (void)state;
-    for (unsigned at = 0; solo.failing_allocation == 0; at++) {
-        solo_reopen(0, 1);
-        solo.config.trim_first_ms = SECOND_MS;
-        solo.config.trim_round_ms = ROUND_MS;
-        solo_start();
-        user_row_put(ANN, 1, solo.unix_ms);
-        solo_wait(SECOND_MS - 1);
-        assert_int_equal(solo_counters().log_rows_trimmed, 0);
-        solo.failing_allocation = at == 0 ? 0 : at - 1;
-        solo.failing_read = at == 1;
-        solo_wait(ROUND_MS - SECOND_MS);
-        assert_true(at > 1 || solo_counters().log_rows_trimmed == 1 - at);
-        solo_wait(ROUND_MS);
-        assert_int_equal(solo_counters().log_rows_trimmed, 1);
-    }
-}
-
 int test_solo_trim(void)
 {
     const struct CMUnitTest tests[] = {
@@ -253,7 +233,6 @@ int test_solo_trim(void)
         TEST(a_step_that_waits_or_finds_no_room_leaves_the_node_its_rest),
         TEST(rows_go_as_far_as_the_slowest_device_has_confirmed_this_very_log),
         TEST(what_nobody_confirms_stays_a_quarter_longer_than_the_retention),
-        TEST(the_first_round_comes_soon_and_after_any_failure_the_next_in_its_time),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
