@@ -148,6 +148,7 @@ const struct message *told_despite_trouble(uint16_t node, struct message request
 void done_despite_trouble(uint16_t node, struct message request);
 
 /* The other files of the program; each returns how many of its tests have failed. */
+int test_coordinator_acts(void);
 int test_coordinator_channels(void);
 int test_coordinator_devices(void);
 int test_coordinator_node(void);

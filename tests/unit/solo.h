@@ -144,6 +144,7 @@ struct cell stored_cell(enum partition_kind kind, struct id partition, enum tabl
 struct id id_placed(enum partition_kind kind, bool is_here, unsigned nth);
 
 /* The other files of the program: each runs its tests, and says how many have failed. */
+int test_solo_answers(void);
 int test_solo_pages(void);
 int test_solo_rows(void);
 int test_solo_replica(void);

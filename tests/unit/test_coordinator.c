@@ -553,7 +553,7 @@ int main(void)
         WORLD_TEST(an_act_that_could_not_be_told_is_counted),
         WORLD_TEST(an_heir_who_is_found_afterwards_is_made_one_by_nobody),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL) + test_coordinator_channels() +
-           test_coordinator_devices() + test_coordinator_node() + test_coordinator_reads() +
-           test_coordinator_rows();
+    return cmocka_run_group_tests(tests, NULL, NULL) + test_coordinator_acts() +
+           test_coordinator_channels() + test_coordinator_devices() + test_coordinator_node() +
+           test_coordinator_reads() + test_coordinator_rows();
 }

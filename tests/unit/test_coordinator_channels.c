@@ -252,6 +252,14 @@ static void an_old_mention_in_a_channel_counts_until_it_is_deleted_or_over(void 
     assert_int_equal(row_in(&told(N2, inbox_of("ben"))->inbox, "news")->mentions, 1);
     done(N1, changing(CHANGE_DELETION, &first, "ann"));
     assert_int_equal(row_in(&told(N2, inbox_of("ben"))->inbox, "news")->mentions, 0);
+    /* One among the newest counts once; and who comes now has missed nothing. */
+    done(N1, sending_content("news", "ann", mention));
+    const struct message_inbox_row *row = row_in(&told(N2, inbox_of("ben"))->inbox, "news");
+    assert_true(row->mentions == 1 && row->unread_is_at_least);
+    stage_wait(world.stage, CALM_MS);
+    done(N1, acting(ACT_ADD, "news", "", "dan"));
+    row = row_in(&told(N2, inbox_of("dan"))->inbox, "news");
+    assert_true(row->unread == 0 && !row->unread_is_at_least);
 }
 
 static unsigned fanouts_to_ben;
@@ -352,6 +360,103 @@ static void a_message_whose_bodies_were_settled_is_taken_over(void **state)
     assert_int_equal(unread_of("ben", "news"), 1);
 }
 
+static bool loses_reads_of_who_follows(uint16_t node, struct effect *effect)
+{
+    (void)node;
+    const struct message *asked = request_in(effect, MESSAGE_READ);
+    return asked == NULL || asked->read.table != TABLE_FOLLOWED;
+}
+
+static void what_was_sent_moments_before_coming_or_after_leaving_is_not_unread(void **state)
+{
+    (void)state;
+    world_of_channels_begin();
+    done(N1, creating("news", "ann", "ann ben cid"));
+    world.page_rows = 2;
+    for (unsigned i = 0; i < 5 + 3 + 4; i++) {
+        if (i == 5) {
+            done(N1, acting(ACT_ADD, "news", "", crowd(10)));
+            assert_int_equal(unread_of("u0", "news"), 0);
+        } else if (i == 5 + 3) {
+            assert_int_equal(unread_of("u0", "news"), 3);
+            world.meddle = loses_reads_of_who_follows; /* so a take-over sees to them */
+            done(N1, acting(ACT_REMOVE, "news", "", crowd(10)));
+        }
+        done(N1, sending("news", "ann", "hello"));
+    }
+    world_mend();
+    for (unsigned i = 0; i < 10; i++) {
+        assert_int_equal(unread_of((const char *)text_kept("u%u", i).data, "news"), 3);
+    }
+}
+
+/* When it becomes a channel, and when it is one. */
+static void a_take_over_tells_who_has_joined_a_channel_and_the_others_only_that_it_is_one(
+    void **state)
+{
+    (void)state;
+    static struct device devices[4];
+    world_of_channels_begin();
+    done(N1, creating("club", "", crowd(2)));
+    for (unsigned i = 0; i < COUNT_OF(devices); i++) {
+        devices[i] = (struct device){.user = (const char *)text_kept("u%u", i).data, .node = N2};
+        device_listen(&devices[i]);
+    }
+    for (unsigned comes = 2; comes < 4; comes++) {
+        world.meddle = loses_fanouts;
+        done(N1, acting(ACT_ADD, "club", "", devices[comes].user));
+        world.page_rows = 2;
+        world_mend();
+        for (unsigned i = 0; i < COUNT_OF(devices); i++) {
+            const bool is_turned = comes == 2 && i < 2;
+            devices[i].count = 0;
+            device_listen(&devices[i]);
+            assert_int_equal(devices[i].count, i == comes || is_turned);
+            assert_int_equal(device_heard(&devices[i], HAPPENED_JOINED, NULL) != NULL, i == comes);
+            assert_int_equal(device_heard(&devices[i], HAPPENED_CHANNEL, NULL) != NULL, is_turned);
+        }
+    }
+}
+
+static void somebody_is_mentioned_in_a_channel(void)
+{
+    const struct id ben = user("ben");
+    const struct content mention = {.body = filler(5), .mentions = slice_of(ben.bytes, ID_BYTES)};
+    settings.wakes_devices = true;
+    world_of_channels_begin();
+    stage_keyspace(world.stage, 1);
+    done(N1, creating("news", "ann", "ann ben cid"));
+    const uint64_t before = counted(N2).log_events;
+    done_despite_trouble(N1, sending_content("news", "ann", mention));
+    assert_true(counted(N2).log_events - before >= 2); /* the channel's log, and his */
+    const struct message read = at_level(CONSISTENCY_QUORUM, inbox_of("ben"));
+    assert_int_equal(told(N2, read)->inbox.rows[0].mentions, 1);
+}
+
+static void a_mention_in_a_channel_arrives_whatever_goes_wrong(void **state)
+{
+    (void)state;
+    trouble_sweep(somebody_is_mentioned_in_a_channel);
+}
+
+static void previews_show_nothing_that_is_over_or_of_after_the_users_leaving(void **state)
+{
+    (void)state;
+    struct message read = inbox_of("ben");
+    read.inbox_read.with_previews = true;
+    world_begin();
+    done(N1, creating("club", "ann", "ann ben"));
+    const struct message hello =
+        done(N1, sending_content("club", "ann", (struct content){.lifetime_s = 60}));
+    done(N1, acting(ACT_REMOVE, "club", "ben", "ben"));
+    done(N1, changing(CHANGE_EDIT, &hello, "ann"));
+    const struct message_history_row *preview = told(N2, read)->inbox.previews;
+    assert_bytes_equal(preview->content, hello.send.content);
+    assert_int_equal(preview->edited.size, 0);
+    stage_wait(world.stage, 60 * SECOND);
+    assert_int_equal(told(N2, read)->inbox.previews->content.size, 0);
+}
+
 int test_coordinator_channels(void)
 {
     const struct CMUnitTest tests[] = {
@@ -371,6 +476,10 @@ int test_coordinator_channels(void)
         WORLD_TEST(outboxes_are_emptied_at_once_however_much_is_told_in_one_turn),
         WORLD_TEST(a_message_arrives_though_there_is_no_room_to_wake_anybody),
         WORLD_TEST(a_message_whose_bodies_were_settled_is_taken_over),
+        WORLD_TEST(what_was_sent_moments_before_coming_or_after_leaving_is_not_unread),
+        WORLD_TEST(a_take_over_tells_who_has_joined_a_channel_and_the_others_only_that_it_is_one),
+        WORLD_TEST(a_mention_in_a_channel_arrives_whatever_goes_wrong),
+        WORLD_TEST(previews_show_nothing_that_is_over_or_of_after_the_users_leaving),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -488,6 +488,241 @@ static void a_device_misses_nothing_whatever_goes_wrong(void **state)
     trouble_sweep(a_message_comes_while_ben_waits);
 }
 
+static void an_event_says_where_it_was_and_whether_the_user_did_it(void **state)
+{
+    (void)state;
+    ben_listens();
+    for (unsigned i = 0; i < 8; i++) {
+        const bool is_own = i % 2 == 1, is_from_log = i >= 4;
+        ben.count = 0;
+        ben_pauses();
+        const struct message send =
+            done(N1, sending(i / 2 % 2 == 0 ? "club" : "news", is_own ? "ben" : "ann", "hello"));
+        if (is_from_log) {
+            ben_moves_to(N3);
+        }
+        assert_true(ben_has(&send));
+        const struct heard *heard = device_heard(&ben, HAPPENED_MESSAGE, &send.send.message);
+        assert_true(id_equal(&heard->event.conversation, &send.send.conversation));
+        assert_non_null(heard->row);
+        assert_true(i / 2 % 2 == 1 || heard->event.is_own == is_own);
+    }
+}
+
+static void each_event_comes_with_its_own_message_as_that_is_now(void **state)
+{
+    (void)state;
+    static const enum change_kind kinds[] = {CHANGE_EDIT, CHANGE_REACTION, CHANGE_DELETION,
+                                             CHANGE_HIDING};
+    for (unsigned round = 0; round < 4; round++) {
+        struct message sends[COUNT_OF(kinds)], changes[COUNT_OF(kinds)];
+        const char *name = round % 2 == 0 ? "club" : "news";
+        ben_listens();
+        ben_pauses();
+        for (size_t i = 0; i < COUNT_OF(kinds); i++) {
+            sends[i] = done(N1, sending(name, "ann", "hello"));
+            changes[i] = done(N1, changing(kinds[i], &sends[i], i == 3 ? "ben" : "ann"));
+        }
+        const struct message over =
+            done(N1, sending_content(name, "ann", (struct content){.lifetime_s = 1}));
+        stage_wait(world.stage, 2 * SECOND);
+        world.page_rows = round / 2;
+        device_listen(&ben);
+        for (size_t i = 0; i < 2; i++) {
+            const struct message_history_row *row =
+                device_heard(&ben, HAPPENED_CHANGE, &changes[i].change.change)->row;
+            assert_true(id_equal(&row->message, &sends[i].send.message));
+            assert_bytes_equal(row->content, sends[i].send.content);
+            assert_bytes_equal(row->edited, i == 0 ? changes[0].change.content : filler(0));
+            assert_int_equal(row->marks.size > 0, i == 1);
+        }
+        assert_text(
+            device_heard(&ben, HAPPENED_MESSAGE, &sends[2].send.message)->row->deleted_sender,
+            "ann");
+        assert_null(device_heard(&ben, HAPPENED_MESSAGE, &sends[3].send.message)->row);
+        assert_null(device_heard(&ben, HAPPENED_MESSAGE, &over.send.message)->row);
+        world_renew();
+    }
+}
+
+/* From the queue, and from the log. */
+static void what_an_answer_has_no_bytes_for_comes_with_the_next_one(void **state)
+{
+    (void)state;
+    struct message sends[2 * SESSION_QUEUE_MAX], edits[COUNT_OF(sends)];
+    const struct content longest = {.body = filler(BODY_MAX_BYTES)};
+    ben_listens();
+    for (size_t i = 0; i < COUNT_OF(sends); i++) {
+        sends[i] = done(N1, sending_content("club", "ann", longest));
+    }
+    for (size_t count = SESSION_QUEUE_MAX; count <= COUNT_OF(sends); count *= 2) {
+        device_listen(&ben);
+        ben_pauses();
+        ben.count = 0;
+        for (size_t i = 0; i < count; i++) {
+            edits[i] = changing(CHANGE_EDIT, &sends[i], "ann");
+            edits[i].change.content = sending_content("club", "ann", longest).send.content;
+            done(N1, edits[i]);
+        }
+        assert_true(device_step(&ben));
+        assert_int_equal(ben.count, PAGE_MAX_BYTES / (2 * sends[0].send.content.size));
+        device_listen(&ben);
+        assert_int_equal(ben.count, count);
+        for (size_t i = 0; i < count; i++) {
+            const struct heard *heard =
+                device_heard(&ben, HAPPENED_CHANGE, &edits[i].change.change);
+            assert_bytes_equal(heard->row->edited, edits[i].change.content);
+        }
+    }
+}
+
+static void a_question_ends_the_one_that_waits_and_need_not_wait_itself(void **state)
+{
+    (void)state;
+    ben_listens();
+    struct message again = asking(&ben);
+    again.sync.has_waited = true;
+    const uint64_t asked = post(N2, again);
+    stage_wait(world.stage, 1);
+    assert_int_equal(error_of(answer_to(ben.asked)), ERR_CANCELLED);
+    assert_int_equal(error_of(answer_to(asked)), COLUMBA_OK);
+    stage_wait(world.stage, SESSION_IDLE_MS - SECOND);
+    done(N2, inbox_of("ben"));
+    assert_int_equal(counted(N2).sessions, 1);
+    stage_wait(world.stage, CALM_MS);
+    assert_int_equal(counted(N2).sessions, 0);
+}
+
+static unsigned requests_left;
+
+static bool holds_the_peers_later(uint16_t node, struct effect *effect)
+{
+    if (node == N2 && effect->type == EFFECT_SEND && requests_left > 0 && --requests_left == 0) {
+        stage_node_hold(world.stage, N1);
+        stage_node_hold(world.stage, N3);
+    }
+    return true;
+}
+
+/* Of a device that is known, and of a new one. True: the first question had to wait. */
+static bool ben_asks_twice(unsigned step, bool is_new, uint64_t later)
+{
+    ben_listens();
+    ben_pauses();
+    const struct message sends[] = {done(N1, sending("club", "ann", "hello")),
+                                    done(N1, sending("news", "ann", "hello"))};
+    ben_moves_to(N2);
+    ben = is_new ? (struct device){.user = "cid", .node = N2} : ben;
+    requests_left = step;
+    world.meddle = holds_the_peers_later;
+    while (requests_left > 0 && device_step(&ben)) {
+    }
+    const bool is_held = requests_left == 0;
+    const uint64_t first = ben.asked;
+    requests_left = 0;
+    ben.asked = 0;
+    ben.session += later;
+    (void)device_step(&ben);
+    stage_node_release(world.stage, N1);
+    stage_node_release(world.stage, N3);
+    const enum columba_error error = first == 0 ? ERR_CANCELLED : error_of(answer_to(first));
+    assert_true(error == ERR_DISPLACED || (error == ERR_CANCELLED && (first == 0 || later == 0)));
+    assert_true(is_new || (ben_has(&sends[0]) && ben_has(&sends[1])));
+    device_listen(&ben);
+    assert_true(ben.last->is_complete && ben_gets("news"));
+    world_renew();
+    return is_held;
+}
+
+static void a_device_that_asks_anew_at_any_moment_misses_nothing(void **state)
+{
+    (void)state;
+    for (unsigned kind = 0; kind < 4; kind++) {
+        for (unsigned step = 1; ben_asks_twice(step, kind % 2 == 1, kind / 2); step++) {
+        }
+    }
+}
+
+static bool refuses_writes(uint16_t node, struct effect *effect)
+{
+    const struct message refusal = {.type = MESSAGE_WRITTEN, .written.error = ERR_IO};
+    return request_in(effect, MESSAGE_WRITE) == NULL || peer_says(node, effect, refusal);
+}
+
+static void a_new_device_is_placed_only_where_all_its_places_are_known_and_kept(void **state)
+{
+    (void)state;
+    struct device cid = {.user = "cid", .node = N2};
+    ben_listens();
+    unheard = conversation("news");
+    world.meddle = loses_log_reads;
+    assert_answered(ERR_UNAVAILABLE, N2, asking(&cid));
+    world.meddle = refuses_writes;
+    assert_answered(ERR_OUTCOME_UNKNOWN, N2, asking(&cid));
+}
+
+static void a_device_is_there_until_its_goodbye_is_kept(void **state)
+{
+    (void)state;
+    const struct message read = {.type = MESSAGE_PRESENCE_READ, .presence_read.user = user("ben")};
+    ben_listens();
+    time_passes_for_ben(SESSION_SEEN_MS + SESSION_WAIT_MS);
+    const struct message_presence *presence = &told(N1, read)->presence;
+    assert_true(presence->is_online);
+    assert_in_range(stage_unix_ms(world.stage) - presence->seen_ms, 0, SESSION_SEEN_MS);
+    assert_true(ben_gets("club") && ben_gets("news"));
+    struct message goodbye = asking(&ben);
+    goodbye.sync.is_last = true;
+    world.meddle = refuses_writes;
+    assert_answered(ERR_OUTCOME_UNKNOWN, N2, goodbye);
+    world.meddle = NULL;
+    assert_done(N2, goodbye);
+    assert_false(told(N1, read)->presence.is_online);
+    assert_int_equal(counted(N2).sessions, 0);
+}
+
+static void a_device_is_told_since_when_something_may_be_gone(void **state)
+{
+    (void)state;
+    settings.log_retention_ms = 20 * CALM_MS;
+    ben_listens();
+    time_passes_for_ben(SESSION_SEEN_MS + SESSION_WAIT_MS);
+    for (uint64_t away = 0; away < 2; away++) {
+        const uint64_t left_ms = stage_unix_ms(world.stage);
+        stage_clocks_jump(world.stage, (int64_t)(settings.log_retention_ms / (2 - away) + SECOND));
+        ben_moves_to(N3);
+        assert_true(device_step(&ben));
+        assert_int_equal(ben.last->has_gap, away);
+        assert_true(away == 0 || left_ms - ben.last->gap_since_ms < SESSION_SEEN_MS);
+        time_passes_for_ben(SESSION_WAIT_MS + SECOND);
+        assert_false(ben.last->has_gap);
+    }
+    /* Nobody knows where this one has its cursor from. */
+    struct device cid = {.user = "cid", .node = N2, .last = ben.last};
+    assert_true(device_step(&cid) && cid.last->has_gap);
+    assert_int_equal(cid.last->gap_since_ms, 0);
+}
+
+static void of_two_places_in_a_channel_the_further_one_counts(void **state)
+{
+    (void)state;
+    ben_listens();
+    done(N1, sending("news", "ann", "first"));
+    assert_true(device_step(&ben));
+    const struct message_sync_events *early = ben.last;
+    const struct message second = done(N1, sending("news", "ann", "second"));
+    assert_true(device_step(&ben));
+    for (unsigned i = 0; i < 2; i++) { /* the one that it brings, then the one that is kept */
+        ben_moves_to(N2);
+        ben.count = 0;
+        device_listen(&ben);
+        const struct heard *again = device_heard(&ben, HAPPENED_MESSAGE, &second.send.message);
+        assert_true(i == 0 || again == NULL);
+        time_passes_for_ben(SESSION_SEEN_MS + SESSION_WAIT_MS);
+        ben.last = early;
+    }
+}
+
 int test_coordinator_devices(void)
 {
     const struct CMUnitTest tests[] = {
@@ -511,6 +746,15 @@ int test_coordinator_devices(void)
         WORLD_TEST(the_last_answer_of_a_channel_that_was_left_comes_again_if_it_is_lost),
         WORLD_TEST(a_device_is_refused_rather_than_left_without_a_channel),
         WORLD_TEST(a_device_misses_nothing_whatever_goes_wrong),
+        WORLD_TEST(an_event_says_where_it_was_and_whether_the_user_did_it),
+        WORLD_TEST(each_event_comes_with_its_own_message_as_that_is_now),
+        WORLD_TEST(what_an_answer_has_no_bytes_for_comes_with_the_next_one),
+        WORLD_TEST(a_question_ends_the_one_that_waits_and_need_not_wait_itself),
+        WORLD_TEST(a_device_that_asks_anew_at_any_moment_misses_nothing),
+        WORLD_TEST(a_new_device_is_placed_only_where_all_its_places_are_known_and_kept),
+        WORLD_TEST(a_device_is_there_until_its_goodbye_is_kept),
+        WORLD_TEST(a_device_is_told_since_when_something_may_be_gone),
+        WORLD_TEST(of_two_places_in_a_channel_the_further_one_counts),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

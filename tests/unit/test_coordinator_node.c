@@ -445,6 +445,32 @@ static void a_hint_is_counted_as_kept_or_as_dropped_whatever_goes_wrong(void **s
     trouble_sweep(a_large_hint_is_kept);
 }
 
+static void no_hint_is_kept_beyond_the_limit_for_all_nor_on_a_full_disk(void **state)
+{
+    (void)state;
+    const struct message put = at_level(CONSISTENCY_ONE, putting(0, 1000));
+    struct hinted hinted;
+    settings.hints_bytes_max = 3800; /* for three */
+    world_begin();
+    stage_node_dies(world.stage, N3);
+    stage_tell(world.stage, N1, &(struct event){.type = EVENT_DISK, .disk.is_full = true});
+    done(N1, put);
+    assert_int_equal(counted(N1).hints_dropped, 2); /* its own replica has missed it, too */
+    stage_tell(world.stage, N1, &(struct event){.type = EVENT_DISK});
+    stage_node_dies(world.stage, N2);
+    const uint64_t since_ms = stage_unix_ms(world.stage);
+    done(N1, put);
+    done(N1, put);
+    assert_int_equal(counted(N1).hints, 3);
+    assert_int_equal(counted(N1).hints_dropped, 2 + 1);
+    stage_node_restarts(world.stage, N1);
+    core_hinted_get(n1(), N3, &hinted);
+    assert_in_range(hinted.since_ms, since_ms, since_ms + 1);
+    stage_hints(world.stage, N1, false, true);
+    assert_int_equal(counted(N1).hints_dropped, 3);
+    assert_int_equal(counted(N1).hints + counted(N1).hint_bytes, 0);
+}
+
 int test_coordinator_node(void)
 {
     const struct CMUnitTest tests[] = {
@@ -473,6 +499,7 @@ int test_coordinator_node(void)
         WORLD_TEST(a_hint_that_is_kept_while_others_are_delivered_follows_them),
         WORLD_TEST(hints_that_were_not_counted_are_not_taken_from_the_count),
         WORLD_TEST(a_hint_is_counted_as_kept_or_as_dropped_whatever_goes_wrong),
+        WORLD_TEST(no_hint_is_kept_beyond_the_limit_for_all_nor_on_a_full_disk),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

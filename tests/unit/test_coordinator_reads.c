@@ -620,6 +620,75 @@ static void who_has_left_sees_the_edits_of_before_and_no_later_reaction(void **s
     assert_int_equal(page->rows[0].marks.size, 0);
 }
 
+static void the_body_of_two_replicas_stays_and_the_third_is_given_it(void **state)
+{
+    (void)state;
+    for (uint16_t loser = N1; loser <= N3; loser++) {
+        club_begin();
+        struct message send = done_alone(loser, sending("club", "ann", "a lesser one"));
+
+        send.send.content = sending("club", "ann", "the one of a quorum").send.content;
+        done_alone((uint16_t)((loser + 1u) % STAGE_NODES), send);
+        done_alone((uint16_t)((loser + 2u) % STAGE_NODES), send);
+        for (uint16_t node = N1; node <= N3; node++) {
+            const struct message read =
+                at_level(node == N1 ? CONSISTENCY_ALL : CONSISTENCY_ONE, history_of("club"));
+            const struct message_history_row *row = told(node, read)->history.rows;
+            assert_bytes_equal(row->content, send.send.content);
+        }
+        world_renew();
+    }
+}
+
+static void an_undecided_message_holds_up_neither_pins_nor_previews_nor_marks(void **state)
+{
+    (void)state;
+    struct message inbox = inbox_of("ben");
+    inbox.inbox_read.with_previews = true;
+    club_begin();
+    stage_node_dies(world.stage, N2);
+    struct message send = done(N1, sending("club", "ann", "one"));
+    done(N1, changing(CHANGE_PIN, &send, "ann"));
+    stage_node_returns(world.stage, N2);
+    send.send.content = sending("club", "ann", "another").send.content;
+    done_alone(N2, send);
+    stage_node_dies(world.stage, N3);
+    assert_done(N1, pins_of_ben());
+    assert_true(told(N1, inbox)->inbox.previews[0].is_undecided);
+    assert_done(N1, ((struct message){.type = MESSAGE_MARK_READ,
+                                      .mark_read = {.user = user("ben"),
+                                                    .conversation = send.send.conversation,
+                                                    .up_to = send.send.message}}));
+}
+
+static void a_message_that_one_replica_knows_to_be_deleted_needs_no_decision(void **state)
+{
+    (void)state;
+    club_begin();
+    struct message send = done_alone(N1, sending("club", "ann", "one"));
+    send.send.content = sending("club", "ann", "another").send.content;
+    done_alone(N2, send);
+    done_alone(N3, send);
+    done_alone(N3, changing(CHANGE_DELETION, &send, "ann"));
+    assert_true(
+        told(N1, at_level(CONSISTENCY_ALL, history_of("club")))->history.rows[0].is_deleted);
+    assert_int_equal(counted(N1).settled, 0);
+}
+
+/* Each replica has every third one, and as many as a page takes. */
+static void a_merged_page_is_no_longer_than_any_other(void **state)
+{
+    (void)state;
+    struct id ids[STAGE_NODES * (PAGE_MAX_BYTES / BODY_MAX_BYTES - 1)];
+    const struct content longest = {.body = filler(BODY_MAX_BYTES)};
+    club_begin();
+    for (unsigned i = 0; i < COUNT_OF(ids); i++) {
+        const struct message send = sending_content("club", "ann", longest);
+        ids[i] = done_alone((uint16_t)(i % STAGE_NODES), send).send.message;
+    }
+    assert_history_is(at_level(CONSISTENCY_ALL, history_of("club")), ids, COUNT_OF(ids));
+}
+
 int test_coordinator_reads(void)
 {
     const struct CMUnitTest tests[] = {
@@ -645,6 +714,10 @@ int test_coordinator_reads(void)
         WORLD_TEST(no_pin_is_left_out_whatever_goes_wrong),
         WORLD_TEST(a_preview_has_no_marks_and_says_whose_message_was_deleted),
         WORLD_TEST(who_has_left_sees_the_edits_of_before_and_no_later_reaction),
+        WORLD_TEST(the_body_of_two_replicas_stays_and_the_third_is_given_it),
+        WORLD_TEST(an_undecided_message_holds_up_neither_pins_nor_previews_nor_marks),
+        WORLD_TEST(a_message_that_one_replica_knows_to_be_deleted_needs_no_decision),
+        WORLD_TEST(a_merged_page_is_no_longer_than_any_other),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

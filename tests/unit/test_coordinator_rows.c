@@ -1,6 +1,7 @@
 /* What an application keeps for itself: registers, and rows of columns. */
 #include "coordinator_world.h"
 
+#include "base/hlc.h"
 #include "node/core/coordinator/register_state.h"
 #include "node/core/coordinator/registers.h"
 #include "node/core/coordinator/wide_row.h"
@@ -357,6 +358,139 @@ static void a_condition_is_of_a_columns_value_or_of_its_absence(void **state)
     assert_non_null(wide_change_problem(&change));
 }
 
+static void what_is_wrong_with_a_change_of_a_row_is_said(void **state)
+{
+    (void)state;
+    const uint64_t longest_ms = UINT32_MAX * SECOND;
+    const struct slice name = filler(1);
+    static const char condition[] =
+        "a condition is a column's rule, name and value, and nothing else";
+    const struct wide_column columns[] = {
+        {.kind = WIDE_LAST, .name = name},
+        {.kind = WIDE_LAST, .name = name, .expires_ms = longest_ms},
+        {.kind = WIDE_LAST, .name = name, .expires_ms = longest_ms + 1},
+        {.kind = WIDE_LAST, .name = name, .stamp = 1},
+        {.kind = WIDE_LAST, .name = name, .is_removed = true},
+        {.kind = WIDE_LAST, .name = slice_of_text("a\n")}};
+    struct slice of[COUNT_OF(columns)];
+    for (size_t i = 0; i < COUNT_OF(columns); i++) {
+        of[i] = columns_of(&columns[i], 1);
+    }
+    struct {
+        struct message_wide_change change;
+        const char *problem;
+    } cases[] = {
+        {{.columns = of[1], .presence = WIDE_IS_ABSENT, .has = of[0], .lacks = of[0]}, ""},
+        {{.columns = of[2]}, "a column expires within 136 years, or never"},
+        {{.columns = of[3]}, "a column that is written has no stamp of its own"},
+        {{.columns = of[0], .has = of[3]}, "a column that is written has no stamp of its own"},
+        {{.columns = of[5]}, "a column's name is text without control characters"},
+        {{.columns = slice_of(of[0].data, of[0].size - 1)}, "that is no list of columns"},
+        {{.has = of[0]}, "there is nothing to be written: a row is the columns it has"},
+        {{.columns = of[0], .presence = WIDE_IS_ABSENT + 1},
+         "a row is asked to be there, or not to be"},
+        {{.columns = of[4], .has = of[4]}, condition},
+        {{.columns = of[4], .lacks = of[1]}, condition}};
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        cases[i].change.key = name;
+        const char *problem = wide_change_problem(&cases[i].change);
+        assert_string_equal(problem == NULL ? "" : problem, cases[i].problem);
+    }
+    assert_null(wide_range_problem(filler(2), filler(0)));
+    assert_string_equal(wide_range_problem(filler(2), filler(1)),
+                        "the range of rows ends before it begins");
+    for (size_t size = WIDE_NAME_MAX_BYTES; size <= WIDE_NAME_MAX_BYTES + 1; size++) {
+        struct writer names = writer_of(arena_allocate(&world.arena, KIB), KIB);
+        writer_sized(&names, filler(size));
+        writer_sized(&names, name);
+        assert_int_equal(wide_names_are_valid(writer_done(&names)), size == WIDE_NAME_MAX_BYTES);
+    }
+}
+
+static void a_row_shows_the_columns_that_are_asked_for_while_they_last(void **state)
+{
+    (void)state;
+    const uint64_t stamp = hlc_of_unix_ms(5000);
+    struct wide_column columns[] = {column_of(WIDE_LAST, "a", "b"), column_of(WIDE_LAST, "b", ""),
+                                    column_of(WIDE_FIRST, "c", "\1"),
+                                    column_of(WIDE_GREATEST, "d", "9")};
+    columns[1].is_removed = true;
+    columns[0].expires_ms = 10;
+    const struct message_wide_write write = {.key = filler(1), .columns = columns_of(columns, 4)};
+    const struct slice row = wide_row_make(&write, stamp, &world.arena);
+    assert_int_equal(wide_row_newest(row), stamp);
+    assert_true(
+        wide_row_meets(row, 0, &(struct message_wide_change){.lacks = columns_of(columns + 1, 1)}));
+    columns[1] = columns[0];
+    columns[1].expires_ms = 5010;
+    columns[1].stamp = columns[2].stamp = stamp;
+    const struct {
+        uint64_t unix_ms;
+        const char *names;
+        size_t first, count;
+    } cases[] = {{5009, "", 1, 3}, {5010, "", 2, 2}, {0, "\1c\1b\1a", 1, 2}, {0, "\1b", 0, 0}};
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        struct writer shown = writer_of(arena_allocate(&world.arena, KIB), KIB);
+        wide_row_show(row, cases[i].unix_ms, slice_of_text(cases[i].names), &shown);
+        assert_bytes_equal(writer_done(&shown),
+                           columns_of(columns + cases[i].first, cases[i].count));
+    }
+}
+
+static void who_shares_a_round_finds_the_register_as_those_before_have_left_it(void **state)
+{
+    (void)state;
+    struct message removal = swapping(2, 3);
+    removal.register_change.is_removal = true;
+    removal.register_change.value.size = 0;
+    const struct {
+        struct message request;
+        uint64_t revision;
+        const char *value;
+        bool was_changed;
+    } cases[] = {{looking(), 0, "", false},       {swapping(0, 1), 1, "1", true},
+                 {looking(), 1, "1", false},      {swapping(1, 1), 1, "1", true}, /* the same one */
+                 {swapping(9, 9), 1, "1", false}, {swapping(1, 2), 2, "2", true},
+                 {removal, 3, "", true},          {looking(), 3, "", false}};
+    world_begin();
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        post(N1, cases[i].request);
+    }
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        const struct message_register_state *found = &await(i + 1)->register_state;
+        assert_int_equal(found->revision, cases[i].revision);
+        assert_text(found->value, cases[i].value);
+        assert_int_equal(found->is_set, found->value.size > 0);
+        assert_int_equal(found->was_changed, cases[i].was_changed);
+        assert_false(found->is_unsure);
+    }
+}
+
+static void a_state_that_contradicts_itself_is_refused(void **state)
+{
+    (void)state;
+    static const struct {
+        uint8_t revision, flags, count;
+        uint16_t rest;
+        bool is_one;
+    } cases[] = {{0, 0, 0, 0, true},
+                 {0, 1, 0, 0, false},
+                 {0, 0, 1, 8, false},
+                 {1, 0, 1, 8, true},
+                 {1, 0, 1, 9, false},
+                 {1, 0, REGISTER_OPERATIONS_MAX, 8 * REGISTER_OPERATIONS_MAX, true},
+                 {1, 1, REGISTER_OPERATIONS_MAX + 1, 8 * REGISTER_OPERATIONS_MAX + 8, false}};
+    static uint8_t bytes[2 * KIB];
+    struct register_state read;
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        bytes[7] = cases[i].revision;
+        bytes[8] = cases[i].flags;
+        bytes[9] = cases[i].count;
+        assert_int_equal(register_state_read(slice_of(bytes, 10u + cases[i].rest), &read),
+                         cases[i].is_one);
+    }
+}
+
 int test_coordinator_rows(void)
 {
     const struct CMUnitTest tests[] = {
@@ -375,6 +509,10 @@ int test_coordinator_rows(void)
         WORLD_TEST(elements_of_a_set_come_and_go_one_by_one),
         WORLD_TEST(a_removal_takes_all_up_to_its_stamp_but_what_comes_with_it),
         WORLD_TEST(a_condition_is_of_a_columns_value_or_of_its_absence),
+        WORLD_TEST(what_is_wrong_with_a_change_of_a_row_is_said),
+        WORLD_TEST(a_row_shows_the_columns_that_are_asked_for_while_they_last),
+        WORLD_TEST(who_shares_a_round_finds_the_register_as_those_before_have_left_it),
+        WORLD_TEST(a_state_that_contradicts_itself_is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

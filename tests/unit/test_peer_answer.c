@@ -307,6 +307,84 @@ static void nobody_promises_a_ballot_that_it_has_accepted_already(void **state)
     assert_int_equal(peer_vote_check(&vote, &ballot), ERR_BAD_ANSWER);
 }
 
+static void a_vote_fits_the_ballot_and_itself(void **state)
+{
+    (void)state;
+    static const uint8_t never_written[10];
+    static const struct {
+        enum ballot_step step; /* of ballot 5, or of none */
+        bool is_granted;
+        uint64_t promised, accepted;
+        size_t state_bytes;
+        bool is_believed;
+    } cases[] = {{BALLOT_READ, false, 4, 4, 10, true},
+                 {BALLOT_READ, false, 3, 4, 10, false},
+                 {BALLOT_READ, false, 4, 4, 9, false},
+                 {BALLOT_READ, false, 4, 4, 0, false},
+                 {BALLOT_READ, false, 4, 0, 10, false},
+                 {BALLOT_READ, true, 0, 0, 0, false},
+                 {BALLOT_PREPARE, true, 6, 0, 0, false},
+                 {BALLOT_PREPARE, false, BALLOT_END - 1, 0, 0, true},
+                 {BALLOT_PREPARE, false, BALLOT_END, 0, 0, false},
+                 {BALLOT_ACCEPT, true, 5, 5, 0, true},
+                 {BALLOT_ACCEPT, true, 5, 4, 0, false},
+                 {BALLOT_ACCEPT, true, 5, 5, 10, false}};
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        const struct message_ballot ballot = {.step = cases[i].step,
+                                              .number = cases[i].step == BALLOT_READ ? 0 : 5};
+        answer = (struct message){.type = MESSAGE_VOTE,
+                                  .vote = {.is_granted = cases[i].is_granted,
+                                           .promised = cases[i].promised,
+                                           .accepted = cases[i].accepted,
+                                           .state = slice_of(never_written, cases[i].state_bytes)}};
+        assert_int_equal(peer_vote_check(&answer, &ballot),
+                         cases[i].is_believed ? COLUMBA_OK : ERR_BAD_ANSWER);
+    }
+}
+
+static void a_log_is_one_and_its_rows_are_whole(void **state)
+{
+    (void)state;
+    const struct message_log_read read = {.incarnation = 7, .after = 5};
+    answer = (struct message){.type = MESSAGE_STATUS};
+    assert_int_equal(peer_log_check(&answer, &read), ERR_BAD_ANSWER);
+    answer.status.error = ERR_DISPLACED;
+    assert_int_equal(peer_log_check(&answer, &read), ERR_DISPLACED);
+    answer =
+        (struct message){.type = MESSAGE_LOG,
+                         .log = {.incarnation = 7, .up_to = 6, .packed = slice_of_text("torn")}};
+    assert_int_equal(peer_log_check(&answer, &read), ERR_BAD_ANSWER);
+}
+
+static void a_page_that_passes_over_rows_says_where_it_ends(void **state)
+{
+    (void)state;
+    query = (struct message_read){
+        .table = TABLE_MESSAGE, .limit_rows = 3, .limit_bytes = 2000, .passes = 1};
+    assert_int_equal(checked(), COLUMBA_OK);
+    answer.rows.more = true;
+    assert_int_equal(checked(), ERR_BAD_ANSWER);
+    table_row_add(TABLE_MESSAGE, 1);
+    assert_int_equal(checked(), COLUMBA_OK);
+    answer.rows.packed.size++; /* the beginning of one more */
+    assert_int_equal(checked(), ERR_BAD_ANSWER);
+}
+
+static void tables_come_in_their_order_whatever_their_keys(void **state)
+{
+    (void)state;
+    query = (struct message_read){
+        .table = TABLE_MESSAGE, .table_last = TABLE_CHANGE, .limit_rows = 3, .limit_bytes = 2000};
+    table_row_add(TABLE_MESSAGE, 2);
+    table_row_add(TABLE_CHANGE, 1);
+    assert_int_equal(checked(), COLUMBA_OK);
+    query.table = TABLE_CHANGE;
+    assert_int_equal(checked(), ERR_BAD_ANSWER);
+    query.table = TABLE_MESSAGE;
+    table_row_add(TABLE_MESSAGE, 3);
+    assert_int_equal(checked(), ERR_BAD_ANSWER);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -324,6 +402,10 @@ int main(void)
         cmocka_unit_test_setup(a_digest_is_whole_and_comes_alone, fresh),
         cmocka_unit_test_setup(a_log_ends_no_earlier_than_it_was_read_unless_it_is_another, fresh),
         cmocka_unit_test_setup(nobody_promises_a_ballot_that_it_has_accepted_already, fresh),
+        cmocka_unit_test_setup(a_vote_fits_the_ballot_and_itself, fresh),
+        cmocka_unit_test_setup(a_log_is_one_and_its_rows_are_whole, fresh),
+        cmocka_unit_test_setup(a_page_that_passes_over_rows_says_where_it_ends, fresh),
+        cmocka_unit_test_setup(tables_come_in_their_order_whatever_their_keys, fresh),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -653,5 +653,5 @@ int main(void)
     return cmocka_run_group_tests(tests, NULL, NULL) + test_solo_pages() + test_solo_rows() +
            test_solo_replica() + test_solo_logs() + test_solo_sessions() + test_solo_outbox() +
            test_solo_runs() + test_solo_pushes() + test_solo_repair() + test_solo_trim() +
-           test_solo_hints() + test_solo_tasks() + test_solo_mishaps();
+           test_solo_answers() + test_solo_hints() + test_solo_tasks() + test_solo_mishaps();
 }

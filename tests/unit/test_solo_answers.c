@@ -1,0 +1,357 @@
+/* What a coordinator makes of its replicas' answers: three others have the partition. */
+#include "solo.h"
+
+#include <string.h>
+#include <xxhash.h>
+
+#include "node/core/coordinator/register_state.h"
+#include "node/core/coordinator/shared_read.h"
+#include "node/core/state.h"
+#include "proto/wide.h"
+#include "ring/consistency.h"
+
+/* A letter for each request that the node sends: `.` silence, `o` overloaded, `?` an answer of
+ * another kind, `2` the one that is hoped for, twice. Others are up to the kind of request. */
+static const char *script;
+static struct message (*answer_make)(char letter, const struct message *asked);
+static struct id partition;
+
+static const struct message *follows_script(const struct said *asked)
+{
+    static struct message answer;
+    assert_int_not_equal(*script, '\0');
+    const char letter = *script++;
+    answer = letter == 'o'   ? *MESSAGE(STATUS, .status.error = ERR_OVERLOADED)
+             : letter == '?' ? *MESSAGE(STATUS, .status.error = COLUMBA_OK)
+                             : answer_make(letter, &asked->message);
+    if (letter == '2') {
+        solo_step(&(struct event){.type = EVENT_ANSWER,
+                                  .answer = {asked->to, asked->request_id, &answer}});
+    }
+    return letter == '.' ? NULL : &answer;
+}
+
+static void elsewhere_begin(enum partition_kind kind,
+                            struct message (*make)(char letter, const struct message *asked))
+{
+    solo_reopen(4, 3);
+    solo_start();
+    solo_step(&(struct event){.type = EVENT_HINTS, .hints.are_paused = true});
+    assert_true(core_hints_are_paused(solo.core));
+    partition = id_placed(kind, false, 0);
+    answer_make = make;
+    solo.peers = follows_script;
+}
+
+/* It comes after just so long, and when all of the script has been asked for. */
+static const struct message *answer_after(uint64_t ms, const char *letters,
+                                          const struct message *request)
+{
+    script = letters;
+    const uint64_t asked = solo_post(NODE_NONE, request);
+    solo_wait(ms == 0 ? 0 : ms - 1);
+    assert_true(ms == 0 || solo_answer(asked) == NULL);
+    solo_wait(ms == 0 ? 0 : 1);
+    assert_string_equal(script, "");
+    assert_non_null(solo_answer(asked));
+    return solo_answer(asked);
+}
+
+/* ---- writes ---- */
+
+static struct message written_make(char letter, const struct message *asked)
+{
+    static const enum columba_error errors[128] = {['l'] = ERR_TOO_LARGE,
+                                                   ['s'] = ERR_STALE_MEMBERS,
+                                                   ['c'] = ERR_ID_CONFLICT,
+                                                   ['d'] = ERR_DISCONNECTED,
+                                                   ['b'] = ERR_BAD_ANSWER};
+    assert_int_equal(asked->type, MESSAGE_WRITE);
+    return *MESSAGE(WRITTEN, .written.error = errors[(uint8_t)letter]);
+}
+
+static void a_failed_write_says_whether_it_may_be_there_and_only_then_leaves_hints(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *script;
+        uint32_t needed;
+        enum columba_error error;
+        bool waits, is_unknown;
+        uint32_t received, hints;
+    } cases[] = {
+        {"+++", 2, COLUMBA_OK, false, false, 2, 0},
+        {"++.", 2, COLUMBA_OK, false, false, 2, 1},
+        {"++o", 2, COLUMBA_OK, false, false, 2, 1},
+        {"++c", 2, COLUMBA_OK, false, false, 2, 0},
+        {"c++", 2, COLUMBA_OK, false, false, 2, 0},
+        {"l++", 2, COLUMBA_OK, false, false, 2, 1},
+        {"+2.", 1, COLUMBA_OK, false, false, 1, 1},
+        {"+c+", 1, COLUMBA_OK, false, false, 1, 0},
+        {"++.", 3, ERR_TIMEOUT, true, true, 2, 1},
+        {"2..", 2, ERR_TIMEOUT, true, true, 1, 2},
+        {"...", 2, ERR_TIMEOUT, true, true, 0, 0},
+        {"+oo", 2, ERR_OUTCOME_UNKNOWN, false, true, 1, 2},
+        {"oo+", 2, ERR_OUTCOME_UNKNOWN, false, true, 0, 2},
+        {"ooo", 2, ERR_OUTCOME_UNKNOWN, false, true, 0, 0},
+        {"ooo", 1, ERR_OVERLOADED, false, false, 0, 0},
+        {"?oo", 1, ERR_OUTCOME_UNKNOWN, false, true, 0, 0},
+        {"odo", 1, ERR_OUTCOME_UNKNOWN, false, true, 0, 0},
+        {"oob", 1, ERR_OUTCOME_UNKNOWN, false, true, 0, 0},
+        {"loo", 2, ERR_TOO_LARGE, false, false, 0, 0},
+        {"lo+", 2, ERR_TOO_LARGE, false, true, 1, 0},
+        {"ldo", 2, ERR_TOO_LARGE, false, true, 0, 0},
+        {"ll.", 2, ERR_TOO_LARGE, true, true, 0, 0},
+        {"oso", 1, ERR_STALE_MEMBERS, false, false, 0, 0},
+        {"+cc", 2, ERR_ID_CONFLICT, false, true, 1, 0},
+        {"ccc", 1, ERR_ID_CONFLICT, false, false, 0, 0},
+    };
+    static const uint32_t levels[] = {0, CONSISTENCY_ONE, CONSISTENCY_QUORUM, CONSISTENCY_ALL};
+    elsewhere_begin(PARTITION_WIDE, written_make);
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        const struct core_counters before = solo_counters();
+        const struct message_status *status =
+            &answer_after(
+                 cases[i].waits ? solo.config.write_timeout_ms : 0, cases[i].script,
+                 MESSAGE(WIDE_WRITE, .wide_write = {.partition = partition,
+                                                    .key = TEXT("a"),
+                                                    .columns = column_of("n", TEXT("v"), 0),
+                                                    .consistency = levels[cases[i].needed]}))
+                 ->status;
+        assert_int_equal(status->error, cases[i].error);
+        assert_int_equal(status->outcome_unknown, cases[i].is_unknown);
+        assert_int_equal(status->needed, cases[i].needed);
+        assert_int_equal(status->received, cases[i].received);
+        solo_wait(2 * solo.config.write_timeout_ms);
+        assert_int_equal(solo_counters().hints_kept - before.hints_kept, cases[i].hints);
+        assert_int_equal(solo_counters().timeouts - before.timeouts, cases[i].error == ERR_TIMEOUT);
+    }
+}
+
+/* ---- reads ---- */
+
+/* `A`: one row; `B`: another one; `M`: as A, and more; `h`: as A, but for its digest's last byte.
+ */
+static struct message rows_make(char letter, const struct message *asked)
+{
+    static XXH128_canonical_t digest;
+    static const uint8_t value[] = {WIDE_IS_SET};
+    if (asked->type == MESSAGE_WRITE) {
+        assert_true(asked->write.is_repair);
+        return written_make(letter, asked);
+    }
+    const struct slice packed = packed_of(TABLE_WIDE, TEXT("a"),
+                                          (struct cell){.column = COLUMN_WIDE_LAST,
+                                                        .timestamp = letter == 'B' ? 9 : 8,
+                                                        .subkey = TEXT("n"),
+                                                        .value = slice_of(value, 1)});
+    struct message answer = *MESSAGE(ROWS, .rows = {.row_count = 1, .more = letter == 'M'});
+    XXH128_canonicalFromHash(
+        &digest, XXH3_128bits_withSeed(packed.data, packed.size, asked->read.digest_key));
+    digest.digest[sizeof digest.digest - 1] ^= letter == 'h';
+    if ((asked->read.flags & READ_DIGEST) != 0) {
+        answer.rows.digest = slice_of(digest.digest, sizeof digest.digest);
+    } else {
+        answer.rows.packed = packed;
+    }
+    return answer;
+}
+
+static void a_read_asks_whom_it_must_and_answers_when_a_quorum_has_the_newest(void **state)
+{
+    (void)state;
+    elsewhere_begin(PARTITION_WIDE, rows_make);
+    const uint64_t pause_ms = solo.config.speculative_read_ms, end_ms = solo.config.read_timeout_ms;
+    const struct {
+        const char *script;
+        uint64_t after_ms;
+        enum columba_error error;
+        uint32_t received;
+    } cases[] = {
+        {"AA", 0, COLUMBA_OK, 2},           {"AhA", 0, COLUMBA_OK, 2},
+        {"AMM", 0, COLUMBA_OK, 2},          {"MAA", 0, COLUMBA_OK, 2},
+        {"ABB+", 0, COLUMBA_OK, 2},         {"BAA+", 0, COLUMBA_OK, 2},
+        {"oAA", 0, COLUMBA_OK, 2},          {"A?A", 0, COLUMBA_OK, 2},
+        {"AhoB+", 0, COLUMBA_OK, 2},        {"ABBoB.", 0, COLUMBA_OK, 2},
+        {"A.A", pause_ms, COLUMBA_OK, 2},   {".AA", pause_ms, COLUMBA_OK, 2},
+        {"AB.B+", pause_ms, COLUMBA_OK, 2}, {"ABB.B.", pause_ms, COLUMBA_OK, 2},
+        {"2..", end_ms, ERR_TIMEOUT, 1},    {"ABB..", end_ms, ERR_TIMEOUT, 1},
+        {"Aoo", 0, ERR_OVERLOADED, 1},      {"??.", 0, ERR_BAD_ANSWER, 0},
+        {"ABBoo", 0, ERR_OVERLOADED, 1},
+    };
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        const struct message *answer =
+            answer_after(cases[i].after_ms, cases[i].script,
+                         MESSAGE(WIDE_READ, .wide_read = {.partition = partition, .limit = 1}));
+        assert_int_equal(error_of(answer), cases[i].error);
+        if (cases[i].error != COLUMBA_OK) {
+            assert_int_equal(answer->status.needed, 2);
+            assert_int_equal(answer->status.received, cases[i].received);
+            continue;
+        }
+        struct wide_column column;
+        struct reader columns = reader_of(answer->wide_page.rows[0].columns);
+        assert_true(wide_column_next(&columns, &column));
+        assert_int_equal(column.stamp, strchr(cases[i].script, 'B') != NULL ? 9 : 8);
+        assert_int_equal(answer->wide_page.more, strchr(cases[i].script, 'M') != NULL);
+    }
+}
+
+static bool is_shared(const struct id *id, const struct message_read *query, enum consistency level)
+{
+    const struct partition of = partition_conversation(&solo.core->cluster, id);
+    const uint64_t before = solo_counters().reads_shared;
+    shared_read_start(solo.core, op_begin_coordinated(solo.core), &of, query, level, op_end);
+    solo_play();
+    return solo_counters().reads_shared > before;
+}
+
+static void a_read_serves_only_those_who_ask_for_just_the_same(void **state)
+{
+    (void)state;
+    const struct message_read first = {.table = TABLE_MESSAGE, .limit_rows = 2, .limit_bytes = 99};
+    struct message_read others[11];
+    for (size_t i = 0; i < COUNT_OF(others); i++) {
+        others[i] = first;
+    }
+    others[0].table = TABLE_CHANGE;
+    others[1].table_last = TABLE_CHANGE;
+    others[2].limit_rows++;
+    others[3].limit_bytes++;
+    others[4].flags = READ_BACKWARDS;
+    others[5].list = 1;
+    others[6].passes = 1;
+    others[7].unix_ms = 1;
+    others[8].begin = others[9].end = others[10].keys = TEXT("\1a");
+    elsewhere_begin(PARTITION_CONVERSATION, NULL);
+    solo.peers = NULL;
+    for (size_t i = 0; i < COUNT_OF(others); i++) {
+        assert_false(is_shared(&partition, &first, CONSISTENCY_QUORUM));
+        assert_false(is_shared(&partition, &others[i], CONSISTENCY_QUORUM));
+        assert_false(is_shared(&partition, &first, CONSISTENCY_ALL));
+        assert_true(is_shared(&partition, &others[i], CONSISTENCY_QUORUM));
+        assert_true(is_shared(&partition, &first, CONSISTENCY_QUORUM));
+        solo_wait(2 * solo.config.read_timeout_ms);
+    }
+    for (unsigned i = 0; i < SHARED_READ_BUCKETS / 4; i++) { /* some of them in one */
+        const struct id id = id_placed(PARTITION_CONVERSATION, false, i);
+        assert_false(is_shared(&id, &first, CONSISTENCY_QUORUM));
+    }
+}
+
+/* ---- registers ---- */
+
+static uint64_t promised_far;
+
+/* `g`: granted; `v`, `w`: … by who has revision 1, or 2; `p`: it has promised itself to somebody
+ * who has not come back; `l`, `L`: … who is later, or far later; `e`: its disk fails. */
+static struct message vote_make(char letter, const struct message *asked)
+{
+    const struct message_ballot *ballot = &asked->ballot;
+    const uint64_t revision = letter == 'v' ? 1 : letter == 'w' ? 2 : 0;
+    struct message_vote vote = {.is_granted = ballot->step != BALLOT_READ,
+                                .promised = ballot->number};
+    if (ballot->step == BALLOT_ACCEPT) {
+        assert_true(ballot->number > promised_far);
+        vote.accepted = ballot->number;
+    } else if (revision > 0) {
+        const struct register_state held = {.revision = revision, .operation_count = 1};
+        vote.state = register_state_write(&held, &solo.arena);
+        vote.accepted = revision;
+        vote.promised = ballot->step == BALLOT_READ ? revision : ballot->number;
+    }
+    if (strchr("plL", letter) != NULL) {
+        const uint64_t outbid_by = letter == 'L' ? UINT64_C(1) << 40 : 1;
+        vote = (struct message_vote){.promised = ballot->number + outbid_by};
+        promised_far = letter == 'L' ? vote.promised : promised_far;
+    }
+    vote.error = letter == 'e' ? ERR_IO : COLUMBA_OK;
+    return *MESSAGE(VOTE, .vote = vote);
+}
+
+static void a_register_is_told_as_a_quorum_has_it_for_good(void **state)
+{
+    (void)state;
+    static const struct {
+        bool changes; /* it, if it was never written */
+        const char *script;
+        enum columba_error error;
+        uint64_t revision;
+        bool was_changed; /* or may have been */
+    } cases[] = {
+        {false, "vv.", COLUMBA_OK, 1, false},
+        {false, "vww", COLUMBA_OK, 2, false},
+        {false, "pp.gg.gg.", COLUMBA_OK, 0, false},
+        {false, "vwowv.gg.", COLUMBA_OK, 2, false},
+        {false, "wvovw.gg.", COLUMBA_OK, 2, false},
+        {true, "gg.gg.", COLUMBA_OK, 1, true},
+        {true, "gv.gg.", COLUMBA_OK, 1, false},
+        {true, "lgogg.gg.", COLUMBA_OK, 1, true},
+        {true, "gg.gllvv.gg.", COLUMBA_OK, 1, false},
+        {true, "gg.gllww.gg.", ERR_OUTCOME_UNKNOWN, 0, true},
+        {true, "ee.", ERR_IO, 0, false},
+        {true, "g??", ERR_BAD_ANSWER, 0, false},
+        {true, "2..", ERR_TIMEOUT, 0, false},
+        {true, "gg.2..", ERR_TIMEOUT, 0, true},
+        {true, "Ll.gg.gg.", COLUMBA_OK, 1, true},
+    };
+    elsewhere_begin(PARTITION_REGISTER, vote_make);
+    promised_far = 0;
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        script = cases[i].script;
+        const uint64_t asked = solo_post(
+            NODE_NONE,
+            cases[i].changes
+                ? MESSAGE(REGISTER_CHANGE, .register_change = {.id = partition, .operation = {{1}}})
+                : MESSAGE(REGISTER_READ, .register_read.id = partition));
+        solo_wait(solo.config.write_timeout_ms);
+        const struct message *answer = solo_answer(asked);
+        assert_string_equal(script, "");
+        assert_int_equal(error_of(answer), cases[i].error);
+        assert_int_equal(solo_counters().operations, 0);
+        if (cases[i].error == COLUMBA_OK) {
+            assert_int_equal(answer->register_state.revision, cases[i].revision);
+            assert_int_equal(answer->register_state.was_changed, cases[i].was_changed);
+        } else {
+            assert_int_equal(answer->status.outcome_unknown, cases[i].was_changed);
+        }
+    }
+}
+
+static enum columba_error taking_back_ends(const char *letters)
+{
+    const struct message change = {.type = MESSAGE_REGISTER_CHANGE,
+                                   .register_change = {.id = partition, .operation = {{1}}}};
+    script = letters;
+    solo_step(&(struct event){.type = EVENT_REQUEST,
+                              .request = {.connection = CONNECTION_OWN,
+                                          .request_id = UINT32_MAX,
+                                          .node = NODE_NONE,
+                                          .is_taken_back = true,
+                                          .message = &change}});
+    solo_wait(solo.config.write_timeout_ms);
+    assert_string_equal(script, "");
+    return error_of(solo_answer(UINT32_MAX));
+}
+
+/* What they hold may be the opposite, half done. */
+static void who_takes_a_change_of_the_ring_back_proposes_nothing_else(void **state)
+{
+    (void)state;
+    elsewhere_begin(PARTITION_REGISTER, vote_make);
+    promised_far = 0;
+    assert_int_equal(taking_back_ends("gg.gg."), COLUMBA_OK);
+    assert_int_equal(taking_back_ends("gv."), ERR_UNAVAILABLE);
+}
+
+int test_solo_answers(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(a_failed_write_says_whether_it_may_be_there_and_only_then_leaves_hints),
+        TEST(a_read_asks_whom_it_must_and_answers_when_a_quorum_has_the_newest),
+        TEST(a_read_serves_only_those_who_ask_for_just_the_same),
+        TEST(a_register_is_told_as_a_quorum_has_it_for_good),
+        TEST(who_takes_a_change_of_the_ring_back_proposes_nothing_else),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
