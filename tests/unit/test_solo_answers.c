@@ -344,6 +344,20 @@ static void who_takes_a_change_of_the_ring_back_proposes_nothing_else(void **sta
     assert_int_equal(taking_back_ends("gv."), ERR_UNAVAILABLE);
 }
 
+static void a_ballot_that_is_granted_after_its_taking_back_was_given_up_just_ends(void **state)
+{
+    (void)state;
+    elsewhere_begin(PARTITION_REGISTER, vote_make);
+    assert_int_equal(taking_back_ends("ll.g.."), ERR_TIMEOUT);
+    const struct said *asked = solo_sent(MESSAGE_BALLOT);
+    const struct message vote = vote_make('g', &asked->message);
+    solo_step(
+        &(struct event){.type = EVENT_ANSWER, .answer = {asked->to, asked->request_id, &vote}});
+    solo_play();
+    assert_ptr_equal(solo_sent(MESSAGE_BALLOT), asked);
+    assert_int_equal(solo_counters().operations, 0);
+}
+
 int test_solo_answers(void)
 {
     const struct CMUnitTest tests[] = {
@@ -352,6 +366,7 @@ int test_solo_answers(void)
         TEST(a_read_serves_only_those_who_ask_for_just_the_same),
         TEST(a_register_is_told_as_a_quorum_has_it_for_good),
         TEST(who_takes_a_change_of_the_ring_back_proposes_nothing_else),
+        TEST(a_ballot_that_is_granted_after_its_taking_back_was_given_up_just_ends),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -275,6 +275,12 @@ static bool wishes_apply(struct round *round, struct register_state *state)
     return true;
 }
 
+/* Its wish may have timed out while the ballot was under way. */
+static bool takes_back(const struct round *round)
+{
+    return !list_is_empty(&round->wishes) && wish_first(&round->wishes)->told.was_changed;
+}
+
 static void round_propose(struct core *core, struct round *round)
 {
     struct register_state state;
@@ -282,7 +288,7 @@ static void round_propose(struct core *core, struct round *round)
     COLUMBA_ASSERT(is_state); /* peer_vote_check */
     struct slice bytes = slice_of(NULL, 0);
     bool is_applied = wishes_apply(round, &state);
-    if (is_applied && round->is_taken_back && !wish_first(&round->wishes)->told.was_changed) {
+    if (is_applied && round->is_taken_back && !takes_back(round)) {
         round_fail(core, round, ERR_UNAVAILABLE);
         return;
     }
