@@ -154,5 +154,6 @@ int test_coordinator_devices(void);
 int test_coordinator_node(void);
 int test_coordinator_reads(void);
 int test_coordinator_rows(void);
+int test_coordinator_sessions(void);
 
 #endif

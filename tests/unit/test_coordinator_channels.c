@@ -91,6 +91,8 @@ static void a_channel_is_heard_of_up_to_the_leaving(bool is_new_session)
     done(N1, changing(CHANGE_PIN, &first, "ann"));
     done(N1, changing(CHANGE_EDIT, &last, "ann"));
     const struct message late = done(N1, sending("news", "ann", "too late"));
+    const struct message gone = done(N1, sending("news", "ann", "taken back"));
+    done(N1, changing(CHANGE_DELETION, &gone, "ann"));
     if (is_new_session) {
         ben = (struct device){.user = "ben", .node = N3, .session = 1};
     }
@@ -99,6 +101,7 @@ static void a_channel_is_heard_of_up_to_the_leaving(bool is_new_session)
     assert_null(device_heard(&ben, HAPPENED_MESSAGE, &late.send.message));
     for (unsigned i = 0; i < ben.count; i++) {
         assert_int_not_equal(ben.heard[i].event.kind, HAPPENED_CHANGE);
+        assert_int_not_equal(ben.heard[i].event.kind, HAPPENED_DELETION);
     }
 }
 

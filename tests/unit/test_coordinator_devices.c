@@ -292,6 +292,7 @@ static void who_was_removed_is_told_nothing_more_of_a_channel_before_hearing_of_
     done(N3, acting(ACT_REMOVE, "news", "ann", "ben"));
     world.meddle = NULL;
     assert_false(ben_gets("news"));
+    assert_false(ben_gets("news"));
 }
 
 static void a_session_that_comes_after_a_later_one_is_displaced_by_its_node(void **state)
@@ -347,6 +348,7 @@ static void nobody_is_complete_without_a_quorum_of_each_log(void **state)
     ben_moves_to(N2);
     time_passes_for_ben(2 * SESSION_WAIT_MS);
     assert_false(ben.last->is_complete);
+    assert_int_equal(ben.error, COLUMBA_OK);
     world.meddle = NULL;
     time_passes_for_ben(2 * SESSION_WAIT_MS);
     assert_true(ben.last->is_complete);
@@ -604,14 +606,16 @@ static bool holds_the_peers_later(uint16_t node, struct effect *effect)
     return true;
 }
 
-/* Of a device that is known, and of a new one. True: the first question had to wait. */
-static bool ben_asks_twice(unsigned step, bool is_new, uint64_t later)
+/* True: the first question had to wait. */
+static bool ben_asks_twice(unsigned step, bool has_moved, bool is_new, uint64_t later)
 {
     ben_listens();
     ben_pauses();
     const struct message sends[] = {done(N1, sending("club", "ann", "hello")),
                                     done(N1, sending("news", "ann", "hello"))};
-    ben_moves_to(N2);
+    if (has_moved) {
+        ben_moves_to(N2);
+    }
     ben = is_new ? (struct device){.user = "cid", .node = N2} : ben;
     requests_left = step;
     world.meddle = holds_the_peers_later;
@@ -637,8 +641,9 @@ static bool ben_asks_twice(unsigned step, bool is_new, uint64_t later)
 static void a_device_that_asks_anew_at_any_moment_misses_nothing(void **state)
 {
     (void)state;
-    for (unsigned kind = 0; kind < 4; kind++) {
-        for (unsigned step = 1; ben_asks_twice(step, kind % 2 == 1, kind / 2); step++) {
+    for (unsigned kind = 0; kind < 6; kind++) {
+        for (unsigned step = 1; ben_asks_twice(step, kind % 3 == 1, kind % 3 == 2, kind / 3);
+             step++) {
         }
     }
 }
@@ -710,15 +715,18 @@ static void of_two_places_in_a_channel_the_further_one_counts(void **state)
     done(N1, sending("news", "ann", "first"));
     assert_true(device_step(&ben));
     const struct message_sync_events *early = ben.last;
-    const struct message second = done(N1, sending("news", "ann", "second"));
+    done(N1, sending("news", "ann", "second"));
     assert_true(device_step(&ben));
+    uint64_t further = 0;
+    for (uint32_t i = STAGE_NODES; i < ben.last->position_count; i++) {
+        const struct message_position *position = &ben.last->positions[i];
+        further = position->host.bytes[0] == 1 + N2 ? position->sequence : further;
+    }
     for (unsigned i = 0; i < 2; i++) { /* the one that it brings, then the one that is kept */
-        ben_moves_to(N2);
-        ben.count = 0;
-        device_listen(&ben);
-        const struct heard *again = device_heard(&ben, HAPPENED_MESSAGE, &second.send.message);
-        assert_true(i == 0 || again == NULL);
+        ben_moves_to(N3);
+        log_watch(conversation("news"), N2);
         time_passes_for_ben(SESSION_SEEN_MS + SESSION_WAIT_MS);
+        assert_true(last_log_read.after >= further);
         ben.last = early;
     }
 }
