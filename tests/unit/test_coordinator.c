@@ -375,6 +375,12 @@ static void a_replica_that_is_behind_refuses_nobody_on_its_own_word(void **state
     isolate(N3, false);
     assert_done(N3, at_level(CONSISTENCY_ONE, marking("ben", &hello)));
     assert_done(N3, at_level(CONSISTENCY_ONE, sending("news", "dan", "hello")));
+    for (unsigned i = 0; i < 2; i++) { /* it knows nothing of a group, then of a member */
+        isolate(N3, true);
+        done(N1, creating("club", "", crowd(i + 1)));
+        isolate(N3, false);
+        assert_done(N3, at_level(CONSISTENCY_ONE, sending("club", i == 0 ? "u0" : "u1", "hello")));
+    }
 }
 
 static uint64_t reads_for_a_message(uint16_t node)

@@ -170,6 +170,7 @@ static void where_only_admins_send_the_others_still_read_and_react(void **state)
         done(N1, creating(club, "u0", crowd(count)));
         done(N1, giving(MEMBER_ADMIN, club, "u1"));
         done(N1, setting(club, "u0", (struct message_conversation_set){.may_add = ADMINS_MAY}));
+        done(N3, sending(club, "u2", "hello"));
         const struct message hello = done(N1, sending(club, "u2", "hello"));
         done(N2, setting(club, "u0", (struct message_conversation_set){.may_send = ADMINS_MAY}));
         for (unsigned turn = 0; turn < 4; turn++) { /* by members that are old, unread, at hand */
@@ -197,6 +198,9 @@ static void who_is_blocked_still_reads_and_the_other_one_still_sends(void **stat
         assert_answered(ERR_NOT_ALLOWED, N3, changing(CHANGE_REACTION, &word, blocked));
         assert_done(N2, marking(blocked, &word));
         assert_done(N2, changing(CHANGE_HIDING, &word, blocked));
+        done(N2, changing(CHANGE_HIDING, &word, other));
+        assert_int_equal(
+            history_for(blocked, PAIR)->row_count + history_for(other, PAIR)->row_count, 0);
         rule.contact_set.rule = CONTACT_UNSET;
         done(N1, rule);
     }

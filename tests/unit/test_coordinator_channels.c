@@ -423,15 +423,17 @@ static void a_take_over_tells_who_has_joined_a_channel_and_the_others_only_that_
 
 static void somebody_is_mentioned_in_a_channel(void)
 {
-    const struct id ben = user("ben");
-    const struct content mention = {.body = filler(5), .mentions = slice_of(ben.bytes, ID_BYTES)};
+    const struct id ben = user("ben"), cid = user("cid");
+    const bool is_first = id_compare(&ben, &cid) < 0;
+    const struct id both[] = {is_first ? ben : cid, is_first ? cid : ben};
+    const struct content mention = {.body = filler(5), .mentions = slice_of(both, sizeof both)};
     settings.wakes_devices = true;
     world_of_channels_begin();
     stage_keyspace(world.stage, 1);
     done(N1, creating("news", "ann", "ann ben cid"));
     const uint64_t before = counted(N2).log_events;
     done_despite_trouble(N1, sending_content("news", "ann", mention));
-    assert_true(counted(N2).log_events - before >= 2); /* the channel's log, and his */
+    assert_true(counted(N2).log_events - before >= 3); /* the channel's log, and theirs */
     const struct message read = at_level(CONSISTENCY_QUORUM, inbox_of("ben"));
     assert_int_equal(told(N2, read)->inbox.rows[0].mentions, 1);
 }
@@ -460,6 +462,26 @@ static void previews_show_nothing_that_is_over_or_of_after_the_users_leaving(voi
     assert_int_equal(told(N2, read)->inbox.previews->content.size, 0);
 }
 
+/* Whoever takes a message over reads only some of the members. */
+static void who_came_after_a_message_that_was_taken_over_gets_the_next_ones(void **state)
+{
+    (void)state;
+    world_begin();
+    done(N1, creating("club", "ann", "ann ben"));
+    done(N1,
+         setting("club", "", (struct message_conversation_set){.history = HISTORY_FROM_JOINING}));
+    world.meddle = loses_fanouts;
+    done(N1, sending("club", "ann", "before"));
+    world.meddle = NULL;
+    done(N1, acting(ACT_ADD, "club", "", "cid"));
+    stage_wait(world.stage, CALM_MS);
+    for (uint16_t node = N1; node <= N3; node++) {
+        done(node, sending("club", "ann", "after"));
+    }
+    assert_int_equal(unread_of("ben", "club"), 1 + STAGE_NODES);
+    assert_int_equal(unread_of("cid", "club"), STAGE_NODES);
+}
+
 int test_coordinator_channels(void)
 {
     const struct CMUnitTest tests[] = {
@@ -483,6 +505,7 @@ int test_coordinator_channels(void)
         WORLD_TEST(a_take_over_tells_who_has_joined_a_channel_and_the_others_only_that_it_is_one),
         WORLD_TEST(a_mention_in_a_channel_arrives_whatever_goes_wrong),
         WORLD_TEST(previews_show_nothing_that_is_over_or_of_after_the_users_leaving),
+        WORLD_TEST(who_came_after_a_message_that_was_taken_over_gets_the_next_ones),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
