@@ -95,15 +95,19 @@ foreach(noun messages members envelope history futures nodes arguments rows sess
     columba_unit_test(library_${noun} LIBS libcolumba columba_proto PkgConfig::UV PkgConfig::CARES
         LABELS threads)
 endforeach()
+if(COLUMBA_TESTS)
+    target_sources(test_library_arguments PRIVATE ${CMAKE_SOURCE_DIR}/tests/unit/test_library_requests.c)
+endif()
 # These stand between the library's files, or between it and the system.
-columba_unit_test(library_calls LIBS columba_client LABELS threads)
+columba_unit_test(library_calls LIBS columba_client LABELS threads
+    SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/test_library_guard.c)
 columba_unit_test(library_sockets LIBS columba_client LABELS threads)
 if(COLUMBA_TESTS)
     target_link_options(test_library_calls PRIVATE
         -Wl,--wrap=client_submit,--wrap=client_received,--wrap=library_monotonic_ms,--wrap=seen_rest
         -Wl,--wrap=arena_allocate,--wrap=arena_allocate_zero,--wrap=arena_allocate_array)
     target_link_options(test_library_sockets PRIVATE
-        -Wl,--wrap=client_create,--wrap=resolver_ask,--wrap=send,--wrap=calloc,--wrap=strdup
+        -Wl,--wrap=client_create,--wrap=resolver_ask,--wrap=send,--wrap=recv,--wrap=calloc,--wrap=strdup
         -Wl,--wrap=sodium_init,--wrap=sodium_malloc,--wrap=free)
 endif()
 columba_unit_test(http LIBS columba_client LABELS threads)

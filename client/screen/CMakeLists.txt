@@ -7,4 +7,5 @@ columba_library(columba_screen
 columba_unit_test(screen LIBS columba_screen
     SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/test_screen_texts.c
         ${CMAKE_SOURCE_DIR}/tests/unit/test_screen_talk.c
-        ${CMAKE_SOURCE_DIR}/tests/unit/test_screen_list.c)
+        ${CMAKE_SOURCE_DIR}/tests/unit/test_screen_list.c
+        ${CMAKE_SOURCE_DIR}/tests/unit/test_screen_looks.c)

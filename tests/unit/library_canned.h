@@ -84,4 +84,9 @@ static inline const char *letters(size_t count)
     return text;
 }
 
+#define OF(type, ...) ((struct type){__VA_ARGS__})
+
+int test_library_guard(void);
+int test_library_requests(void);
+
 #endif

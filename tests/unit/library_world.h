@@ -164,6 +164,16 @@ static inline void every_call_refused_for(struct columba_client *whose)
     refused_as_invalid(columba_history_import(whose, "garden", NULL, 1, NULL));
     refused_as_invalid(columba_inbox_import(whose, NULL, 1, NULL));
     refused_as_invalid(columba_admin(whose, NULL, "info", NULL, 0, NULL));
+    const struct columba_row_write write = {0};
+    const struct columba_row_range range = {0};
+    refused_as_invalid(columba_row_put(whose, &write, NULL));
+    refused_as_invalid(columba_row_put_if(whose, &write, NULL, NULL));
+    refused_as_invalid(columba_row_get(whose, NULL, NULL));
+    refused_as_invalid(columba_row_delete_range(whose, &range, NULL));
+    refused_as_invalid(columba_cas(whose, NULL, NULL));
+    refused_as_invalid(columba_cas_read(whose, NULL, NULL));
+    refused_as_invalid(columba_token(whose, NULL, NULL));
+    refused_as_invalid(columba_token_use(whose, NULL, NULL));
     assert_null(columba_session_open(whose, &device, &error));
     assert_int_equal(error.code, COLUMBA_ERROR_INVALID);
 }

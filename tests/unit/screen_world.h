@@ -20,9 +20,10 @@
 #define NOON UINT64_C(1797595200000)
 #define MINUTE 60000u
 
+/* They differ in their later bytes only, as those of one millisecond do. */
 static inline struct columba_id id_at(uint64_t at_ms)
 {
-    return columba_message_id_make(at_ms, 0, "alice");
+    return columba_message_id_make(NOON, at_ms, "alice");
 }
 
 static inline void say_at(struct screen *screen, const char *talk_name, const char *from,
@@ -73,6 +74,8 @@ static inline void open_talk(struct screen *screen, const char *name)
     struct talk *talk = screen_talk(screen, name);
     screen_open(screen, talk);
     talk->is_loading = false;
+    assert_ptr_equal(screen->chosen, talk);
+    screen->chosen = NULL; /* as after a look into the list for a name that is not there */
     forget_actions(screen);
 }
 
@@ -239,5 +242,6 @@ static inline int style_of(struct screen *screen, const char *part)
 int test_screen_texts(void);
 int test_screen_talk(void);
 int test_screen_list(void);
+int test_screen_looks(void);
 
 #endif

@@ -110,6 +110,11 @@ static void a_page_that_is_not_the_last_says_where_the_next_begins(void **state)
     assert_believed();
     answer.history.next = messages[1].message; /* a row would come twice */
     assert_wrong("next one");
+    question.history_read.oldest_first = true;
+    answer.history.row_count = 1;
+    assert_wrong("next one");
+    answer.history.next = number(9);
+    assert_believed();
 }
 
 /* --- inboxes, members, conversations --------------------------------------------------------- */
@@ -139,6 +144,14 @@ static void an_inbox_goes_on_where_it_was_left(void **state)
     assert_wrong("out of order");
     rows[1].last = number(12);
     assert_wrong("out of order");
+    rows[1].conversation = number(2);
+    assert_wrong("out of order");
+    question.inbox_read.after_last = number(0); /* behind a channel without messages */
+    answer.inbox.row_count = 1;
+    assert_wrong("out of order");
+    question.inbox_read.after = number(0);
+    answer.inbox.row_count = 2;
+    assert_wrong("out of order");
     answer.inbox.row_count = 0;
     assert_wrong("next one");
     question.inbox_read.limit = 1;
@@ -158,6 +171,11 @@ static void a_member_has_the_id_of_the_name(void **state)
     assert_believed();
     rows[1].name = slice_of_text("mallory");
     assert_wrong("name");
+    rows[1].name = slice_of_text("a\nb");
+    const struct message_member_row odd = {.user = id_of_name(ID_USER, rows[1].name),
+                                           .name = rows[1].name};
+    assert_non_null(answer_problem(
+        &question, &(struct message){.type = MESSAGE_MEMBERS, .members = {&odd, 1, false}}));
     rows[1].name = slice_of(NULL, 0);
     assert_believed();
     question.members_read.after = rows[0].user; /* the same page again, for ever */
@@ -213,6 +231,14 @@ static void contacts_have_known_rules_and_lead_on(void **state)
     assert_non_null(answer_problem(&question, &answer));
     row.rule++;
     assert_wrong("a contact that is none");
+    row.rule = CONTACT_UNSET;
+    assert_wrong("a contact that is none");
+    row = (struct message_contact_row){slice_of_text("\x1b"), CONTACT_ASKS};
+    assert_wrong("a contact that is none");
+    const struct message_contact_row two[] = {{.rule = CONTACT_ASKS}, {.rule = CONTACT_ASKS}};
+    answer.contacts = (struct message_contacts){.rows = two, .row_count = 2};
+    question.contacts_read.limit = 1;
+    assert_wrong("more rows");
 }
 
 static void a_preview_is_the_newest_message_or_none(void **state)
@@ -229,6 +255,11 @@ static void a_preview_is_the_newest_message_or_none(void **state)
     assert_believed();
     preview.message = number(8);
     assert_wrong("another message");
+    question.inbox_read.with_previews = false;
+    assert_wrong("not asked for");
+    question.inbox_read.with_previews = true;
+    answer.inbox.preview_count = 0;
+    assert_wrong("not all of them");
 }
 
 static void events_and_values_have_their_limits(void **state)
@@ -242,6 +273,9 @@ static void events_and_values_have_their_limits(void **state)
     assert_believed();
     answer.sync_events.event_count++;
     assert_wrong("more rows");
+    answer.sync_events.events = &(struct message_sync_event){.row = 1};
+    answer.sync_events.event_count = 1;
+    assert_wrong("a message that is not there");
     question = (struct message){.type = MESSAGE_REGISTER_READ};
     answer = (struct message){
         .type = MESSAGE_REGISTER_STATE,
@@ -249,6 +283,8 @@ static void events_and_values_have_their_limits(void **state)
     assert_wrong("a value that is none");
     answer.register_state.value.size--;
     assert_believed();
+    answer.register_state.is_set = false;
+    assert_wrong("a value that is none");
 }
 
 static void a_value_was_changed_only_by_a_change_and_to_a_later_revision(void **state)
@@ -337,6 +373,47 @@ static void a_rows_key_is_neither_empty_nor_too_long(void **state)
     assert_wrong("not asked for");
 }
 
+static void rows_stay_within_what_was_read_removed_or_changed(void **state)
+{
+    (void)state;
+    static const struct {
+        enum message_type type; /* from b to d, one row at most; or of b */
+        const char *keys, *next, *problem;
+    } cases[] = {
+        {MESSAGE_WIDE_READ, "b", "c", NULL},
+        {MESSAGE_WIDE_READ, "a", "", "not asked for"},
+        {MESSAGE_WIDE_READ, "d", "", "not asked for"},
+        {MESSAGE_WIDE_READ, "bc", "", "more rows"},
+        {MESSAGE_WIDE_CLEAR, "", "c", NULL},
+        {MESSAGE_WIDE_CLEAR, "b", "", "more rows"},
+        {MESSAGE_WIDE_CLEAR, "", "a", "next one"},
+        {MESSAGE_WIDE_CLEAR, "", "d", "next one"},
+        {MESSAGE_WIDE_CHANGE, "b", "", NULL},
+        {MESSAGE_WIDE_CHANGE, "c", "", "not asked for"},
+        {MESSAGE_WIDE_CHANGE, "bc", "", "more rows"},
+        {MESSAGE_WIDE_CHANGE, "b", "b", "not asked for"},
+    };
+    const struct slice b = slice_of_text("b"), d = slice_of_text("d");
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        wide_page(cases[i].keys, "x", cases[i].next, false);
+        question.type = cases[i].type;
+        if (question.type == MESSAGE_WIDE_READ) {
+            question.wide_read = (struct message_wide_read){.from = b, .to = d, .limit = 1};
+        } else if (question.type == MESSAGE_WIDE_CLEAR) {
+            question.wide_clear = (struct message_wide_clear){.from = b, .to = d, .stamp = 1};
+        } else {
+            question.wide_change = (struct message_wide_change){.key = b};
+        }
+        cases[i].problem == NULL ? assert_believed() : assert_wrong(cases[i].problem);
+    }
+    wide_page("a", "xy", "", false);
+    answer.wide_page.was_changed = true;
+    assert_wrong("a change that was not asked for");
+    answer.wide_page.was_changed = false;
+    wide_rows[0].columns.size--;
+    assert_wrong("columns");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -354,6 +431,7 @@ int main(void)
         cmocka_unit_test(a_value_was_changed_only_by_a_change_and_to_a_later_revision),
         cmocka_unit_test(rows_and_their_columns_come_in_order_and_lead_on),
         cmocka_unit_test(a_rows_key_is_neither_empty_nor_too_long),
+        cmocka_unit_test(rows_stay_within_what_was_read_removed_or_changed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -329,6 +329,10 @@ static void what_is_wrong_with_a_greeting_is_told(void **state)
     char reason[200];
     greeting_anew()->welcome.protocol = 99;
     is_refused_for("it chose protocol version 99, which was not offered");
+    greeting_anew()->welcome.protocol = 0;
+    is_refused_for("it chose protocol version 0, which was not offered");
+    greeting_anew()->welcome.read_consistency = 99;
+    is_refused_for("it has default consistency levels that are not known here");
     greeting_anew()->welcome.unix_ms = 0;
     is_refused_for("the time it told is none");
     greeting_anew()->welcome.write_consistency = 99;
@@ -396,7 +400,11 @@ static void a_connection_is_greeted_with_the_names_given_unless_it_has_closed(vo
     struct client_config config = world_config(&contact, 1);
     config.cluster_name = world_text(cluster);
     config.keyspace = world_text(keyspace);
-    for (unsigned has_closed = 0; has_closed < 2; has_closed++) {
+    for (unsigned round = 0; round < 3; round++) {
+        const bool has_closed = round == 2;
+        config.is_administrator = round == 1;
+        cluster[0] = 't';
+        keyspace[0] = 'o';
         struct client_request request = world_send_request(&conversation);
         struct client_effect effect = {0};
         world_init(&world, 1);
@@ -411,6 +419,11 @@ static void a_connection_is_greeted_with_the_names_given_unless_it_has_closed(vo
         assert_true(client_effect_next(world.client, &effect));
         assert_int_equal(effect.type, has_closed ? CLIENT_EFFECT_NODE_DOWN : CLIENT_EFFECT_SEND);
         if (!has_closed) {
+            const struct message_hello *hello = &effect.send.message->hello;
+            assert_true(hello->protocol_min == PROTOCOL_VERSION_MIN &&
+                        hello->protocol_max == PROTOCOL_VERSION_MAX && hello->software.size > 0);
+            assert_int_equal(hello->role,
+                             config.is_administrator ? ROLE_ADMINISTRATOR : ROLE_CLIENT);
             assert_int_equal(effect.send.request_id, CONTROL_REQUEST_ID);
             assert_true(slice_equal(effect.send.message->hello.cluster_name, world_text("test")));
             assert_true(slice_equal(effect.send.message->hello.keyspace, world_text("other")));
@@ -430,6 +443,23 @@ static void a_node_that_is_reached_gets_all_its_connections(void **state)
     assert_int_equal(world_reach(&world, NULL), COLUMBA_OK);
     assert_int_equal(world.nodes[0].connects, 3);
     assert_false(client_node_is_connected(world.client, CLIENT_NODE_ANY));
+
+    /* Requests are spread over them; one that breaks is passed over, and the node is not down. */
+    struct client_request requests[6];
+    unsigned used = 0;
+    world.nodes[0].is_mute = true;
+    for (unsigned i = 0; i < 6; i++) {
+        if (i == 3) {
+            world_close(&world, 1, "reset");
+        }
+        requests[i] = world_send_request(&conversation);
+        client_submit(world.client, &requests[i]);
+        world_drain(&world);
+        used |= 1u << (world.last_connection + i / 3 * 4);
+    }
+    assert_int_equal(used, 0x57);
+    assert_int_equal(world.asked_count, 7);
+    assert_string_equal(world.news, "up 10.0.0.1:7411\n");
     world_end(&world);
 }
 
@@ -551,6 +581,29 @@ static void a_pause_is_between_half_of_its_time_and_all_of_it(void **state)
     world_end(&world);
 }
 
+static void a_keyspace_that_is_not_there_is_the_error_and_only_who_was_tried_is_named(void **state)
+{
+    (void)state;
+    struct client_request request = world_send_request(&conversation);
+    uint32_t found;
+    *greeting_anew() =
+        (struct message){.type = MESSAGE_STATUS, .status.error = ERR_UNKNOWN_KEYSPACE};
+    assert_int_equal(world_reach(&world, NULL), ERR_UNKNOWN_KEYSPACE);
+    assert_false(client_node_find(world.client, world_text("node1"), &found));
+    assert_int_equal(client_cluster_name(world.client).size, 0);
+    world.nodes[0].greeting.type = 0;
+    world_run(&world, RECONNECT_MAX_MS);
+    assert_true(slice_equal(client_cluster_name(world.client), world_text("test")));
+    world_end(&world);
+
+    world_start(&world, 2, 2);
+    world.nodes[0].hangs = true;
+    request.timeout_ms = BOOTSTRAP_STEP_MS - 1;
+    assert_int_equal(world_do(&world, &request), ERR_NO_NODE);
+    assert_string_equal(request.error.text, "10.0.0.1:7411: not connected yet");
+    world_end(&world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -581,6 +634,7 @@ int main(void)
         cmocka_unit_test(a_cluster_that_has_gone_is_not_waited_for),
         cmocka_unit_test(a_wrong_answer_is_named),
         cmocka_unit_test(a_pause_is_between_half_of_its_time_and_all_of_it),
+        cmocka_unit_test(a_keyspace_that_is_not_there_is_the_error_and_only_who_was_tried_is_named),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

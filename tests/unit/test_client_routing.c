@@ -263,6 +263,7 @@ static void a_refusal_is_taken_to_those_connected_at_once(void **state)
     } cases[] = {{ERR_UNAVAILABLE, 1, 1, 1},
                  {ERR_UNAVAILABLE, 3, 2, 2},
                  {ERR_CLOCK_AHEAD, 2, 2, 3},
+                 {ERR_CLOCK_AHEAD, 2, 1, 1},
                  {ERR_STARTING, 2, 2, 4}};
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         world_start(&world, cases[i].nodes, 1);
@@ -353,6 +354,57 @@ static void a_request_too_many_is_told_so_unless_it_is_cancelled(void **state)
     world_end(&world);
 }
 
+static void an_answer_counts_only_from_where_the_request_went_and_once_it_has_left(void **state)
+{
+    (void)state;
+    const struct message ok = {.type = MESSAGE_STATUS};
+    struct client_request request = world_send_request(&conversation);
+    world_warm(&world, 2);
+    all_refuse(COLUMBA_OK, 0);
+    client_submit(world.client, &request);
+    world_drain(&world);
+    const uint64_t id = world.last_request_id, clock = world_clock(&world, 0);
+    const uint32_t first = world.last_connection;
+    client_received(world.client, 1 - first, id, clock, &ok);
+    client_received(world.client, first, world.client->slot_count, clock, &ok);
+    client_received(world.client, first, id, clock,
+                    &(struct message){.type = MESSAGE_STATUS, .status.error = ERR_OUTCOME_UNKNOWN});
+    client_received(world.client, first, id, clock, &ok);
+    world_drain(&world);
+    assert_int_equal(world.completed, 0);
+    all_refuse(ERR_INVALID, 1);
+    world_run_until(&world, 1);
+    assert_true(request.error.code == ERR_INVALID && request.error.outcome_unknown);
+    world_end(&world);
+}
+
+static void when_its_only_connected_replica_has_failed_another_node_is_asked(void **state)
+{
+    (void)state;
+    world_start(&world, 5, 1);
+    const struct id some = owned_by(1, 5);
+    world.nodes[2].refuses = world.nodes[3].refuses = true;
+    assert_int_equal(world_reach(&world, NULL) | world_reach(&world, "node2"), COLUMBA_OK);
+    all_refuse(ERR_STARTING, 1);
+    world.nodes[0].answer = world_answers_well;
+    assert_int_equal(send_to(some), 0);
+    assert_int_equal(world.asked_count, 2);
+    world_end(&world);
+}
+
+static void a_request_for_one_node_ends_with_it_while_others_wait_on(void **state)
+{
+    (void)state;
+    struct client_request one = world_send_request(&conversation), any = one;
+    world_start(&world, 2, 2);
+    world.nodes[0].refuses = world.nodes[1].hangs = true;
+    one.node = 0;
+    client_submit(world.client, &any);
+    assert_int_equal(world_do(&world, &one), ERR_NO_NODE);
+    assert_true(world.now_ms < 1000 && client_in_flight(world.client) == 1);
+    world_end(&world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -371,6 +423,9 @@ int main(void)
         cmocka_unit_test(a_write_without_an_answer_tells_what_became_of_it),
         cmocka_unit_test(a_request_too_many_is_told_so_unless_it_is_cancelled),
 
+        cmocka_unit_test(an_answer_counts_only_from_where_the_request_went_and_once_it_has_left),
+        cmocka_unit_test(when_its_only_connected_replica_has_failed_another_node_is_asked),
+        cmocka_unit_test(a_request_for_one_node_ends_with_it_while_others_wait_on),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -84,8 +84,10 @@ static enum columba_error_code answered(enum http_method method, int status, con
 {
     const int fd = asked(method);
     if (status != 0) {
-        dprintf(fd, "HTTP/1.1 %d So\r\nConnection: close\r\nContent-Length: %zu\r\n\r\n%s", status,
-                strlen(content), method == HTTP_HEAD ? "" : content);
+        dprintf(fd,
+                "HTTP/1.1 %d So\r\nConnection: close\r\nLocation: /other\r\n"
+                "Content-Length: %zu\r\n\r\n%s",
+                status, strlen(content), method == HTTP_HEAD ? "" : content);
     }
     close(fd);
     /* It is heard as soon as it has come. */
@@ -105,6 +107,7 @@ static void what_is_put_asked_for_and_got_lies_below_the_url(void **state)
     assert_int_equal(answered(HTTP_PUT, 201, ""), COLUMBA_ERROR_OK);
     assert_ptr_equal(strstr(request, "PUT /files/piece.0 HTTP"), request);
     assert_non_null(strstr(request, "\r\nAuthorization: Bearer me\r\n"));
+    assert_non_null(strstr(request, "\r\nContent-Type: application/octet-stream\r\n"));
     assert_int_equal(answered(HTTP_HEAD, 200, "more than there is room for"), COLUMBA_ERROR_OK);
     assert_true(strstr(request, "HEAD /files/piece.0 ") == request && told_bytes == 27);
     for (unsigned i = 0; i < 2; i++) {
@@ -128,6 +131,8 @@ static void each_status_has_its_error_and_advice(void **state)
         enum columba_error_code code;
         const char *words;
     } cases[] = {
+        {HTTP_PUT, 200, COLUMBA_ERROR_OK, ""},
+        {HTTP_GET, 499, COLUMBA_ERROR_BAD_ANSWER, "HTTP 499"},
         {HTTP_PUT, 204, COLUMBA_ERROR_OK, ""},
         {HTTP_GET, 201, COLUMBA_ERROR_BAD_ANSWER, "HTTP 201 for http://127.0.0.1:"},
         {HTTP_PUT, 302, COLUMBA_ERROR_BAD_ANSWER, "without redirects"},
@@ -165,8 +170,16 @@ static void an_endpoint_is_a_host_a_path_and_a_line(void **state)
     (void)state;
     struct rlimit limit;
     server_begin();
-    assert_int_equal(made_for("ftp://example.org", NULL), COLUMBA_ERROR_INVALID);
-    assert_int_equal(made_for("https://me@example.org", NULL), COLUMBA_ERROR_INVALID);
+    const char *const wrong[] = {NULL,         "ftp://example.org", "https://me@example.org",
+                                 "https://",   "http:///a",         "httpx://a",
+                                 "http:/xa",   "https:/xa",         "http://a?b",
+                                 "http://a#b", "http://a b",        "http://a\n"};
+    for (size_t i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++) {
+        assert_int_equal(made_for(wrong[i], NULL), COLUMBA_ERROR_INVALID);
+        assert_non_null(strstr(told.text, "an endpoint's URL"));
+    }
+    assert_int_equal(made_for("https://a", "me\nHost: b"), COLUMBA_ERROR_INVALID);
+    assert_int_equal(made_for("https://a", "me\r"), COLUMBA_ERROR_INVALID);
     for (size_t over = 0; over < 2; over++) {
         const enum columba_error_code code = over > 0 ? COLUMBA_ERROR_INVALID : COLUMBA_ERROR_OK;
         snprintf(url, sizeof(url), "https://%s", letters(HTTP_URL_MAX_BYTES - 8 + over));
@@ -186,6 +199,25 @@ static void an_endpoint_is_a_host_a_path_and_a_line(void **state)
     server_end();
 }
 
+static void a_body_may_come_in_pieces_and_without_authorization_none_is_sent(void **state)
+{
+    (void)state;
+    server_begin();
+    http_destroy(http);
+    http = http_create(client, &(struct columba_endpoint){.url = url}, &told, &told);
+    const int fd = asked(HTTP_GET);
+    assert_null(strstr(request, "Authorization"));
+    dprintf(fd, "HTTP/1.1 200 So\r\nTransfer-Encoding: chunked\r\n\r\n"
+                "3\r\nabc\r\n2\r\nde\r\n0\r\n\r\n");
+    while (!is_told) {
+        columba_dispatch(client, -1);
+    }
+    assert_true(told.code == COLUMBA_ERROR_OK && told_bytes == 5);
+    assert_memory_equal(body, "abcdeded", 8);
+    close(fd);
+    server_end();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -193,6 +225,7 @@ int main(void)
         cmocka_unit_test(each_status_has_its_error_and_advice),
         cmocka_unit_test(an_endpoint_is_a_host_a_path_and_a_line),
 
+        cmocka_unit_test(a_body_may_come_in_pieces_and_without_authorization_none_is_sent),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,6 +2,7 @@
 
 #include "library_canned.h"
 
+#include "columba_secure.h"
 #include "columba_store.h"
 
 /* --- arguments ------------------------------------------------------------------------------- */
@@ -60,8 +61,8 @@ static void options_say_what_is_wrong(void **state)
     struct columba_options *options = columba_options_create();
     const char *good[] = {"localhost", "127.0.0.1:1,127.0.0.2", "[::1]:7411, ::1,[fe80::1]",
                           "node-1.example.org:65535"};
-    const char *bad[] = {"",    ",",    "a:",     ":7411",    "a:0", "a:65536",
-                         "a:x", "[::1", "[::1]x", "[::1]x80", "a,,b"};
+    const char *bad[] = {"",     ",",      "a:",       ":7411", "a:0",  "a:65536", "a:x",
+                         "[::1", "[::1]x", "[::1]x80", "a,,b",  "a:8/", "[]",      "[::1]:"};
     for (size_t i = 0; i < sizeof(good) / sizeof(good[0]); i++) {
         assert_int_equal(columba_options_set_contacts(options, good[i]), COLUMBA_ERROR_OK);
     }
@@ -110,12 +111,15 @@ static void a_key_file_holds_digits_or_bytes(void **state)
     key_file_with(digits, 63, COLUMBA_ERROR_INVALID);
     key_file_with(digits, 62, COLUMBA_ERROR_INVALID);
     key_file_with(digits, 2, COLUMBA_ERROR_INVALID);
+    key_file_with(letters(65), 65, COLUMBA_ERROR_INVALID);
     key_file_with(letters(66), 66, COLUMBA_ERROR_INVALID);
     key_file_with("0123456789abcdef\xff\0\n3456789abcdef", 32, COLUMBA_ERROR_OK);
     key_file_with("", 0, COLUMBA_ERROR_INVALID);
     key_file_with("0123456789abcdef0123456789abcde", 31, COLUMBA_ERROR_INVALID);
     struct columba_options *options = columba_options_create();
     assert_int_equal(columba_options_set_key_file(options, "/no/such/file"), COLUMBA_ERROR_IO);
+    assert_non_null(strstr(columba_options_error(options), strerror(ENOENT)));
+    assert_int_equal(columba_options_set_identity_file(options, "/no/such/file"), COLUMBA_ERROR_IO);
     columba_options_destroy(options);
 }
 
@@ -184,6 +188,11 @@ static void null_is_invalid_and_never_a_crash(void **state)
     refused_as_invalid(columba_row_delete_range(client, NULL, NULL));
     refused_as_invalid(columba_row_get(client, NULL, NULL));
     refused_as_invalid(columba_row_scan(client, NULL, NULL));
+    refused_as_invalid(columba_row_put_if(client, NULL, NULL, NULL));
+    refused_as_invalid(columba_row_delete_if(client, &(struct columba_row_write){0}, NULL, NULL));
+    refused_as_invalid(columba_cas(client, NULL, NULL));
+    refused_as_invalid(columba_contacts(client, NULL, NULL));
+    refused_as_invalid(columba_token(client, NULL, NULL));
     refused_as_invalid(columba_presence_get(client, NULL, NULL));
     refused_as_invalid(columba_devices(client, NULL, NULL));
     refused_as_invalid(columba_device_unlink(client, "alice", NULL, NULL));
@@ -196,24 +205,6 @@ static void null_is_invalid_and_never_a_crash(void **state)
     refused_as_invalid(columba_admin(client, NULL, "info", NULL, 1, NULL));
     const char *const none[] = {NULL};
     refused_as_invalid(columba_admin(client, NULL, "info", none, 1, NULL));
-    const struct columba_message_send hollow = {.from = "alice", .to = "garden", .body_bytes = 1};
-    refused_as_invalid(columba_send(client, &hollow, NULL));
-    const struct columba_message_edit empty = {
-        .from = "alice", .conversation = "garden", .body_bytes = 1};
-    refused_as_invalid(columba_edit(client, &empty, NULL));
-    const struct columba_message_column valueless = {
-        .from = "alice", .conversation = "garden", .name = "seen", .value_bytes = 1};
-    refused_as_invalid(columba_set_column(client, &valueless, NULL));
-    const struct columba_conversation_new nobody = {.name = "garden", .member_count = 1};
-    refused_as_invalid(columba_conversation_create(client, &nobody, NULL));
-    struct columba_members_change change = {.conversation = "garden", .member_count = 1};
-    refused_as_invalid(columba_members_add(client, &change, NULL));
-    change.members = none;
-    refused_as_invalid(columba_members_remove(client, &change, NULL));
-    const struct columba_envelope mentions = {.mention_count = 1};
-    const struct columba_message_send at_nobody = {
-        .from = "alice", .to = "garden", .envelope = &mentions};
-    refused_as_invalid(columba_send(client, &at_nobody, NULL));
     end();
 }
 
@@ -284,7 +275,23 @@ static void what_is_asked_of_nothing_is_nothing(void **state)
     char name[COLUMBA_NAME_MAX_BYTES + 1];
     enum columba_consistency level;
     assert_false(columba_direct_name(NULL, "bob", name));
+    assert_false(columba_direct_name("bob", NULL, name) || columba_direct_name("a", "b", NULL));
     assert_false(columba_consistency_from_name(NULL, &level));
+    assert_false(columba_consistency_from_name("one", NULL));
+    assert_false(columba_consistency_from_name("serial", &level));
+    assert_string_equal(columba_consistency_name(COLUMBA_CONSISTENCY_DEFAULT), "DEFAULT");
+    struct columba_id id = columba_user_id("bob");
+    columba_id_to_text(&id, name);
+    columba_id_to_text(NULL, name);
+    assert_false(columba_id_from_text(NULL, &id) || columba_id_from_text(name, NULL));
+    assert_null(columba_future_identity(NULL));
+    assert_null(columba_future_public_key(NULL));
+    assert_null(columba_future_cas(NULL));
+    assert_null(columba_future_secure_person(NULL));
+    assert_null(columba_future_secure_group(NULL));
+    assert_null(columba_future_secure_file(NULL));
+    assert_false(columba_event_next(NULL, &(struct columba_event){0}));
+    columba_options_destroy(NULL);
 }
 
 static void options_take_no_null(void **state)
@@ -299,6 +306,26 @@ static void options_take_no_null(void **state)
     assert_int_equal(columba_options_set_contacts(NULL, "a"), COLUMBA_ERROR_INVALID);
     assert_int_equal(columba_options_set_timeout_ms(NULL, 1), COLUMBA_ERROR_INVALID);
     assert_int_equal(columba_options_set_administrator(NULL), COLUMBA_ERROR_INVALID);
+    const enum columba_error_code codes[] = {
+        columba_options_set_consistency(NULL, COLUMBA_CONSISTENCY_ONE),
+        columba_options_set_cluster_name(NULL, "a"),
+        columba_options_set_keyspace(NULL, "a"),
+        columba_options_set_keyspace(options, NULL),
+        columba_options_set_connections_per_node(NULL, 1),
+        columba_options_set_connections_per_node(options, 0),
+        columba_options_set_requests_max(NULL, 1),
+        columba_options_set_requests_max(options, 0),
+        columba_options_set_key(NULL, key_one),
+        columba_options_set_key_file(NULL, "/"),
+        columba_options_set_identity(NULL, "a"),
+        columba_options_set_identity_file(NULL, "/no/such/file"),
+        columba_options_set_identity_file(options, NULL),
+        columba_options_set_log(NULL, NULL, NULL)};
+    for (size_t i = 0; i < sizeof(codes) / sizeof(codes[0]); i++) {
+        assert_int_equal(codes[i], COLUMBA_ERROR_INVALID);
+    }
+    assert_int_equal(columba_options_set_log(options, NULL, NULL), COLUMBA_ERROR_OK);
+    assert_null(columba_client_create(NULL, NULL));
     assert_non_null(columba_options_error(NULL));
     columba_options_destroy(options);
     assert_null(columba_client_create(NULL, &error));
@@ -346,6 +373,11 @@ static void arguments_of_a_later_version_are_taken_or_refused(void **state)
     refused_as_invalid(columba_send(client, &later.send, NULL));
     later.send.size = SIZE_MAX;
     refused_as_invalid(columba_send(client, &later.send, NULL));
+    static union {
+        struct columba_call call;
+        uint8_t bytes[4097];
+    } never_set = {.call.size = 4097};
+    refused_as_invalid(columba_connect(client, &never_set.call));
     later.send.size = sizeof(later.send);
     assert_int_equal(finish(columba_send(client, &later.send, NULL)), COLUMBA_ERROR_OK);
     struct columba_import_message import = {
@@ -489,7 +521,7 @@ static void what_is_at_its_limit_is_taken_and_one_more_is_not(void **state)
 static void what_is_missing_is_refused_unless_there_is_none_of_it(void **state)
 {
     (void)state;
-    const struct columba_id id = columba_message_id_make(5, 5, "alice"), none = {{1}};
+    const struct columba_id id = columba_message_id_make(5, 5, "alice");
     const enum columba_error_code invalid = COLUMBA_ERROR_INVALID;
     begin(FAKE_WELL, NULL);
     answer_with(MESSAGE_CHANGE, (struct message){.type = MESSAGE_STATUS});
@@ -508,17 +540,6 @@ static void what_is_missing_is_refused_unless_there_is_none_of_it(void **state)
             invalid);
         is_the_limit(count, columba_admin(client, NULL, "info", NULL, count, NULL), invalid);
     }
-    const struct columba_message_delete delete_ = {
-        .from = "alice", .conversation = "garden", .message = id, .change = &none};
-    ends(columba_delete(client, &delete_, NULL), invalid, "the change's id is no UUID");
-    ends(columba_history_import(client, "garden",
-                                &(struct columba_import_message){.id = none, .from = "alice"}, 1,
-                                NULL),
-         invalid, "no UUID");
-    ends(columba_inbox_set(
-             client, &(struct columba_inbox_choice){.user = "alice", .conversation = "garden"},
-             NULL),
-         invalid, "nothing is to be set");
     ends(columba_inbox_import(client,
                               &(struct columba_import_inbox){
                                   .user = "alice", .conversation = "garden", .reserved = {0, 1}},
@@ -545,6 +566,11 @@ static void options_have_their_limits(void **state)
         assert_int_equal(columba_options_set_connections_per_node(options, 8 + over), code);
         assert_int_equal(columba_options_set_requests_max(options, (1u << 20) + over), code);
         snprintf(contacts, sizeof(contacts), " %s:1  , b", letters(255 + over));
+        assert_int_equal(columba_options_set_contacts(options, contacts), code);
+        strcpy(contacts, "a");
+        for (unsigned i = 1; i < 64 + over; i++) {
+            strcat(contacts, ",a");
+        }
         assert_int_equal(columba_options_set_contacts(options, contacts), code);
     }
     assert_int_equal(columba_options_set_identity(options, NULL), COLUMBA_ERROR_INVALID);
@@ -584,5 +610,6 @@ int main(void)
         cmocka_unit_test(options_have_their_limits),
         cmocka_unit_test(a_key_file_that_cannot_be_read_is_named_with_the_reason),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    return failed + test_library_requests();
 }

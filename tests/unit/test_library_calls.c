@@ -53,6 +53,8 @@ void __wrap_client_submit(struct client *core, struct client_request *request)
     const struct message *message = &request->message;
     submitted = *request;
     submitted_count++;
+    assert_true(request->node == CLIENT_NODE_ANY || message->type == MESSAGE_ADMIN ||
+                message->type == MESSAGE_PING);
     switch (request->wait_for_connection ? MESSAGE_PING : message->type) {
     case MESSAGE_PING:
     case MESSAGE_ADMIN:
@@ -76,6 +78,10 @@ void __wrap_client_submit(struct client *core, struct client_request *request)
         break;
     case MESSAGE_REGISTER_CHANGE:
         goes_to(PARTITION_REGISTER, message->register_change.id);
+        break;
+    case MESSAGE_WIDE_CHANGE:
+        assert_true(request->no_attempt_timeout);
+        goes_to(PARTITION_WIDE, message->wide_change.partition);
         break;
     case MESSAGE_WIDE_READ:
         goes_to(PARTITION_WIDE, message->wide_read.partition);
@@ -204,6 +210,7 @@ static void garden_begin(const uint8_t *key)
     answer_with(
         MESSAGE_DEVICES_READ,
         (struct message){.type = MESSAGE_DEVICES, .devices = {.rows = &device, .row_count = 1}});
+    answer_with(MESSAGE_WIDE_CHANGE, (struct message){.type = MESSAGE_WIDE_PAGE});
     answer_with(MESSAGE_PRESENCE_READ, (struct message){.type = MESSAGE_PRESENCE});
     answer_with(
         MESSAGE_REGISTER_CHANGE,
@@ -241,6 +248,8 @@ static struct columba_future *call(unsigned number)
     CALL(edit, GIVEN(message_edit, ALICE_THERE));
     CALL(set_column,
          GIVEN(message_column, ALICE_THERE, .name = "n", .value = "v", .value_bytes = 1));
+    CALL(send, GIVEN(message_send, .from = "alice", .to = "shed",
+                     .envelope = GIVEN(envelope, .mentions = &garden, .mention_count = 1)));
     CALL(conversation_create,
          GIVEN(conversation_new, .name = "garden", .members = bob, .member_count = 1));
     CALL(conversation_get, "garden");
@@ -266,6 +275,9 @@ static struct columba_future *call(unsigned number)
     CALL(row_put, GIVEN(row_write, PARTITION, .row = "r", .row_bytes = 1,
                         .columns = GIVEN(row_column, .name = "n"), .column_count = 1));
     CALL(row_scan, GIVEN(row_range, PARTITION, .columns = bob, .column_count = 1));
+    CALL(row_get, GIVEN(row_read, PARTITION, .row = "alice", .row_bytes = 5));
+    CALL(row_delete_if, GIVEN(row_write, PARTITION, .row = "r", .row_bytes = 1),
+         GIVEN(row_condition, .size = 0));
     CALL(inbox_import, GIVEN(import_inbox, .user = "alice", .conversation = "garden"), 1);
     if (at++ == number) {
         session_anew();
@@ -276,15 +288,21 @@ static struct columba_future *call(unsigned number)
     return NULL;
 }
 
-/* Whether one allocation fails or all from then on. */
+/* Whether one allocation fails or all from then on; at last before a node was reached. */
 static void without_memory_every_call_says_so(void **state)
 {
     (void)state;
-    for (unsigned round = 0; round < 4; round++) {
+    for (unsigned round = 0; round < 5; round++) {
         garden_begin(round < 2 ? NULL : key_one);
         struct columba_future *future;
         first_failing = 1;
         for (unsigned number = 0;;) {
+            if (round == 4) {
+                columba_session_destroy(session);
+                session = NULL;
+                columba_client_destroy(client);
+                client = client_to(node->port, key_one);
+            }
             allocations = 0;
             last_failing = round % 2 == 0 ? first_failing : UINT_MAX;
             if ((future = call(number)) == NULL) {
@@ -292,7 +310,8 @@ static void without_memory_every_call_says_so(void **state)
             }
             columba_future_wait(future);
             const bool has_failed = allocations >= first_failing;
-            ends(future, has_failed ? COLUMBA_ERROR_NO_MEMORY : COLUMBA_ERROR_OK, "");
+            ends(future, has_failed ? COLUMBA_ERROR_NO_MEMORY : COLUMBA_ERROR_OK,
+                 has_failed ? error_text(ERR_NO_MEMORY) : "");
             assert_int_equal(client_in_flight(client->core), 0);
             first_failing = has_failed ? first_failing + 1 : 1;
             number += !has_failed;
@@ -306,7 +325,7 @@ static void a_future_has_nothing_of_the_call_before(void **state)
 {
     (void)state;
     garden_begin(NULL);
-    for (unsigned number = 0; number < 28; number++) {
+    for (unsigned number = 0; number < 31; number++) {
         columba_future_destroy(done(call(number)));
         struct columba_future *future = done(columba_connect(client, NULL));
         assert_true(columba_future_stamp(future) == 0 && columba_future_history(future) == NULL);
@@ -363,20 +382,6 @@ static void a_step_that_comes_too_late_is_not_asked_for(void **state)
     ends(columba_mark_read(client, "alice", "garden", NULL, NULL), COLUMBA_ERROR_TIMEOUT,
          "before its last step");
     garden_end();
-}
-
-static void a_message_is_sent_at_the_level_of_its_call(void **state)
-{
-    (void)state;
-    const struct columba_call all = {.consistency = COLUMBA_CONSISTENCY_ALL};
-    const struct columba_message_send send = {
-        .from = "alice", .to = "garden", .body = "x", .body_bytes = 1};
-    begin(FAKE_WELL, NULL);
-    assert_int_equal(finish(columba_send(client, &send, &all)), COLUMBA_ERROR_OK);
-    assert_int_equal(last_asked(MESSAGE_SEND).send.consistency, COLUMBA_CONSISTENCY_ALL);
-    assert_int_equal(finish(columba_send(client, &send, NULL)), COLUMBA_ERROR_OK);
-    assert_int_equal(last_asked(MESSAGE_SEND).send.consistency, COLUMBA_CONSISTENCY_DEFAULT);
-    end();
 }
 
 static void a_command_is_given_once_and_to_the_first_contact(void **state)
@@ -492,11 +497,13 @@ static void a_page_waits_for_ever_unless_its_call_says_otherwise(void **state)
     assert_in_range(submitted.timeout_ms, 1, 50000);
     ends(columba_session_next(session, NULL), COLUMBA_ERROR_INVALID, "being asked already");
     columba_future_destroy(done(future));
-    future = columba_session_next(session, NULL);
+    future = columba_session_next(session, GIVEN(call, .timeout_ms = 0));
+    assert_true(submitted.attempt_timeout_ms > 15000 && submitted.waits);
     assert_true(submitted.timeout_ms > 24 * 3600 * 1000);
     columba_future_destroy(future);
     future = columba_session_close(session, NULL);
     assert_in_range(submitted.timeout_ms, 1, 10000);
+    assert_int_equal(submitted.attempt_timeout_ms, 0);
     columba_future_destroy(future);
     garden_end();
 }
@@ -520,6 +527,11 @@ static void who_is_watched_is_asked_for_now_and_then_and_told_when_it_changes(vo
     skipped_ms = 30000;
     assert_int_equal(next_count(), 0);
     assert_int_equal(node->asked[MESSAGE_PRESENCE_READ], 2);
+    answer_with(MESSAGE_PRESENCE_READ,
+                (struct message){.type = MESSAGE_PRESENCE, .presence.is_online = true});
+    skipped_ms += 15000;
+    assert_int_equal(next_count(), 1);
+    assert_int_equal(next_count(), 0);
     garden_end();
 }
 
@@ -608,6 +620,10 @@ static void a_page_that_is_not_opened_comes_again_and_its_events_may_be_changed(
         assert_true(session_row(future, &events[i], &row));
         assert_int_equal(message_id_unix_ms(&row.message), i == 2 ? 1 : 3);
         assert_memory_equal(&events[i].message.id, &row.message, ID_BYTES);
+        assert_int_equal(session_row_origin(future, &events[i]), ROW_OF_NODES);
+        assert_true(session_row_set(future, &events[i], ROW_REFUSED, NULL));
+        assert_int_equal(session_row_origin(future, &events[i]), ROW_REFUSED);
+        assert_false(session_row(future, &events[i], &row));
     }
     assert_true(events[4].type == COLUMBA_SESSION_TYPING && events[4].message.envelope != NULL);
     assert_string_equal(events[4].message.problem_text, "");
@@ -727,7 +743,6 @@ int main(void)
         cmocka_unit_test(a_future_has_nothing_of_the_call_before),
         cmocka_unit_test(calls_under_way_hold_so_much_memory_and_no_more),
         cmocka_unit_test(a_step_that_comes_too_late_is_not_asked_for),
-        cmocka_unit_test(a_message_is_sent_at_the_level_of_its_call),
         cmocka_unit_test(a_command_is_given_once_and_to_the_first_contact),
         cmocka_unit_test(a_name_that_was_read_is_not_asked_for_again),
         cmocka_unit_test(each_token_is_new_and_opens_what_lies_ready_for_it),
@@ -744,5 +759,6 @@ int main(void)
         cmocka_unit_test(a_session_has_the_time_at_which_it_was_opened),
 
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    return failed + test_library_guard();
 }

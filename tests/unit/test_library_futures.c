@@ -319,6 +319,58 @@ static void a_child_is_refused_and_the_parent_goes_on(void **state)
     end();
 }
 
+static void on_note(struct columba_future *future, void *user)
+{
+    callbacks_seen = 10 * callbacks_seen + *(const int *)user;
+    columba_future_destroy(future);
+}
+
+static void on_refused_again(struct columba_future *future, void *user)
+{
+    assert_int_equal(columba_dispatch(client, -1), 0);
+    columba_future_set_callback(columba_send(client, NULL, NULL), on_note, user);
+    columba_future_destroy(future);
+}
+
+static void callbacks_and_events_come_in_the_order_in_which_calls_were_done(void **state)
+{
+    (void)state;
+    static int digits[] = {1, 2, 3};
+    struct columba_future *futures[5];
+    struct columba_event event;
+    client = client_to(1, NULL);
+    callbacks_seen = 0;
+    columba_future_set_callback(columba_send(client, NULL, NULL), on_refused_again, &digits[2]);
+    for (unsigned i = 0; i < 2; i++) {
+        columba_future_set_callback(columba_send(client, NULL, NULL), on_note, &digits[i]);
+    }
+    columba_dispatch(client, 0);
+    assert_int_equal(callbacks_seen, 12);
+    assert_int_equal(poll(&(struct pollfd){.fd = columba_fd(client), .events = POLLIN}, 1, 0), 1);
+    columba_dispatch(client, 0);
+    assert_int_equal(callbacks_seen, 123);
+
+    for (unsigned i = 0; i < 5; i++) {
+        futures[i] = columba_send(client, NULL, NULL);
+    }
+    columba_future_wait(futures[0]);
+    columba_future_destroy(futures[1]);
+    columba_future_set_callback(futures[4], on_note, &digits[0]);
+    columba_future_set_callback(futures[4], NULL, NULL);
+    for (unsigned i = 2; i < 5; i++) {
+        assert_true(columba_event_next(client, &event) && event.future == futures[i]);
+        columba_future_destroy(futures[i]);
+    }
+    assert_false(columba_event_next(client, &event));
+    struct columba_future *under_way = send_text("hello");
+    assert_int_equal(columba_future_code(under_way), COLUMBA_ERROR_INTERNAL);
+    assert_string_equal(columba_future_error(under_way)->text, "");
+    columba_future_destroy(under_way);
+    columba_client_destroy(client);
+    columba_future_set_callback(futures[0], NULL, NULL);
+    columba_future_destroy(futures[0]);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -335,6 +387,7 @@ int main(void)
         cmocka_unit_test(another_thread_wakes_a_dispatch),
         cmocka_unit_test(the_log_tells_what_nobody_asked_for),
         cmocka_unit_test(a_child_is_refused_and_the_parent_goes_on),
+        cmocka_unit_test(callbacks_and_events_come_in_the_order_in_which_calls_were_done),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

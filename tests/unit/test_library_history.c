@@ -71,6 +71,14 @@ static void from_a_page_in_the_middle_it_goes_on_in_both_directions(void **state
         expect_page(&older, 5 - limit / 2, 0);
         columba_future_destroy(future);
     }
+    struct columba_future *future = done(columba_history(
+        client,
+        &(struct columba_history_read){.conversation = "garden", .around = &ids[2], .limit = 4},
+        NULL));
+    const struct columba_history_page *page = columba_future_history(future);
+    assert_true(page->more_back);
+    assert_memory_equal(&page->back, &ids[4], ID_BYTES);
+    columba_future_destroy(future);
     end();
 }
 
@@ -140,13 +148,14 @@ static void what_cannot_be_shown_of_a_message_is_said_beside_the_rest(void **sta
     stored.pinned_by = id_from(columba_user_id("bob"));
     const struct columba_message *message = shown(&future);
     assert_int_equal(message->problem, COLUMBA_ERROR_WRONG_KEY);
+    assert_non_null(strstr(message->problem_text, "not sealed in a form this version knows"));
     assert_int_equal(message->expires_at_ms, 14000);
     assert_memory_equal(&message->pinned_by, &stored.pinned_by, ID_BYTES);
     columba_future_destroy(future);
 
     stored.message = id_from(columba_message_id_make(5000, 0, "eve"));
     message = shown(&future);
-    assert_int_equal(message->problem, COLUMBA_ERROR_MALFORMED);
+    assert_true(message->problem == COLUMBA_ERROR_MALFORMED && message->envelope != NULL);
     assert_true(message->type == COLUMBA_TYPE_IMAGE && message->epoch == 3 &&
                 message->is_encrypted);
     columba_future_destroy(future);
@@ -273,12 +282,13 @@ static void an_inbox_has_drafts_and_previews(void **state)
                  {{0}, ""},
                  {slice_of("\0x", 2), "x"},
                  {slice_of(sealed.data, 5), NULL},
+                 {slice_of(sealed.data, sealed.size - 1), NULL},
                  {sealed, NULL}};
     store((struct content){.body = slice_of_text("hello")});
-    for (size_t i = 0; i < 5; i++) {
+    for (size_t i = 0; i < 6; i++) {
         const struct message_inbox_row row = {
             .conversation = garden, .last = stored.message, .draft = cases[i].draft};
-        if (i == 4) {
+        if (i == 5) {
             columba_client_destroy(client);
             client = client_to(node->port, NULL);
         }
@@ -331,6 +341,101 @@ static void every_reaction_has_its_place(void **state)
     end();
 }
 
+static void a_message_is_over_at_the_earlier_of_its_own_time_and_the_nodes(void **state)
+{
+    (void)state;
+    static const uint32_t cases[][3] = {
+        {0, 0, 0}, {0, 4, 9000}, {9, 4, 9000}, {4, 9, 9000}, {9, 0, 14000}};
+    struct columba_future *future;
+    begin(FAKE_WELL, NULL);
+    for (size_t i = 0; i < 5; i++) {
+        store((struct content){.lifetime_s = cases[i][0]});
+        stored.lifetime_s = cases[i][1];
+        assert_int_equal(shown(&future)->expires_at_ms, cases[i][2]);
+        columba_future_destroy(future);
+    }
+    end();
+}
+
+static void an_edit_is_its_senders_and_leaves_what_the_message_replies_to(void **state)
+{
+    (void)state;
+    const struct id replied = id_from(columba_message_id_make(1, 0, "bob"));
+    const uint64_t numbers[][2] = {{0, 1}, {7, 7}, {UINT64_C(1) << 32, UINT32_MAX}};
+    struct content edit = {.type = COLUMBA_TYPE_FILE, .sender = slice_of_text("alice")};
+    uint8_t bytes[128];
+    struct columba_future *future;
+    begin(FAKE_WELL, NULL);
+    for (size_t i = 0; i < 4; i++) {
+        store((struct content){
+            .reply_to = replied, .media_url = slice_of_text("old"), .media_bytes = 5});
+        edit.sender = slice_of_text(i < 3 ? "alice" : "eve");
+        edit.media_url = slice_of_text("new");
+        edit.media_bytes = i;
+        edit.media_hash = slice_of(key_two, i == 2 ? COLUMBA_MEDIA_HASH_BYTES : 0);
+        content_encode(&edit, bytes);
+        stored.edited = slice_of(bytes, content_size(&edit));
+        stored.edit_number = numbers[i % 3][0];
+        const struct columba_message *message = shown(&future);
+        const struct columba_envelope *envelope = message->envelope;
+        assert_int_equal(message->problem, i < 3 ? COLUMBA_ERROR_OK : COLUMBA_ERROR_MALFORMED);
+        assert_int_equal(message->edit_number, numbers[i % 3][1]);
+        assert_int_equal(message->type, i < 3 ? COLUMBA_TYPE_FILE : COLUMBA_TYPE_IMAGE);
+        assert_string_equal(message->media_url, i < 3 ? "new" : "old");
+        assert_memory_equal(&envelope->reply_to, &replied, ID_BYTES);
+        assert_int_equal(envelope->media_bytes, i < 3 ? i : 5);
+        assert_true(i == 2 ? memcmp(envelope->media_hash, key_two, 32) == 0
+                           : !envelope->media_hash);
+        columba_future_destroy(future);
+    }
+    /* What it replies to is not believed for the edit's sake. */
+    store((struct content){.reply_to = replied, .is_encrypted = true});
+    stored.edited = slice_of(bytes, content_size(&edit));
+    assert_int_equal(shown(&future)->problem, COLUMBA_ERROR_WRONG_KEY);
+    columba_future_destroy(future);
+    end();
+}
+
+static void an_entry_of_an_inbox_says_each_thing_by_itself(void **state)
+{
+    (void)state;
+    const struct columba_message_send send = {
+        .from = "alice", .to = "garden", .body = "sealed", .body_bytes = 6};
+    const struct columba_inbox_read read = {.user = "bob", .with_previews = true};
+    const struct columba_call all = {.consistency = COLUMBA_CONSISTENCY_ALL};
+    begin(FAKE_WELL, key_one);
+    assert_int_equal(finish(columba_send(client, &send, NULL)), COLUMBA_ERROR_OK);
+    const struct message_send sent = last_asked(MESSAGE_SEND).send;
+    answer_with(MESSAGE_CONVERSATION_GET,
+                (struct message){.type = MESSAGE_STATUS, .status.error = ERR_FORBIDDEN});
+    for (unsigned i = 0; i < 7; i++) {
+        const struct message_inbox_row row =
+            OF(message_inbox_row, sent.conversation, sent.message, {{3}},
+               .unread_is_at_least = i == 0, .has_unread = i == 1, .has_left = i == 2,
+               .is_archived = i == 3, .is_pinned = i == 4, .is_marked_unread = i == 5,
+               .is_request = i == 6, .unread = 4, .mentions = 5, .muted_until_ms = 6);
+        const struct message_history_row preview = {i > 0 ? sent.message : (struct id){{0}},
+                                                    .content = sent.content};
+        answer_with(MESSAGE_INBOX_READ, (struct message){.type = MESSAGE_INBOX,
+                                                         .inbox = {&row, 1, false, &preview, 1}});
+        struct columba_future *future = done(columba_inbox(client, &read, &all));
+        const struct columba_inbox_entry *it = columba_future_inbox(future)->entries;
+        assert_int_equal(it->unread_is_at_least | it->has_unread << 1 | it->has_left << 2 |
+                             it->is_archived << 3 | it->is_pinned << 4 | it->is_marked_unread << 5 |
+                             it->is_request << 6,
+                         1 << i);
+        assert_true(it->marker.bytes[0] == 3 && it->unread == 4 && it->mentions == 5 &&
+                    it->muted_until_ms == 6 && it->name[0] == '\0' && it->title[0] == '\0');
+        assert_true(i == 0 ? it->preview == NULL
+                           : it->preview->body_bytes == 6 && !strcmp(it->preview->body, "sealed"));
+        columba_future_destroy(future);
+    }
+    const struct message_conversation_get name =
+        last_asked(MESSAGE_CONVERSATION_GET).conversation_get;
+    assert_true(name.only_row && name.consistency == COLUMBA_CONSISTENCY_ALL);
+    end();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -344,6 +449,9 @@ int main(void)
         cmocka_unit_test(one_message_is_fetched_by_its_id),
         cmocka_unit_test(an_inbox_has_drafts_and_previews),
         cmocka_unit_test(every_reaction_has_its_place),
+        cmocka_unit_test(a_message_is_over_at_the_earlier_of_its_own_time_and_the_nodes),
+        cmocka_unit_test(an_edit_is_its_senders_and_leaves_what_the_message_replies_to),
+        cmocka_unit_test(an_entry_of_an_inbox_says_each_thing_by_itself),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

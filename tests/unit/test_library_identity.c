@@ -75,6 +75,11 @@ static void what_cannot_be_certified_is_said(void **state)
     assert_int_equal(columba_identity_certify(NULL, NULL), COLUMBA_ERROR_INVALID);
     refused(NULL, "missing");
     refused(&(struct columba_identity_wish){.user = "ada"}, "are needed");
+    refused(&(struct columba_identity_wish){.issuer = issuer}, "are needed");
+    char longer[COLUMBA_IDENTITY_PUBLIC_BYTES + 1];
+    snprintf(longer, sizeof(longer), "%s0", public);
+    refused(&(struct columba_identity_wish){0, issuer, "ada", longer, 0}, "public key");
+    refused(&(struct columba_identity_wish){0, issuer, "ada", public + 2, 0}, "public key");
     refused(&(struct columba_identity_wish){.issuer = issuer, .user = "ada"}, "public key");
     refused(&(struct columba_identity_wish){.issuer = issuer, .user = "", .public_key = public},
             "the user's name");
@@ -99,6 +104,7 @@ static void each_key_is_new_and_is_certified_for_its_days(void **state)
         assert_int_equal(identity_parse(slice_of_text(strcat(text, secret)), &ada, problem),
                          COLUMBA_OK);
         assert_true(certificate_view(ada.credentials, &shown));
+        assert_int_equal(shown.expires_ms == 0, days == 0);
         assert_int_equal(shown.expires_ms == 0 ? 0 : (shown.expires_ms - shown.issued_ms) / 3600000,
                          24 * days);
     }

@@ -225,21 +225,6 @@ static void contacts_come_in_pages(void **state)
     comes_to(future, COLUMBA_ERROR_INVALID, "");
 }
 
-static void a_conversation_is_made_as_it_was_given_even_before_a_node_was_reached(void **state)
-{
-    (void)state;
-    const struct columba_conversation_new create = {
-        .name = "garden", .kind = COLUMBA_KIND_GROUP, .created_at_ms = 77};
-    begin_unconnected(FAKE_WELL, NULL);
-    assert_int_equal(finish(columba_conversation_create(client, &create, NULL)), COLUMBA_ERROR_OK);
-    const struct message_conversation_create made =
-        last_asked(MESSAGE_CONVERSATION_CREATE).conversation_create;
-    assert_true(slice_equal(made.name, slice_of_text("garden")));
-    assert_true(made.kind == COLUMBA_KIND_GROUP && made.created_at_ms == 77);
-    assert_int_equal(node->asked[MESSAGE_CONVERSATION_CREATE], 1);
-    end();
-}
-
 static void members_come_in_as_many_requests_as_their_number_and_names_take(void **state)
 {
     (void)state;
@@ -375,21 +360,6 @@ static void a_channel_has_no_receipts_whatever_its_row_says(void **state)
     end();
 }
 
-static void members_are_read_from_behind_one(void **state)
-{
-    (void)state;
-    const struct columba_id after = {{0, 0, 0, 1}};
-    begin(FAKE_WELL, NULL);
-    readers = "n";
-    reader_count = 3;
-    node->script = readers_script;
-    struct columba_future *future = done(columba_members(
-        client, &(struct columba_members_read){.conversation = "garden", .after = &after}, NULL));
-    assert_int_equal(columba_future_members(future)->count, 2);
-    columba_future_destroy(future);
-    end();
-}
-
 static void devices_and_presence_are_told_as_the_node_has_them(void **state)
 {
     (void)state;
@@ -413,6 +383,102 @@ static void devices_and_presence_are_told_as_the_node_has_them(void **state)
     end();
 }
 
+static void a_conversation_and_its_members_are_told_as_the_node_has_them(void **state)
+{
+    (void)state;
+    const struct id garden = id_from(columba_conversation_id("garden"));
+    const struct message_member_row row = {{{1}}, {0}, {{2}}, {{3}}, COLUMBA_ROLE_ADMIN, 4};
+    begin(FAKE_WELL, NULL);
+    for (uint32_t i = 0; i < 3; i++) {
+        const struct message_conversation its =
+            OF(message_conversation, garden, slice_of_text("garden"), .kind = 3, .created_at_ms = 4,
+               .membership_version = 5, .is_channel = i == 0, .title = slice_of_text("Roses"),
+               .history = 1 + (i == 0), .may_send = 1 + (i == 1), .may_add = 1 + (i == 2),
+               .retention_s = 6);
+        answer_with(MESSAGE_CONVERSATION_GET,
+                    (struct message){.type = MESSAGE_CONVERSATION, .conversation = its});
+        struct columba_future *future = done(columba_conversation_get(client, "garden", NULL));
+        const struct columba_conversation *it = columba_future_conversation(future);
+        assert_memory_equal(&it->id, &garden, ID_BYTES);
+        assert_true(!strcmp(it->name, "garden") && !strcmp(it->title, "Roses") && it->kind == 3 &&
+                    it->created_at_ms == 4 && it->membership_version == 5 && it->retention_s == 6);
+        assert_true(it->is_channel == its.is_channel && it->history == its.history &&
+                    it->may_send == its.may_send && it->may_add == its.may_add);
+        assert_true(!columba_future_cas(future) && !columba_future_identity(future));
+        columba_future_destroy(future);
+    }
+    answer_with(MESSAGE_MEMBERS_READ,
+                (struct message){.type = MESSAGE_MEMBERS, .members = {&row, 1, true}});
+    struct columba_future *future = done(
+        columba_members(client, &(struct columba_members_read){.conversation = "garden"}, NULL));
+    const struct columba_member *it = columba_future_members(future)->members;
+    assert_true(columba_future_members(future)->more && it->user.bytes[0] == 1 &&
+                it->delivered_up_to.bytes[0] == 2 && it->read_up_to.bytes[0] == 3 &&
+                it->role == COLUMBA_ROLE_ADMIN && it->joined_at_ms == 4);
+    columba_future_destroy(future);
+    end();
+}
+
+static void a_recipient_is_who_was_there_or_has_got_it_and_did_not_send_it(void **state)
+{
+    (void)state;
+    const struct columba_id id = columba_message_id_make(5000, 0, "alice"),
+                            later = columba_message_id_make(5000, 1, "alice");
+    const struct id garden = id_from(columba_conversation_id("garden"));
+    const struct {
+        const char *name;
+        uint64_t joined_at_ms;
+        bool has_got_it;
+        size_t count;
+    } cases[] = {{"alice", 0, true, 0},
+                 {"bob", 5000, false, 1},
+                 {"bob", 5001, false, 0},
+                 {"bob", 5001, true, 1}};
+    receipted = id_from(id);
+    begin(FAKE_WELL, NULL);
+    fake_tell(node, &garden, &receipted, slice_of_text("hello"));
+    ends(receipts_of("", 0, &later), COLUMBA_ERROR_UNKNOWN_MESSAGE,
+         error_text(ERR_UNKNOWN_MESSAGE));
+    for (size_t i = 0; i < 4; i++) {
+        const struct message_member_row rows[] = {
+            {id_from(columba_user_id(cases[i].name)), slice_of_text(cases[i].name),
+             cases[i].has_got_it ? receipted : (struct id){{0}},
+             .joined_at_ms = cases[i].joined_at_ms},
+            {.user = {{0xff, 0xff}}}};
+        answer_with(MESSAGE_MEMBERS_READ,
+                    (struct message){.type = MESSAGE_MEMBERS, .members = {rows, 2, false}});
+        struct columba_future *future = done(columba_receipts(client, "garden", &id, NULL));
+        const struct columba_receipt_list *list = columba_future_receipts(future);
+        assert_int_equal(list->count, cases[i].count + 1);
+        assert_memory_equal(&list->receipts->user, &rows[1 - cases[i].count].user, ID_BYTES);
+        assert_string_equal(list->receipts->name, cases[i].count > 0 ? "bob" : "");
+        columba_future_destroy(future);
+    }
+    end();
+}
+
+/* The node's limit is 1,024. */
+static void the_kind_of_a_large_conversation_is_judged_by_all_its_people(void **state)
+{
+    const struct {
+        unsigned count;
+        const char *by;
+        enum columba_kind given, kind;
+    } cases[] = {{1024, "0007", 0, COLUMBA_KIND_GROUP},
+                 {1024, "ann", 0, COLUMBA_KIND_BROADCAST},
+                 {1025, NULL, COLUMBA_KIND_GROUP, COLUMBA_KIND_GROUP}};
+    make(state);
+    for (size_t i = 0; i < 3; i++) {
+        const struct columba_conversation_new create =
+            OF(columba_conversation_new, 0, "garden", by_ann(cases[i].count, 4, 0).members,
+               cases[i].count, cases[i].given, .by = cases[i].by);
+        comes_to(columba_conversation_create(client, &create, NULL), COLUMBA_ERROR_OK, "");
+        assert_int_equal(last_asked(MESSAGE_CONVERSATION_CREATE).conversation_create.kind,
+                         cases[i].kind);
+    }
+    end();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -422,12 +488,13 @@ int main(void)
         cmocka_unit_test_setup_teardown(what_is_not_set_stays_as_it_is, make, destroy),
         cmocka_unit_test_setup_teardown(a_rule_is_for_one_user_or_for_strangers, make, destroy),
         cmocka_unit_test_setup_teardown(contacts_come_in_pages, make, destroy),
-        cmocka_unit_test(a_conversation_is_made_as_it_was_given_even_before_a_node_was_reached),
         cmocka_unit_test(members_come_in_as_many_requests_as_their_number_and_names_take),
         cmocka_unit_test(receipts_count_the_members_of_all_pages),
         cmocka_unit_test(a_channel_has_no_receipts_whatever_its_row_says),
-        cmocka_unit_test(members_are_read_from_behind_one),
         cmocka_unit_test(devices_and_presence_are_told_as_the_node_has_them),
+        cmocka_unit_test(a_conversation_and_its_members_are_told_as_the_node_has_them),
+        cmocka_unit_test(a_recipient_is_who_was_there_or_has_got_it_and_did_not_send_it),
+        cmocka_unit_test(the_kind_of_a_large_conversation_is_judged_by_all_its_people),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -131,7 +131,10 @@ static void two_who_want_the_same_value_are_two(void **state)
     assert_true(state_now->was_changed);
     columba_future_destroy(second);
     assert_int_equal(operation_count, 2);
-    assert_false(id_equal(&operations[0], &operations[1]));
+    for (size_t half = 0; half < ID_BYTES; half += ID_BYTES / 2) {
+        assert_memory_not_equal(operations[0].bytes + half, operations[1].bytes + half,
+                                ID_BYTES / 2);
+    }
     end();
 }
 
@@ -360,24 +363,6 @@ static void a_change_is_repeated_only_if_it_was_not_done(void **state)
     end();
 }
 
-static void a_condition_is_one(void **state)
-{
-    (void)state;
-    struct columba_row_write write = a_write();
-    const struct columba_row_column twice[] = {column, column};
-    const struct columba_row_condition wrong[] = {
-        {.presence = COLUMBA_ROW_ABSENT + 1}, {.has_count = 1}, {.lacks = twice, .lacks_count = 2}};
-    begin(FAKE_WELL, NULL);
-    for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++) {
-        refused_as_invalid(columba_row_put_if(client, &write, &wrong[i], NULL));
-    }
-    refused_as_invalid(columba_row_delete_if(client, &write, NULL, NULL));
-    write.stamp = 7;
-    refused_as_invalid(
-        columba_row_put_if(client, &write, &(struct columba_row_condition){0}, NULL));
-    end();
-}
-
 static void reads_and_writes_say_what_was_given(void **state)
 {
     (void)state;
@@ -471,6 +456,9 @@ static void a_value_is_unsure_only_where_an_answer_was_lost(void **state)
     assert_int_equal(finish(columba_cas(client, &change, NULL)), COLUMBA_ERROR_OK);
     node->fault = FAKE_CLOSES_ONCE;
     assert_int_equal(finish(columba_cas(client, &change, NULL)), COLUMBA_ERROR_OUTCOME_UNKNOWN);
+    answer_with(MESSAGE_REGISTER_CHANGE, (struct message){.type = MESSAGE_REGISTER_STATE});
+    node->fault = FAKE_CLOSES_ONCE;
+    assert_int_equal(finish(columba_cas(client, &change, NULL)), COLUMBA_ERROR_OK);
     end();
 }
 
@@ -491,6 +479,41 @@ static void an_empty_value_is_set_and_only_null_removes(void **state)
     end();
 }
 
+static void rows_and_values_are_told_as_the_node_has_them(void **state)
+{
+    (void)state;
+    const struct columba_row_range all = {.table = "t", .partition = "p", .partition_bytes = 1};
+    uint8_t bytes[64];
+    struct writer writer = writer_of(bytes, sizeof(bytes));
+    wide_column_write(&writer, &(struct wide_column){WIDE_ELEMENT, false, 7, 8,
+                                                     slice_of_text("tags"), slice_of_text("vip")});
+    const struct message_wide_row row = {slice_of_text("home"), writer_done(&writer)};
+    begin(FAKE_WELL, NULL);
+    for (unsigned more = 0; more < 2; more++) {
+        answer_with(MESSAGE_WIDE_READ,
+                    (struct message){.type = MESSAGE_WIDE_PAGE,
+                                     .wide_page = {&row, 1, more, .next = slice_of_text("later")}});
+        struct columba_future *future = done(columba_row_scan(client, &all, NULL));
+        const struct columba_row_page *page = columba_future_rows(future);
+        const struct columba_row_column *it = page->rows->columns;
+        assert_true(page->row_count == 1 && page->more == more && page->next_bytes == 5 * more);
+        assert_true(more ? strcmp(page->next, "later") == 0 : page->next == NULL);
+        assert_true(!strcmp(page->rows->row, "home") && page->rows->row_bytes == 4);
+        assert_true(page->rows->column_count == 1 && it->rule == COLUMBA_RULE_SET &&
+                    !strcmp(it->name, "tags") && !strcmp(it->value, "vip") &&
+                    it->value_bytes == 3 && it->stamp == 7 && it->expires_at_ms == 8);
+        columba_future_destroy(future);
+    }
+    for (unsigned is_set = 0; is_set < 2; is_set++) {
+        answer_with(MESSAGE_REGISTER_READ, (struct message){.type = MESSAGE_REGISTER_STATE,
+                                                            .register_state.is_set = is_set});
+        struct columba_future *future = done(columba_cas_read(client, "leader", NULL));
+        assert_int_equal(columba_future_cas(future)->value != NULL, is_set);
+        columba_future_destroy(future);
+    }
+    end();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -503,11 +526,11 @@ int main(void)
         cmocka_unit_test(a_write_has_one_stamp),
         cmocka_unit_test(a_range_is_removed_page_by_page_with_one_stamp),
         cmocka_unit_test(a_change_is_repeated_only_if_it_was_not_done),
-        cmocka_unit_test(a_condition_is_one),
         cmocka_unit_test(reads_and_writes_say_what_was_given),
         cmocka_unit_test(bounds_cursors_names_and_rows_may_be_as_long_as_is_said),
         cmocka_unit_test(a_value_is_unsure_only_where_an_answer_was_lost),
         cmocka_unit_test(an_empty_value_is_set_and_only_null_removes),
+        cmocka_unit_test(rows_and_values_are_told_as_the_node_has_them),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -148,6 +148,16 @@ static void a_token_gives_its_users_identity_once(void **state)
     ends(columba_inbox(device, &(struct columba_inbox_read){.user = "bob"}, &patient),
          COLUMBA_ERROR_FORBIDDEN, "");
     columba_client_destroy(device);
+    const struct identity signer = trust_cluster(1),
+                          bare = trust_somebody(&signer, CERTIFICATE_TOKEN, "ada", 0);
+    enrolment_format(&bare, token);
+    device = client_with(token);
+    ends(columba_token_use(device, "ada", &patient), COLUMBA_ERROR_NOT_FOUND, "nothing lies ready");
+    columba_client_destroy(device);
+    wish.minutes = 3;
+    identity_take(columba_token(service, &wish, &patient), token);
+    assert_int_equal(valid_minutes(token), 3);
+
     wish.issuer = identity;
     ends(columba_token(service, &wish, &patient), COLUMBA_ERROR_INVALID, "the issuer is none");
     wish.issuer = NULL;

@@ -1,7 +1,8 @@
 /* A device's session in the library: what a node tells it, often and in any shape, comes out once
  * and whole. */
-#include "library_world.h"
+#include "library_canned.h"
 
+#include "proto/act.h"
 #include "proto/change.h"
 #include "proto/content.h"
 
@@ -49,7 +50,8 @@ static _Atomic uint64_t session_number; /* of the session that asked last */
 static _Atomic bool was_placed;         /* it says so */
 static _Atomic uint64_t refused_up_to;  /* sessions with such numbers */
 static _Atomic int refused_as;
-static _Atomic uint32_t strangers; /* questions of another user or device than bob's phone */
+static _Atomic uint32_t failing_reads; /* of messages */
+static _Atomic uint32_t strangers;     /* questions of another user or device than bob's phone */
 
 static bool sync_script(struct fake_node *its, const struct message *request,
                         struct message *answer)
@@ -61,6 +63,12 @@ static bool sync_script(struct fake_node *its, const struct message *request,
         *answer = (struct message){
             .type = MESSAGE_PRESENCE,
             .presence = {.seen_ms = 77, .is_online = id_equal(&request->presence_read.user, &bob)}};
+        return true;
+    }
+    if (request->type == MESSAGE_HISTORY_READ && failing_reads > 0) {
+        /* The first failure is one after which it is asked again. */
+        *answer = (struct message){.type = MESSAGE_STATUS,
+                                   .status.error = --failing_reads > 0 ? ERR_STARTING : ERR_IO};
         return true;
     }
     marks += request->type == MESSAGE_MARK_DELIVERED ? request->mark_delivered.mark_count : 0;
@@ -113,9 +121,14 @@ static void close_all(void)
 
 static const struct columba_session_page *page_next(struct columba_future **out_future)
 {
-    *out_future = columba_session_next(session, NULL);
-    assert_int_equal(columba_future_wait(*out_future), COLUMBA_ERROR_OK);
-    return columba_future_session(*out_future);
+    *out_future = done(columba_session_next(session, NULL));
+    const struct columba_session_page *page = columba_future_session(*out_future);
+    for (size_t i = 0; i < page->count; i++) {
+        const struct columba_message *it = &page->events[i].message;
+        assert_true(it->from && it->body && it->media_url && it->problem_text && it->envelope &&
+                    page->events[i].name && page->events[i].by);
+    }
+    return page;
 }
 
 static void what_comes_twice_comes_out_once(void **state)
@@ -152,15 +165,20 @@ static void a_message_that_did_not_come_along_is_asked_for(void **state)
 {
     (void)state;
     messages_make();
-    const struct message_sync_event events[] = {told(HAPPENED_MESSAGE, 3, 0)};
+    const struct message_sync_event events[] = {
+        told(HAPPENED_MESSAGE, 3, 1)}; /* that row is another's */
     const struct message_sync_events answers[] = {
-        {POSITION(5), .events = events, .event_count = 1}};
+        {POSITION(5), .events = events, .event_count = 1, .rows = rows, .row_count = 1}};
     struct columba_future *future;
     open_with(answers, 1);
     fake_store(node, &garden, &messages[3], rows[3].content);
     const struct columba_session_page *page = page_next(&future);
     assert_int_equal(page->count, 1);
     assert_string_equal(page->events[0].message.body, "text 3");
+    const struct message_history_read read = last_asked(MESSAGE_HISTORY_READ).history_read;
+    const struct id bob = id_from(columba_user_id("bob"));
+    assert_true(id_equal(&read.reader, &bob) && id_compare(&read.after, &messages[2]) > 0);
+    assert_true(read.limit == 1 && read.consistency == COLUMBA_CONSISTENCY_QUORUM);
     columba_future_destroy(future);
     close_all();
 }
@@ -445,6 +463,76 @@ static void the_cursor_of_another_device_is_refused(void **state)
     close_all();
 }
 
+static void so_many_are_watched_and_none_is_dropped_while_a_page_is_under_way(void **state)
+{
+    (void)state;
+    open_with(NULL, 0);
+    assert_int_equal(columba_session_watch(session, letters(513)), COLUMBA_ERROR_INVALID);
+    for (size_t i = 1; i <= COLUMBA_WATCHED_MAX; i++) {
+        assert_int_equal(columba_session_watch(session, letters(i)), COLUMBA_ERROR_OK);
+    }
+    assert_int_equal(columba_session_watch(session, "bob"), COLUMBA_ERROR_TOO_LARGE);
+    struct columba_future *future = columba_session_next(session, NULL);
+    assert_int_equal(columba_session_unwatch(session, "a"), COLUMBA_ERROR_INVALID);
+    assert_int_equal(columba_future_session(done(future))->count, COLUMBA_WATCHED_MAX);
+    columba_future_destroy(future);
+    close_all();
+}
+
+static void nodes_hear_whether_a_device_has_a_cursor_and_when_it_goes(void **state)
+{
+    (void)state;
+    open_with(NULL, 0);
+    assert_int_equal(finish(columba_session_close(session, NULL)), COLUMBA_ERROR_OK);
+    assert_int_equal(node->asked[MESSAGE_SYNC], 0); /* there is nothing to confirm */
+    for (unsigned i = 0; i < 3; i++) {
+        struct columba_future *future =
+            done((i < 2 ? columba_session_next : columba_session_close)(session, NULL));
+        const struct message_sync sync = last_asked(MESSAGE_SYNC).sync;
+        assert_true(sync.has_cursor == (i > 0) && sync.is_last == (i == 2));
+        assert_int_equal(columba_future_session(future) == NULL, i == 2);
+        columba_future_destroy(future);
+    }
+    close_all();
+}
+
+static void only_a_message_of_somebody_else_is_marked_as_delivered(void **state)
+{
+    (void)state;
+    messages_make();
+    const struct change_record act = {ACT_CHANGE_KIND, {{7}}, slice_of_text("ann")};
+    change_record_encode(&act, record);
+    struct message_sync_event events[] = {
+        told(HAPPENED_MESSAGE, 0, 1), told(HAPPENED_MESSAGE, 1, 2), told(HAPPENED_DELETION, 2, 3),
+        told(HAPPENED_ACT, 3, 0), told(HAPPENED_ACT, 3, 0)};
+    events[1].is_own = true;
+    events[3].record = slice_of(record, change_record_size(&act));
+    events[4].conversation.bytes[15]++; /* so it is another event */
+    const struct message_sync_events answers[] = {
+        {POSITION(5), .events = events, .event_count = 5, .rows = rows, .row_count = 3}};
+    struct columba_future *future;
+    open_with(answers, 1);
+    node->refused_type = MESSAGE_CONVERSATION_GET;
+    fake_refuse(node, (struct message_status){.error = ERR_UNKNOWN_MESSAGE});
+    const struct columba_session_page *page = page_next(&future);
+    assert_true(page->count == 5 && page->events[1].is_own && !page->events[0].is_own);
+    assert_true(page->events[3].type == COLUMBA_SESSION_MEMBERS &&
+                page->events[3].message.id.bytes[0] == 7 && !strcmp(page->events[3].by, "ann"));
+    assert_true(columba_id_is_zero(&page->events[3].change));
+    assert_string_equal(page->events[4].name, "");
+    columba_future_destroy(future);
+    /* A mark whose message is gone is not told again. */
+    node->refused_type = MESSAGE_MARK_DELIVERED;
+    for (unsigned i = 0; i < 3; i++) {
+        page_next(&future);
+        columba_future_destroy(future);
+    }
+    assert_int_equal(node->asked[MESSAGE_MARK_DELIVERED], 1);
+    assert_memory_equal(&last_asked(MESSAGE_MARK_DELIVERED).mark_delivered.marks->up_to,
+                        &messages[0], ID_BYTES);
+    close_all();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -462,6 +550,9 @@ int main(void)
         cmocka_unit_test(who_waits_to_be_taken_for_the_later_one_may_go),
         cmocka_unit_test(what_is_no_cursor_is_refused),
         cmocka_unit_test(the_cursor_of_another_device_is_refused),
+        cmocka_unit_test(so_many_are_watched_and_none_is_dropped_while_a_page_is_under_way),
+        cmocka_unit_test(nodes_hear_whether_a_device_has_a_cursor_and_when_it_goes),
+        cmocka_unit_test(only_a_message_of_somebody_else_is_marked_as_delivered),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

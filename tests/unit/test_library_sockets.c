@@ -18,6 +18,8 @@ void __wrap_resolver_ask(struct columba_client *whose, uint32_t number, const ch
                          uint16_t port);
 ssize_t __real_send(int fd, const void *bytes, size_t size, int flags);
 ssize_t __wrap_send(int fd, const void *bytes, size_t size, int flags);
+ssize_t __real_recv(int fd, void *bytes, size_t size, int flags);
+ssize_t __wrap_recv(int fd, void *bytes, size_t size, int flags);
 void *__real_calloc(size_t count, size_t size);
 void *__wrap_calloc(size_t count, size_t size);
 char *__real_strdup(const char *text);
@@ -49,14 +51,22 @@ void __wrap_resolver_ask(struct columba_client *whose, uint32_t number, const ch
 }
 
 /* The test's thread has these, not the node's. */
-static _Thread_local int next_send_error;
-static _Thread_local unsigned failing_allocation; /* counts down; 0: none */
+static _Thread_local int next_send_error, next_recv_error;
+static _Thread_local size_t piece_bytes = SIZE_MAX; /* a socket takes and gives so much at a time */
+static _Thread_local unsigned failing_allocation;   /* counts down; 0: none */
 
 ssize_t __wrap_send(int fd, const void *bytes, size_t size, int flags)
 {
     errno = next_send_error;
     next_send_error = 0;
-    return errno != 0 ? -1 : __real_send(fd, bytes, size, flags);
+    return errno != 0 ? -1 : __real_send(fd, bytes, size < piece_bytes ? size : piece_bytes, flags);
+}
+
+ssize_t __wrap_recv(int fd, void *bytes, size_t size, int flags)
+{
+    errno = next_recv_error;
+    next_recv_error = 0;
+    return errno != 0 ? -1 : __real_recv(fd, bytes, size < piece_bytes ? size : piece_bytes, flags);
 }
 
 static bool fails(void)
@@ -127,6 +137,11 @@ static void options_come_to_where_they_count(void **state)
     unsetenv("COLUMBA_IDENTITY");
     columba_client_destroy(columba_client_create(options, NULL));
     const uint64_t seed = configured.seed;
+    assert_true(configured.timeout_ms == 10000 && configured.connections_per_node == 1 &&
+                configured.requests_max == 16384 && !configured.is_administrator);
+    assert_true(slice_equal(configured.contacts->host, slice_of_text("127.0.0.1")) &&
+                configured.contacts->port == 7411);
+    assert_int_equal(columba_options_set_contacts(options, "[::1]:90, ::2,[::3]"), 0);
     assert_int_equal(columba_options_set_cluster_name(options, "ours") |
                          columba_options_set_keyspace(options, "games") |
                          columba_options_set_timeout_ms(options, 77) |
@@ -146,6 +161,12 @@ static void options_come_to_where_they_count(void **state)
                 configured.requests_max == 5);
     assert_true(configured.is_administrator && configured.seed != seed);
     assert_int_equal(client->consistency, COLUMBA_CONSISTENCY_ALL);
+    for (unsigned i = 0; i < 3; i++) {
+        const char host[] = {':', ':', (char)('1' + i)};
+        assert_true(slice_equal(configured.contacts[i].host, slice_of(host, 3)));
+        assert_int_equal(configured.contacts[i].port, i == 0 ? 90 : 7411);
+    }
+    assert_string_equal(client->first_contact, "[::1]:90");
     columba_client_destroy(client);
     columba_options_destroy(options);
 }
@@ -174,6 +195,13 @@ static void the_identity_of_the_surroundings_counts_and_nobody_has_a_key_of_his_
                             SIGNING_PUBLIC_BYTES);
         columba_client_destroy(two[i]);
     }
+    setenv("COLUMBA_IDENTITY", "", 1);
+    for (size_t is_set = 0; is_set < 2; is_set++) {
+        client = columba_client_create(options, NULL);
+        assert_int_equal(library_cluster_key(client).size, is_set * SIGNING_PUBLIC_BYTES);
+        columba_client_destroy(client);
+        assert_int_equal(columba_options_set_identity_file(options, path), COLUMBA_ERROR_OK);
+    }
     unsetenv("COLUMBA_IDENTITY");
     unlink(path);
     close(fd);
@@ -188,6 +216,14 @@ static void without_descriptors_or_memory_nothing_is_opened(void **state)
     struct columba_session *session = NULL;
     struct rlimit limit;
     unsetenv("COLUMBA_IDENTITY");
+    for (unsigned failing = 1; failing <= 2; failing++) {
+        failing_allocation = failing;
+        assert_null(columba_options_create());
+    }
+    failing_allocation = 1;
+    assert_int_equal(columba_options_set_contacts(options, "a"), COLUMBA_ERROR_NO_MEMORY);
+    failing_allocation = 1;
+    assert_int_equal(columba_options_set_key(options, key_one), COLUMBA_ERROR_NO_MEMORY);
     client = columba_client_create(options, NULL);
     getrlimit(RLIMIT_NOFILE, &limit);
     setrlimit(RLIMIT_NOFILE, &(struct rlimit){0, limit.rlim_max});
@@ -202,7 +238,8 @@ static void without_descriptors_or_memory_nothing_is_opened(void **state)
         assert_int_equal(error.code,
                          failing_allocation == 0 ? COLUMBA_ERROR_NO_MEMORY : COLUMBA_ERROR_OK);
     }
-    failing_allocation = 0;
+    failing_allocation = 1;
+    assert_int_equal(columba_session_watch(session, "bob"), COLUMBA_ERROR_NO_MEMORY);
     columba_session_destroy(session);
     columba_client_destroy(client);
     columba_options_destroy(options);
@@ -432,12 +469,24 @@ static void secrets_take_libsodium_and_memory_that_cannot_be_written(void **stat
                          columba_options_set_key(options, key_one),
                      COLUMBA_ERROR_OK);
     sodium_says = -1;
+    assert_null(columba_client_create(options, NULL));
     assert_null(columba_client_create(options, &error));
+    assert_int_equal(columba_options_set_key(options, key_one), COLUMBA_ERROR_INTERNAL);
+    assert_int_equal(columba_options_set_identity(options, text), COLUMBA_ERROR_INTERNAL);
+    assert_int_equal(columba_options_set_identity_file(options, "/"), COLUMBA_ERROR_INTERNAL);
+    assert_int_equal(columba_identity_key(secret, public), COLUMBA_ERROR_INTERNAL);
     sodium_says = 0;
     assert_int_equal(error.code, COLUMBA_ERROR_INTERNAL);
+    const bool has_input = fcntl(STDIN_FILENO, F_GETFD) >= 0;
+    for (unsigned i = 0; i < 4; i++) {
+        failing_allocation = 1 + i / 2;
+        assert_null(columba_client_create(options, i % 2 == 0 ? &error : NULL));
+        assert_int_equal(error.code, COLUMBA_ERROR_NO_MEMORY);
+        assert_string_equal(error.text, error_text(ERR_NO_MEMORY));
+        assert_int_equal(fcntl(STDIN_FILENO, F_GETFD) >= 0, has_input);
+    }
     failing_allocation = 1;
-    assert_null(columba_client_create(options, &error));
-    assert_string_equal(error.text, error_text(ERR_NO_MEMORY));
+    assert_int_equal(columba_options_set_identity(options, text), COLUMBA_ERROR_NO_MEMORY);
 
     client = columba_client_create(options, NULL);
     const int zeros = open("/dev/zero", O_RDONLY);
@@ -528,6 +577,22 @@ static void the_handshake_is_finished_and_then_each_byte_leaves_once(void **stat
     }
     assert_true(socket_channel_seal(&own) && socket_channel_seal(&own));
     assert_int_equal(socket_buffer_size(&own.sealed_out), channel_sealed_bytes(5));
+
+    /* What comes is taken when its record is whole, and only if nobody has changed it. */
+    for (size_t i = 0; i < 3; i++) {
+        channel_seal(&other, slice_of_text("ab"), own.sealed_in.data);
+        own.sealed_in.end = channel_sealed_bytes(2) - 1;
+        own.sealed_in.data[own.sealed_in.end] ^= i == 2;
+        assert_int_equal(socket_channel_open(&own, &problem), COLUMBA_OK);
+        assert_int_equal(own.in.end, 2 * i);
+        own.sealed_in.end++;
+        assert_int_equal(socket_channel_open(&own, &problem), i < 2 ? COLUMBA_OK : ERR_UNTRUSTED);
+    }
+    assert_true(slice_equal(slice_of(own.in.data, own.in.end), slice_of_text("abab")));
+    memset(own.sealed_in.data, 0xff, own.sealed_in.end);
+    assert_int_equal(socket_channel_open(&own, &problem), ERR_UNTRUSTED);
+    assert_string_equal(problem, channel_result_text(CHANNEL_UNKNOWN));
+    free(own.in.data);
     socket_channel_end(&own);
     free(own.out.data);
     free(own.sealed_in.data);
@@ -588,6 +653,53 @@ static void a_child_does_not_wake_its_parent(void **state)
     columba_client_destroy(client);
 }
 
+static void who_is_of_the_cluster_but_no_node_is_not_talked_to(void **state)
+{
+    (void)state;
+    const struct identity cluster = trust_cluster(1),
+                          eve = trust_somebody(&cluster, CERTIFICATE_USER, "eve", 0);
+    struct socket own = {0};
+    struct channel other;
+    const char *problem;
+    ada_begin();
+    assert_true(socket_channel_make(client, &own) &&
+                socket_buffer_reserve(&own.sealed_in, CHANNEL_GREETING_MAX_BYTES));
+    socket_channel_begin(client, &own);
+    channel_begin(&other, &(struct channel_setup){.identity = &eve, .fresh_secret = key_one}, NULL);
+    assert_int_equal(channel_greet(&other, slice_of(own.sealed_out.data, own.sealed_out.end),
+                                   own.sealed_in.data, &own.sealed_in.end, NULL),
+                     CHANNEL_FINE);
+    assert_int_equal(socket_channel_open(&own, &problem), ERR_UNTRUSTED);
+    assert_non_null(strstr(problem, "node"));
+    socket_channel_end(&own);
+    free(own.sealed_in.data);
+    free(own.sealed_out.data);
+    columba_client_destroy(client);
+}
+
+static void frames_may_leave_and_come_in_pieces_of_any_size(void **state)
+{
+    (void)state;
+    const size_t sizes[] = {1, 7, FRAME_HEADER_BYTES + 1, 50, 130};
+    const int errors[] = {EAGAIN, EINTR, 0, 0, 0};
+    begin(FAKE_WELL, NULL);
+    for (unsigned i = 0; i < 5; i++) {
+        piece_bytes = sizes[i];
+        next_recv_error = errors[i];
+        struct columba_future *futures[] = {send_text("hello"), read_garden(), read_garden()};
+        assert_int_equal(columba_future_history(done(futures[2]))->count, i + 1);
+        for (unsigned k = 0; k < 3; k++) {
+            assert_int_equal(finish(futures[k]), COLUMBA_ERROR_OK);
+        }
+        assert_string_equal(down_for(), "");
+    }
+    piece_bytes = SIZE_MAX;
+    next_recv_error = ECONNRESET;
+    assert_int_equal(finish(read_garden()), COLUMBA_ERROR_OK);
+    assert_string_equal(down_for(), strerror(ECONNRESET));
+    end();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -609,6 +721,8 @@ int main(void)
         cmocka_unit_test(a_client_leaves_neither_secrets_nor_memory_nor_alarms_behind),
         cmocka_unit_test(a_child_does_not_wake_its_parent),
 
+        cmocka_unit_test(who_is_of_the_cluster_but_no_node_is_not_talked_to),
+        cmocka_unit_test(frames_may_leave_and_come_in_pieces_of_any_size),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

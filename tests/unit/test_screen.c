@@ -683,5 +683,6 @@ int main(void)
         cmocka_unit_test(any_size_and_any_keys_leave_a_screen),
     };
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
-    return failed + test_screen_texts() + test_screen_talk() + test_screen_list();
+    return failed + test_screen_texts() + test_screen_talk() + test_screen_list() +
+           test_screen_looks();
 }

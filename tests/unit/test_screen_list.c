@@ -106,7 +106,6 @@ static void the_first_one_is_chosen_until_somebody_chooses(void **state)
     screen_talk(screen, "garden");
     SHOWS("▌garden");
     open_talk(screen, "attic");
-    assert_ptr_equal(screen->chosen, screen->open);
     screen_press(screen, SCREEN_ESCAPE);
     says(screen, 1, "bob", "news");
     SHOWS("▌attic");
@@ -281,6 +280,82 @@ static void one_letter_makes_read_what_is_unread_and_back(void **state)
     HIDES("•");
 }
 
+static void a_menu_offers_the_opposite_of_what_is_so(void **state)
+{
+    static const char *const steps[][2] = {{"p", " p pin · m mute · a archive · u unread\n"},
+                                           {"u", " p unpin · m mute · a archive · u unread\n"},
+                                           {"a", " p unpin · m mute · a archive · u read\n"},
+                                           {"y", " p unpin · m mute · a unarchive · u read\n"}};
+    struct screen *screen = *state;
+    screen_resize(screen, 10, 50);
+    screen_press(screen, SCREEN_MENU);
+    assert_int_equal(screen->menu, SCREEN_NO_MENU); /* of nothing */
+    struct talk *talk = list_of(state, 1)->chosen;
+    for (size_t i = 0; i < COUNT(steps); i++) {
+        screen_press(screen, SCREEN_MENU);
+        SHOWS(steps[i][1]);
+        type(screen, steps[i][0]);
+    }
+    ASKS("choose t1.; choose t1.; choose t1.; ");
+    talk->muted_until_ms = NOON + 1;
+    screen_press(screen, SCREEN_MENU);
+    SHOWS("m unmute");
+    type(screen, "pasted");
+    talk->is_request = true;
+    screen_press(screen, SCREEN_MENU);
+    SHOWS(" y accept · b block · a unarchive\n");
+    HIDES("1 request");
+    type(screen, "x");
+    ASKS("");
+    talk->is_archived = false;
+    screen_press(screen, SCREEN_MENU);
+    SHOWS(" y accept · b block · a archive\n");
+    SHOWS("1 request · F1 help");
+    screen_press(screen, SCREEN_ENTER); /* any other key does what it always does */
+    ASKS("choose t1.; load t1.; read t1.; ");
+}
+
+static void all_messages_are_searched_from_the_second_letter_and_in_the_list_only(void **state)
+{
+    struct screen *screen = list_of(state, 1);
+    type(screen, "h");
+    assert_string_equal(screen_search(screen), "");
+    SHOWS(" nothing here has that\n older ones: F3 in one\n");
+    type(screen, "e");
+    assert_string_equal(screen_search(screen), "he");
+    screen_resize(screen, 10, 150);
+    screen_put_hit(screen, screen->talks[0], 1, NOON - 60 * MINUTE, "bob: hello");
+    screen_count(screen, screen->talks[0], 7);
+    SHOWS("\n▌t1.                          11:00 │");
+    screen_press(screen, SCREEN_NEW);
+    type(screen, "he");
+    assert_string_equal(screen_search(screen), "");
+    HIDES("11:00");
+}
+
+static void a_new_conversation_is_asked_for_once_and_opens_only_for_who_has_waited(void **state)
+{
+    struct screen *screen = list_of(state, 1);
+    screen_press(screen, SCREEN_NEW);
+    screen_press(screen, SCREEN_ENTER);
+    SHOWS("find:");
+    screen_press(screen, SCREEN_NEW);
+    enter(screen, "bob");
+    SHOWS("\nits name (Enter: none):\n");
+    press(screen, SCREEN_ENTER, 2);
+    SHOWS("one moment…");
+    ASKS("create - ; ");
+    screen_press(screen, SCREEN_NEW);
+    enter(screen, "bob, eve");
+    screen_created(screen, screen->talks[0]);
+    SHOWS("\nits name:\n");
+    screen_press(screen, SCREEN_ENTER);
+    assert_int_equal(style_of(screen, "a conversation of"), STYLE_TROUBLE);
+    screen_press(screen, SCREEN_HELP);
+    screen_press(screen, SCREEN_QUIT);
+    ASKS("quit -; ");
+}
+
 int test_screen_list(void)
 {
     const struct CMUnitTest tests[] = {
@@ -297,6 +372,9 @@ int test_screen_list(void)
         SCREEN_TEST(a_menu_is_of_what_is_chosen_and_goes_as_it_came),
         SCREEN_TEST(a_conversation_is_muted_for_a_week_or_for_ever),
         SCREEN_TEST(one_letter_makes_read_what_is_unread_and_back),
+        SCREEN_TEST(a_menu_offers_the_opposite_of_what_is_so),
+        SCREEN_TEST(all_messages_are_searched_from_the_second_letter_and_in_the_list_only),
+        SCREEN_TEST(a_new_conversation_is_asked_for_once_and_opens_only_for_who_has_waited),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

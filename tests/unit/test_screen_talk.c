@@ -421,6 +421,118 @@ static void a_search_that_is_ended_asks_for_nothing_more(void **state)
     assert_int_equal(style_of(screen, "m11."), STYLE_FOUND);
 }
 
+static void a_message_is_deleted_for_everyone_by_its_writer_and_others_may_be_blocked(void **state)
+{
+    static const char *const cases[][3] = {{"alice", "e", "delete picnic #1; "},
+                                           {"alice", "m", "hide picnic #1; "},
+                                           {"alice", "b", ""},
+                                           {"alice", "x", ""},
+                                           {"bob", "e", ""},
+                                           {"bob", "m", "hide picnic #1; "},
+                                           {"bob", "b", "block picnic #1 bob; "},
+                                           {"bob", "x", ""},
+                                           {"bob", "mm", ""}};
+    struct screen *screen = *state;
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        says(screen, 1, cases[i][0], "text");
+        open_talk(screen, "picnic");
+        screen_press(screen, SCREEN_UP);
+        type(screen, "d");
+        type(screen, cases[i][1]);
+        ASKS(cases[i][2]);
+        SHOWS("─ ↑ reply, react, edit ─");
+    }
+    says(screen, 1, "alice", "")->is_deleted = true;
+    screen_press(screen, SCREEN_UP);
+    SHOWS("─ d delete ─");
+    type(screen, "e");
+    HIDES("✎");
+    /* It goes while she is asked. */
+    screen_press(screen, SCREEN_UP);
+    type(screen, "d");
+    talk_trim(screen->open, 0);
+    screen_changed(screen, screen->open);
+    HIDES("delete");
+    type(screen, "m");
+    ASKS("");
+}
+
+static void a_digit_up_to_six_stands_for_a_usual_reaction(void **state)
+{
+    static const char *const cases[][2] = {{"1", "👍"},   {"2", "❤️"}, {"3", "😂"}, {"4", "😮"},
+                                           {"5", "😢"},   {"6", "🙏"},      {"0", "0"}, {"7", "7"},
+                                           {"11", "11"}, {"", ""}};
+    struct screen *screen = picnic_of(state, 1, 1);
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        screen_press(screen, SCREEN_UP);
+        type(screen, "+");
+        enter(screen, cases[i][0]);
+        const struct screen_action action = expect_action(screen, SCREEN_DO_REACT);
+        assert_string_equal(action.text, cases[i][1]);
+        assert_ptr_equal(action.talk, screen->open);
+        free(action.text);
+    }
+}
+
+static void who_goes_on_after_five_minutes_or_a_year_is_named_again(void **state)
+{
+    struct screen *screen = *state;
+    screen_resize(screen, 14, 40);
+    const uint64_t times[] = {NOON - UINT64_C(365) * 24 * 60 * MINUTE, NOON, NOON + 5 * MINUTE,
+                              NOON + 10 * MINUTE + 1};
+    for (size_t i = 0; i < COUNT(times); i++) {
+        say_at(screen, "picnic", "bob", times[i], "x");
+    }
+    open_talk(screen, "picnic");
+    SHOWS("2026 ───────\nbob 12:00\n  x\n  x\nbob 12:10\n  x\n");
+}
+
+static void home_and_end_go_through_the_messages_unless_something_is_written(void **state)
+{
+    struct screen *screen = picnic_of(state, 1, TALK_POSTS_KEPT + 5);
+    struct talk *picnic = screen->open;
+    screen_loaded(screen, picnic, false);
+    IN_SIGHT("199-205");
+    screen_press(screen, SCREEN_HOME);
+    IN_SIGHT("1-5");
+    ASKS("");
+    open_talk(screen, "garden"); /* she is still where she was reading */
+    open_talk(screen, "picnic");
+    IN_SIGHT("1-5");
+    screen_press(screen, SCREEN_END);
+    IN_SIGHT("199-205");
+    screen_open(screen, picnic);
+    assert_int_equal(picnic->count, TALK_POSTS_KEPT + 5);
+    screen_open(screen, picnic);
+    ASKS("load picnic; ");
+    type(screen, "a");
+    type(screen, "b");
+    screen_press(screen, SCREEN_HOME);
+    IN_SIGHT("199-205");
+    assert_ptr_equal(expect_action(screen, SCREEN_DO_TYPING).talk, picnic);
+    assert_int_equal(screen->action_count, 0);
+    screen_press(screen, SCREEN_FIND);
+    screen_click(screen, 3, 3);
+    SHOWS("\n› ab\n");
+    screen_press(screen, SCREEN_ENTER);
+    ASKS("send picnic ab; ");
+}
+
+static void a_word_is_found_at_its_beginning_and_not_in_what_is_deleted(void **state)
+{
+    struct screen *screen = *state;
+    says(screen, 1, "bob", "two, one")->is_edited = true;
+    says(screen, 2, "bob", "two дone");
+    says(screen, 3, "bob", "one two")->is_deleted = true;
+    open_talk(screen, "picnic");
+    search(screen, "one two");
+    assert_int_equal(style_of(screen, "two, one"), STYLE_FOUND);
+    assert_int_equal(style_of(screen, "two д"), STYLE_TEXT);
+    assert_int_equal(style_of(screen, "F3 the one"), STYLE_FAINT);
+    screen_press(screen, SCREEN_FIND);
+    assert_int_equal(style_of(screen, "no older message"), STYLE_TROUBLE);
+}
+
 int test_screen_talk(void)
 {
     const struct CMUnitTest tests[] = {
@@ -443,6 +555,11 @@ int test_screen_talk(void)
         SCREEN_TEST(what_is_found_stands_out_with_what_follows_it),
         SCREEN_TEST(a_search_goes_back_a_hundred_pages_at_a_time),
         SCREEN_TEST(a_search_that_is_ended_asks_for_nothing_more),
+        SCREEN_TEST(a_message_is_deleted_for_everyone_by_its_writer_and_others_may_be_blocked),
+        SCREEN_TEST(a_digit_up_to_six_stands_for_a_usual_reaction),
+        SCREEN_TEST(who_goes_on_after_five_minutes_or_a_year_is_named_again),
+        SCREEN_TEST(home_and_end_go_through_the_messages_unless_something_is_written),
+        SCREEN_TEST(a_word_is_found_at_its_beginning_and_not_in_what_is_deleted),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -228,6 +228,25 @@ static void the_keys_are_explained_until_one_is_pressed(void **state)
     HIDES("F2  begin a new one");
 }
 
+static void what_is_pasted_has_plain_line_breaks_and_nothing_that_cannot_be_shown(void **state)
+{
+    struct screen *screen = *state;
+    open_talk(screen, "picnic");
+    type(screen, "a\r\nb\rc\x1b\xff\té\u202e\r");
+    assert_string_equal(draft_text(&screen->open->draft), "a\nb\nc\té\n");
+    assert_string_equal(sign_next(slice_of_text("\u2028")).text, UNKNOWN);
+    draft_clear(&screen->open->draft);
+    screen_resize(screen, 40, 80);
+    for (unsigned i = 0; i < 53; i++) {
+        type(screen, "x");
+    }
+    CURSOR_AT(39, 30); /* 51 stand in the row above */
+    press(screen, SCREEN_LEFT, 3);
+    CURSOR_AT(38, 78);
+    press(screen, SCREEN_BREAK, 20);
+    assert_string_equal(picture_cell(screen_draw(screen, NOON), 40 - 8, 26)->text, "›");
+}
+
 int test_screen_texts(void)
 {
     const struct CMUnitTest tests[] = {
@@ -240,6 +259,7 @@ int test_screen_texts(void)
         SCREEN_TEST(there_is_room_while_the_actions_of_one_more_key_fit),
         SCREEN_TEST(a_screen_has_what_it_has_room_for),
         SCREEN_TEST(the_keys_are_explained_until_one_is_pressed),
+        SCREEN_TEST(what_is_pasted_has_plain_line_breaks_and_nothing_that_cannot_be_shown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
