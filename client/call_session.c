@@ -64,8 +64,6 @@ struct session_page {
     bool has_gap;
     uint64_t gap_since_ms;
     bool has_unfollowed;
-    bool had_told_gap; /* before this page */
-    bool had_told_unfollowed;
 };
 
 static enum columba_session_event_type change_type(uint8_t kind)
@@ -137,12 +135,10 @@ static const struct columba_message no_message = {
     .from = "", .body = "", .media_url = "", .problem_text = "", .envelope = &call_no_envelope};
 
 /* A gap comes before everything that lies behind it, and is told once. */
-static uint32_t gap_fill(struct columba_session *session, const struct session_page *page,
+static uint32_t gap_fill(const struct columba_session *session, const struct session_page *page,
                          struct columba_session_event *out)
 {
-    bool is_told = session->has_told_gap;
-    session->has_told_gap = page->has_gap;
-    if (!page->has_gap || is_told) {
+    if (!page->has_gap || session->has_told_gap) {
         return 0;
     }
     *out = (struct columba_session_event){.type = COLUMBA_SESSION_GAP,
@@ -154,13 +150,12 @@ static uint32_t gap_fill(struct columba_session *session, const struct session_p
 }
 
 /* As it is found out, and not again. */
-static uint32_t unfollowed_fill(struct columba_session *session, const struct session_page *page,
-                                struct columba_session_event *out)
+static uint32_t unfollowed_fill(const struct columba_session *session,
+                                const struct session_page *page, struct columba_session_event *out)
 {
     if (!page->has_unfollowed || session->has_told_unfollowed) {
         return 0;
     }
-    session->has_told_unfollowed = true;
     *out = (struct columba_session_event){
         .type = COLUMBA_SESSION_UNFOLLOWED, .name = "", .by = "", .message = no_message};
     return 1;
@@ -182,8 +177,9 @@ static bool presence_fill(struct columba_future *future, const struct watched_us
 static struct columba_session_event *events_fill(struct columba_future *future, size_t *out_count)
 {
     struct session_page *page = future->state;
+    const struct watched *watched = &page->session->watched;
     struct columba_session_event *events =
-        call_allocate(future, 2 + page->count + page->lookups.news_count, sizeof(events[0]));
+        call_allocate(future, 2 + page->count + watched->count, sizeof(events[0]));
     if (events == NULL) {
         return NULL;
     }
@@ -195,8 +191,9 @@ static struct columba_session_event *events_fill(struct columba_future *future, 
             return NULL;
         }
     }
-    for (uint32_t i = 0; i < page->lookups.news_count; i++) {
-        if (!presence_fill(future, page->lookups.news[i], &events[count++])) {
+    for (uint32_t i = 0; i < watched->count; i++) {
+        const struct watched_user *user = &watched->users[i];
+        if (watched_user_is_news(user) && !presence_fill(future, user, &events[count++])) {
             return NULL;
         }
     }
@@ -250,7 +247,7 @@ bool session_row_set(struct columba_future *future, const struct columba_session
     return row == NULL || session_item_row_set(future, item, row);
 }
 
-/* The device has the page. */
+/* The device has the page. Only now is anything taken as told: until here it may fail, or go. */
 static void page_hand_out(struct columba_future *future)
 {
     const struct session_page *page = future->state;
@@ -266,6 +263,9 @@ static void page_hand_out(struct columba_future *future)
             delivered_give(&session->delivered, &event->conversation, &event->message);
         }
     }
+    watched_told(&session->watched);
+    session->has_told_gap = page->has_gap;
+    session->has_told_unfollowed = session->has_told_unfollowed || page->has_unfollowed;
     session->places = page->places;
     session->has_cursor = true;
     session->was_answered = true;
@@ -277,8 +277,6 @@ static void page_finish(struct columba_future *future)
 {
     struct session_page *page = future->state;
     struct session_opener *opener = page->session->opener;
-    page->had_told_gap = page->session->has_told_gap;
-    page->had_told_unfollowed = page->session->has_told_unfollowed;
     size_t count = 0;
     size_t cursor_bytes = places_size(&page->places);
     struct columba_session_event *events = events_fill(future, &count);
@@ -355,9 +353,6 @@ void session_opened(struct session_opener *opener)
 void session_unopened(struct session_opener *opener, const struct columba_error_info *error)
 {
     struct columba_future *future = opener->page;
-    const struct session_page *page = future->state;
-    page->session->has_told_gap = page->had_told_gap;
-    page->session->has_told_unfollowed = page->had_told_unfollowed;
     future->error = *error;
     future_done(future);
 }

@@ -106,8 +106,8 @@ static void answer_take(struct part *part, const struct message *answer)
         }
         break;
     case LOOKUP_PRESENCE:
-        if (answer != NULL && watched_user_hear(lookup.user, &answer->presence)) {
-            lookups->news[lookups->news_count++] = lookup.user;
+        if (answer != NULL) {
+            watched_user_hear(lookup.user, &answer->presence);
         }
         break;
     }

@@ -17,8 +17,6 @@ struct lookups {
     struct watched *watched;
     void (*done)(struct columba_future *future); /* not called if the future has failed */
 
-    const struct watched_user *news[COLUMBA_WATCHED_MAX]; /* who has come or gone */
-    uint32_t news_count;
     uint32_t next; /* they are numbered: the items' names, their messages, who is watched */
     uint32_t under_way;
 };

@@ -58,11 +58,22 @@ void watched_user_ask(struct watched_user *user, uint64_t now_ms, struct part *p
     call_route(part, PARTITION_USER, &user->user);
 }
 
-bool watched_user_hear(struct watched_user *user, const struct message_presence *presence)
+void watched_user_hear(struct watched_user *user, const struct message_presence *presence)
 {
-    bool is_news = !user->is_known || user->is_online != presence->is_online;
     user->is_known = true;
     user->is_online = presence->is_online;
     user->seen_ms = presence->seen_ms;
-    return is_news;
+}
+
+bool watched_user_is_news(const struct watched_user *user)
+{
+    return user->is_known && (!user->is_told || user->was_online != user->is_online);
+}
+
+void watched_told(struct watched *watched)
+{
+    for (uint32_t i = 0; i < watched->count; i++) {
+        watched->users[i].is_told = watched->users[i].is_known;
+        watched->users[i].was_online = watched->users[i].is_online;
+    }
 }

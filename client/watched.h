@@ -11,6 +11,8 @@ struct watched_user {
     uint64_t seen_ms;
     bool is_known;
     bool is_online;
+    bool is_told; /* the application was, that … */
+    bool was_online;
 };
 
 struct watched {
@@ -26,7 +28,10 @@ void watched_clear(struct watched *watched);
 bool watched_user_is_due(const struct watched_user *user, uint64_t now_ms);
 /* Makes the question of the part, which is still to be submitted. */
 void watched_user_ask(struct watched_user *user, uint64_t now_ms, struct part *part);
-/* True: it is news. */
-bool watched_user_hear(struct watched_user *user, const struct message_presence *presence);
+void watched_user_hear(struct watched_user *user, const struct message_presence *presence);
+/* What was heard last is not what the application was told. */
+bool watched_user_is_news(const struct watched_user *user);
+/* The application has all that was heard. */
+void watched_told(struct watched *watched);
 
 #endif

@@ -605,6 +605,7 @@ static void a_page_that_is_not_opened_comes_again_and_its_events_may_be_changed(
     session_anew();
     session_open_by(session, &opener);
     events_come((const uint8_t[]){1, 2, 3, 0}, 4);
+    columba_future_destroy(page_to_open(&opener));
     struct columba_future *future = page_to_open(&opener);
     session_unopened(&opener, GIVEN(error_info, .code = COLUMBA_ERROR_IO));
     assert_int_equal(finish(future), COLUMBA_ERROR_IO);

@@ -463,6 +463,26 @@ static void the_cursor_of_another_device_is_refused(void **state)
     close_all();
 }
 
+static void who_has_come_is_told_although_the_page_that_heard_of_it_has_failed(void **state)
+{
+    (void)state;
+    messages_make();
+    const struct message_sync_event event = told(HAPPENED_MESSAGE, 3, 0);
+    const struct message_sync_events answers[] = {
+        {POSITION(5), .events = &event, .event_count = 1}};
+    struct columba_future *future;
+    open_with(answers, 1);
+    failing_reads = 2;
+    assert_int_equal(columba_session_watch(session, "bob"), COLUMBA_ERROR_OK);
+    assert_int_equal(finish(columba_session_next(session, NULL)), COLUMBA_ERROR_IO);
+    const struct columba_session_page *page = page_next(&future);
+    assert_int_equal(confirmed, 0);
+    assert_int_equal(page->count, 1);
+    assert_int_equal(page->events[0].type, COLUMBA_SESSION_ONLINE);
+    columba_future_destroy(future);
+    close_all();
+}
+
 static void so_many_are_watched_and_none_is_dropped_while_a_page_is_under_way(void **state)
 {
     (void)state;
@@ -550,6 +570,7 @@ int main(void)
         cmocka_unit_test(who_waits_to_be_taken_for_the_later_one_may_go),
         cmocka_unit_test(what_is_no_cursor_is_refused),
         cmocka_unit_test(the_cursor_of_another_device_is_refused),
+        cmocka_unit_test(who_has_come_is_told_although_the_page_that_heard_of_it_has_failed),
         cmocka_unit_test(so_many_are_watched_and_none_is_dropped_while_a_page_is_under_way),
         cmocka_unit_test(nodes_hear_whether_a_device_has_a_cursor_and_when_it_goes),
         cmocka_unit_test(only_a_message_of_somebody_else_is_marked_as_delivered),
