@@ -47,6 +47,9 @@ bool call_envelope_check(struct columba_future *future, const struct columba_env
         future_refuse(future, ERR_INVALID,
                       "a lifetime of %u s: at most %u (ten years); 0 is for ever",
                       envelope->lifetime_s, COLUMBA_LIFETIME_MAX_S);
+    } else if (memcmp(envelope->reserved, call_no_envelope.reserved, sizeof(envelope->reserved)) !=
+               0) {
+        future_refuse(future, ERR_INVALID, "an envelope's reserved fields are not zero");
     } else {
         return reply_check(future, envelope, use);
     }

@@ -375,7 +375,8 @@ static void the_first_mistake_in_a_message_is_told(void **state)
     struct columba_envelope envelope = {.reply_to = {{1}},
                                         .mention_count = 65,
                                         .lifetime_s = UINT32_MAX,
-                                        .media_hash = key_one};
+                                        .media_hash = key_one,
+                                        .reserved = {[3] = 1}};
     struct columba_message_send send = {.to = "",
                                         .to_user = "",
                                         .body_bytes = 65473,
@@ -397,7 +398,8 @@ static void the_first_mistake_in_a_message_is_told(void **state)
     THEN(envelope.mention_count = 2, INVALID, "2 mentions at NULL");
     THEN(envelope.mention_count = 0, INVALID, "of a medium without its URL");
     THEN(envelope.media_hash = NULL, INVALID, "a lifetime of 4294967295 s: at most 316224000");
-    THEN(envelope.lifetime_s = 0, INVALID, "a reply to which message?");
+    THEN(envelope.lifetime_s = 0, INVALID, "an envelope's reserved fields are not zero");
+    THEN(envelope.reserved[3] = 0, INVALID, "a reply to which message?");
     THEN(envelope.reply_to = OLD, INVALID, "the message id is no UUID");
 #undef ATTEMPT
     struct columba_message_edit edit = {.change = GIVEN(id, {1}), .envelope = &envelope};
