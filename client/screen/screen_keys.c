@@ -335,6 +335,7 @@ static bool jump(struct screen *screen, enum screen_key key)
     bool is_jump = screen->mode == SCREEN_IN_TALK && screen->open &&
                    screen->open->draft.bytes == 0 && (key == SCREEN_HOME || key == SCREEN_END);
     if (is_jump) {
+        screen_make_lines(screen); /* they may not have been drawn yet */
         int all = (int)screen->lines.count;
         screen_scroll(screen, key == SCREEN_HOME ? -all : all);
     }

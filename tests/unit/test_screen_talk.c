@@ -492,7 +492,6 @@ static void home_and_end_go_through_the_messages_unless_something_is_written(voi
     struct screen *screen = picnic_of(state, 1, TALK_POSTS_KEPT + 5);
     struct talk *picnic = screen->open;
     screen_loaded(screen, picnic, false);
-    IN_SIGHT("199-205");
     screen_press(screen, SCREEN_HOME);
     IN_SIGHT("1-5");
     ASKS("");
