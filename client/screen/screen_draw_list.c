@@ -93,7 +93,8 @@ static void draw_preview(const struct screen *screen, struct picture *picture,
     } else if (talk->writes_until_ms > screen->drawn_ms) {
         int after =
             picture_put(picture, row, column, end, STYLE_CHOSEN, slice_of_text(talk->writer));
-        put(picture, row, after, end, STYLE_CHOSEN, " is writing…");
+        put(picture, row, after, end, STYLE_CHOSEN,
+            strchr(talk->writer, ',') ? " are writing…" : " is writing…");
     } else if (talk != screen->open && talk->draft.bytes > 0) {
         put(picture, row, column, end, STYLE_CHOSEN, "✎");
         put(picture, row, column + 2, end, STYLE_FAINT, draft_text(&talk->draft));

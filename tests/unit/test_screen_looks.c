@@ -97,7 +97,7 @@ static void each_part_of_the_list_has_its_place_and_style(void **state)
                   " <1 strong>pinned <18 faint>12:00 <24 bar>│ \n"
                   " <17 faint>📌 <21 unread>2 <24 bar>│ <27 faint>… \n"
                   "<0 chosen>▌<1 strong>open <17 faint>16 Dec <24 bar>│ \n"
-                  "<0 chosen>▌ bob, eve is writing… <24 bar>│ \n"
+                  "<0 chosen>▌ bob, eve are writing… <24 bar>│ \n"
                   " <1 strong>marked <18 faint>2 Dec <24 bar>│ \n"
                   " <2 chosen>bob is writing… <21 unread>• <24 bar>│ \n"
                   " <1 strong>muted <17 faint>25 Oct <24 bar>│ \n"
