@@ -56,8 +56,10 @@ if(COLUMBA_TESTS)
 endif()
 columba_unit_test(mls_attacks LIBS columba_mls SOURCES ${MLS_WORLD})
 columba_unit_test(mls_views LIBS columba_mls
-    SOURCES ${MLS_WORLD} ${CMAKE_SOURCE_DIR}/tests/unit/test_mls_views_proposals.c)
-columba_unit_test(mls_rules LIBS columba_mls SOURCES ${MLS_WORLD})
+    SOURCES ${MLS_WORLD} ${CMAKE_SOURCE_DIR}/tests/unit/test_mls_views_proposals.c
+            ${CMAKE_SOURCE_DIR}/tests/unit/test_mls_views_members.c)
+columba_unit_test(mls_rules LIBS columba_mls
+    SOURCES ${MLS_WORLD} ${CMAKE_SOURCE_DIR}/tests/unit/test_mls_rules_forms.c)
 columba_unit_test(mls_rules_join LIBS columba_mls SOURCES ${MLS_WORLD})
 
 # Under valgrind, which cannot run what is built with sanitizers.

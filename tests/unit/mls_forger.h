@@ -304,6 +304,12 @@ static inline struct slice required(uint16_t extension, uint16_t proposal, uint1
 #define PROPOSAL(...) ((struct mls_proposal_options){__VA_ARGS__})
 #define COMMIT(...) ((struct mls_commit_options){__VA_ARGS__})
 #define WELL(call) assert_int_equal(call, MLS_OK)
+#define FAILS(call, name) assert_int_equal(call, MLS_ERR_##name)
+#define SAME(one, other) assert_true(slice_equal(one, other))
+#define BYTES(text) slice_of(text, sizeof(text) - 1)
+#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
+#define ADDING(client) .add = package_of(client), .add_count = 1
+#define REMOVING(leaf) .remove = &(uint32_t){leaf}, .remove_count = 1
 
 /* The buffer is cleared. */
 static inline struct slice kept_of(struct mls_buffer *buffer)
@@ -312,6 +318,56 @@ static inline struct slice kept_of(struct mls_buffer *buffer)
     assert_int_equal(arena_copy(&arena, mls_buffer_done(buffer), &kept), 0);
     mls_buffer_clear(buffer);
     return kept;
+}
+
+/* A copy with a zero behind it. */
+static inline struct slice lengthened(struct slice bytes)
+{
+    struct mls_buffer copy = mls_buffer_of(memory());
+    mls_write_bytes(&copy, bytes);
+    mls_write_u8(&copy, 0);
+    return kept_of(&copy);
+}
+
+static inline const struct slice *package_of(const struct world_client *client)
+{
+    struct slice *message = arena_allocate(&arena, sizeof(*message));
+    *message = mls_key_package_message(client->package);
+    return message;
+}
+
+static inline struct slice info_of(const struct world_client *client)
+{
+    struct mls_buffer info;
+    WELL(mls_group_info(client->group, true, &info));
+    return kept_of(&info);
+}
+
+/* The commit by which it joins ann's group from outside; a group of before goes. */
+static inline struct slice joined_by(struct world_client *client, struct mls_join_options options)
+{
+    struct mls_buffer commit;
+    mls_group_destroy(client->group);
+    WELL(
+        mls_group_join_external(client->identity, info_of(ann), &options, &client->group, &commit));
+    return kept_of(&commit);
+}
+
+static inline struct slice sealed_by(struct world_client *client)
+{
+    struct mls_buffer message;
+    WELL(mls_group_encrypt(client->group, BYTES("text"), BYTES("open"), &message));
+    return kept_of(&message);
+}
+
+/* Nothing stays staged. */
+static inline enum mls_error commit_tried(struct world_client *client,
+                                          struct mls_commit_options options)
+{
+    struct mls_commit_bundle bundle;
+    const enum mls_error error = mls_group_commit(client->group, &options, &bundle);
+    mls_commit_bundle_clear(&bundle);
+    return error == MLS_OK ? mls_group_discard(client->group, MLS_STAGED_OWN) : error;
 }
 
 static inline enum mls_error taken_by(struct world_client *client, struct slice message)

@@ -96,6 +96,8 @@ void world_storage_close(struct world_storage *storage);
 
 /* Further files of programs: each runs its tests, and says how many have failed. */
 int test_mls_views_proposals(void);
+int test_mls_views_members(void);
+int test_mls_rules_forms(void);
 int test_mls_misuse_limits(void);
 int test_mls_storage_damage(void);
 

@@ -4,8 +4,6 @@
 
 #include "client/mls/secret_heap.h"
 
-#define BYTES(text) slice_of(text, sizeof(text) - 1)
-
 /* ---- forms ---- */
 
 static void lists_have_room_up_to_their_limits(void **state)

@@ -413,5 +413,6 @@ int main(void)
         T(senders_and_contents),
         T(who_signed_and_who_is_a_member),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    const int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    return failed + test_mls_rules_forms();
 }

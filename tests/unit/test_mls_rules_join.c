@@ -257,6 +257,11 @@ static void external_commits(void **state)
     assert_int_equal(judge_external(commit), MLS_ERR_EXTERNAL_PROPOSAL_TYPE);
     list[1] = by_reference(update_of_cleo());
     assert_int_equal(judge_external(commit), MLS_ERR_EXTERNAL_REFERENCE);
+    const struct mls_psk_id id = {.type = MLS_PSK_EXTERNAL, .nonce = unusable_key(0)};
+    list[1] = by_value((struct mls_proposal){.type = MLS_PROPOSAL_PSK, .psk = &id});
+    FAILS(judge_external(commit), PSK_UNKNOWN);
+    list[0].proposal.kem_output.size--;
+    FAILS(judge_external(commit), MALFORMED);
     commit->proposal_count = 1;
     commit->has_path = false;
     assert_int_equal(judge_external(commit), MLS_ERR_PATH_REQUIRED);
@@ -378,6 +383,24 @@ static void change_leaf_signature(struct mls_tree *tree)
     mls_buffer_clear(&encoded);
 }
 
+static void change_leaf_behind_a_blank(struct mls_tree *tree)
+{
+    change_leaf_signature(tree);
+    mls_tree_blank(tree, 2);
+    mls_tree_blank_path(tree, 1);
+}
+
+static void shorten_key_behind_a_blank(struct mls_tree *tree)
+{
+    mls_tree_blank(tree, 1);
+    put_parent(tree, 3, BYTES("short"), nothing(), nothing());
+}
+
+static void list_a_leaf_from_elsewhere(struct mls_tree *tree)
+{
+    put_parent(tree, 1, view_of(dan).init_key, nothing(), BYTES("\0\0\0\2"));
+}
+
 static void trees_of_group_infos(void **state)
 {
     (void)state;
@@ -393,15 +416,17 @@ static void trees_of_group_infos(void **state)
     assert_int_equal(judge_tree(change_parent_hash), MLS_ERR_PARENT_HASH);
     assert_int_equal(judge_tree(change_unmerged), MLS_ERR_UNMERGED_LEAVES);
     assert_int_equal(judge_tree(change_unmerged_below), MLS_ERR_UNMERGED_LEAVES);
+    FAILS(judge_tree(list_a_leaf_from_elsewhere), UNMERGED_LEAVES);
+    FAILS(judge_tree(shorten_key_behind_a_blank), TREE_MALFORMED);
+    FAILS(judge_tree(change_leaf_behind_a_blank), LEAF_SIGNATURE);
     assert_int_equal(judge_tree(change_signer), MLS_ERR_SIGNER_BLANK);
     assert_int_equal(judge_tree(change_leaf_signature), MLS_ERR_LEAF_SIGNATURE);
 }
 
-static bool knows_all(void *context, struct slice group_id)
+static bool knows_anns(void *context, struct slice group_id)
 {
     (void)context;
-    (void)group_id;
-    return true;
+    return slice_equal(group_id, BYTES("a group"));
 }
 
 static enum mls_error join_eve(struct slice info, const struct mls_join_options *options)
@@ -419,7 +444,7 @@ static void group_infos(void **state)
     (void)state;
     struct mls_buffer info;
     struct mls_buffer tree;
-    struct mls_join_options options = {.knows_group = knows_all};
+    struct mls_join_options options = {.knows_group = knows_anns};
     assert_int_equal(mls_group_info(ann->group, true, &info), MLS_OK);
     assert_int_equal(join_eve(mls_buffer_done(&info), NULL), MLS_OK);
     assert_int_equal(join_eve(mls_buffer_done(&info), &options), MLS_ERR_GROUP_KNOWN);
@@ -429,6 +454,7 @@ static void group_infos(void **state)
     assert_int_equal(mls_group_info(ann->group, false, &info), MLS_OK);
     assert_int_equal(join_eve(mls_buffer_done(&info), NULL), MLS_ERR_TREE_MISSING);
     world_create(dan, "another");
+    WELL(join_eve(info_of(dan), &options));
     assert_int_equal(mls_group_tree(dan->group, &tree), MLS_OK);
     struct mls_join_options wrong = {.ratchet_tree = mls_buffer_done(&tree)};
     assert_int_equal(join_eve(mls_buffer_done(&info), &wrong), MLS_ERR_TREE_HASH);
@@ -616,6 +642,37 @@ static void successors(void **state)
     world_create(dan, "another");
     assert_int_equal(mls_successor_check(dan->group, &psk, 1, &epoch), MLS_ERR_SUCCESSOR_MEMBERS);
 }
+static void a_successor_has_all_that_was_announced_and_all_members(void **state)
+{
+    (void)state;
+    const struct mls_reinit_options next = {BYTES("next"), 1, SUITE, required(0, 0, 1)};
+    committed_by(ann, COMMIT(.reinit = &next));
+    const struct mls_psk_id ids[] = {
+        {.type = MLS_PSK_EXTERNAL},
+        {.type = MLS_PSK_RESUMPTION, .usage = MLS_PSK_APPLICATION},
+        {.type = MLS_PSK_RESUMPTION, .usage = MLS_PSK_REINIT, .epoch = 2},
+    };
+    struct mls_epoch fine = *ann->group->current;
+    fine.context = (struct mls_group_context){.version = 1,
+                                              .suite = SUITE,
+                                              .group_id = next.group_id,
+                                              .epoch = 1,
+                                              .extensions = next.extensions};
+    WELL(mls_successor_check(bob->group, ids, 3, &fine));
+    struct mls_epoch flawed[] = {fine, fine, fine, fine, fine};
+    world_create(dan, "alone");
+    flawed[0].tree = dan->group->current->tree;
+    flawed[1].context.group_id = BYTES("nexu");
+    flawed[2].context.version = 2;
+    flawed[3].context.suite = 1;
+    flawed[4].context.extensions = required(0, 1, 0);
+    for (size_t i = 0; i < COUNT(flawed); i++) {
+        WELL(mls_successor_check(bob->group, ids, 2, &flawed[i]));
+        assert_int_equal(mls_successor_check(bob->group, ids, 3, &flawed[i]),
+                         i == 0 ? MLS_ERR_SUCCESSOR_MEMBERS : MLS_ERR_SUCCESSOR_PARAMETERS);
+    }
+}
+
 int main(void)
 {
     if (sodium_init() < 0) {
@@ -638,6 +695,7 @@ int main(void)
         T(forged_welcomes),
         T(welcomes),
         T(successors),
+        FIVE_TEST(a_successor_has_all_that_was_announced_and_all_members),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

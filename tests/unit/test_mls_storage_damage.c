@@ -10,13 +10,6 @@
 static const struct mls_psk shared[] = {{{(const uint8_t *)"one", 3}, {(const uint8_t *)"1", 1}},
                                         {{(const uint8_t *)"two", 3}, {(const uint8_t *)"2", 1}}};
 
-static struct slice sealed_by(struct world_client *client)
-{
-    struct mls_buffer message;
-    WELL(mls_group_encrypt(client->group, shared[0].id, nothing(), &message));
-    return kept_of(&message);
-}
-
 /* In epoch 3 bob has records of every kind; he has staged the removal of both others. */
 static void bob_has_all(void)
 {
@@ -99,6 +92,12 @@ static void a_record_where_none_belongs_is_refused(void **state)
         {ID(SKIPPED, .epoch = 3, .index = 4), skipped},
         {ID(SKIPPED, .epoch = 3, .index = 3), skipped},
         {skipped, skipped},
+        {ID(SKIPPED, .epoch = 3, .ratchet = 1, .generation = 2), skipped}, /* yet to come */
+        {ID(SKIPPED, .epoch = 4, .ratchet = 1), skipped},
+        {ID(NODE, .epoch = 4), ID(NODE, .epoch = 3, .index = 5)},
+        {ID(EPOCH, .epoch = 4), ID(EPOCH, .epoch = 3)},
+        {ID(PSK, .index = 2), ID(PSK)}, /* its id twice */
+        {{.kind = (enum mls_record_kind)'A'}, ID(PSK)},
         {ID(PENDING, .index = 2), ID(PENDING)},
         {ID(PSK, .index = 3), ID(PSK)},
         {ID(PSK, .index = 1), ID(PSK)},
@@ -126,9 +125,18 @@ static void a_record_that_contradicts_the_others_is_refused(void **state)
         size_t at;
         uint8_t value;
     } flaws[] = {
-        {ID(EPOCH, .epoch = 3), 14, 1},     /* the suite */
-        {ID(EPOCH, .epoch = 3), 30, 4},     /* its epoch */
-        {ID(EPOCH, .epoch = 2), 30, 9},     /* the same */
+        {ID(EPOCH, .epoch = 3), 14, 1}, /* the suite */
+        {ID(EPOCH, .epoch = 3), 30, 4}, /* its epoch */
+        {ID(EPOCH, .epoch = 2), 30, 9}, /* the same */
+        {ID(EPOCH, .epoch = 3), 0, MLS_STORE_PAST},
+        {ID(EPOCH, .epoch = 2), 0, MLS_STORE_NEW},
+        {ID(EPOCH, .epoch = 3), 4, 3}, /* our leaf is blank */
+        {ID(EPOCH, .epoch = 2), 4, 4}, /* … or beyond the tree */
+        {ID(EPOCH, .epoch = 2), 8, 5}, /* its width */
+        {ID(META), 3, 1},              /* the suite */
+        {ID(META), 4, MLS_GROUP_REINITIALISED + 1},
+        {ID(META), 6, 1}, /* the padding */
+        {ID(META), 9, MLS_PAST_EPOCHS_MAX + 1},
         {ID(META), 26, 2},                  /* the first past epoch */
         {ID(RESUMPTION, .index = 2), 7, 3}, /* of an epoch that has not ended */
         {ID(RESUMPTION, .index = 2), 7, 4},
@@ -143,6 +151,12 @@ static void a_record_that_contradicts_the_others_is_refused(void **state)
         bytes_of(flaws[i].id)[flaws[i].at] = flaws[i].value;
         REFUSED();
     }
+    const struct mls_record *current = record_of(ID(EPOCH, .epoch = 3));
+    bytes_of(ID(EPOCH, .epoch = 3))[current->value.size - 34] =
+        MLS_DEPTH_MAX + 1; /* a key's level */
+    REFUSED();
+    record_of(ID(PENDING))->value = BYTES("\0\0\0");
+    REFUSED();
     bytes_of(ID(META))[26] = 2; /* the past epochs, the other way round */
     bytes_of(ID(META))[34] = 1;
     REFUSED();
@@ -150,6 +164,84 @@ static void a_record_that_contradicts_the_others_is_refused(void **state)
     const struct slice hash = bob->group->own->epoch->context.tree_hash;
     *(uint8_t *)memmem(staged.data, staged.size, hash.data, hash.size) ^= 1;
     REFUSED();
+}
+
+static void assert_refused(size_t count)
+{
+    struct mls_group *group;
+    FAILS(mls_group_restore(bob->identity, records, count, NULL, &group), STATE_MALFORMED);
+}
+
+static void assert_each_record_is_needed_whole(void)
+{
+    records_take(bob);
+    for (size_t i = 0; i < record_count; i++) {
+        const struct mls_record whole = records[i];
+        const char kind = (char)whole.key.data[0];
+        /* Every length near its ends, and some between. */
+        for (size_t size = 0; size <= whole.value.size + 1 && kind != MLS_RECORD_INVITER;
+             size += size < 48 || size + 48 > whole.value.size ? 1 : 31) {
+            records[i].value.size = size;
+            if (size != whole.value.size) {
+                assert_refused(record_count);
+            }
+        }
+        records[i] = records[record_count] = whole;
+        if (strchr("TNRXZEP", kind) != NULL) { /* twice */
+            assert_refused(record_count + 1);
+        }
+        records[i] = records[record_count - 1];
+        if (strchr("GTKR", kind) != NULL) { /* not at all */
+            assert_refused(record_count - 1);
+        }
+        records[i] = whole;
+    }
+    WELL(restored());
+}
+
+static void a_record_that_is_cut_lengthened_doubled_or_missing_is_refused(void **state)
+{
+    (void)state;
+    bob_has_all();
+    assert_each_record_is_needed_whole();
+}
+
+static void a_group_that_removed_us_has_whole_records_and_no_commit_or_keys_to_spare(void **state)
+{
+    (void)state;
+    bob_has_all();
+    records_take(bob);
+    const struct mls_record of_before[] = {*record_of(ID(STAGED)),
+                                           *record_of(ID(NODE, .epoch = 3, .index = 5)),
+                                           *record_of(ID(SKIPPED, .epoch = 3, .ratchet = 1))};
+    WELL(mls_group_set_past_epochs(bob->group, 0));
+    committed_by(ann, COMMIT(REMOVING(1)));
+    assert_each_record_is_needed_whole();
+    for (size_t i = 0; i < COUNT(of_before); i++) {
+        records[record_count++] = of_before[i];
+        REFUSED();
+    }
+}
+
+static void a_slot_of_the_ring_gives_the_key_of_its_own_epoch_only(void **state)
+{
+    (void)state;
+    uint8_t key[MLS_HASH_MAX_BYTES];
+    bool is_found;
+    moves_into_storage(bob);
+    FAILS(mls_group_move_in(bob->group, &bob->storage->storage), ARGUMENT);
+    committed_by(ann, COMMIT(.with_path = true));
+    struct world_entry *slot = bob->storage->entries;
+    while (slot->key[0] != MLS_RECORD_RESUMPTION) {
+        slot++;
+    }
+    for (unsigned flaw = 0; flaw < 3; flaw++) { /* none, another epoch's, cut */
+        slot->value[6] = flaw == 1;
+        slot->value_size -= flaw == 2;
+        world_reload(bob); /* which does not read it */
+        WELL(mls_resumption_find(bob->group, 1, key, &is_found));
+        assert_int_equal(is_found, flaw == 0);
+    }
 }
 
 static void the_records_of_the_largest_tree_are_taken(void **state)
@@ -336,6 +428,149 @@ static void a_group_with_records_of_every_kind_may_find_no_memory_to_be_loaded(v
     loads_scarcely(bob);
 }
 
+/* One of its allocations is for a head that is thrown away: without that, it is as good. */
+static enum mls_error dan_resyncs(struct slice info, struct mls_join_options options,
+                                  struct slice *out_commit)
+{
+    struct mls_buffer commit;
+    options.resync = true;
+    mls_group_destroy(dan->group);
+    enum mls_error error =
+        mls_group_join_external(dan->identity, info, &options, &dan->group, &commit);
+    if (error != MLS_OK) {
+        return error;
+    }
+    *out_commit = kept_of(&commit);
+    if (world_memory()->allocations < world_memory()->fail_at) {
+        return MLS_OK;
+    }
+    WELL(taken_by(eve, *out_commit));
+    return MLS_ERR_NO_MEMORY;
+}
+
+/* Long data, so that buffers grow and signatures are made on the heap; a tree with
+ * unmerged leaves. */
+static void newcomers_and_long_messages_may_find_no_memory(void **state)
+{
+    (void)state;
+    static const uint8_t filler[1100];
+    const struct slice much = slice_of(filler, sizeof(filler));
+    const struct mls_join_options join = {
+        .psks = shared, .psk_count = 2, .authenticated_data = much};
+    struct mls_buffer out;
+    struct mls_key_package *package;
+    committed_by(ann, COMMIT(.with_path = true));
+    SCARCELY(ann, mls_group_encrypt(ann->group, much, much, &out));
+    const struct slice text = kept_of(&out);
+    SCARCELY(bob, taken_by(bob, text));
+    committed_by(bob, COMMIT(ADDING(dan)));
+    const struct slice welcome = committed_by(cleo, COMMIT(ADDING(eve))).welcome;
+    SCARCELY(NULL, mls_group_join(eve->identity, &eve->package, 1, welcome, &join, &eve->group));
+    const struct slice info = info_of(eve);
+    struct slice joining = nothing();
+    SCARCELY(NULL, dan_resyncs(info, join, &joining));
+    SCARCELY(eve, taken_by(eve, joining));
+    SCARCELY(eve, mls_group_merge(eve->group, MLS_STAGED_RECEIVED));
+    world_agree(dan, 2);
+    SCARCELY(NULL, mls_group_save(eve->group, &out));
+    mls_buffer_clear(&out);
+    SCARCELY(NULL, mls_group_tree(eve->group, &out));
+    mls_buffer_clear(&out);
+    SCARCELY(NULL, mls_key_package_save(dan->package, &out));
+    const struct slice blob = kept_of(&out);
+    SCARCELY(NULL, mls_key_package_load(&dan->environment, blob, &package));
+    mls_key_package_destroy(package);
+}
+
+static struct mls_outcome told;
+
+static bool outcome_note(struct world_storage *storage, const struct mls_outcome *outcome)
+{
+    (void)storage;
+    told = *outcome;
+    return true;
+}
+
+static void unsteady_begin(void)
+{
+    before = bob->group == NULL ? nothing() : saved(bob);
+    bob->storage->attend = outcome_note;
+    bob->storage->operations = 0;
+    bob->storage->fail_at = failing = 1;
+}
+
+static bool unsteady_goes_on(enum mls_error error, enum mls_call call, uint64_t epoch)
+{
+    struct world_storage *storage = bob->storage;
+    const bool has_failed = storage->operations >= failing;
+    assert_int_equal(error, has_failed ? MLS_ERR_STORAGE : MLS_OK);
+    assert_true(storage->operations <= failing && !storage->open); /* nothing follows a failure */
+    storage->fail_at = 0;
+    if (!has_failed) {
+        assert_true(told.call == call && told.epoch == epoch);
+    } else if (bob->group != NULL) {
+        world_reload(bob);
+        SAME(saved(bob), before);
+    }
+    storage->operations = 0;
+    storage->fail_at = has_failed ? ++failing : 0;
+    return has_failed;
+}
+
+/* With each operation of bob's storage failing in turn; then it is told of the call. */
+#define UNSTEADILY(name, epoch, call)                                                              \
+    for (unsteady_begin(); unsteady_goes_on(call, MLS_CALL_##name, epoch);) {                      \
+    }
+
+static enum mls_error bob_merges(struct slice commit)
+{
+    WELL(taken_by(bob, commit));
+    return mls_group_merge(bob->group, MLS_STAGED_RECEIVED);
+}
+
+static void every_operation_of_the_storage_may_fail(void **state)
+{
+    (void)state;
+    struct mls_buffer out;
+    struct mls_commit_bundle bundle;
+    const struct slice package = world_package(bob);
+    const struct slice welcome =
+        committed_by(ann, COMMIT(REMOVING(1), .add = &package, .add_count = 1)).welcome;
+    mls_group_destroy(bob->group);
+    bob->group = NULL;
+    world_client_use_storage(bob);
+    struct mls_storage *storage = &bob->storage->storage;
+    UNSTEADILY(CREATE, 0,
+               mls_group_create(bob->identity, &(struct mls_group_options){.storage = storage},
+                                &bob->group));
+    mls_group_destroy(bob->group);
+    bob->group = NULL;
+    UNSTEADILY(JOIN, 2,
+               mls_group_join(bob->identity, &bob->package, 1, welcome,
+                              &(struct mls_join_options){.storage = storage}, &bob->group));
+    const struct slice late = sealed_by(ann), text = sealed_by(ann);
+    UNSTEADILY(PROCESS, 2, taken_by(bob, text));
+    UNSTEADILY(PROCESS, 2, taken_by(bob, late));
+    UNSTEADILY(OTHER, 2, mls_group_add_psk(bob->group, &shared[0]));
+    UNSTEADILY(OTHER, 2, mls_group_remove_psk(bob->group, shared[0].id));
+    UNSTEADILY(ENCRYPT, 2, mls_group_encrypt(bob->group, nothing(), nothing(), &out));
+    WELL(taken_by(ann, kept_of(&out)));
+    UNSTEADILY(PROPOSE, 2,
+               mls_group_propose(bob->group, &PROPOSAL(.kind = MLS_PROPOSE_UPDATE), &out));
+    all_take(bob, kept_of(&out));
+    const struct slice update = proposed(ann, PROPOSAL(.kind = MLS_PROPOSE_UPDATE));
+    UNSTEADILY(PROCESS, 2, taken_by(bob, update));
+    UNSTEADILY(COMMIT, 2, mls_group_commit(bob->group, NULL, &bundle));
+    mls_commit_bundle_clear(&bundle);
+    UNSTEADILY(DISCARD, 2, mls_group_discard(bob->group, MLS_STAGED_OWN));
+    for (uint64_t removes = 0; removes <= 1; removes++) {
+        const struct slice commit =
+            staged_by(ann, COMMIT(.remove = &(uint32_t){1}, .remove_count = removes)).commit;
+        WELL(mls_group_merge(ann->group, MLS_STAGED_OWN));
+        UNSTEADILY(MERGE_RECEIVED, 3, bob_merges(commit));
+    }
+}
+
 static void what_the_storage_does_not_take_is_taken_back(void **state)
 {
     (void)state;
@@ -383,6 +618,11 @@ int test_mls_storage_damage(void)
         FIVE_TEST(a_group_with_records_of_every_kind_may_find_no_memory_to_be_loaded),
         FIVE_TEST(what_the_storage_does_not_take_is_taken_back),
         FIVE_TEST(a_removal_that_was_not_merged_has_removed_nobody),
+        FIVE_TEST(a_record_that_is_cut_lengthened_doubled_or_missing_is_refused),
+        FIVE_TEST(a_group_that_removed_us_has_whole_records_and_no_commit_or_keys_to_spare),
+        FIVE_TEST(a_slot_of_the_ring_gives_the_key_of_its_own_epoch_only),
+        FIVE_TEST(newcomers_and_long_messages_may_find_no_memory),
+        FIVE_TEST(every_operation_of_the_storage_may_fail),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

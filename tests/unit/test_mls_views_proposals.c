@@ -4,8 +4,6 @@
 
 #include <stdio.h>
 
-#define SAME(one, other) assert_true(slice_equal(one, other))
-
 static const struct mls_psk shared = {{(const uint8_t *)"id", 2}, {(const uint8_t *)"secret", 6}};
 
 static struct mls_reinit_options next_group(void)
@@ -68,6 +66,8 @@ static void a_proposal_of_each_kind_tells_what_it_brings(void **state)
                     MLS_PROPOSAL_REINIT);
     assert_int_equal(view.kind, MLS_PROPOSE_REINIT);
     SAME(view.reinit.extensions, next_group().extensions);
+    SAME(view.reinit.group_id, next_group().group_id);
+    assert_true(view.reinit.version == 1 && view.reinit.suite == SUITE);
     view =
         bob_sees(proposed(ann, PROPOSAL(.kind = MLS_PROPOSE_EXTENSIONS, .extensions = extensions)),
                  MLS_PROPOSAL_CONTEXT_EXTENSIONS);
@@ -230,6 +230,71 @@ static void each_of_two_updates_leaves_its_sender_its_own_key(void **state)
     proposes(bob, PROPOSAL(.kind = MLS_PROPOSE_UPDATE));
     proposes(cleo, PROPOSAL(.kind = MLS_PROPOSE_UPDATE));
     committed_by(ann, COMMIT(.with_path = true));
+}
+
+static void what_the_committer_may_not_commit_is_left_out(void **state)
+{
+    (void)state;
+    proposes(ann, PROPOSAL(.kind = MLS_PROPOSE_UPDATE));
+    proposes(bob, PROPOSAL(.kind = MLS_PROPOSE_REMOVE, .leaf = 0));
+    proposes(bob, PROPOSAL(.key_package = world_package(cleo)));
+    assert_string_equal(covered(COMMIT(.with_path = true)), "");
+    assert_string_equal(covered(COMMIT(REMOVING(2))), "AR"); /* she makes room for herself */
+    proposes(bob, PROPOSAL(.kind = MLS_PROPOSE_REINIT, .reinit = next_group()));
+    assert_string_equal(covered(COMMIT(.with_path = true)), "I");
+}
+
+static void a_reinit_gives_way_unless_it_is_the_committers_own(void **state)
+{
+    (void)state;
+    const struct mls_reinit_options next = next_group();
+    WELL(mls_group_add_psk(ann->group, &shared));
+    WELL(mls_group_add_psk(bob->group, &shared));
+    proposes(bob, PROPOSAL(.kind = MLS_PROPOSE_REINIT, .reinit = next));
+    assert_string_equal(covered(COMMIT(ADDING(dan))), "A");
+    assert_string_equal(covered(COMMIT(REMOVING(2))), "R");
+    assert_string_equal(covered(COMMIT(.psk_ids = &shared.id, .psk_count = 1)), "P");
+    assert_string_equal(covered(COMMIT(.extensions = &next.extensions)), "X");
+    proposes(cleo, PROPOSAL(.kind = MLS_PROPOSE_UPDATE));
+    proposes(ann, PROPOSAL(.kind = MLS_PROPOSE_UPDATE));
+    assert_string_equal(covered(COMMIT(.with_path = true)), "U");
+    assert_string_equal(covered(COMMIT(.reinit = &next)), "I");
+}
+
+static void only_what_is_set_aside_is_left_out(void **state)
+{
+    (void)state;
+    struct mls_proposal_view view;
+    size_t index = 1;
+    proposes(cleo, PROPOSAL(.kind = MLS_PROPOSE_UPDATE));
+    proposes(bob, PROPOSAL(.key_package = *package_of(dan)));
+    proposes(bob, PROPOSAL(.kind = MLS_PROPOSE_EXTENSIONS));
+    moves_into_storage(ann);
+    assert_true(mls_group_next_proposal(ann->group, &index, &view));
+    WELL(mls_group_set_aside(ann->group, view.reference, true));
+    ann->storage->lose_commits = true;
+    FAILS(mls_group_set_aside(ann->group, view.reference, false), STORAGE);
+    ann->storage->lose_commits = false;
+    view.reference.size--;
+    FAILS(mls_group_set_aside(ann->group, view.reference, false), UNKNOWN_PROPOSAL);
+    assert_int_equal(mls_group_pending_proposals(ann->group), 2);
+    world_reload(ann);
+    assert_string_equal(covered(COMMIT(.with_path = true)), "UX");
+    assert_string_equal(covered(COMMIT(.leave_pending = true)), "");
+}
+
+static void of_more_shared_keys_than_fit_the_first_are_covered(void **state)
+{
+    (void)state;
+    struct mls_staged_view staged;
+    WELL(mls_group_add_psk(ann->group, &shared));
+    for (unsigned i = 0; i <= MLS_PSKS_MAX; i++) {
+        proposed(ann,
+                 PROPOSAL(.kind = MLS_PROPOSE_PSK, .psk_id = shared.id, .coat = MLS_COAT_PUBLIC));
+    }
+    staged_by(ann, COMMIT(.with_path = false));
+    WELL(mls_group_look_at_staged(ann->group, MLS_STAGED_OWN, &staged));
+    assert_int_equal(staged.proposal_count, MLS_PSKS_MAX);
 }
 
 /* ---- what a storage is told ---- */
@@ -531,6 +596,10 @@ int test_mls_views_proposals(void)
         FIVE_TEST(a_key_of_an_epoch_that_never_was_is_not_committed),
         FIVE_TEST(who_is_removed_knows_no_key_of_the_tree),
         FIVE_TEST(the_only_member_takes_its_place_anew_with_a_leaf_of_its_own),
+        FIVE_TEST(what_the_committer_may_not_commit_is_left_out),
+        FIVE_TEST(a_reinit_gives_way_unless_it_is_the_committers_own),
+        FIVE_TEST(only_what_is_set_aside_is_left_out),
+        FIVE_TEST(of_more_shared_keys_than_fit_the_first_are_covered),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
