@@ -127,7 +127,11 @@ enum mls_error mls_successor_check(const struct mls_group *predecessor,
         if (epoch->context.epoch != 1) {
             return MLS_ERR_SUCCESSOR_EPOCH;
         }
-        /* Its secret was found, so there is a predecessor, and the id names it. */
+        /* Its secret was found, so there is a predecessor, and the id names it. The keys of its
+         * earlier epochs are known to members that were removed since (11.2). */
+        if (psks[i].usage == MLS_PSK_REINIT && psks[i].epoch != mls_group_epoch(predecessor)) {
+            return MLS_ERR_SUCCESSOR_PARAMETERS;
+        }
         return psks[i].usage == MLS_PSK_REINIT ? check_reinit(predecessor, epoch)
                                                : check_branch(predecessor, epoch);
     }

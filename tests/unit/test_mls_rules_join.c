@@ -673,6 +673,31 @@ static void a_successor_has_all_that_was_announced_and_all_members(void **state)
     }
 }
 
+/* Cleo knows the resumption key of the epoch that she was removed in, and what was announced. */
+static void who_was_removed_before_a_reinit_founds_no_successor(void **state)
+{
+    (void)state;
+    const struct mls_reinit_options next = {
+        .group_id = BYTES("next"), .version = 1, .suite = SUITE};
+    struct mls_group *kept = cleo->group;
+    struct mls_commit_bundle bundle;
+    cleo->group = NULL;
+    committed_by(ann, COMMIT(REMOVING(2)));
+    committed_by(ann, COMMIT(.reinit = &next));
+    const struct slice packages[] = {world_package(ann), world_package(bob)};
+    const struct mls_successor_psk old = {kept,
+                                          {.type = MLS_PSK_RESUMPTION,
+                                           .usage = MLS_PSK_REINIT,
+                                           .group_id = mls_group_id(kept),
+                                           .epoch = 1}};
+    world_create(cleo, "next");
+    WELL(mls_group_commit_as(cleo->group, &COMMIT(.add = packages, .add_count = 2), &old, &bundle));
+    const enum mls_error error = join_by(bob, &bundle.welcome);
+    mls_commit_bundle_clear(&bundle);
+    mls_group_destroy(kept);
+    FAILS(error, SUCCESSOR_PARAMETERS);
+}
+
 int main(void)
 {
     if (sodium_init() < 0) {
@@ -696,6 +721,7 @@ int main(void)
         T(welcomes),
         T(successors),
         FIVE_TEST(a_successor_has_all_that_was_announced_and_all_members),
+        FIVE_TEST(who_was_removed_before_a_reinit_founds_no_successor),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
