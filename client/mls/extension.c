@@ -46,14 +46,15 @@ enum mls_error mls_extensions_check(struct slice list)
 {
     struct reader reader = reader_of(list);
     struct mls_extension extension;
-    while (mls_extension_next(&reader, &extension)) {
+    size_t count = 0;
+    while (mls_extension_next(&reader, &extension) && ++count <= MLS_EXTENSIONS_MAX) {
         struct slice rest = slice_of(reader.at, reader_left(&reader));
         struct slice again;
         if (mls_extension_find(rest, extension.type, &again)) {
             return MLS_ERR_EXTENSION_REPEATED;
         }
     }
-    return MLS_OK;
+    return reader.failed || count > MLS_EXTENSIONS_MAX ? MLS_ERR_MALFORMED : MLS_OK;
 }
 
 void mls_write_extension(struct mls_buffer *buffer, uint16_t type, struct slice data)

@@ -27,7 +27,8 @@ struct slice mls_read_extensions(struct reader *reader);
 /* Steps through a list: `reader` is over its content. False at the end. */
 bool mls_extension_next(struct reader *reader, struct mls_extension *out);
 bool mls_extension_find(struct slice list, uint16_t type, struct slice *out_data);
-/* EXTENSION_REPEATED where two have one type (13.4). */
+/* EXTENSION_REPEATED where two have one type (13.4). MALFORMED: mls_read_extensions would not take
+ * it, as may be with a list that the application gives. */
 enum mls_error mls_extensions_check(struct slice list);
 void mls_write_extension(struct mls_buffer *buffer, uint16_t type, struct slice data);
 

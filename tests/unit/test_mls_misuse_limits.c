@@ -125,6 +125,24 @@ static void malformed_extensions_are_not_proposed(void **state)
     }
 }
 
+static void malformed_extensions_are_not_committed(void **state)
+{
+    (void)state;
+    struct mls_buffer many = mls_buffer_of(memory());
+    for (uint16_t type = 0; type <= MLS_EXTENSIONS_MAX; type++) {
+        mls_write_extension(&many, (uint16_t)(100 + type), nothing());
+    }
+    const struct slice lists[] = {BYTES("\0"), BYTES("\0\1\2x"), kept_of(&many)};
+    struct mls_reinit_options next = {.version = 1, .suite = SUITE};
+    for (size_t i = 0; i < COUNT(lists); i++) {
+        next.extensions = lists[i];
+        FAILS(commit_tried(ann, COMMIT(.extensions = &lists[i])), MALFORMED);
+        FAILS(commit_tried(ann, COMMIT(.reinit = &next)), MALFORMED);
+    }
+    next.extensions.size -= 3;
+    WELL(commit_tried(ann, COMMIT(.reinit = &next)));
+}
+
 static void a_path_has_whole_ciphertexts_and_no_key_twice(void **state)
 {
     (void)state;
@@ -716,6 +734,7 @@ int test_mls_misuse_limits(void)
         FIVE_TEST(what_is_no_message_of_this_version_is_named),
         FIVE_TEST(a_shared_key_is_of_a_known_type_and_use),
         FIVE_TEST(malformed_extensions_are_not_proposed),
+        FIVE_TEST(malformed_extensions_are_not_committed),
         FIVE_TEST(a_path_has_whole_ciphertexts_and_no_key_twice),
         FIVE_TEST(a_leaf_is_changed_once_wherever_it_stands_in_the_list),
         FIVE_TEST(an_empty_text_can_be_sealed_to_a_key_but_is_no_content),
