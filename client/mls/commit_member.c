@@ -148,22 +148,45 @@ static void write_reference(struct mls_maker *maker, const struct mls_pending *p
     mls_write_vector(&maker->list, slice_of(pending->ref, maker->group->suite->hash_bytes));
 }
 
+/* What is given by value goes before what is pending. Its adds stand behind the pending items. */
+static enum mls_error claim_given(struct mls_maker *maker, struct selection *selection,
+                                  const struct mls_commit_options *options)
+{
+    for (size_t i = 0; i < options->remove_count; i++) {
+        if (options->remove[i] < maker->from->tree->leaf_width) {
+            selection->claims[options->remove[i]].removed = true;
+        }
+    }
+    for (uint32_t i = 0; i < options->add_count; i++) {
+        struct mls_key_package_view *view = arena_allocate_zero(&maker->arena, sizeof(*view));
+        enum mls_error error =
+            view == NULL ? MLS_ERR_NO_MEMORY : mls_key_package_read(options->add[i], view);
+        if (error != MLS_OK) {
+            return error;
+        }
+        selection->items[selection->count + i].proposal.add = view;
+        (void)repeats_add(maker->group, selection, selection->count + i);
+    }
+    return MLS_OK;
+}
+
 /* Takes along what can be in one commit, and can be there together with what is given by value. */
 static enum mls_error take_pending(struct mls_maker *maker,
                                    const struct mls_commit_options *options)
 {
     struct mls_group *group = maker->group;
     size_t count = group->pending_count;
+    size_t room = count + options->add_count;
     struct selection selection = {
         .count = (uint32_t)count,
-        .items = arena_allocate_array(&maker->arena, count + 1, sizeof(*selection.items)),
+        .items = arena_allocate_array(&maker->arena, room, sizeof(*selection.items)),
         .claims = arena_allocate_zero(&maker->arena,
                                       maker->from->tree->leaf_width * sizeof(struct claim)),
         .dropped = arena_allocate_zero(&maker->arena, count + 1),
         .psks = arena_allocate_array(&maker->arena, MLS_PSKS_MAX, sizeof(*selection.psks)),
         .mask = 15,
     };
-    while (selection.mask < 2 * count) {
+    while (selection.mask < 2 * room) {
         selection.mask = 2 * selection.mask + 1;
     }
     selection.adds =
@@ -172,14 +195,12 @@ static enum mls_error take_pending(struct mls_maker *maker,
         selection.psks == NULL || selection.adds == NULL) {
         return MLS_ERR_NO_MEMORY;
     }
-    for (size_t i = 0; i < options->remove_count; i++) {
-        if (options->remove[i] < maker->from->tree->leaf_width) {
-            selection.claims[options->remove[i]].removed = true;
-        }
+    enum mls_error error = claim_given(maker, &selection, options);
+    if (error != MLS_OK) {
+        return error;
     }
     for (uint32_t i = 0; i < selection.count; i++) {
-        enum mls_error error =
-            mls_item_of_pending(&maker->arena, &group->pending[i], &selection.items[i]);
+        error = mls_item_of_pending(&maker->arena, &group->pending[i], &selection.items[i]);
         if (error != MLS_OK) {
             return error;
         }

@@ -297,6 +297,17 @@ static void of_more_shared_keys_than_fit_the_first_are_covered(void **state)
     assert_int_equal(staged.proposal_count, MLS_PSKS_MAX);
 }
 
+static void a_newcomer_who_was_proposed_and_is_named_too_is_added_once(void **state)
+{
+    (void)state;
+    proposes(bob, PROPOSAL(.key_package = *package_of(dan)));
+    proposes(bob, PROPOSAL(.key_package = *package_of(eve)));
+    world_package(dan);
+    WELL(commit_tried(ann, COMMIT(ADDING(dan))));
+    world_join(dan, committed_by(ann, COMMIT(ADDING(dan))).welcome);
+    assert_int_equal(mls_group_member_count(dan->group), 5);
+}
+
 /* ---- what a storage is told ---- */
 
 static struct mls_outcome told;
@@ -600,6 +611,7 @@ int test_mls_views_proposals(void)
         FIVE_TEST(a_reinit_gives_way_unless_it_is_the_committers_own),
         FIVE_TEST(only_what_is_set_aside_is_left_out),
         FIVE_TEST(of_more_shared_keys_than_fit_the_first_are_covered),
+        FIVE_TEST(a_newcomer_who_was_proposed_and_is_named_too_is_added_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
