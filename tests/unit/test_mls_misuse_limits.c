@@ -180,6 +180,10 @@ static void an_empty_text_can_be_sealed_to_a_key_but_is_no_content(void **state)
                                sealed));
     assert_true(mls_decrypt_with_label(suite(), secret, "test", nothing(), slice_of(output, 32),
                                        slice_of(sealed, 16), none));
+    struct mls_hpke hpke;
+    assert_false(mls_hpke_receive(&hpke, suite(), unusable_key(1), secret, hash));
+    assert_false(mls_hpke_receive(&hpke, suite(), slice_of(output, 31), secret, hash));
+    assert_false(mls_encrypt_to(suite(), unusable_key(1), hash, nothing(), hash, output, sealed));
     /* No group id, epoch 0, an application's, no authenticated data. */
     suite()->aead_seal(secret, hash, BYTES("\0\0\0\0\0\0\0\0\0\1\0"), slice_of(none, 0), sealed);
     const struct mls_private_message view = {.content_type = MLS_CONTENT_APPLICATION,

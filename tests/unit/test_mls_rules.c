@@ -67,7 +67,8 @@ static void leaf_nodes(void **state)
     leaf.not_after_s = leaf.not_before_s + MLS_LIFETIME_MAX_S + 1;
     assert_int_equal(judge_leaf(leaf), MLS_ERR_LEAF_LIFETIME);
     leaf = view_of(dan).leaf;
-    leaf.not_after_s = leaf.not_before_s - 1;
+    leaf.not_before_s = UINT64_MAX;
+    leaf.not_after_s = 0;
     assert_int_equal(judge_leaf(leaf), MLS_ERR_LEAF_LIFETIME);
     leaf = view_of(dan).leaf;
     leaf.encryption_key = mls_tree_leaf(ann->group->current->tree, 2)->encryption_key;
@@ -326,6 +327,9 @@ static void leaves_of_updates(void **state)
     wrong.source = MLS_LEAF_COMMIT;
     assert_int_equal(judge_update(wrong, true), MLS_ERR_LEAF_SOURCE);
     assert_int_equal(judge_update(leaf, true), MLS_OK);
+    leaf.encryption_key = mls_tree_leaf(ann->group->current->tree, 2)->encryption_key;
+    WELL(judge_update(leaf, true));
+    FAILS(commit_tried(bob, COMMIT(.with_path = true)), ENCRYPTION_KEY_TAKEN);
 }
 
 static void senders_and_contents(void **state)

@@ -375,6 +375,14 @@ static void the_application_is_asked_who_comes_and_in_whose_place(void **state)
     WELL(mls_group_set_next_identity(cleo->group, eve->identity));
     assert_asked(proposed(cleo, PROPOSAL(.kind = MLS_PROPOSE_UPDATE)), "eve after cleo", refused);
     assert_asked(staged_by(cleo, COMMIT(.leave_pending = true)).commit, "eve after cleo", refused);
+    /* Also where the stranger gets another leaf than the one that it removes. */
+    WELL(mls_group_discard(cleo->group, MLS_STAGED_OWN));
+    WELL(mls_group_set_next_identity(cleo->group, NULL));
+    world_take_commit(ann, staged_by(cleo, COMMIT(REMOVING(1), .leave_pending = true)).commit);
+    for (uint32_t leaf = 0; leaf <= 2; leaf += 2) {
+        FAILS(taken_by(ann, joined_by(eve, (struct mls_join_options){.replaced_leaf = &leaf})),
+              LEAF_CREDENTIAL_REFUSED);
+    }
 }
 
 /* ---- group infos and welcomes ---- */

@@ -271,8 +271,8 @@ static void a_damaged_state_is_refused(void **state)
     struct mls_group *group = NULL;
     struct mls_buffer blob = world_save(&m[0]);
     for (size_t size = 0; size < blob.size; size++) {
-        assert_int_not_equal(mls_group_load(m[0].identity, slice_of(blob.data, size), NULL, &group),
-                             MLS_OK);
+        assert_int_equal(mls_group_load(m[0].identity, slice_of(blob.data, size), NULL, &group),
+                         MLS_ERR_STATE_MALFORMED);
     }
     for (size_t at = 0; at < blob.size; at += 7) {
         blob.data[at] ^= 0x40;

@@ -91,6 +91,7 @@ static void assert_bob_stages(struct slice commit, const struct world_client *be
     struct mls_credential_view member;
     WELL(taken_by(bob, commit));
     WELL(mls_group_look_at_staged(bob->group, MLS_STAGED_RECEIVED, &view));
+    assert_true(mls_group_has_staged(bob->group, MLS_STAGED_RECEIVED));
     assert_is(view.before, before);
     assert_is(view.after, after);
     assert_int_equal(view.sender, before == NULL ? MLS_FROM_NEW_MEMBER : MLS_FROM_MEMBER);
@@ -191,7 +192,10 @@ static void a_late_message_is_of_who_had_the_leaf_then(void **state)
     const struct slice second_of_ann = sealed_by(ann);
     world_join(dan, committed_by(ann, COMMIT(REMOVING(2), ADDING(dan))).welcome);
     const struct slice of_dan = sealed_by(dan);
-    committed_by(ann, COMMIT(.with_path = true));
+    struct world_client anew;
+    world_client_open(&anew, "dan");
+    WELL(mls_group_set_next_identity(dan->group, anew.identity));
+    committed_by(dan, COMMIT(.with_path = true));
     TOLD(of_dan, dan, APPLICATION, MEMBER, .sender_index = 2, .epoch = 3, .data = BYTES("text"),
          .authenticated_data = BYTES("open"));
     FAILS(taken_by(bob, of_cleo), SENDER_REMOVED);
@@ -203,6 +207,8 @@ static void a_late_message_is_of_who_had_the_leaf_then(void **state)
     committed_by(ann, COMMIT(.with_path = true));
     FAILS(taken_by(bob, first_of_ann), STALE_EPOCH);
     WELL(taken_by(bob, second_of_ann));
+    world_client_close(dan);
+    world_client_close(&anew);
 }
 
 /* ---- identities, packages and keys ---- */
@@ -405,6 +411,11 @@ static void the_same_draws_give_the_same_bytes_on_the_wire_and_on_disk(void **st
     assert_digest(staged_by(ann, COMMIT(.reinit = &next)).commit, "9660df5ba40df009");
     world_create(dan, "alone");
     assert_digest(staged_by(dan, COMMIT(.with_path = true)).info, "7afcdb1ec6a1aa74");
+    world_client_close(dan);
+    all_take(ann, proposed(ann, PROPOSAL(.kind = MLS_PROPOSE_EXTENSIONS,
+                                         .extensions = next.extensions)));
+    all_take(ann, proposed(ann, PROPOSAL(.kind = MLS_PROPOSE_UPDATE)));
+    assert_digest(staged_by(eve, COMMIT(.with_path = true)).commit, "74b2d6e5dfb41a39");
 }
 
 int test_mls_views_members(void)

@@ -303,7 +303,8 @@ static void a_newcomer_who_was_proposed_and_is_named_too_is_added_once(void **st
     proposes(bob, PROPOSAL(.key_package = *package_of(dan)));
     proposes(bob, PROPOSAL(.key_package = *package_of(eve)));
     world_package(dan);
-    WELL(commit_tried(ann, COMMIT(ADDING(dan))));
+    const struct slice both[] = {*package_of(eve), *package_of(dan)};
+    WELL(commit_tried(ann, COMMIT(.add = both, .add_count = 2)));
     world_join(dan, committed_by(ann, COMMIT(ADDING(dan))).welcome);
     assert_int_equal(mls_group_member_count(dan->group), 5);
 }
@@ -531,6 +532,8 @@ static void a_leaf_keeps_its_extensions_and_a_newcomer_its_shared_keys(void **st
     WELL(mls_group_join(dan->identity, &dan->package, 1, welcome, &join, &dan->group));
     WELL(mls_group_remove_psk(dan->group, shared.id));
     committed_by(dan, COMMIT(.with_path = true));
+    proposes(dan, PROPOSAL(.kind = MLS_PROPOSE_UPDATE));
+    committed_by(ann, COMMIT(.with_path = true));
     SAME(mls_tree_leaf(ann->group->current->tree, 3)->extensions, view_of(dan).leaf.extensions);
 }
 
