@@ -449,6 +449,38 @@ static void a_message_that_was_stored_in_a_group_goes_to_those_who_were_in_it(vo
     assert_int_equal(solo_counters().log_events - events, 2);
 }
 
+/* Both are in one commit, so the members that the fan-out finds are those of a channel. */
+static void a_message_to_a_group_does_not_mention_who_comes_before_it_is_fanned_out(void **state)
+{
+    (void)state;
+    solo.config.fanout_members_max = 2;
+    solo_start();
+    const struct id club = club_make(), ben = user_of("ben"), cy = user_of("cy");
+    const struct id both[] = {id_compare(&ben, &cy) < 0 ? ben : cy,
+                              id_compare(&ben, &cy) < 0 ? cy : ben};
+    const struct content hello = {.sender = TEXT("ann"), .mentions = slice_of(both, sizeof both)};
+    solo_wait(SECOND_MS);
+    solo.holds_commits = true;
+    solo_post(NODE_NONE,
+              MESSAGE(SEND, .send = {club, id_at(solo.unix_ms, "ann"), content_of(hello)}));
+    solo_wait(100);
+    solo_post(NODE_NONE, MESSAGE(MEMBERS_CHANGE,
+                                 .members_change = {.conversation = club,
+                                                    .kind = ACT_ADD,
+                                                    .members = &(struct message_member){TEXT("cy")},
+                                                    .member_count = 1}));
+    solo_play();
+    solo.holds_commits = false;
+    solo_play();
+    for (unsigned is_new = 0; is_new <= 1; is_new++) {
+        const struct message_inbox *inbox =
+            &ask(MESSAGE(INBOX_READ, .inbox_read.user = is_new ? cy : ben))->inbox;
+        assert_int_equal(inbox->row_count, 1);
+        assert_int_equal(inbox->rows[0].mentions, !is_new);
+        assert_int_equal(inbox->rows[0].unread, !is_new);
+    }
+}
+
 static void edits_are_counted(void **state)
 {
     (void)state;
@@ -642,6 +674,7 @@ int main(void)
         TEST(pins_count_and_are_found_behind_a_page_of_those_taken_down),
         TEST(a_second_attempt_is_not_held_against_the_sender),
         TEST(a_message_that_was_stored_in_a_group_goes_to_those_who_were_in_it),
+        TEST(a_message_to_a_group_does_not_mention_who_comes_before_it_is_fanned_out),
         TEST(edits_are_counted),
         TEST(what_a_user_does_in_a_keyspace_stays_there),
         TEST(a_device_that_is_unlinked_is_not_listed_and_has_no_token),

@@ -565,7 +565,8 @@ static void channel_to(struct core *core, struct op *op, const struct id *users,
         return;
     }
     /* Who came after it was sent is not meant: a take-over may be late. */
-    const struct members_choice choice = {.among = mentions, .before = fanout->order.stamp};
+    const uint64_t sent = fanout->order.stamp != 0 ? fanout->order.stamp : fanout->order.latest;
+    const struct members_choice choice = {.among = mentions, .before = sent};
     members_choose(core, op, &fanout->order.conversation, &choice, mentioned_loaded);
 }
 

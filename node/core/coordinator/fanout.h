@@ -21,7 +21,8 @@
 struct fanout_order {
     uint8_t kind;    /* enum happening */
     bool is_channel; /* by an act that was known when the sender was admitted */
-    uint64_t stamp;  /* when it was sent; 0: not known */
+    uint64_t stamp;  /* when it was sent; 0: not known … */
+    uint64_t latest; /* … but it was no later than this: an earlier attempt may be stored */
     struct id conversation;
     struct id message;
     struct id outbox_message; /* under which the replicas' outboxes know it; zero: `message` */

@@ -140,6 +140,7 @@ static void send_written(struct core *core, struct op *op)
     if (send->order.is_channel) {
         channel_tell(core, op);
     } else {
+        send->order.latest = send->stamp; /* it may be a channel when its members are read */
         fanout_begin(core, op, &send->order, NULL);
     }
 }
