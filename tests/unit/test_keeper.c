@@ -183,6 +183,7 @@ static void writes_that_fail_for_a_change_end_it_after_a_minute(void **state)
     assert_int_equal(look(3, 0, 159 * SECOND), KEEPER_REST);
     assert_int_equal(look(3, 0, 160 * SECOND), KEEPER_TAKE_BACK);
     assert_int_equal(keeper_change(&keeper, KEEPER_TAKE_BACK).name.size, 0);
+    assert_int_equal(keeper_change(&keeper, KEEPER_TAKE_BACK).kind, RING_ABORT);
 }
 
 /* Three of four have to answer, and as many are there. */
@@ -290,6 +291,7 @@ static void the_end_is_proposed_when_all_have_settled(void **state)
     assert_int_equal(look_among(2, 1, NODES, SECOND), KEEPER_REST);
     assert_int_equal(look_among(2, 2, NODES, SECOND), KEEPER_PROPOSE);
     assert_int_equal(keeper_change(&keeper, KEEPER_PROPOSE).kind, RING_FINISH);
+    assert_int_equal(keeper_change(&keeper, KEEPER_PROPOSE).name.size, 0);
 }
 
 static void who_is_out_stays_until_nobody_counts_on_it(void **state)
@@ -423,6 +425,22 @@ static void who_is_part_of_a_still_newer_version_is_waited_for_again(void **stat
     assert_int_equal(keeper_look(&keeper, views, 6 * SECOND), KEEPER_REST);
 }
 
+static void to_hear_of_a_newer_version_changes_nothing_about_older_ones(void **state)
+{
+    (void)state;
+    keeper_make(0, 2);
+    for (uint64_t refuses = 1; refuses <= 2; refuses++) {
+        keeper_init(&keeper, core, topology, 0, refuses, 1);
+        keeper_heard(&keeper, 3);
+        assert_int_equal(cluster_takes(&core->cluster, 1), refuses == 1);
+    }
+    keeper_init(&keeper, core, topology, 0, 1, 1);
+    core->batch.has_writes = true;
+    assert_int_equal(look_among(1, 1, NODES, SECOND), KEEPER_REST);
+    keeper_heard(&keeper, 3);
+    assert_false(cluster_takes(&core->cluster, 1));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -457,6 +475,8 @@ int main(void)
                                   keeper_clear),
         cmocka_unit_test_teardown(a_turn_that_was_interrupted_begins_anew, keeper_clear),
         cmocka_unit_test_teardown(who_is_part_of_a_still_newer_version_is_waited_for_again,
+                                  keeper_clear),
+        cmocka_unit_test_teardown(to_hear_of_a_newer_version_changes_nothing_about_older_ones,
                                   keeper_clear),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

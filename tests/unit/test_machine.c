@@ -1,8 +1,9 @@
-/* What all of a core stands on: operations by reference, reading back after a start, and who is a
- * member. */
+/* What all of a core stands on: operations by reference, reading back after a start, its clock,
+ * and who is a member. */
 #include "rows.h"
 
 #include "node/core/coordinator/members.h"
+#include "node/core/machine/clock.h"
 #include "node/core/machine/recovery.h"
 #include "node/core/state.h"
 #include "node/store/key.h"
@@ -166,6 +167,7 @@ static void a_core_that_lacks_any_one_block_is_not_made(void **state)
     struct core_config config = *core_config_of(core);
     config.operations_max = config.sessions_max = config.conversations_cached_max = 16;
     config.versions_cached = config.recent_messages = config.outbox_entries_max = 1024;
+    config.quotas.rate[QUOTA_USER][QUOTA_REQUESTS] = 1;
     struct core *made = NULL;
     for (unsigned block = 1; made == NULL; block++) {
         struct scarce_memory scarce = scarce_memory(UINT32_MAX);
@@ -176,6 +178,107 @@ static void a_core_that_lacks_any_one_block_is_not_made(void **state)
         core_destroy(made);
         assert_int_equal(scarce.out, 0);
     }
+}
+
+/* ---- the clock ---- */
+
+#define NOON_MS UINT64_C(1767268800000)
+
+/* So much time passes, second by second, after the wall clock was set by so much. */
+static void time_pass(int64_t step_ms, uint64_t ms)
+{
+    core_now(core, core->now_ms, core->unix_ms + (uint64_t)step_ms);
+    for (uint64_t part; ms > 0; ms -= part) {
+        part = ms < 1000 ? ms : 1000;
+        core_now(core, core->now_ms + part, core->unix_ms + part);
+    }
+}
+
+static void clock_is(bool is_trusted, bool is_disputed)
+{
+    clock_judged(core, &(struct event){
+                           .type = EVENT_CLOCK,
+                           .clock_judged = {.is_trusted = is_trusted, .is_disputed = is_disputed}});
+}
+
+static void a_clock_has_settled_a_minute_after_it_jumped_or_was_wrong(void **state)
+{
+    (void)state;
+    time_pass((int64_t)NOON_MS, CLOCK_SETTLES_MS);
+    static const int64_t steps_ms[] = {CLOCK_WRONG_MS, 1, -(int64_t)CLOCK_WRONG_MS, -1};
+    for (size_t i = 0; i < COUNT_OF(steps_ms); i++) { /* small ones add up */
+        time_pass(steps_ms[i], CLOCK_SETTLES_MS - 1);
+        assert_int_equal(clock_has_settled(core), i % 2 == 0);
+        time_pass(0, 1);
+        assert_true(clock_has_settled(core));
+    }
+    clock_is(false, false);
+    assert_false(clock_has_settled(core));
+    time_pass(0, CLOCK_SETTLES_MS);
+    clock_is(true, false);
+    time_pass(0, CLOCK_SETTLES_MS - 1);
+    assert_false(clock_has_settled(core));
+}
+
+static void a_time_is_proved_by_an_hour_without_a_doubt_and_for_good(void **state)
+{
+    (void)state;
+    time_pass((int64_t)NOON_MS, FORGET_AFTER_MS - 1);
+    assert_int_equal(core_forget_ms(core), 0);
+    time_pass(0, 1);
+    assert_int_equal(core_forget_ms(core), NOON_MS + 1000);
+    time_pass(0, FORGET_AFTER_MS - 1);
+    assert_int_equal(core_forget_ms(core), NOON_MS + 1000);
+    clock_is(false, false);
+    time_pass(0, FORGET_AFTER_MS);
+    clock_is(true, false);
+    time_pass(0, FORGET_AFTER_MS - 1);
+    time_pass(-4 * (int64_t)FORGET_AFTER_MS, FORGET_AFTER_MS + 1000);
+    assert_int_equal(core_forget_ms(core), NOON_MS + 1000);
+}
+
+static void the_time_is_not_known_while_it_is_disputed_or_before_one_that_was_steady(void **state)
+{
+    (void)state;
+    time_pass((int64_t)NOON_MS, 2 * CLOCK_WRONG_MS);
+    time_pass(3600000, CLOCK_WRONG_MS - 1); /* a slip, which is put right */
+    time_pass(-3600000, 2 * CLOCK_WRONG_MS);
+    time_pass(-(int64_t)CLOCK_WRONG_MS, 0);
+    assert_int_equal(clock_known_ms(core), core->unix_ms);
+    time_pass(-60000, 60000 - 1);
+    assert_int_equal(clock_known_ms(core), 0);
+    time_pass(0, 1);
+    assert_int_equal(clock_known_ms(core), core->unix_ms);
+    clock_is(true, true);
+    assert_int_equal(clock_known_ms(core), 0);
+}
+
+static void a_node_is_followed_further_than_a_client_and_only_it_sets_the_pace(void **state)
+{
+    (void)state;
+    const struct {
+        struct event event;
+        uint64_t most_ms;
+    } cases[] = {{{EVENT_REQUEST, .request.node = NODE_NONE}, CLOCK_CLIENT_DRAG_MAX_MS},
+                 {{EVENT_REQUEST, .request.node = 0}, CLOCK_NODE_DRAG_MAX_MS},
+                 {{EVENT_ANSWER, .answer.node = 0}, CLOCK_NODE_DRAG_MAX_MS}};
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        struct event event = cases[i].event;
+        time_pass((int64_t)NOON_MS, 0);
+        for (unsigned over = 2; over-- > 0;) {
+            event.clock = hlc_of_unix_ms(core->unix_ms + cases[i].most_ms + over);
+            clock_follow(core, &event);
+            assert_int_equal(clock_message_ms(core), core->unix_ms + (over ? 0 : cases[i].most_ms));
+        }
+        assert_int_equal(core->counters.clocks_refused, i + 1);
+        clock_is(true, false);
+        assert_true(core_clock(core) > event.clock);
+        time_pass(0, 2000);
+        assert_int_equal(hlc_unix_ms(clock_stamp_fastest(core)),
+                         core->unix_ms + (i == 0 ? 0 : cases[i].most_ms));
+    }
+    assert_int_equal(clock_stamp_above(core, UINT64_MAX - 1), UINT64_MAX);
+    assert_int_equal(clock_stamp_above(core, UINT64_MAX), UINT64_MAX);
 }
 
 int main(void)
@@ -189,6 +292,15 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_device_is_told_what_is_durable_here_or_on_a_quorum, make,
                                         destroy),
         cmocka_unit_test_setup_teardown(a_core_that_lacks_any_one_block_is_not_made, make, destroy),
+        cmocka_unit_test_setup_teardown(a_clock_has_settled_a_minute_after_it_jumped_or_was_wrong,
+                                        make, destroy),
+        cmocka_unit_test_setup_teardown(a_time_is_proved_by_an_hour_without_a_doubt_and_for_good,
+                                        make, destroy),
+        cmocka_unit_test_setup_teardown(
+            the_time_is_not_known_while_it_is_disputed_or_before_one_that_was_steady, make,
+            destroy),
+        cmocka_unit_test_setup_teardown(
+            a_node_is_followed_further_than_a_client_and_only_it_sets_the_pace, make, destroy),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

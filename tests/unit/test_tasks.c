@@ -48,6 +48,11 @@ static void progress_never_goes_back(void **state)
     task_advance(task, 1, 10); /* two more are to be done again */
     assert_int_equal(task->done, 3);
     assert_int_equal(task->total, 12);
+    task_advance(task, 4, 0); /* how many there are is not known any more */
+    assert_int_equal(task->total, 0);
+    assert_int_equal(task->resumed_ms, 1000);
+    assert_null(task_find(&tasks, 0));
+    task->is_aborted = true; /* too late */
     task_end(&tasks, task, 2000, COLUMBA_OK, NULL);
     assert_int_equal(task->state, TASK_DONE);
     assert_null(task_running(&tasks, TASK_REPAIR));
@@ -143,14 +148,22 @@ static void what_goes_on_after_a_start_counts_anew_and_what_is_over_keeps_its_co
     struct task *over = task_begin(tasks_of(world), TASK_VERIFY, 1000);
     struct tasks loaded;
     task_advance(running, 3, 10);
-    task_advance(over, 10, 10);
-    task_end(tasks_of(world), over, 2000, COLUMBA_OK, NULL);
+    task_advance(over, 10, 11);
+    over->found = 7;
+    over->mended = 6;
+    over->is_aborted = true;
+    task_end(tasks_of(world), over, 2000, ERR_CANCELLED, NULL);
     race_settle(world);
     tasks_init(&loaded, 9);
     assert_int_equal(tasks_load(&loaded, race_engine(world, NODE), 5000), COLUMBA_OK);
     assert_int_equal(task_find(&loaded, running->id)->done, 0);
     assert_int_equal(task_find(&loaded, running->id)->resumed_ms, 5000);
-    assert_int_equal(task_find(&loaded, over->id)->done, 10);
+    assert_ptr_equal(task_running(&loaded, TASK_VERIFY), task_find(&loaded, running->id));
+    over = task_find(&loaded, over->id);
+    const uint64_t told[] = {over->state, over->begun_ms, over->ended_ms, over->done,
+                             over->total, over->found,    over->mended};
+    const uint64_t expected[] = {TASK_ABORTED, 1000, 2000, 10, 11, 7, 6};
+    assert_memory_equal(told, expected, sizeof told);
     race_world_destroy(world);
 }
 
@@ -192,22 +205,29 @@ static void a_row_that_is_no_task_is_passed_over(void **state)
 {
     (void)state;
     static const struct {
-        uint8_t kind;
+        uint8_t format, kind, state;
         size_t bytes;
-    } rows[] = {{TASK_FLUSH, TASK_ROW_MAX_BYTES - 1}, {TASK_FLUSH, TASK_ROW_MAX_BYTES}, {200, 55}};
+    } rows[] = {{1, TASK_FLUSH, TASK_DONE, TASK_ROW_MAX_BYTES},
+                {1, 200, TASK_DONE, 55},
+                {2, TASK_FLUSH, TASK_DONE, 55},
+                {1, TASK_FLUSH, 0, 55},
+                {1, TASK_FLUSH, TASK_ABORTED + 1, 55},
+                {1, TASK_FLUSH, TASK_DONE, 54},
+                {1, TASK_FLUSH, TASK_DONE, TASK_ROW_MAX_BYTES - 1}};
+    const unsigned count = sizeof rows / sizeof rows[0];
     struct engine *engine = engine_memory_open(memory_system());
     struct engine_batch *batch = engine->table->batch_create(engine);
     struct tasks tasks;
-    for (unsigned i = 0; i < 3; i++) {
-        const uint8_t row[TASK_ROW_MAX_BYTES] = {TASK_ROW_FORMAT, rows[i].kind, TASK_DONE};
+    for (unsigned i = 0; i < count; i++) {
+        const uint8_t row[TASK_ROW_MAX_BYTES] = {rows[i].format, rows[i].kind, rows[i].state};
         const struct key_bytes key = local_sequence_key(LOCAL_TASK, 1 + i);
         engine->table->batch_put(batch, key_slice(&key), slice_of(row, rows[i].bytes));
     }
     assert_int_equal(engine->table->commit(engine, batch, true), COLUMBA_OK);
     tasks_init(&tasks, 1);
     assert_int_equal(tasks_load(&tasks, engine, 1000), COLUMBA_OK);
-    for (unsigned i = 0; i < 3; i++) {
-        assert_int_equal(task_find(&tasks, 1 + i) != NULL, i == 0);
+    for (unsigned i = 0; i < count; i++) {
+        assert_int_equal(task_find(&tasks, 1 + i) != NULL, i == count - 1);
     }
     engine->table->batch_destroy(batch);
     engine->table->close(engine);
