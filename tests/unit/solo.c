@@ -614,7 +614,7 @@ struct id send_text(struct id conversation, const char *sender, const char *text
     return send_content(conversation, (struct content){.sender = TEXT(sender), .body = TEXT(text)});
 }
 
-static struct message *message_kept(const struct message *message)
+struct message *message_kept(const struct message *message)
 {
     return memcpy(room_for(sizeof *message), message, sizeof *message);
 }

@@ -107,6 +107,8 @@ enum columba_error error_of(const struct message *answer);
 
 /* ---- what clients say ---- */
 
+/* A copy that lasts as long as the test. */
+struct message *message_kept(const struct message *message);
 struct id user_of(const char *name);
 struct id conversation_of(const char *name);
 /* So many letters, with a zero behind them. */
@@ -145,6 +147,9 @@ struct id id_placed(enum partition_kind kind, bool is_here, unsigned nth);
 
 /* The other files of the program: each runs its tests, and says how many have failed. */
 int test_solo_answers(void);
+int test_solo_requests(void);
+int test_solo_told(void);
+int test_solo_peers(void);
 int test_solo_pages(void);
 int test_solo_rows(void);
 int test_solo_replica(void);

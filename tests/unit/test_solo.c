@@ -461,8 +461,8 @@ static void a_message_to_a_group_does_not_mention_who_comes_before_it_is_fanned_
     const struct content hello = {.sender = TEXT("ann"), .mentions = slice_of(both, sizeof both)};
     solo_wait(SECOND_MS);
     solo.holds_commits = true;
-    solo_post(NODE_NONE,
-              MESSAGE(SEND, .send = {club, id_at(solo.unix_ms, "ann"), content_of(hello)}));
+    solo_post(NODE_NONE, MESSAGE(SEND, .send = {club, id_at(solo.unix_ms, "ann"),
+                                                .content = content_of(hello)}));
     solo_wait(100);
     solo_post(NODE_NONE, MESSAGE(MEMBERS_CHANGE,
                                  .members_change = {.conversation = club,
@@ -686,5 +686,6 @@ int main(void)
     return cmocka_run_group_tests(tests, NULL, NULL) + test_solo_pages() + test_solo_rows() +
            test_solo_replica() + test_solo_logs() + test_solo_sessions() + test_solo_outbox() +
            test_solo_runs() + test_solo_pushes() + test_solo_repair() + test_solo_trim() +
-           test_solo_answers() + test_solo_hints() + test_solo_tasks() + test_solo_mishaps();
+           test_solo_answers() + test_solo_hints() + test_solo_tasks() + test_solo_requests() +
+           test_solo_told() + test_solo_peers() + test_solo_mishaps();
 }

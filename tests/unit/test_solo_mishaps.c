@@ -1,8 +1,8 @@
 /*
- * Each kind of request, with each allocation and each read of the disk failing in turn. It is held
- * against the same request without a mishap:
+ * Each kind of request, with each allocation and each read of the disk failing in turn, and the
+ * disk full after each commit. It is held against the same request without a mishap:
  *
- *   - it has the same answer and leaves as much in the store, or it is told of the trouble, or its
+ *   - it has the same answer and leaves the same in the store, or it is told of the trouble, or its
  *     answer is counted as dropped;
  *   - a client's that is refused without a doubt has left nothing;
  *   - nothing stays under way, and all memory is given back.
@@ -10,6 +10,7 @@
 #include "solo.h"
 
 #include <stdlib.h>
+#include <xxhash.h>
 
 #include "proto/act.h"
 #include "proto/change.h"
@@ -28,7 +29,7 @@ struct outcome {
     enum columba_error error;
     uint8_t answer[ANSWER_MAX_BYTES];
     size_t answer_bytes;
-    size_t stored_before, stored;
+    uint64_t stored_before, stored;
 };
 
 static struct {
@@ -36,8 +37,9 @@ static struct {
     struct outcome outcome;
 } trial;
 
-/* Of the rows that clients see, but for registers, in which promises stay. */
-static size_t stored_bytes(void)
+/* Of the rows that clients see, but for registers, in which promises stay; and without
+ * stamps, which are later where something had to be repeated. */
+static uint64_t stored_hash(void)
 {
     solo_step(&(struct event){.type = EVENT_FOLD});
     solo_play();
@@ -50,25 +52,44 @@ static size_t stored_bytes(void)
                                                      .limit_bytes = PAGE_MAX_BYTES});
     struct packed_reader reader;
     struct packed_row row;
-    size_t bytes = 0;
+    uint64_t hash = 0;
     packed_reader_init(&reader, found.packed);
     while (packed_reader_next(&reader, &row)) {
-        bytes += row.table == TABLE_REGISTER ? 0 : row.row.size;
+        struct row_reader cells;
+        assert_true(row_reader_init(&cells, row.row));
+        for (struct cell cell; row.table != TABLE_REGISTER && row_reader_next(&cells, &cell);) {
+            const struct slice parts[] = {row.clustering, cell.subkey, cell.value};
+            for (size_t i = 0; i < COUNT_OF(parts); i++) {
+                hash = XXH3_64bits_withSeed(parts[i].data, parts[i].size, hash + cell.column);
+            }
+        }
     }
-    return bytes;
+    return hash;
+}
+
+static unsigned failing_write;
+
+static void disk_fills(void)
+{
+    if (failing_write > 0 && --failing_write == 0) {
+        solo_step(&(struct event){.type = EVENT_DISK, .disk.is_full = true});
+    }
+    solo.while_committing = failing_write > 0 ? disk_fills : NULL;
 }
 
 static bool post(uint16_t from, const struct message *request)
 {
     struct outcome *outcome = &trial.outcome;
     *outcome = (struct outcome){.is_of_client = from == NODE_NONE};
-    outcome->stored_before = outcome->is_of_client ? stored_bytes() : 0;
+    outcome->stored_before = outcome->is_of_client ? stored_hash() : 0;
     const unsigned said_before = solo.said_count;
     *trial.failing = trial.at;
+    disk_fills();
     const uint64_t asked = solo_post(from, request);
     solo_play();
     outcome->has_failed = trial.at > 0 && *trial.failing == 0;
     *trial.failing = 0;
+    solo_step(&(struct event){.type = EVENT_DISK, .disk.is_full = false});
     if (solo_answer(asked) == NULL || solo_counters().outbox_entries > 0) {
         solo_wait(CALM_MS);
     }
@@ -91,14 +112,15 @@ static bool post(uint16_t from, const struct message *request)
         }
     }
     outcome->has_dropped = solo_counters().effects_dropped > 0;
-    outcome->stored = stored_bytes();
+    outcome->stored = stored_hash();
     return true;
 }
 
 static bool is_trouble(enum columba_error error)
 {
     return error == ERR_NO_MEMORY || error == ERR_OVERLOADED || error == ERR_IO ||
-           error == ERR_TIMEOUT || error == ERR_UNAVAILABLE || error == ERR_OUTCOME_UNKNOWN;
+           error == ERR_DISK_FULL || error == ERR_TIMEOUT || error == ERR_UNAVAILABLE ||
+           error == ERR_OUTCOME_UNKNOWN;
 }
 
 /* NULL: it holds. */
@@ -133,7 +155,8 @@ static bool try(requests *request, unsigned number, unsigned *failing, unsigned 
 static void sweep(requests *request)
 {
     static struct outcome lucky;
-    unsigned *const kinds[] = {&solo.failing_allocation, &solo.failing_read};
+    unsigned *const kinds[] = {&solo.failing_allocation, &solo.failing_read, &failing_write};
+    static const char *const names[] = {"allocation", "read", "write"};
     unsigned problems = 0;
     for (unsigned number = 0; try(request, number, kinds[0], 0); number++) {
         lucky = trial.outcome;
@@ -144,9 +167,8 @@ static void sweep(requests *request)
                  at++) {
                 const char *problem = problem_of(&trial.outcome, &lucky);
                 if (problem != NULL) {
-                    print_error("request %u, %s %u fails: %s (error %d)\n", number,
-                                kind == 0 ? "allocation" : "read", at, problem,
-                                (int)trial.outcome.error);
+                    print_error("request %u, %s %u fails: %s (error %d)\n", number, names[kind], at,
+                                problem, (int)trial.outcome.error);
                     problems++;
                 }
             }
@@ -181,7 +203,8 @@ static bool acts(unsigned number)
 static bool messages_and_marks(unsigned number)
 {
     const struct id club = conversation_make("club", "ann", NULL), ann = user_of("ann");
-    const struct id hello = send_text(club, "ann", "hello");
+    const struct id hello =
+        send_content(club, (struct content){.sender = TEXT("ann"), .mentions = id_bytes(ann)});
     members_change(club, ACT_ADD, "ben");
     const struct message_delivered_mark marks[] = {{club, hello}, {conversation_of("none"), hello}};
     const struct message_history_row old = {.message = id_at(solo.unix_ms - DAY_MS, "ann"),
@@ -195,7 +218,28 @@ static bool messages_and_marks(unsigned number)
         change_of(club, hello, "ben", CHANGE_REACTION, slice_of((const uint8_t *)"\0+", 2)),
         MESSAGE(MARK_READ, .mark_read = {.user = ann, .conversation = club, .up_to = hello}),
         MESSAGE(MARK_DELIVERED, .mark_delivered = {.user = ann, .marks = marks, .mark_count = 1}),
+        change_of(club, hello, "ann", CHANGE_DELETION, NOTHING),
         MESSAGE(TYPING, .typing = {.conversation = club, .from = TEXT("ann")}),
+    };
+    return POST_ONE_OF(NODE_NONE, number, all);
+}
+
+static bool in_a_channel(unsigned number)
+{
+    solo.config.fanout_members_max = 1;
+    solo_start();
+    const struct id news = conversation_make("news", "ann", "ben", NULL), ann = user_of("ann");
+    const struct content mention = {.sender = TEXT("ben"), .mentions = id_bytes(ann)};
+    const struct id hello = send_content(news, mention);
+    const struct message *const all[] = {
+        MESSAGE(SEND,
+                .send = {news, id_at(solo.unix_ms + 1, "ben"), .content = content_of(mention)}),
+        change_of(news, hello, "ben", CHANGE_PIN, NOTHING),
+        MESSAGE(INBOX_SET,
+                .inbox_set = {ann, news, .choices = INBOX_CHOICE_DRAFT, .draft = TEXT("draft")}),
+        MESSAGE(HISTORY_READ, .history_read = {news, .reader = ann}),
+        MESSAGE(MEMBERS_READ, .members_read = {news, .reader = ann}),
+        MESSAGE(PRESENCE_READ, .presence_read.user = ann),
     };
     return POST_ONE_OF(NODE_NONE, number, all);
 }
@@ -219,6 +263,8 @@ static bool of_users(unsigned number)
                                            .device = TEXT("phone"),
                                            .push_token = TEXT("token")}),
         MESSAGE(DEVICE_UNLINK, .device_unlink = {.user = ann, .device = ann}),
+        MESSAGE(INBOX_READ, .inbox_read.user = ann),
+        MESSAGE(INBOX_READ, .inbox_read = {ann, .conversation = club}),
         MESSAGE(DEVICES_READ, .devices_read = {.user = ann}),
         MESSAGE(CONVERSATION_GET, .conversation_get = {.conversation = club}),
     };
@@ -241,8 +287,11 @@ static bool of_applications(unsigned number)
         MESSAGE(
             WIDE_CLEAR,
             .wide_clear = {.partition = rows, .from = TEXT("a"), .to = TEXT("z"), .stamp = stamp}),
-        MESSAGE(WIDE_CHANGE,
-                .wide_change = {.partition = rows, .key = home, .removal = WIDE_REMOVES_ROW}),
+        MESSAGE(WIDE_CHANGE, .wide_change = {rows, home, .removal = WIDE_REMOVES_ROW, .has = city,
+                                             .lacks = column_of("road", NOTHING, 0)}),
+        MESSAGE(WIDE_READ,
+                .wide_read = {rows, home, .to = slice_of("home", 5), .names = TEXT("\4city"),
+                              .consistency = CONSISTENCY_SERIAL}),
         MESSAGE(REGISTER_CHANGE, .register_change = {.id = rows, .operation = rows, .value = home}),
     };
     return POST_ONE_OF(NODE_NONE, number, all);
@@ -261,12 +310,15 @@ static bool to_be_written(unsigned number)
                       COLUMBA_OK);
     solo_start(); /* it remembers neither ids nor versions */
     struct message *told = message_write_of(club, id_at(solo.unix_ms, "ann"), "new");
+    struct message *admitted = message_kept(told);
+    admitted->write.membership_version = UINT64_MAX;
     told->write.has_outbox = true;
     told->write.outbox_kind = HAPPENED_MESSAGE;
     told->write.outbox_message = hello;
     const struct message *const all[] = {
         message_write_of(club, hello, "hello"),
         told,
+        admitted,
         write_of(PARTITION_WIDE, rows, packed_of(TABLE_WIDE, TEXT("home"), city)),
         MESSAGE(BALLOT, .ballot = {.partition_kind = PARTITION_REGISTER,
                                    .partition = rows,
@@ -295,6 +347,9 @@ static bool to_be_read(unsigned number)
                                .limit_bytes = KIB,
                                .passes = PASSES_DEAD,
                                .unix_ms = solo.unix_ms}),
+        MESSAGE(READ, .read = {0, PARTITION_USER, ann, TABLE_INBOX, .begin = id_bytes(club),
+                               .end = letters(ID_BYTES), .limit_rows = 5, .limit_bytes = KIB,
+                               .flags = READ_FOLD | READ_DIGEST}),
         MESSAGE(LOG_READ, .log_read = {.user = ann}),
         MESSAGE(LOGS_READ, .logs_read = {.first = token, .last = token, .lost = 1}),
         MESSAGE(COMPARE, .compare = {.begin = key_slice(&begin),
@@ -327,6 +382,7 @@ static void messages_and_marks_survive_any_mishap(void **state)
 {
     (void)state;
     sweep(messages_and_marks);
+    sweep(in_a_channel);
 }
 
 static void what_users_ask_survives_any_mishap(void **state)

@@ -56,6 +56,8 @@ static void a_batch_brings_half_of_the_entries_at_most_and_all_batches_all(void 
         assert_int_equal(entries(), half * CAPACITY / 2);
     }
     assert_peer_asked(write_with_entry("c", 0), ERR_OVERLOADED);
+    assert_false(push_add(0));
+    assert_peer_asked(message_write_of(user_of("c"), id_at(1, "ann"), "no entry"), COLUMBA_OK);
 }
 
 static void a_hint_leaves_half_of_the_room_to_clients(void **state)
@@ -102,6 +104,9 @@ static void tries_come_ever_later_up_to_a_point_and_hold_up_no_push(void **state
     }
     assert_true(push_add(2));
     assert_int_equal(outbox_next_due_ms(&solo.core->outbox), solo.now_ms);
+    solo.config.takeover_delay_ms = OUTBOX_BACKOFF_MAX_MS + 1;
+    solo_start();
+    assert_int_equal(outbox_next_due_ms(&solo.core->outbox), solo.now_ms + OUTBOX_BACKOFF_MAX_MS);
 }
 
 static void a_try_that_found_no_room_is_none_and_all_rest_for_a_moment(void **state)
@@ -115,6 +120,7 @@ static void a_try_that_found_no_room_is_none_and_all_rest_for_a_moment(void **st
     outbox_pause(solo.core, entry);
     assert_int_equal(entry->tries, 0);
     time_is(solo.now_ms + OUTBOX_PAUSE_MS - 1);
+    assert_int_equal(outbox_next_due_ms(&solo.core->outbox), solo.now_ms + 1);
     assert_false(outbox_rest(solo.core));
     assert_null(outbox_try_next(solo.core));
     time_is(solo.now_ms + 1);
@@ -167,6 +173,34 @@ static void rows_are_read_back_whenever_half_of_the_room_is_free(void **state)
     assert_int_equal(entries(), CAPACITY);
 }
 
+static void an_entry_is_there_once_however_often_it_came_and_after_any_start(void **state)
+{
+    (void)state;
+    const struct id club = conversation_of("club");
+    for (unsigned start = 1; start <= 2; start++) {
+        for (unsigned i = 0; i < 6; i++) {
+            solo_post(PEER, write_with_entry("club", 10 * start + i % 3));
+        }
+        solo_play();
+        assert_int_equal(entries(), 3 * start);
+        row_put(OUTBOX_ROW_FORMAT, 10 * start, 1, 0);
+        solo_start();
+        assert_int_equal(entries(), 3 * start);
+    }
+    for (unsigned i = 10; i < 23; i++) {
+        const struct message_outbox_entry done = {club, id_of_number(i)};
+        assert_int_equal(outbox_may_have(&solo.core->outbox, &club, &done.message), i % 10 < 3);
+        solo_post(PEER, MESSAGE(OUTBOX_DONE, .outbox_done = {&done, 1}));
+    }
+    solo_play();
+    solo.holds_reads = true;
+    solo_start();
+    assert_true(outbox_may_have(&solo.core->outbox, &club, &club)); /* until it is read back */
+    solo.holds_reads = false;
+    solo_play();
+    assert_int_equal(entries(), 0);
+}
+
 int test_solo_outbox(void)
 {
     const struct CMUnitTest tests[] = {
@@ -178,6 +212,7 @@ int test_solo_outbox(void)
         TEST(a_try_that_found_no_room_is_none_and_all_rest_for_a_moment),
         TEST(what_is_no_row_of_an_outbox_is_passed_over),
         TEST(rows_are_read_back_whenever_half_of_the_room_is_free),
+        TEST(an_entry_is_there_once_however_often_it_came_and_after_any_start),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

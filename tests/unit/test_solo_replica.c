@@ -45,6 +45,8 @@ static void a_ballot_is_promised_once_and_accepted_once(void **state)
     assert_true(vote_on(BALLOT_ACCEPT, 5, "one")->is_granted);
     assert_false(vote_on(BALLOT_ACCEPT, 5, "other")->is_granted);
     assert_text(vote_on(BALLOT_READ, 0, "")->state, "one");
+    solo.failing_read = 1; /* what cannot be read is not taken to be empty */
+    assert_int_equal(vote_on(BALLOT_ACCEPT, 4, "earlier")->error, ERR_IO);
 }
 
 static void a_state_from_another_replica_is_a_promise(void **state)
@@ -142,6 +144,8 @@ static void a_disk_that_fills_up_during_a_look_takes_nothing(void **state)
     const struct id hello = id_at(solo.unix_ms, "ann");
     assert_peer_asked(message_write_of(CLUB, hello, "hello"), COLUMBA_OK);
     solo_start();
+    solo.failing_read = 1; /* nor does one that cannot tell what it has */
+    assert_peer_asked(message_write_of(CLUB, hello, "another"), ERR_IO);
     const uint64_t asked = solo_post(PEER, message_write_of(CLUB, hello, "hello"));
     solo_step(&(struct event){.type = EVENT_DISK, .disk.is_full = true});
     assert_int_equal(error_after_reads(asked), ERR_DISK_FULL);

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "node/core/machine/latch.h"
+#include "proto/act.h"
 #include "proto/sharing.h"
 #include "proto/wide.h"
 
@@ -48,8 +49,12 @@ static void what_is_no_row_or_range_is_refused(void **state)
         CHANGE(.key = home, .columns = CITY("Lima"), .lacks = expiring),
         CHANGE(.key = home, .columns = CITY("Lima"), .lacks = TEXT("no column")),
         CLEAR(.from = long_key, .stamp = hlc_of_unix_ms(solo.unix_ms)),
+        CLEAR(.to = long_key, .stamp = hlc_of_unix_ms(solo.unix_ms)),
         CLEAR(.stamp = 1),
         READ(.from = long_key),
+        READ(.to = long_key),
+        READ(.names = TEXT("\5a")),
+        READ(.from = home, .to = BEHIND("homf"), .consistency = CONSISTENCY_SERIAL),
         READ(.from = home, .to = TEXT("homes"), .consistency = CONSISTENCY_SERIAL),
         READ(.from = home, .to = BEHIND("home\0"), .consistency = CONSISTENCY_SERIAL),
         READ(.to = BEHIND(""), .consistency = CONSISTENCY_SERIAL),
@@ -57,6 +62,7 @@ static void what_is_no_row_or_range_is_refused(void **state)
     for (size_t i = 0; i < COUNT_OF(requests); i++) {
         assert_asked(requests[i], ERR_INVALID);
     }
+    assert_int_equal(solo_counters().reads, 0);
     assert_text(ask(CLEAR(.stamp = 1))->status.text, "removals have a stamp");
     assert_false(slice_equal(ask(CLEAR(.stamp = 2))->status.text, TEXT("removals have a stamp")));
 }
@@ -285,6 +291,102 @@ static void a_doubt_about_the_change_of_another_is_none_about_this_one(void **st
     assert_nothing_was_done(solo_answer(asked), NULL);
 }
 
+static void a_stamp_is_neither_of_the_future_nor_older_than_removals_are_kept(void **state)
+{
+    (void)state;
+    const uint64_t oldest_ms = solo.unix_ms - 30 * DAY_MS,
+                   latest_ms = solo.unix_ms + CLOCK_AHEAD_MAX_MS;
+    const struct {
+        uint64_t ms;
+        enum columba_error error;
+    } cases[] = {{oldest_ms - 1, ERR_INVALID},
+                 {oldest_ms, COLUMBA_OK},
+                 {latest_ms + 1, ERR_CLOCK_AHEAD},
+                 {latest_ms, COLUMBA_OK}};
+    const struct slice home = TEXT("home");
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        const uint64_t stamp = hlc_of_unix_ms(cases[i].ms);
+        assert_asked(CLEAR(.stamp = stamp), cases[i].error);
+        assert_asked(PUT(.key = home, .columns = CITY("Lima"), .stamp = stamp + 2), cases[i].error);
+    }
+    assert_int_equal(
+        stored_cell(PARTITION_WIDE, ROWS, TABLE_WIDE, home, COLUMN_WIDE_LAST).timestamp,
+        hlc_of_unix_ms(latest_ms) + 2);
+    const struct message *removal = CHANGE(.key = home, .removal = WIDE_REMOVES_ROW);
+    solo.unix_ms--;
+    assert_asked(removal, ERR_CLOCK_AHEAD);
+    solo.unix_ms++;
+    assert_true(page_of(removal)->was_changed);
+    assert_int_equal(page_of(READ(.limit = 0))->row_count, 0);
+}
+
+/* The value of a row's only column. */
+static struct slice value_in(const struct message_wide_page *page)
+{
+    struct wide_column column;
+    assert_int_equal(page->row_count, 1);
+    struct reader reader = reader_of(page->rows[0].columns);
+    assert_true(wide_column_next(&reader, &column));
+    assert_int_equal(reader_left(&reader), 0);
+    return column.value;
+}
+
+static void a_change_goes_by_its_own_row_and_tells_it_as_it_is_then(void **state)
+{
+    (void)state;
+    const struct slice home = TEXT("home"), lima = CITY("Lima"), oslo = CITY("Oslo");
+    solo_wait(60 * SECOND_MS);
+    put("a");
+    put("z");
+    assert_false(
+        page_of(CHANGE(.key = home, .columns = oslo, .presence = WIDE_IS_PRESENT))->was_changed);
+    put("home");
+    const struct message *const changes[] = {
+        CHANGE(.key = home, .columns = oslo, .has = oslo),
+        CHANGE(.key = home, .columns = oslo, .has = lima, .lacks = CITY("")),
+        CHANGE(.key = home, .columns = oslo, .has = lima, .lacks = column_of("zip", NOTHING, 0))};
+    for (size_t i = 0; i < COUNT_OF(changes); i++) {
+        const struct message_wide_page *page = page_of(changes[i]);
+        assert_int_equal(page->was_changed, i == 2);
+        assert_text(value_in(page), i == 2 ? "Oslo" : "Lima");
+        assert_text(page->rows[0].key, "home");
+    }
+    const struct message_wide_page *both =
+        page_of(CHANGE(.key = home, .columns = column_of("road", TEXT("Main"), 0)));
+    assert_true(both->rows[0].columns.size > 2 * oslo.size - 1);
+    for (uint32_t level = 0; level <= CONSISTENCY_SERIAL; level += CONSISTENCY_SERIAL) {
+        assert_text(value_in(page_of(READ(.from = home, .to = BEHIND("home"),
+                                          .names = TEXT("\4road"), .consistency = level))),
+                    "Main");
+    }
+}
+
+static void the_rows_of_a_group_are_written_by_its_members_and_read_by_those_who_were_too(
+    void **state)
+{
+    (void)state;
+    const struct id club = conversation_make("club", "ann", "ben", NULL);
+    uint8_t bytes[sizeof "mls changes" + ID_BYTES] = "mls changes";
+    memcpy(bytes + sizeof "mls changes", club.bytes, ID_BYTES);
+    const struct slice name = slice_of(bytes, sizeof bytes);
+    const struct id shared = sharing_id(ID_WIDE, name);
+    members_change(club, ACT_REMOVE, "ben");
+    static const char *const users[] = {"ann", "ben", "eve"};
+    for (size_t i = 0; i < COUNT_OF(users); i++) {
+        solo.user = user_of(users[i]);
+        assert_asked(MESSAGE(WIDE_WRITE, .wide_write = {shared, TEXT("a"), .columns = CITY("Lima"),
+                                                        .name = name}),
+                     i == 0 ? COLUMBA_OK : ERR_NOT_A_MEMBER);
+        assert_asked(
+            MESSAGE(WIDE_CLEAR,
+                    .wide_clear = {shared, .stamp = hlc_of_unix_ms(solo.unix_ms), .name = name}),
+            i == 0 ? COLUMBA_OK : ERR_NOT_A_MEMBER);
+        assert_asked(MESSAGE(WIDE_READ, .wide_read = {shared, .name = name}),
+                     i < 2 ? COLUMBA_OK : ERR_NOT_A_MEMBER);
+        assert_asked(MESSAGE(WIDE_READ, .wide_read.partition = shared), ERR_FORBIDDEN);
+    }
+}
+
 int test_solo_rows(void)
 {
     const struct CMUnitTest tests[] = {
@@ -300,6 +402,9 @@ int test_solo_rows(void)
         TEST(so_many_wait_for_a_row_and_no_more),
         TEST(who_is_outdone_again_and_again_gives_up),
         TEST(a_doubt_about_the_change_of_another_is_none_about_this_one),
+        TEST(a_stamp_is_neither_of_the_future_nor_older_than_removals_are_kept),
+        TEST(a_change_goes_by_its_own_row_and_tells_it_as_it_is_then),
+        TEST(the_rows_of_a_group_are_written_by_its_members_and_read_by_those_who_were_too),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

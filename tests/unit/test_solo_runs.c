@@ -36,6 +36,8 @@ static void runs_are_joined_where_they_meet_and_cut_where_a_message_comes(void *
 {
     (void)state;
     const struct id club = CLUB;
+    struct id other = club;
+    other.bytes[ID_BYTES - 1]++;
     struct random random = {1};
     bool is_dead[PLACES + 2] = {false}; /* from 1 */
     for (unsigned step = 0; step < 1000; step++) {
@@ -47,14 +49,28 @@ static void runs_are_joined_where_they_meet_and_cut_where_a_message_comes(void *
         } else {
             const struct id written = place(first);
             dead_runs_write(&solo.core->dead_runs, &club, &written, 0);
+            dead_runs_write(&solo.core->dead_runs, &other, (struct id[]){place(1 + step % PLACES)},
+                            0);
             is_dead[first] = false;
         }
+        const struct dead_run *ends[2] = {NULL, NULL};
         for (unsigned at = 1; at <= PLACES; at++) {
             const struct dead_run *run = run_at(at, 1);
+            ends[0] = ends[0] == NULL ? run : ends[0];
+            ends[1] = run == NULL ? ends[1] : run;
             assert_int_equal(run != NULL, is_dead[at]);
             if (is_dead[at] && is_dead[at + 1]) {
                 assert_ptr_equal(run, run_at(at + 1, 1));
             }
+        }
+        for (unsigned backwards = 0; backwards <= 1; backwards++) {
+            struct dead_runs_view view = {PASSES_DEAD, 1, backwards};
+            assert_ptr_equal(dead_runs_ahead(&solo.core->dead_runs, &club, &view, NOTHING, NOTHING),
+                             ends[backwards]);
+            /* Not for who wants deleted messages, nor for another conversation in its place. */
+            assert_null(dead_runs_ahead(&solo.core->dead_runs, &other, &view, NOTHING, NOTHING));
+            view.passes = PASSES_OVER;
+            assert_null(dead_runs_ahead(&solo.core->dead_runs, &club, &view, NOTHING, NOTHING));
         }
     }
 }
@@ -229,6 +245,96 @@ static void a_page_passes_over_so_many_rows_and_the_next_goes_on_from_there(void
     assert_int_equal(living->history.row_count, 1);
 }
 
+static void any_page_has_the_living_of_its_range_and_finds_the_dead_once(void **state)
+{
+    (void)state;
+    enum { COUNT = 40 };
+    static const char lives[COUNT + 1] = "....x.....xx......x.x........x....xx....";
+    struct random random = {1};
+    solo.config.dead_run_min = 2;
+    solo_start();
+    for (unsigned i = 0; i < COUNT; i++) {
+        lives[i] == 'x' ? living_put(i) : deleted_put(i, i + 1);
+    }
+    for (unsigned round = 0; round < 200; round++) {
+        if (round % 3 == 0) {
+            memset(solo.core->dead_runs.places, 0, sizeof solo.core->dead_runs.places);
+        }
+        const unsigned oldest = random_below(&random, COUNT),
+                       newest = oldest + random_below(&random, COUNT - oldest);
+        const bool is_up = random_below(&random, 2) == 1;
+        const struct message *read =
+            MESSAGE(READ, .read = {.partition_kind = PARTITION_CONVERSATION,
+                                   .partition = CLUB,
+                                   .table = TABLE_MESSAGE,
+                                   .begin = message_key(message_at(newest)),
+                                   .end = message_key(message_at(oldest)),
+                                   .limit_rows = 1 + random_below(&random, 4),
+                                   .limit_bytes = KIB,
+                                   .flags = is_up ? READ_BACKWARDS : 0,
+                                   .passes = PASSES_DEAD,
+                                   .unix_ms = solo.unix_ms});
+        const struct message_rows *rows = &peer_asks(read)->rows;
+        struct packed_reader reader;
+        struct packed_row row;
+        unsigned living = 0;
+        packed_reader_init(&reader, rows->packed);
+        for (unsigned i = 0; i < newest - oldest; i++) {
+            const unsigned at = is_up ? oldest + 1 + i : newest - i;
+            if (lives[at] == 'x' && living++ < read->read.limit_rows) {
+                assert_true(packed_reader_next(&reader, &row));
+                assert_bytes_equal(row.clustering, message_key(message_at(at)));
+            }
+        }
+        assert_false(packed_reader_next(&reader, &row));
+        assert_true(living == read->read.limit_rows ||
+                    rows->more == (living > read->read.limit_rows));
+        if (round % 3 == 0 && !rows->more) {
+            rows_in_the_way = 0;
+            solo.before_read = scan_measure;
+            assert_bytes_equal(peer_asks(read)->rows.packed, rows->packed);
+            solo.before_read = NULL;
+            assert_in_range(rows_in_the_way, living, 2 * living + 1); /* but for single ones */
+        }
+    }
+}
+
+static void hundredth_comes(const struct read_query *query)
+{
+    (void)query;
+    solo.before_read = NULL;
+    solo.holds_commits = true;
+    solo_post(PEER, message_write_of(CLUB, message_at(100), "hello"));
+}
+
+static void a_message_that_comes_during_a_scan_or_before_the_runs_are_read_back_is_not_hidden(
+    void **state)
+{
+    (void)state;
+    gap_make();
+    solo.before_read = hundredth_comes;
+    assert_int_equal(ask(MESSAGE(HISTORY_READ, .history_read = {CLUB, .without_deleted = true}))
+                         ->history.row_count,
+                     2);
+    solo.holds_commits = false;
+    solo_play();
+    assert_int_equal(page_of(0, NOTHING)->row_count, 3);
+    for (unsigned stays = 0; stays <= 1; stays++) {
+        living_put(300 + 200 * stays);
+        deleted_put(301 + 200 * stays, 400 + 200 * stays);
+        deleted_put(450 + 200 * stays, 451 + 200 * stays);
+        const uint32_t count = page_of(0, NOTHING)->row_count;
+        solo_wait(2 * DEAD_RUNS_KEEP_MS);
+        solo.reads_fail = true;
+        solo_start();
+        struct message *write = message_write_of(CLUB, message_at(420 + 200 * stays), "hello");
+        solo.reads_fail = false;
+        assert_peer_asked(write, COLUMBA_OK);
+        stays ? solo_wait(2 * SECOND_MS) : solo_start();
+        assert_int_equal(page_of(0, NOTHING)->row_count, count + 1);
+    }
+}
+
 int test_solo_runs(void)
 {
     const struct CMUnitTest tests[] = {
@@ -240,6 +346,8 @@ int test_solo_runs(void)
         TEST(a_run_is_not_believed_while_a_message_is_on_its_way_to_the_disk),
         TEST(nothing_lies_behind_the_last_key),
         TEST(a_page_passes_over_so_many_rows_and_the_next_goes_on_from_there),
+        TEST(any_page_has_the_living_of_its_range_and_finds_the_dead_once),
+        TEST(a_message_that_comes_during_a_scan_or_before_the_runs_are_read_back_is_not_hidden),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

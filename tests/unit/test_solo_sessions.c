@@ -102,7 +102,9 @@ static void a_channel_that_is_given_up_makes_room_for_another(void **state)
     const struct id club = CLUB, other = conversation_of("other");
     struct follow *first = follow(session, club, 5, true);
     assert_null(follow(session, other, 5, true));
+    assert_null(follow(session, other, 6, false));
     assert_true(session->has_unfollowed);
+    assert_false(follow(session, club, 6, false)->is_in);
     session_unfollow(solo.core, session, first);
     assert_null(follow_find(&session->follows, &club));
     assert_non_null(follow(session, other, 5, true));
@@ -120,8 +122,11 @@ static void news_wake_those_who_are_in_the_channel(void **state)
     struct message_news news = {
         .topology_version = solo.topology->version, .channel = CLUB, .position = 1};
     replica_news(solo.core, &news); /* its log has one replica */
-    assert_true(list_is_empty(woken));
     news.position = 0;
+    news.topology_version++;
+    replica_news(solo.core, &news);
+    assert_true(list_is_empty(woken));
+    news.topology_version--;
     replica_news(solo.core, &news);
     replica_news(solo.core, &news);
     assert_int_equal(follows[0]->log.unread, 1);
@@ -234,8 +239,32 @@ static void a_device_that_was_told_of_signals_is_left_alone_for_a_moment(void **
     session->signals.told_ms = solo.now_ms;
     typing_tell(1);
     assert_int_equal(signals_next_due_ms(solo.core), solo.now_ms + SIGNAL_PAUSE_MS);
+    core_now(solo.core, solo.now_ms += SIGNAL_PAUSE_MS - 1, solo.unix_ms);
+    signals_tick(solo.core);
+    assert_int_equal(signals_next_due_ms(solo.core), solo.now_ms + 1);
     session_end(session);
     assert_int_equal(signals_next_due_ms(solo.core), UINT64_MAX);
+}
+
+static void sessions_of_users_who_share_a_bucket_are_each_their_own(void **state)
+{
+    (void)state;
+    struct id users[3] = {ANN, ANN, ANN};
+    const struct id device = id_of_number(0);
+    users[1].bytes[ID_BYTES - 1]++;
+    users[2].bytes[ID_BYTES - 1]--;
+    struct session *first = session_of(users[0], 0), *silent = session_of(users[0], 1);
+    struct session *second = session_of(users[1], 0);
+    solo.now_ms += SESSION_SILENT_MS;
+    silent->asking = 1;
+    assert_true(listens(users[0]));
+    assert_false(listens(users[1]));
+    silent->asking = 0;
+    assert_ptr_equal(session_find(&solo.core->sessions, &users[0], &device), first);
+    assert_null(session_find(&solo.core->sessions, &users[2], &device));
+    session_end(first);
+    assert_null(session_find(&solo.core->sessions, &users[0], &device));
+    assert_ptr_equal(session_find(&solo.core->sessions, &users[1], &device), second);
 }
 
 int test_solo_sessions(void)
@@ -253,6 +282,7 @@ int test_solo_sessions(void)
         TEST(the_newest_signals_wait_and_are_taken_as_far_as_there_is_room),
         TEST(signals_that_are_gone_leave_their_room_to_others),
         TEST(a_device_that_was_told_of_signals_is_left_alone_for_a_moment),
+        TEST(sessions_of_users_who_share_a_bucket_are_each_their_own),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
