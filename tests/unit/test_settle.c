@@ -32,15 +32,15 @@ static struct vote vote_for(const char *body, uint64_t stamp)
 {
     struct slice text = slice_of_text(body);
     return (struct vote){
-        .is_known = true,
         .row = message_row(&arena, stamp, text),
         .content = {.column = COLUMN_MESSAGE_CONTENT, .timestamp = stamp, .value = text},
         .has_content = true};
 }
 
+/* It holds nothing, or has not answered. */
 static struct vote vote_none(void)
 {
-    return (struct vote){.is_known = true};
+    return (struct vote){.has_content = false};
 }
 
 /* Of a message with this body, which is over, as far as the replica knows. */
@@ -48,12 +48,7 @@ static struct vote vote_left(const char *body)
 {
     struct kept kept;
     struct cell cell = kept_cell(slice_of_text(body), 20, &kept);
-    return (struct vote){.is_known = true, .row = row_build(&arena, &cell, 1), .is_over = true};
-}
-
-static struct vote vote_not_known(void)
-{
-    return (struct vote){.is_known = false};
+    return (struct vote){.row = row_build(&arena, &cell, 1), .is_over = true};
 }
 
 static enum settle_verdict settle(const struct vote *votes, unsigned count, unsigned quorum,
@@ -85,8 +80,8 @@ static void one_body_is_nothing_to_settle(void **state)
 {
     (void)state;
     expect(SETTLE_ALIKE, NULL, vote_for("a", 5), vote_for("a", 5), vote_for("a", 7));
-    expect(SETTLE_ALIKE, NULL, vote_for("a", 5), vote_none(), vote_not_known());
-    expect(SETTLE_ALIKE, NULL, vote_none(), vote_none(), vote_not_known());
+    expect(SETTLE_ALIKE, NULL, vote_for("a", 5), vote_none(), vote_none());
+    expect(SETTLE_ALIKE, NULL, vote_none(), vote_none(), vote_none());
 }
 
 /* Even if the other one has the lower stamp: a clock that was behind does not take anything back.
@@ -103,14 +98,12 @@ static void what_was_settled_stays_though_others_could_have_a_quorum(void **stat
 {
     (void)state;
     expect(SETTLE_SETTLED, "b", vote_for("a", 1), vote_for("b", CONTENT_SETTLED), vote_none());
-    expect(SETTLE_SETTLED, "b", vote_for("a", 1), vote_for("b", CONTENT_SETTLED), vote_not_known());
 }
 
 /* The vote that is missing could be the second for either. */
 static void a_vote_that_could_decide_is_waited_for(void **state)
 {
     (void)state;
-    expect(SETTLE_UNDECIDED, "a", vote_for("a", 1), vote_for("b", 2), vote_not_known());
     expect(SETTLE_UNDECIDED, "a", vote_for("a", 1), vote_for("b", 2), vote_none());
 }
 
@@ -132,7 +125,7 @@ static void of_one_stamp_the_lesser_body_leads(void **state)
 {
     (void)state;
     expect(SETTLE_SETTLED, "a", vote_for("c", 4), vote_for("b", 4), vote_for("a", 4));
-    expect(SETTLE_UNDECIDED, "b", vote_for("c", 4), vote_for("b", 4), vote_not_known());
+    expect(SETTLE_UNDECIDED, "b", vote_for("c", 4), vote_for("b", 4), vote_none());
 }
 
 /* Five replicas, quorum three: the two that hold the later body may yet be joined by one. */
@@ -141,7 +134,7 @@ static void of_five_a_pair_can_still_win(void **state)
     (void)state;
     unsigned leader = 99;
     struct vote votes[5] = {vote_for("a", 1), vote_for("b", 2), vote_for("b", 2), vote_for("c", 3),
-                            vote_not_known()};
+                            vote_none()};
     assert_int_equal(settle(votes, 5, 3, &leader), SETTLE_UNDECIDED);
     votes[4] = vote_for("b", 8);
     assert_int_equal(settle(votes, 5, 3, &leader), SETTLE_SETTLED);
@@ -157,7 +150,7 @@ static void of_five_that_differ_all_are_heard(void **state)
     (void)state;
     unsigned leader = 99;
     struct vote votes[5] = {vote_for("b", 1), vote_for("c", 2), vote_for("d", 3), vote_for("e", 4),
-                            vote_not_known()};
+                            vote_none()};
     assert_int_equal(settle(votes, 5, 3, &leader), SETTLE_UNDECIDED);
     votes[4] = vote_for("a", 5);
     assert_int_equal(settle(votes, 5, 3, &leader), SETTLE_SETTLED);
@@ -169,8 +162,8 @@ static void of_five_with_two_missing_nothing_is_decided(void **state)
 {
     (void)state;
     unsigned leader = 99;
-    const struct vote votes[5] = {vote_for("a", 1), vote_for("b", 2), vote_for("c", 3),
-                                  vote_not_known(), vote_none()};
+    const struct vote votes[5] = {vote_for("a", 1), vote_for("b", 2), vote_for("c", 3), vote_none(),
+                                  vote_none()};
     assert_int_equal(settle(votes, 5, 3, &leader), SETTLE_UNDECIDED);
     assert_int_equal(leader, 0);
 }
@@ -185,7 +178,7 @@ static void who_is_still_being_given_the_rows_does_not_vote(void **state)
     const struct votes all = {.votes = votes, .count = 4, .voters = 3, .quorum = 2};
     assert_int_equal(settle_votes(&all, &leader), SETTLE_SETTLED);
     assert_int_equal(leader, 0);
-    votes[1] = vote_not_known();
+    votes[1] = vote_none();
     assert_int_equal(settle_votes(&all, &leader), SETTLE_UNDECIDED);
     assert_int_equal(leader, 0);
     votes[0] = votes[1] = vote_none();
@@ -196,11 +189,11 @@ static void who_is_still_being_given_the_rows_does_not_vote(void **state)
 static void what_leads_while_nothing_is_decided_is_a_body(void **state)
 {
     (void)state;
-    const struct vote kinds[] = {vote_none(),      vote_not_known(), vote_for("a", 1),
-                                 vote_for("b", 2), vote_left("a"),   vote_left("b")};
-    for (unsigned choice = 0; choice < 6 * 6 * 6 * 6; choice++) {
-        const struct vote votes[] = {kinds[choice % 6], kinds[choice / 6 % 6],
-                                     kinds[choice / 36 % 6], kinds[choice / 216]};
+    const struct vote kinds[] = {vote_none(), vote_for("a", 1), vote_for("b", 2), vote_left("a"),
+                                 vote_left("b")};
+    for (unsigned choice = 0; choice < 5 * 5 * 5 * 5; choice++) {
+        const struct vote votes[] = {kinds[choice % 5], kinds[choice / 5 % 5],
+                                     kinds[choice / 25 % 5], kinds[choice / 125]};
         const struct votes all = {.votes = votes, .count = 4, .voters = 3, .quorum = 2};
         unsigned leader;
         assert_true(settle_votes(&all, &leader) != SETTLE_UNDECIDED || votes[leader].has_content);
@@ -222,7 +215,6 @@ static void what_is_left_of_one_body_is_one_vote(void **state)
 {
     (void)state;
     expect(SETTLE_SETTLED, "b", vote_left("a"), vote_for("b", 9), vote_for("b", 9));
-    expect(SETTLE_UNDECIDED, "b", vote_left("a"), vote_for("b", 9), vote_not_known());
     expect(SETTLE_UNDECIDED, "b", vote_left("a"), vote_for("b", 9), vote_none());
     expect(SETTLE_SETTLED, "b", vote_left("a"), vote_for("b", CONTENT_SETTLED), vote_none());
     expect(SETTLE_SETTLED, "b", vote_left("a"), vote_for("b", 4), vote_for("c", 5));
@@ -240,7 +232,7 @@ static void what_is_over_for_one_replica_is_one_vote_for_it(void **state)
 {
     (void)state;
     expect(SETTLE_SETTLED, "a", vote_left("a"), vote_left("a"), vote_for("a", 5));
-    expect(SETTLE_SETTLED, "a", vote_left("a"), vote_for("a", 5), vote_not_known());
+    expect(SETTLE_SETTLED, "a", vote_left("a"), vote_for("a", 5), vote_none());
 }
 
 /* A quorum has seen the message end: what the third one took is over with it. */
@@ -269,10 +261,8 @@ static struct vote vote_with_a_reaction(void)
          .subkey = slice_of(user.bytes, ID_BYTES),
          .timestamp = 6,
          .value = slice_of_text("!")}};
-    return (struct vote){.is_known = true,
-                         .row = row_build(&arena, cells, 2),
-                         .content = cells[0],
-                         .has_content = true};
+    return (struct vote){
+        .row = row_build(&arena, cells, 2), .content = cells[0], .has_content = true};
 }
 
 static void the_body_that_stays_is_stamped_and_the_rest_kept(void **state)

@@ -120,7 +120,6 @@ static void votes_collect(const struct merge *merge, const struct packed_row *he
     for (unsigned i = 0; i < merge->page_count; i++) {
         const struct page *page = &merge->pages[i];
         struct vote *vote = &votes[page->position];
-        vote->is_known = true;
         if (page_is_at(merge, page, head)) {
             vote->row = page->row.row;
             vote->has_content = row_find(vote->row, COLUMN_MESSAGE_CONTENT, &vote->content);

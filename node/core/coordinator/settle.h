@@ -26,7 +26,6 @@
 
 /* What one replica's page says of a message. */
 struct vote {
-    bool is_known;       /* its page covers the row */
     struct slice row;    /* empty: it holds nothing of it */
     struct cell content; /* with has_content */
     bool has_content;
@@ -39,7 +38,7 @@ enum settle_verdict {
     SETTLE_UNDECIDED, /* out_leader leads */
 };
 
-/* Who votes: a replica that did not answer is not known. */
+/* Who votes: of a replica that did not answer nothing is held. */
 struct votes {
     const struct vote *votes;
     unsigned count;
