@@ -21,6 +21,14 @@ static void ben_pauses_in(const char *name, const char *members)
     ben.count = 0;
 }
 
+static void ben_listens_for(uint64_t duration_ms)
+{
+    for (uint64_t ms = 0; ms < duration_ms; ms += SECOND) {
+        device_listen(&ben);
+        stage_wait(world.stage, SECOND);
+    }
+}
+
 static void a_device_has_been_elsewhere_if_it_is_further_in_any_log(void **state)
 {
     (void)state;
@@ -135,10 +143,7 @@ static void a_channel_that_was_left_and_told_is_done_with_on_every_node(void **s
     ben_pauses_in("news", "ann ben cid dan");
     const struct message send = done(N1, sending("news", "ann", "farewell"));
     done(N1, acting(ACT_REMOVE, "news", "", "ben"));
-    for (uint64_t ms = 0; ms < 2 * SESSION_SEEN_MS; ms += SECOND) {
-        device_listen(&ben);
-        stage_wait(world.stage, SECOND);
-    }
+    ben_listens_for(2 * SESSION_SEEN_MS);
     assert_non_null(device_heard(&ben, HAPPENED_MESSAGE, &send.send.message));
     for (world.page_rows = 0; world.page_rows < 2; world.page_rows++) {
         ben = (struct device){.user = "ben", .node = N3, .session = ben.session + 1};
@@ -147,6 +152,54 @@ static void a_channel_that_was_left_and_told_is_done_with_on_every_node(void **s
         assert_null(device_heard(&ben, HAPPENED_MESSAGE, NULL));
         assert_int_equal(world.sent[MESSAGE_LOG_READ], 2); /* of his own log */
     }
+}
+
+/* How many events his next session is told of. */
+static unsigned ben_comes_back(uint16_t node, bool has_cursor)
+{
+    ben = (struct device){.user = "ben",
+                          .node = node,
+                          .session = ben.session + 1,
+                          .last = has_cursor ? ben.last : NULL};
+    device_listen(&ben);
+    assert_int_equal(ben.error, COLUMBA_OK);
+    return ben.count;
+}
+
+/* In a group and in a channel, on each node, with a cursor and without, and wherever in the minute
+ * the device is written down. */
+static void what_was_told_as_it_came_is_not_told_to_a_later_session(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < 2 * SESSION_SEEN_MS / (5 * SECOND); i++) {
+        ben_pauses_in("club", i % 2 == 0 ? "ann ben" : "ann ben cid dan");
+        ben_listens_for((i / 2 * 5 + 4) * SECOND);
+        done(N1, sending("club", "ann", "hello"));
+        ben_listens_for(2 * SESSION_SEEN_MS);
+        assert_int_equal(ben.count, 1);
+        assert_int_equal(ben_comes_back((uint16_t)(i % STAGE_NODES), i % 4 >= 2), 0);
+        world_renew();
+    }
+}
+
+/* The answer is of the channel, and says where he is in his own log as well. Only from this node's
+ * log does a message come with its body. */
+static void what_waits_in_the_queue_is_not_passed_with_what_was_told(void **state)
+{
+    (void)state;
+    ben_pauses_in("club", "ann ben");
+    done(N1, creating("news", "ann", "ann ben cid dan"));
+    device_listen(&ben);
+    done(N1, sending("club", "ann", "hold on"));
+    assert_true(device_step(&ben));
+    done(N1, sending("news", "ann", "first"));
+    const struct message send = done(N1, sending("club", "ann", "second"));
+    stage_wait(world.stage, SESSION_WAIT_MS);
+    assert_true(device_step(&ben));
+    assert_null(device_heard(&ben, HAPPENED_MESSAGE, &send.send.message));
+    ben_comes_back(N2, true);
+    const struct heard *heard = device_heard(&ben, HAPPENED_MESSAGE, &send.send.message);
+    assert_true(heard != NULL && heard->row != NULL);
 }
 
 int test_coordinator_sessions(void)
@@ -159,6 +212,8 @@ int test_coordinator_sessions(void)
         WORLD_TEST(signals_take_the_room_that_events_leave_in_an_answer),
         WORLD_TEST(each_device_waits_for_its_own_time),
         WORLD_TEST(a_channel_that_was_left_and_told_is_done_with_on_every_node),
+        WORLD_TEST(what_was_told_as_it_came_is_not_told_to_a_later_session),
+        WORLD_TEST(what_waits_in_the_queue_is_not_passed_with_what_was_told),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "node/core/coordinator/position.h"
 #include "node/core/machine/partition.h"
+#include "node/core/replica/fold.h"
 #include "node/core/state.h"
 
 uint16_t session_log_own_bit(const struct core *core, const struct session_log *log)
@@ -219,9 +220,42 @@ bool session_logs_confirm(struct core *core, struct session *session,
     return is_known;
 }
 
-static void log_compare(const struct core *core, struct session_log *log)
+static bool has_queued(struct session *session, const struct session_log *log)
+{
+    for (uint8_t i = 0; i < session->queue_count; i++) {
+        if (session_log_of(session, &session->queue[i]) == log) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/*
+ * What was handed out from the queue gets its row in this node's log only with a fold, behind the
+ * position that went with it. So the log is folded, and the position goes behind that row. Nothing
+ * else is passed: since the log was read to its end each event has come by the queue, or made it
+ * unread. False: not now.
+ */
+static bool own_log_pass(struct core *core, struct session *session, struct session_log *log,
+                         uint16_t own)
+{
+    if ((log->unread & own) != 0 || fold_user(core, &log->owner) == FOLD_FAILED ||
+        has_queued(session, log)) {
+        return false;
+    }
+    log->positions[__builtin_ctz(own)] = (struct session_position){
+        .incarnation = core->config.log_incarnation, .sequence = core->user_log.sequence};
+    return true;
+}
+
+static void log_compare(struct core *core, struct session *session, struct session_log *log)
 {
     uint16_t own = session_log_own_bit(core, log);
+    if (log->was_told && session_log_is_channels(session, log)) {
+        /* Its positions move without an answer now, and only what has moved is written down. */
+        container_of(log, struct follow, log)->has_moved = true;
+    }
+    log->was_told = log->was_told && own != 0 && !own_log_pass(core, session, log, own);
     log->unread = (uint16_t)(log->unread | (((1u << log->position_count) - 1u) & ~(unsigned)own));
 }
 
@@ -231,11 +265,11 @@ void session_logs_compare(struct core *core, struct session *session)
         return;
     }
     session->compared_ms = core->now_ms;
-    log_compare(core, &session->log);
+    log_compare(core, session, &session->log);
     for (unsigned i = 0; i < FOLLOWS_COMPARED && !list_is_empty(&session->follows); i++) {
         struct list *at = session->follows.next;
         if (follow_at(at)->is_in) {
-            log_compare(core, &follow_at(at)->log);
+            log_compare(core, session, &follow_at(at)->log);
         }
         list_remove(at);
         list_append(&session->follows, at);

@@ -33,7 +33,9 @@ struct session_log *session_logs_choose(const struct core *core, struct session 
 /* A replica's was read to its end. */
 void session_log_read_to_end(const struct core *core, const struct session *session,
                              struct session_log *log);
-/* From time to time what other replicas have is compared; of many channels some in turn. */
+/* From time to time what other replicas have is compared, and the position in this node's log goes
+ * behind what was handed out; of many channels some in turn. The device must have confirmed all
+ * that it was told, or the logs must have been restarted. */
 void session_logs_compare(struct core *core, struct session *session);
 
 /* Where the device is with the answer that is given now: in the user's log, and in that of the

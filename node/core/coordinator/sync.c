@@ -141,6 +141,7 @@ static void items_loaded(struct core *core, struct op *op)
         sync_refuse(core, op, session, op->status.error);
         return;
     }
+    log->was_told = true;
     if (session_log_is_channels(session, log)) {
         session->told = container_of(log, struct follow, log);
         memcpy(session->told->before, log->positions,

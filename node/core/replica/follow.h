@@ -36,6 +36,7 @@ struct session_log {
     uint16_t failed;  /* … which could not be read for the question that is being answered */
     uint16_t silent;  /* … that did not answer soon: asked again when no other one is left */
     uint8_t position_count;
+    bool was_told; /* events of it were handed out, and the positions may lie before them */
     struct session_position *positions;
 };
 
