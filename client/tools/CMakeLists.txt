@@ -18,17 +18,16 @@ columba_program(columbactl
     SOURCES columbactl.c columbactl_data_keys.c columbactl_each.c columbactl_identities.c columbactl_info.c columbactl_keys.c columbactl_keyspace.c columbactl_metrics.c columbactl_rotate.c columbactl_tables.c columbactl_tasks.c columbactl_topology.c identity_file.c
     LIBS columba_tool columba_trust PkgConfig::SMARTCOLS)
 
-columba_unit_test(chat_log LIBS columba_tool)
+columba_unit_test(chat_log LIBS columba_tool
+    SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/test_chat_log_bytes.c)
 columba_unit_test(chat_places LIBS columba_tool)
 columba_unit_test(printable SOURCES qr_code.c LIBS columba_tool PkgConfig::QRENCODE)
-set(log_calls calloc fdopen fopen fsync ftruncate malloc mkdir open open_memstream pwrite read realloc
-    reallocarray remove rename renameat2 scandir statvfs symlink write)
-list(TRANSFORM log_calls PREPEND -Wl,--wrap=)
-columba_unit_test(chat_formats LIBS columba_tool ${log_calls}
+columba_unit_test(chat_formats LIBS columba_tool ${COLUMBA_FAULTY_CALLS} -Wl,--wrap=reallocarray
     SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/call_faults.c
             ${CMAKE_SOURCE_DIR}/tests/unit/test_chat_irc.c)
 columba_fuzz_target(chat_log LIBS columba_tool)
-columba_unit_test(programs LIBS columba_tool columba_proto LABELS threads)
+columba_unit_test(programs LIBS columba_tool columba_proto LABELS threads
+    SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/test_programs_ctl.c)
 if(COLUMBA_TESTS)
     add_dependencies(test_programs columba_cli columbactl)
     set_tests_properties(programs PROPERTIES

@@ -51,17 +51,13 @@ if(COLUMBA_TESTS)
 endif()
 if(COLUMBA_ROCKSDB)
     columba_unit_test(journal LIBS columba_shell)
-    # What tests/unit/call_faults.c stands in front of.
-    set(faulty_calls calloc fdopen fopen fsync ftruncate malloc mkdir open open_memstream pwrite
-        read realloc remove rename renameat2 scandir statvfs symlink write)
-    list(TRANSFORM faulty_calls PREPEND -Wl,--wrap=)
-    columba_unit_test(backup LIBS columba_shell ${faulty_calls}
+    columba_unit_test(backup LIBS columba_shell ${COLUMBA_FAULTY_CALLS}
         -Wl,--wrap=json_array_append_new,--wrap=json_array_insert_new,--wrap=json_object_set_new
         -Wl,--wrap=ring_record_make,--wrap=storage_open_to_fill
         SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/call_faults.c
                 ${CMAKE_SOURCE_DIR}/tests/unit/test_backup_restore.c
                 ${CMAKE_SOURCE_DIR}/tests/unit/test_backup_sets.c)
-    # … and tests/unit/held_nodes.c.
+    # What tests/unit/held_nodes.c stands in front of.
     set(held_calls core_step nanosleep pthread_create pthread_join recv sleep storage_open
         uv_hrtime)
     list(TRANSFORM held_calls PREPEND -Wl,--wrap=)
@@ -69,7 +65,7 @@ if(COLUMBA_ROCKSDB)
         test_shell_node_audit.c test_shell_node_connections.c test_shell_node_pushes.c
         test_shell_node_streams.c test_shell_node_tasks.c)
     list(TRANSFORM held_sources PREPEND ${CMAKE_SOURCE_DIR}/tests/unit/)
-    columba_unit_test(shell_node LIBS columba_shell ${faulty_calls} ${held_calls}
+    columba_unit_test(shell_node LIBS columba_shell ${COLUMBA_FAULTY_CALLS} ${held_calls}
         SOURCES ${held_sources})
 endif()
 columba_fuzz_target(journal LIBS columba_shell)

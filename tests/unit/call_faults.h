@@ -1,6 +1,6 @@
 /*
  * One call of the C library that goes wrong, or goes right in a rare way. A program that has
- * call_faults.c is linked with --wrap for each of them (node/shell/CMakeLists.txt), so it meets our
+ * call_faults.c is linked with --wrap for each of them (cmake/columba.cmake), so it meets our
  * own code only, and only on the thread that asked for it. Nothing waits for the disk to sync.
  *
  *     for (unsigned k = 1; fault_is_due(DISK_CALLS, k, EIO); k++) {

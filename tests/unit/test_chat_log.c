@@ -2,93 +2,10 @@
  * Chat logs as an import sees them: what is taken, what is a bad line, and the ids that make an
  * import repeatable.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <cmocka.h>
+#include "chat_log_file.h"
 
-#include <errno.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/socket.h>
-#include <unistd.h>
-#include <zlib.h>
-
-#include "client/tools/chat_log.h"
 #include "client/tools/envelope.h"
 #include "client/tools/line_reader.h"
-
-#define NOW_MS UINT64_C(1700000000000)
-#define COMPLAINTS_MAX 16
-
-static struct {
-    uint64_t lines[COMPLAINTS_MAX];
-    char texts[COMPLAINTS_MAX][256];
-    size_t count;
-} said;
-
-static char path[] = "/tmp/columba-chat-log-XXXXXX";
-
-static struct {
-    char text[2048];
-} notes;
-
-static void complain(void *user, enum chat_remark remark, uint64_t line, const char *what)
-{
-    (void)user;
-    if (remark == CHAT_NOTE) {
-        size_t used = strlen(notes.text);
-        snprintf(notes.text + used, sizeof(notes.text) - used, "%u: %s\n", (unsigned)line, what);
-        return;
-    }
-    if (said.count < COMPLAINTS_MAX) {
-        said.lines[said.count] = line;
-        snprintf(said.texts[said.count], sizeof(said.texts[0]), "%s", what);
-    }
-    said.count++;
-}
-
-static void write_file(const char *content, size_t size, bool is_compressed)
-{
-    gzFile file = gzopen(path, is_compressed ? "wb" : "wbT");
-    assert_non_null(file);
-    assert_int_equal(gzwrite(file, content, (unsigned)size), (int)size);
-    assert_int_equal(gzclose(file), Z_OK);
-}
-
-static bool read_path(struct chat_log *log, const char *file)
-{
-    const struct chat_log_options options = {.path = file, .now_ms = NOW_MS, .say = complain};
-    said.count = 0;
-    notes.text[0] = '\0';
-    return chat_log_read(log, &options);
-}
-
-static bool read_text(struct chat_log *log, const char *content)
-{
-    write_file(content, strlen(content), false);
-    return read_path(log, path);
-}
-
-static int make_path(void **state)
-{
-    (void)state;
-    int fd = mkstemp(path);
-    return fd < 0 ? -1 : close(fd);
-}
-
-static int remove_path(void **state)
-{
-    (void)state;
-    return unlink(path);
-}
-
-#define LINE(conversation, sender, ts_ms, text)                                                    \
-    "{\"conversation\":\"" conversation "\",\"sender\":\"" sender "\",\"ts_ms\":" ts_ms            \
-    ",\"text\":\"" text "\"}\n"
 
 static void what_a_message_says_beside_its_text_is_read(void **state)
 {
@@ -249,11 +166,6 @@ static void lines_are_grouped_by_conversation_in_the_order_of_the_file(void **st
     assert_int_equal(log.conversations[1].member_count, 1);
     assert_int_equal(said.count, 0);
     chat_log_clear(&log);
-}
-
-static int id_order(const struct chat_message *a, const struct chat_message *b)
-{
-    return memcmp(a->id.bytes, b->id.bytes, sizeof(a->id.bytes));
 }
 
 static void lines_of_one_stamp_keep_the_order_of_the_file(void **state)
@@ -441,92 +353,6 @@ static void names_are_in_one_form(void **state)
     chat_log_clear(&log);
 }
 
-static void refused(const char *content, size_t size, const char *reason)
-{
-    struct chat_log log;
-    write_file(content, size, false);
-    assert_false(read_path(&log, path));
-    assert_int_equal(said.count, 1);
-    assert_int_equal(said.lines[0], 0);
-    if (!strstr(said.texts[0], reason)) {
-        fail_msg("'%s' is not in: %s", reason, said.texts[0]);
-    }
-    chat_log_clear(&log);
-}
-
-static void what_is_no_such_file_is_refused_with_the_way_out(void **state)
-{
-    (void)state;
-    static const char array[] = "[" LINE("c", "a", "1", "x") "]";
-    static const char document[] = "{\n \"messages\": []\n}\n";
-    refused(array, strlen(array), "--format telegram");
-    refused(document, strlen(document), "--format telegram");
-    refused("PK\x03\x04xxxx", 8, "unpack");
-    refused(" {\t\r\n}", 6, "--format telegram");
-    refused("\xfe\xff", 2, "UTF-16");
-    refused("\xff\xfe{\0\"\0", 6, "UTF-16");
-}
-
-static void a_byte_order_mark_costs_nothing(void **state)
-{
-    (void)state;
-    struct chat_log log;
-    assert_true(read_text(&log, "\xef\xbb\xbf" LINE("c", "a", "1", "x") LINE("c", "a", "2", "y")));
-    assert_int_equal(log.message_count, 2);
-    assert_int_equal(said.count, 0);
-    chat_log_clear(&log);
-    assert_true(read_text(&log, "\xef\xbb\xbf"));
-    assert_int_equal(log.message_count, 0);
-    chat_log_clear(&log);
-}
-
-/* Appends to the file: a gzip member, or plain bytes. */
-static void append(const char *content, bool is_compressed)
-{
-    gzFile file = gzopen(path, is_compressed ? "ab" : "abT");
-    assert_non_null(file);
-    assert_int_equal(gzwrite(file, content, (unsigned)strlen(content)), (int)strlen(content));
-    assert_int_equal(gzclose(file), Z_OK);
-}
-
-static void all_members_of_a_compressed_file_are_read_and_nothing_else_passed_over(void **state)
-{
-    (void)state;
-    struct chat_log log;
-    const char first[] = LINE("c", "a", "1", "x");
-    const char second[] = LINE("c", "a", "2", "y");
-    write_file(first, strlen(first), true);
-    append(second, true);
-    assert_true(read_path(&log, path));
-    assert_int_equal(log.message_count, 2);
-    chat_log_clear(&log);
-
-    append(second, false);
-    char expected[64];
-    snprintf(expected, sizeof(expected), "%zu bytes after the end", strlen(second));
-    assert_false(read_path(&log, path));
-    assert_int_equal(said.count, 1);
-    assert_non_null(strstr(said.texts[0], expected));
-    chat_log_clear(&log);
-}
-
-static void the_same_file_gives_the_same_ids_plain_or_compressed(void **state)
-{
-    (void)state;
-    struct chat_log first;
-    struct chat_log second;
-    const char text[] = LINE("c", "a", "1", "x") LINE("d", "a", "1", "x") LINE("c", "a", "1", "x");
-    assert_true(read_text(&first, text));
-    write_file(text, strlen(text), true);
-    assert_true(read_path(&second, path));
-    assert_int_equal(second.message_count, 3);
-    for (size_t i = 0; i < 3; i++) {
-        assert_int_equal(id_order(&first.messages[i], &second.messages[i]), 0);
-    }
-    chat_log_clear(&first);
-    chat_log_clear(&second);
-}
-
 static void bad_lines_are_named_and_the_rest_goes_on(void **state)
 {
     (void)state;
@@ -588,29 +414,6 @@ static void a_text_may_be_as_long_as_a_body_and_no_longer(void **state)
         chat_log_clear(&log);
         free(content);
     }
-}
-
-static void a_file_that_is_not_there_or_breaks_off_is_said(void **state)
-{
-    (void)state;
-    struct chat_log log;
-    said.count = 0;
-    assert_false(read_path(&log, "/nowhere/at/all.jsonl"));
-    assert_int_equal(said.count, 1);
-    assert_int_equal(said.lines[0], 0);
-    assert_string_equal(said.texts[0], "No such file or directory");
-    chat_log_clear(&log);
-    assert_false(read_path(&log, "/"));
-    assert_string_equal(said.texts[0], "it is a folder: --format slack reads those of Slack");
-    chat_log_clear(&log);
-
-    const char text[] = LINE("c", "a", "1", "x");
-    write_file(text, strlen(text), true);
-    assert_int_equal(truncate(path, 40), 0);
-    said.count = 0;
-    assert_false(read_path(&log, path));
-    assert_non_null(strstr(said.texts[0], "too early"));
-    chat_log_clear(&log);
 }
 
 /* Reads what printf makes, in which a ` stands for a quotation mark. */
@@ -824,58 +627,6 @@ static void a_message_is_told_from_a_stored_one_by_any_of_its_parts(void **state
     chat_log_clear(&log);
 }
 
-/* What the bytes are read as, or why not, if they come on standard input so many at a time. */
-static const char *read_in_pieces(const void *bytes, size_t size, size_t piece)
-{
-    static char text[BYTE_SOURCE_PROBLEM_BYTES];
-    struct byte_source source;
-    int ends[2];
-    assert_int_equal(socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK, 0, ends), 0);
-    for (size_t at = 0; at < size; at += piece) {
-        assert_true(
-            write(ends[1], (const char *)bytes + at, size - at < piece ? size - at : piece) > 0);
-    }
-    assert_true(dup2(ends[0], STDIN_FILENO) == 0 && close(ends[0]) == 0 && close(ends[1]) == 0);
-    assert_true(byte_source_open(&source, "-"));
-    memset(text, '?', sizeof(text));
-    size_t used = 0;
-    ssize_t got;
-    while ((got = byte_source_read(&source, text + used, 4)) > 0) {
-        used += (size_t)got;
-    }
-    strcpy(got < 0 ? text : text + used, got < 0 ? source.problem : "");
-    byte_source_close(&source);
-    return text;
-}
-
-static void a_pipe_may_give_its_bytes_in_any_pieces(void **state)
-{
-    (void)state;
-    static const char *const plain[] = {
-        "a", "PK\x03.", "\x1f.", "\xff.", "\xfe.", "\xef\xbb.", "abcd\xef\xbb\xbf", "abcd\xff\xfe"};
-    char packed[128] = "";
-    write_file("\xef", 1, true);
-    append("\xbb", true);
-    append("\xbfone two", true);
-    FILE *file = fopen(path, "r");
-    const size_t size = fread(packed, 1, sizeof(packed), file);
-    fclose(file);
-    for (size_t piece = 1; piece < size; piece += 1 + piece / 4) {
-        for (size_t i = 0; i < sizeof(plain) / sizeof(plain[0]); i++) {
-            assert_string_equal(read_in_pieces(plain[i], strlen(plain[i]), piece), plain[i]);
-        }
-        assert_string_equal(read_in_pieces("\xef\xbb\xbfone", 6, piece), "one");
-        assert_string_equal(read_in_pieces(packed, size, piece), "one two");
-        assert_non_null(strstr(read_in_pieces(packed, size + 9, piece), "9 bytes after the end"));
-        assert_string_equal(read_in_pieces(packed, 33, piece),
-                            "the compressed file ends too early");
-        packed[size - 5] ^= 1;
-        assert_string_equal(read_in_pieces(packed, size, piece),
-                            "the compressed data are damaged: incorrect data check");
-        packed[size - 5] ^= 1;
-    }
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -892,13 +643,8 @@ int main(void)
         cmocka_unit_test(a_sender_has_left_only_if_the_members_are_said_to_be_all),
         cmocka_unit_test(ids_of_an_export_stay),
         cmocka_unit_test(names_are_in_one_form),
-        cmocka_unit_test(what_is_no_such_file_is_refused_with_the_way_out),
-        cmocka_unit_test(a_byte_order_mark_costs_nothing),
-        cmocka_unit_test(all_members_of_a_compressed_file_are_read_and_nothing_else_passed_over),
-        cmocka_unit_test(the_same_file_gives_the_same_ids_plain_or_compressed),
         cmocka_unit_test(bad_lines_are_named_and_the_rest_goes_on),
         cmocka_unit_test(a_text_may_be_as_long_as_a_body_and_no_longer),
-        cmocka_unit_test(a_file_that_is_not_there_or_breaks_off_is_said),
         cmocka_unit_test(each_bad_line_has_its_reason),
         cmocka_unit_test(names_urls_and_lifetimes_have_their_limits),
         cmocka_unit_test(ids_are_the_same_in_every_version),
@@ -906,7 +652,6 @@ int main(void)
         cmocka_unit_test(of_all_that_is_said_of_a_conversation_the_most_holds),
         cmocka_unit_test(of_many_kinds_that_are_left_out_the_last_are_told_together),
         cmocka_unit_test(a_message_is_told_from_a_stored_one_by_any_of_its_parts),
-        cmocka_unit_test(a_pipe_may_give_its_bytes_in_any_pieces),
     };
-    return cmocka_run_group_tests(tests, make_path, remove_path);
+    return cmocka_run_group_tests(tests, make_path, remove_path) + chat_log_bytes_tests();
 }
