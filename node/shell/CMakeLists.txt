@@ -36,7 +36,8 @@ columba_unit_test(runner LIBS columba_shell)
 columba_unit_test(sandbox LIBS columba_shell -Wl,--wrap=syscall)
 columba_unit_test(manifest LIBS columba_shell)
 set(stepped shell_cluster.c shell_sealed.c stepped_cluster.c test_stepped_changes.c
-    test_stepped_jobs.c test_stepped_joins.c test_stepped_neighbours.c)
+    test_stepped_jobs.c test_stepped_joins.c test_stepped_neighbours.c test_stepped_proposals.c
+    test_stepped_reports.c)
 list(TRANSFORM stepped PREPEND ${CMAKE_SOURCE_DIR}/tests/unit/)
 columba_unit_test(stepped LIBS columba_shell LABELS threads SOURCES ${stepped})
 columba_unit_test(account LIBS columba_shell)
@@ -45,7 +46,7 @@ if(COLUMBA_TESTS)
         target_link_options(test_account PRIVATE -Wl,--wrap=${name})
     endforeach()
     foreach(name uv_hrtime uv_loop_init uv_run recv __recv_chk send nanosleep fsync malloc calloc
-            _exit)
+            _exit turn_event core_counters_get core_repaired_through_ms)
         target_link_options(test_stepped PRIVATE -Wl,--wrap=${name})
     endforeach()
 endif()

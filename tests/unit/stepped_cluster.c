@@ -105,7 +105,8 @@ void stepped_configure(unsigned index, const char *options)
     if (config_parse(&one->config, "test", slice_of_text(yaml), &problem) != COLUMBA_OK) {
         fail_msg("%s", problem.text);
     }
-    one->config.engine = ENGINE_ROCKSDB; /* to the node: one that keeps what it is given */
+    /* To the node the test's store is one that keeps what it is given. */
+    one->config.engine = stepped.is_volatile ? ENGINE_MEMORY : ENGINE_ROCKSDB;
 }
 
 void stepped_configure_joining(unsigned index, unsigned contact, const char *options)
@@ -135,9 +136,10 @@ static enum columba_error node_make(struct stepped_node *one, bool goes_on)
 {
     struct stepped_node *const was_acting = acting, *const was_starting = starting;
     struct node *node = NULL;
+    struct engine *const left = goes_on ? one->left : NULL;
     const struct node_options options = {.config = &one->config,
                                          .log = &one->log,
-                                         .engine = one->engine,
+                                         .engine = stepped.is_volatile ? left : one->engine,
                                          .rebuilds = one->rebuilds,
                                          .accepts_data_loss = one->accepts_loss,
                                          .absences = goes_on ? &one->absences : NULL};
@@ -172,6 +174,7 @@ static void node_ended(struct stepped_node *one)
 {
     const bool goes_on = node_goes_on(one->node);
     keeper_absences_get(&one->node->ring.keeper, node_now_ms(one->node), &one->absences);
+    one->left = node_engine_leave(one->node);
     node_end(one);
     if (goes_on && node_make(one, true) != COLUMBA_OK) {
         fail_msg("%s", one->problem);
@@ -433,6 +436,23 @@ WRAPPED(void, _exit, int code)
     __real__exit(code);
 }
 
+/* ---- what stands between shell and core ---- */
+
+WRAPPED(void, turn_event, struct node *node, const struct event *event)
+{
+    if (stepped.takes == NULL || !stepped.takes(event)) {
+        __real_turn_event(node, event);
+    }
+}
+
+WRAPPED(void, core_counters_get, const struct core *core, struct core_counters *out_counters)
+{
+    __real_core_counters_get(core, out_counters);
+    if (stepped.counters != NULL) {
+        *out_counters = *stepped.counters;
+    }
+}
+
 /* ---- starting and stopping ---- */
 
 enum columba_error stepped_start(unsigned index)
@@ -633,6 +653,16 @@ void await(unsigned index, const char *command, const char *expected)
     }
     answer_check(command, &answer, expected);
 }
+
+void await_rest(unsigned index, unsigned version)
+{
+    await(index, "topology",
+          text_of("{'version': %u, 'changing': false, 'waits_for': null}", version));
+}
+
+void await_version(unsigned index, unsigned version){
+    STEPPED_UNTIL(stepped.nodes[index].node != NULL &&
+                  stepped.nodes[index].node->topology->version == version)}
 
 json_t *report_of(unsigned index, const char *command)
 {

@@ -27,6 +27,7 @@ struct stepped_node {
     struct node *node; /* NULL: it does not run */
     struct config config;
     struct engine *engine;
+    struct engine *left; /* by the node that has ended, to the one that goes on in its place */
     struct keeper_absences absences;
     struct shell_client administrator; /* `bytes` NULL: not connected */
     struct log log;
@@ -40,6 +41,7 @@ struct stepped {
     unsigned listed; /* so many are in the configurations' list; the others join */
     unsigned tokens; /* of each node of stepped_cluster */
     unsigned probe_ms;
+    bool is_volatile; /* engine: memory; nodes open their stores themselves */
     char *directory;
     struct engine_table engines; /* of all nodes: a test may put in what it likes … */
     struct engine_table plain;   /* … and call this */
@@ -50,6 +52,9 @@ struct stepped {
     jmp_buf *on_exit;            /* where it goes on when a node ends the process */
     int exit_code;
     _Atomic uint64_t slept_ms; /* by other threads, which go on at once */
+    /* True: the test has taken it, and the node's core does not get it. */
+    bool (*takes)(const struct event *event);
+    const struct core_counters *counters; /* not NULL: what all cores say they have counted */
 };
 extern struct stepped stepped;
 
@@ -96,6 +101,10 @@ void stepped_answer_is(struct shell_client *client, const char *expected);
 void expect(unsigned index, const char *command, const char *expected);
 /* … or before long. */
 void await(unsigned index, const char *command, const char *expected);
+/* The node works by this version, and the ring waits for nothing. */
+void await_rest(unsigned index, unsigned version);
+/* It has just begun to. */
+void await_version(unsigned index, unsigned version);
 /* A number in the answer, at a path like "nodes.0.since". */
 int64_t number_in(unsigned index, const char *command, const char *path);
 json_t *report_of(unsigned index, const char *command);
@@ -108,5 +117,7 @@ int test_stepped_changes(void);
 int test_stepped_jobs(void);
 int test_stepped_joins(void);
 int test_stepped_neighbours(void);
+int test_stepped_proposals(void);
+int test_stepped_reports(void);
 
 #endif

@@ -8,6 +8,8 @@
 #include <cmocka.h>
 
 #include "node/shell/cluster.h"
+#include "node/shell/ownership.h"
+#include "ring/document.h"
 
 #define SELF "node_name: a\ndata_directory: d\n"
 #define TWO SELF "nodes:\n  - {name: a, address: 127.0.0.1}\n  - {name: b, address: 127.0.0.2}\n"
@@ -42,6 +44,12 @@ static void several_nodes_and_one_copy_are_told(void **state)
     assert_false(keeps_one_copy(TWO "keyspace: {replication: {dc1: 2}}\n"));
     assert_true(keeps_one_copy(TWO "keyspace: {replication: {dc1: 1}}\n"));
     assert_non_null(strstr(text, "alter replication dc1=2"));
+    assert_true(keeps_one_copy(TWO "  - {name: c, address: 127.0.0.3}\n"
+                                   "  - {name: d, address: 127.0.0.4}\n"
+                                   "keyspace: {replication: {dc1: 1}}\n"));
+    assert_string_equal(text, "each message is kept by one of the 4 nodes only: when that one is "
+                              "down it cannot be read, and is lost with its disk. `columbactl "
+                              "alter replication dc1=3` keeps more");
 }
 
 static void a_number_of_replicas_that_counts_no_more_is_told(void **state)
@@ -54,7 +62,13 @@ static void a_number_of_replicas_that_counts_no_more_is_told(void **state)
     assert_false(cluster_overrules(&cluster, &config, text));
     assert_false(cluster_overrules(&cluster, &silent, text));
     assert_true(cluster_overrules(&other, &config, text));
-    assert_non_null(strstr(text, "dc1 keeps 1 replicas"));
+    assert_non_null(strstr(text, "dc1 keeps 1 replicas, as the nodes have agreed; the "
+                                 "configuration's 2 do not count any more"));
+    struct config more = config;
+    more.factors = (struct config_factor[]){{"dc1", 2}, {"gone", 1}};
+    more.factor_count = 2;
+    assert_true(cluster_overrules(&cluster, &more, text));
+    assert_non_null(strstr(text, "gone keeps 0 replicas"));
     cluster_clear(&cluster);
     cluster_clear(&other);
     config_clear(&config);
@@ -72,7 +86,8 @@ static void fewer_nodes_than_replicas_are_told(void **state)
         cluster_clear(&cluster);
         config_clear(&config);
     }
-    assert_non_null(strstr(text, "dc1 keeps 3 replicas but has 2 nodes"));
+    assert_non_null(
+        strstr(text, "dc1 keeps 3 replicas but has 2 nodes: quorums are counted from 3"));
 }
 
 static void a_list_that_makes_no_ring_is_refused_for_its_reason(void **state)
@@ -107,6 +122,92 @@ static void a_list_gives_the_tokens_that_it_always_gave(void **state)
     assert_string_equal(text, "a7696a85-d168-ac76-b226-3dbd828b3a8d");
 }
 
+#define RACKED                                                                                     \
+    SELF "num_tokens: 3\nnodes:\n"                                                                 \
+         "  - {name: a, address: 127.0.0.1, rack: x}\n"                                            \
+         "  - {name: b, address: 127.0.0.2, rack: x}\n"                                            \
+         "  - {name: c, address: \"[::3]:9\", rack: y}\n"                                          \
+         "  - {name: d, address: 127.0.0.4, rack: y, datacenter: far}\n"                           \
+         "  - {name: e, address: 127.0.0.5, rack: y, datacenter: far}\n"                           \
+         "  - {name: f, address: 127.0.0.6, rack: z, datacenter: far}\n"                           \
+         "  - {name: g, address: 127.0.0.7, rack: x, datacenter: none}\n"                          \
+         "keyspace: {replication: {dc1: 2, far: 2}}\n"
+
+static void racks_give_the_tokens_that_they_always_gave_and_are_written_down_as_ever(void **state)
+{
+    (void)state;
+    struct cluster cluster;
+    struct config config = configured(RACKED, &cluster);
+    json_t *ownership = ownership_describe(&config, &cluster);
+    const size_t size = json_dumpb(ownership, text, sizeof text - 1, JSON_COMPACT);
+    json_decref(ownership);
+    cluster_clear(&cluster);
+    config_clear(&config);
+    text[size] = '\0';
+    for (char *quote; (quote = strchr(text, '"')) != NULL;) {
+        *quote = '\'';
+    }
+    assert_string_equal(
+        text,
+        "{'cluster':'columba','node':'a','host_id':'489f4114-edaa-0733-3f6c-859ddda68bb4',"
+        "'keyspace':'chat','replication':{'dc1':2,'far':2,'none':0},'num_tokens':3,'nodes':["
+        "{'name':'c','datacenter':'dc1','rack':'y'},{'name':'d','datacenter':'far','rack':'y'},"
+        "{'name':'e','datacenter':'far','rack':'y'},{'name':'b','datacenter':'dc1','rack':'x'},"
+        "{'name':'a','datacenter':'dc1','rack':'x'},{'name':'f','datacenter':'far','rack':'z'},"
+        "{'name':'g','datacenter':'none','rack':'x'}],"
+        "'tokens':'0eb167ba-9d9b-9dbb-7a77-0e15b50ab0b1'}");
+}
+
+static enum columba_error agreed_on(const struct topology_spec *spec, const struct config *config,
+                                    struct cluster *out_cluster)
+{
+    uint8_t bytes[2048];
+    struct writer writer = writer_of(bytes, sizeof bytes);
+    assert_true(document_encode(spec, &writer));
+    return cluster_init(out_cluster, config, writer_done(&writer), text);
+}
+
+static void an_agreed_ring_is_the_cluster_or_is_refused_for_its_reason(void **state)
+{
+    (void)state;
+    struct cluster listed, agreed;
+    struct config config = configured(RACKED, &listed);
+    struct topology_node_spec nodes[7];
+    struct topology_spec spec;
+    struct arena arena;
+    char address[ADDRESS_TEXT_BYTES], expected[ADDRESS_TEXT_BYTES];
+    arena_init(&arena, memory_system(), MIB);
+    assert_int_equal(document_of(listed.topology, &arena, &spec), COLUMBA_OK);
+    assert_int_equal(agreed_on(&spec, &config, &agreed), COLUMBA_OK);
+    assert_int_equal(agreed.self, listed.self);
+    for (unsigned i = 0; i < 7; i++) {
+        address_format(&listed.addresses[i], expected);
+        address_format(&agreed.addresses[i], address);
+        assert_string_equal(address, expected);
+        nodes[i] = spec.nodes[i];
+    }
+    id_to_text(&agreed.tokens_id, text); /* nodes of other versions compare it with theirs */
+    cluster_clear(&agreed);
+    assert_string_equal(text, "f60787bf-4fb2-78dc-6ac3-6c8c9acdbd2a");
+
+    spec.nodes = nodes;
+    config.node_name = "h";
+    assert_int_equal(agreed_on(&spec, &config, &agreed), ERR_CONFIGURATION);
+    assert_string_equal(text, "node h is not part of the cluster");
+    config.node_name = "a";
+    nodes[listed.self].address = slice_of_text("1.2.3");
+    assert_int_equal(agreed_on(&spec, &config, &agreed), ERR_CONFIGURATION);
+    assert_non_null(strstr(text, "node a has no address that can be used: 1.2.3:"));
+    nodes[listed.self].port = 0;
+    assert_int_not_equal(agreed_on(&spec, &config, &agreed), COLUMBA_OK);
+    assert_non_null(strstr(text, "about the ring cannot be used: node \"a\""));
+    assert_int_equal(cluster_init(&agreed, &config, slice_of("\5", 1), text), ERR_MALFORMED);
+    assert_non_null(strstr(text, error_text(ERR_MALFORMED)));
+    arena_clear(&arena);
+    cluster_clear(&listed);
+    config_clear(&config);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -114,6 +215,8 @@ int main(void)
         cmocka_unit_test(fewer_nodes_than_replicas_are_told),
         cmocka_unit_test(a_list_that_makes_no_ring_is_refused_for_its_reason),
         cmocka_unit_test(a_list_gives_the_tokens_that_it_always_gave),
+        cmocka_unit_test(racks_give_the_tokens_that_they_always_gave_and_are_written_down_as_ever),
+        cmocka_unit_test(an_agreed_ring_is_the_cluster_or_is_refused_for_its_reason),
         cmocka_unit_test(a_number_of_replicas_that_counts_no_more_is_told),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

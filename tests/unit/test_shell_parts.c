@@ -3,13 +3,19 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 #include <time.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
 #include "node/shell/log_stderr.h"
 #include "node/shell/node.h"
+#include "node/shell/ownership.h"
+#include "node/shell/ring_history.h"
 #include "node/shell/snapshots.h"
+#include "node/shell/task_report.h"
+#include "tests/unit/directory.h"
 
 static void requests_have_so_many_places_and_each_a_name_of_its_own(void **state)
 {
@@ -34,7 +40,182 @@ static void requests_have_so_many_places_and_each_a_name_of_its_own(void **state
     assert_ptr_equal(requests_take(&requests, NULL, &of_connection, 4, MESSAGE_SEND, 10), send);
     assert_null(requests_find(&requests, id)); /* a late answer is not this one's */
     assert_int_equal(requests.count, 2);
+    requests_release(&requests, send);
+    cursor = 0;
+    assert_null(requests_stale(&requests, &cursor, 11)); /* what is answered is not given up */
     requests_clear(&requests);
+}
+
+static void every_place_of_a_request_comes_back_and_is_as_new(void **state)
+{
+    (void)state;
+    struct requests requests;
+    struct list of_connection;
+    struct request *taken[3];
+    list_init(&of_connection);
+    assert_int_equal(requests_init(&requests, 3), COLUMBA_OK);
+    for (uint64_t round = 0; round < 3; round++) {
+        const uint64_t large = (round + 1) << 40;
+        uint32_t cursor = 0, stale = 0;
+        for (unsigned i = 0; i < 3; i++) {
+            taken[i] =
+                requests_take(&requests, NULL, &of_connection, large + i, MESSAGE_SEND, large);
+            assert_true(taken[i]->act == NULL && taken[i]->asked_id == large + i);
+            assert_ptr_equal(requests_find(&requests, requests_id(&requests, taken[i])), taken[i]);
+            assert_null(requests_find(&requests, requests_id(&requests, taken[i]) ^ 1ull << 63));
+            assert_null(requests_find(&requests, requests_id(&requests, taken[i]) ^ 1u << 31));
+            taken[i]->act = "status";
+        }
+        assert_null(requests_find(&requests, RING_REQUEST_ID));
+        assert_null(requests_stale(&requests, &cursor, large));
+        for (cursor = 0; requests_stale(&requests, &cursor, large + 1) != NULL;) {
+            assert_true(++stale <= 3);
+        }
+        assert_int_equal(stale, 3);
+        for (unsigned i = 0; i < 3; i++) {
+            requests_release(&requests, taken[i]);
+        }
+        assert_true(list_is_empty(&of_connection) && requests.count == 0);
+    }
+    requests_clear(&requests);
+}
+
+/* Takes it. Has ' for ". */
+static void json_is(json_t *json, const char *expected)
+{
+    char text[1024] = "";
+    (void)json_dumpb(json, text, sizeof text - 1, JSON_ENCODE_ANY | JSON_SORT_KEYS);
+    json_decref(json);
+    for (char *quote; (quote = strchr(text, '"')) != NULL;) {
+        *quote = '\'';
+    }
+    assert_string_equal(text, expected);
+}
+
+static void member_is(const struct task *task, uint64_t unix_ms, const char *name,
+                      const char *expected)
+{
+    json_t *report = task_report(task, unix_ms);
+    json_t *member = json_incref(json_object_get(report, name));
+    json_decref(report);
+    json_is(member, expected);
+}
+
+static void a_task_is_told_with_its_pace_since_it_last_began(void **state)
+{
+    (void)state;
+    struct task task = {.id = UINT64_C(12) << SEQUENCE_COUNT_BITS | 5000000000,
+                        .kind = TASK_BACKUP,
+                        .state = TASK_RUNNING,
+                        .begun_ms = 1000,
+                        .resumed_ms = 5000,
+                        .passed = 100,
+                        .done = 103,
+                        .total = 133,
+                        .found = 7,
+                        .mended = 6};
+    json_is(task_report(&task, 7000),
+            "{'begun_ms': 1000, 'done': 103, 'ended_ms': null, 'error': null, 'found': 7,"
+            " 'id': '12.5000000000', 'kind': 'backup', 'left_s': 20, 'mended': 6, 'per_s': 1.5,"
+            " 'state': 'running', 'text': null, 'total': 133, 'unit': 'bytes', 'waits_for': null}");
+    member_is(&task, 5000, "per_s", "0.0");
+    member_is(&task, 4000, "per_s", "0.0"); /* the clock was set back */
+    member_is(&task, 65000, "left_s", "600");
+    task.awaited = slice_of("node1, and more", 5);
+    member_is(&task, 7000, "waits_for", "'node1'");
+    member_is(&task, 7000, "left_s", "null");
+    task.awaited.size = task.total = 0;
+    member_is(&task, 7000, "left_s", "null");
+
+    task.total = 133;
+    task.state = TASK_FAILED;
+    task.error = ERR_IO;
+    task.ended_ms = 6000;
+    strcpy(task.text, "why");
+    json_is(task_report(&task, 9000),
+            "{'begun_ms': 1000, 'done': 103, 'ended_ms': 6000, 'error': 'IO', 'found': 7,"
+            " 'id': '12.5000000000', 'kind': 'backup', 'left_s': null, 'mended': 6, 'per_s': 3.0,"
+            " 'state': 'failed', 'text': 'why', 'total': 133, 'unit': 'bytes', 'waits_for': null}");
+}
+
+static void no_other_text_names_a_task(void **state)
+{
+    (void)state;
+    static const char *const none[] = {
+        "", "1", "1.", ".1", "1.1.", "16777217.1", "1.1099511627777"};
+    for (size_t i = 0; i < sizeof none / sizeof *none; i++) {
+        assert_int_equal(task_id_read(slice_of_text(none[i])), 0);
+    }
+    assert_int_equal(task_id_read(slice_of_text("16777215.1099511627775")), UINT64_MAX);
+    assert_int_equal(task_id_read(slice_of("2.34", 3)), UINT64_C(2) << SEQUENCE_COUNT_BITS | 3);
+}
+
+static void a_record_of_the_ring_is_taken_as_it_was_written_or_not_at_all(void **state)
+{
+    (void)state;
+    static const char *const damaged[] = {"[\"00\", -1, 0]", "[\"00\", 0, -1]", "[\"000\", 0, 0]",
+                                          "[7, 0, 0]"};
+    const struct ring_record written = {
+        .document = slice_of("\0\xfe", 2), .refuses = 5000000000, .settled = 4999999999};
+    struct ring_record record;
+    json_t *file = json_pack("{s:o}", "ring", ring_record_describe(&written));
+    assert_true(ring_record_take(file, &record));
+    assert_true(slice_equal(record.document, written.document) && !record.is_of_lost);
+    assert_true(record.refuses == written.refuses && record.settled == written.settled);
+    ring_record_clear(&record);
+    json_is(file, "{'ring': {'document': '00fe', 'refuses': 5000000000, 'settled': 4999999999}}");
+    for (size_t i = 0; i < sizeof damaged / sizeof *damaged; i++) {
+        json_t *parts = json_loads(damaged[i], 0, NULL);
+        file = json_pack("{s:{s:O, s:O, s:O}, s:o}", "ring", "document", json_array_get(parts, 0),
+                         "refuses", json_array_get(parts, 1), "settled", json_array_get(parts, 2),
+                         "beside", parts);
+        assert_false(ring_record_take(file, &record));
+        json_decref(file);
+    }
+}
+
+static void the_history_has_whole_sentences_or_says_that_it_could_not_be_written(void **state)
+{
+    (void)state;
+    char *directory = directory_create(), path[512], text[TOPOLOGY_PROBLEM_BYTES] = "";
+    memset(text, '"', sizeof text - 1); /* twice as long in the file */
+    assert_true(ring_history_add(directory, 2, UINT64_C(1800000000000), "one"));
+    json_is(ring_history_tell(directory),
+            "{'history': [{'text': 'one', 'unix_ms': 1800000000000, 'version': 2}]}");
+    assert_true(ring_history_add(directory, 3, 7, text));
+    json_t *told = ring_history_tell(directory);
+    assert_int_equal(json_array_size(json_object_get(told, "history")), 2);
+    json_decref(told);
+    assert_false(ring_history_add(directory, 4, 7, "\xff"));
+    snprintf(path, sizeof path, "%s/" RING_HISTORY_FILE, directory);
+    assert_true(unlink(path) == 0 && symlink("/dev/full", path) == 0);
+    assert_false(ring_history_add(directory, 4, 7, "one"));
+    assert_int_equal(unlink(path), 0);
+    directory_destroy(directory);
+}
+
+static void ownership_has_to_agree_but_for_what_a_running_cluster_changes(void **state)
+{
+    (void)state;
+    static const char *const parts[] = {"cluster",     "node",       "host_id", "keyspace",
+                                        "replication", "num_tokens", "nodes",   "tokens"};
+    char text[OWNERSHIP_TEXT_BYTES];
+    json_t *is = json_object();
+    for (unsigned i = 0; i < 8; i++) {
+        json_object_set_new(is, parts[i], json_integer(1));
+    }
+    for (unsigned i = 0; i < 8; i++) {
+        json_t *was = json_copy(is);
+        json_object_set_new(was, parts[i], json_integer(2));
+        assert_int_equal(ownership_agrees(was, is, true, text), i >= 4);
+        assert_false(ownership_agrees(was, is, false, text));
+        assert_non_null(strstr(text, ": there it is 2, the configuration says 1. Use the"));
+        json_object_del(was, parts[i]);
+        assert_false(ownership_agrees(was, is, false, text));
+        assert_non_null(strstr(text, ": there it is missing, the configuration says 1."));
+        json_decref(was);
+    }
+    json_decref(is);
 }
 
 static void the_log_is_dated_by_the_wall_clock(void **state)
@@ -82,6 +263,12 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(requests_have_so_many_places_and_each_a_name_of_its_own),
+        cmocka_unit_test(every_place_of_a_request_comes_back_and_is_as_new),
+        cmocka_unit_test(a_task_is_told_with_its_pace_since_it_last_began),
+        cmocka_unit_test(no_other_text_names_a_task),
+        cmocka_unit_test(a_record_of_the_ring_is_taken_as_it_was_written_or_not_at_all),
+        cmocka_unit_test(the_history_has_whole_sentences_or_says_that_it_could_not_be_written),
+        cmocka_unit_test(ownership_has_to_agree_but_for_what_a_running_cluster_changes),
         cmocka_unit_test(the_log_is_dated_by_the_wall_clock),
         cmocka_unit_test(a_snapshot_that_cannot_be_made_says_where_and_why),
         cmocka_unit_test(a_store_is_written_anew_only_where_others_have_its_rows),

@@ -5,8 +5,17 @@
 #include <sys/stat.h>
 
 #include "base/bytes.h"
+#include "node/shell/admin.h"
 #include "ring/token.h"
 #include "tests/unit/stepped_cluster.h"
+
+static const char *usage_of(const char *command)
+{
+    const struct slice word = slice_of(command, strcspn(command, " "));
+#define X(name, usage, asks) slice_equal(word, slice_of_text(#name)) ? (usage):
+    return ADMIN_COMMANDS(X) NULL;
+#undef X
+}
 
 static void words_that_mean_nothing_are_answered_with_the_usage(void **state)
 {
@@ -74,11 +83,44 @@ static void words_that_mean_nothing_are_answered_with_the_usage(void **state)
                                            "alter consistency read",
                                            "alter consistency read=SOME",
                                            "alter consistency other=ONE",
+                                           "getendpoints user \t",
+                                           "forgetdirectory",
+                                           "forgetdirectory node0 node0",
+                                           "hints x",
+                                           "repair 5:6 7:8",
+                                           "repair -5:6",
+                                           "repair 18446744073709551616:1",
+                                           "repair keyspace chat x",
+                                           "backup x a b 0",
+                                           "backup make a b",
+                                           "backup make a b 0 x",
+                                           "backup snapshot a b c",
+                                           "backup verify a b",
+                                           "keyspace x chat retention 0",
+                                           "keyspace alter chat retention 0 x",
+                                           "keyspace describe chat x",
+                                           "keyspace list --dry-run",
+                                           "keyspace create --dry-run",
+                                           "topology join a 127.0.0.1 9 dc1 r1",
+                                           "topology join a 127.0.0.1 9 dc1 r1 4 b x",
+                                           "topology join a ::1 9 d r 4 b --accept-data-loss x",
+                                           "removenode",
+                                           "removenode --dry-run",
+                                           "move node0 ",
+                                           "move node0 /",
+                                           "move node0 :",
+                                           "move node0 4294967301",
+                                           "alter",
+                                           "alter replication",
+                                           "alter replication dc1=1 x",
+                                           "alter replication dc1=1 --dry-run x",
+                                           "alter x dc1=1",
+                                           "alter x read=ONE",
+                                           "alter consistency write=SERIAL",
                                            "flush x"};
     stepped_cluster(1, 1, "");
     for (size_t i = 0; i < sizeof commands / sizeof *commands; i++) {
-        expect(0, commands[i],
-               text_of("INVALID: usage: %.*s", (int)strcspn(commands[i], " "), commands[i]));
+        expect(0, commands[i], text_of("INVALID: usage: %s", usage_of(commands[i])));
     }
 }
 
@@ -108,6 +150,15 @@ static void what_cannot_be_done_is_refused_for_its_reason(void **state)
         {"backup snapshot / a", "INVALID: ~backup_directory"},
         {"backup snapshot / .a", "INVALID: a name has"},
         {"snapshot create .a", "INVALID: a name has"},
+        {"snapshot delete ..", "INVALID: a name has up to 64 letters, digits and - _ . and begins"},
+        {"keyspace create a retention soon", "INVALID: a retention is a time in whole seconds"},
+        {"keyspace create a retention 316224001s", "INVALID: a retention is"},
+        {"keyspace create a retention 1100ms", "INVALID: a retention is"},
+        {"keyspace create a replication 3", "INVALID: a keyspace's replication is how many"},
+        {"move node0 999999999", "INVALID: node \"node0\" can have 1 to 256 tokens"},
+        {"decommission node8 node9", "INVALID: node \"node8\" is not part of the cluster"},
+        {"repair progress", "NOT_SUPPORTED: repair_rate is 0 in this node's configuration"},
+        {"alter replication a=1,b=1,c=1,d=1,e=1,f=1,g=1,h=1", "INVALID: ~data centre"},
     };
     stepped_cluster(1, 1, "repair_rate: 0");
     for (size_t i = 0; i < sizeof refusals / sizeof *refusals; i++) {
@@ -255,6 +306,10 @@ static void a_repair_compares_what_it_is_told_to(void **state)
     assert_int_equal(repair_finds("repair keyspace chat --table PIN,MESSAGE,CHANGE"), 3);
     assert_true(repair_finds("repair") > 0);
     expect(0, "netstats", "{'tasks': []}");
+
+    stepped_stop(2);
+    expect(0, "repair", "{'task': '+'}");
+    await(0, "netstats", "{'tasks': [{'kind': 'repair', 'waits_for': 'node2', 'left_s': null}]}");
 }
 
 static void the_ranges_of_a_node_are_told_with_when_they_were_repaired(void **state)
@@ -298,7 +353,9 @@ static void comparisons_that_are_refused_are_told_every_ten_minutes(void **state
         stepped_pass(2000);
     }
     shell_client_close(&client);
-    stepped_pass(600000);
+    stepped_pass(590000);
+    assert_int_equal(logged(0, "comparison_refused"), 1);
+    stepped_pass(10000);
     assert_int_equal(logged(0, "comparison_refused: 1 comparisons"), 1);
     assert_int_equal(logged(0, "comparison_refused: 2 comparisons"), 1);
 }
@@ -331,22 +388,47 @@ static void a_plan_tells_how_much_would_move_and_for_how_long(void **state)
 static void what_changes_something_is_written_down_and_questions_are_not(void **state)
 {
     (void)state;
-    char lines[8192] = "";
+    static const char questions[] =
+        "status|ring chat|info|netstats|describecluster|getendpoints user a|gossipinfo|"
+        "directories|hints list|repair progress|repair status|tasks list|tasks show 9.9|"
+        "verify result|datakeys|snapshot list|backup result|topology|topology show|"
+        "topology agreed|topology history|decommission --dry-run|keyspace list|"
+        "keyspace describe chat|version|";
+    static const char orders[] =
+        "forgetdirectory a|hints pause|hints resume|hints truncate|hints lis|hints lists|repair|"
+        "repair keyspace a|tasks abort 9.9|verify x|snapshot create .|snapshot delete .|"
+        "backup make / a 0|backup snapshot / a|backup verify /|topology join|topology abort|"
+        "decommission|decommission a|removenode a|move a 1|alter consistency|keyspace create|"
+        "keyspace alter|keyspace drop a|flush|compact x|drain|";
+    struct shell_client client;
+    json_t *line;
+    char written[2048] = "";
     const char *path = strdupa(text_of("%s/audit", stepped.directory));
     stepped_cluster(1, 1, text_of("audit_log: %s", path));
-    expect(0, "status", "{}");
-    expect(0, "topology", "{}");
-    expect(0, "topology history", "{}");
-    expect(0, "repair status", "{}");
-    expect(0, "hints list", "{}");
-    expect(0, "hints pause", "{}");
-    expect(0, "forgetdirectory node0", "NOT_FOUND: ");
+    shell_client_connect_as(&client, stepped.nodes[0].port, ROLE_ADMINISTRATOR);
+    for (char *rest = strdupa(text_of("%s%s", questions, orders)); *rest != '\0';) {
+        (void)shell_client_command(&client, strsep(&rest, "|"));
+    }
+    shell_client_close(&client);
     stepped_stop(0);
     FILE *file = fopen(path, "r");
-    assert_true(file != NULL && fread(lines, 1, sizeof lines - 1, file) > 0 && fclose(file) == 0);
-    assert_non_null(strstr(lines, "\"pause\""));
-    assert_non_null(strstr(strstr(lines, "\"forgetdirectory\"") + 1, "\"forgetdirectory\""));
-    assert_true(!strstr(lines, "status") && !strstr(lines, "topology") && !strstr(lines, "list"));
+    unsigned refusals = 0;
+    while ((line = json_loadf(file, JSON_DISABLE_EOF_CHECK, NULL)) != NULL) {
+        const char *said = json_string_value(json_object_get(line, "act"));
+        const json_t *arguments = json_object_get(line, "arguments");
+        for (size_t i = 0; i < json_array_size(arguments); i++) {
+            said = text_of("%s %s", said, json_string_value(json_array_get(arguments, i)));
+        }
+        if (arguments != NULL) {
+            strcat(written, text_of("%s|", said));
+        } else if (json_object_get(line, "error") != NULL && refusals++ == 0) {
+            assert_string_equal(said, "tasks"); /* a refusal is, whatever was asked */
+        }
+        json_decref(line);
+    }
+    fclose(file);
+    assert_string_equal(written, orders);
+    assert_true(refusals > 0);
 }
 
 static void data_keys_are_told_if_the_files_can_be_read(void **state)
@@ -528,5 +610,5 @@ int main(void)
     }
     const int failed = cmocka_run_group_tests(tests, NULL, NULL);
     return failed + test_stepped_changes() + test_stepped_joins() + test_stepped_neighbours() +
-           test_stepped_jobs();
+           test_stepped_jobs() + test_stepped_proposals() + test_stepped_reports();
 }

@@ -2,6 +2,7 @@
 #include <sys/stat.h>
 
 #include "node/shell/ring_history.h"
+#include "ring/placement.h"
 #include "tests/unit/stepped_cluster.h"
 
 #define NO_QUORUM "what the nodes have agreed on about the ring cannot be read now"
@@ -9,18 +10,6 @@
     {                                                                                              \
         .is_there = true, .version = 9, .refuses = 9, .settled = 9                                 \
     }
-
-static void await_rest(unsigned index, unsigned version)
-{
-    await(index, "topology",
-          text_of("{'version': %u, 'changing': false, 'waits_for': null}", version));
-}
-
-static void await_version(unsigned index, unsigned version)
-{
-    STEPPED_UNTIL(stepped.nodes[index].node != NULL &&
-                  stepped.nodes[index].node->topology->version == version)
-}
 
 static void await_down(unsigned index, unsigned gone)
 {
@@ -75,7 +64,7 @@ static void a_node_leaves_step_by_step_and_for_good(void **state)
     waits_for("node1", unsettled, "is removing what is not its own any more");
     waits_for("node3", unsettled, "holds nothing any more, and ends what it had begun");
     waits_for("node3", away, "After a minute the others go on without it");
-    expect(0, "topology", "{'changing': true}");
+    expect(0, "topology", "{'changing': true, 'becomes': null}");
     expect(0, "move node1 5", "UNAVAILABLE: ~one change at a time");
 
     await_rest(0, 4);
@@ -145,6 +134,8 @@ static void factors_and_levels_are_altered(void **state)
     expect(0, "alter replication dc1=03", "{'version': 2}");
     await_version(0, 2);
     expect(0, "topology", "{'replication': {'dc1': 2}, 'becomes': {'dc1': 3}}");
+    expect(0, "describecluster", "{'datacenters': [{'factor': 2}]}");
+    expect(0, "keyspace create other", "UNAVAILABLE: ~one change at a time");
     for (unsigned i = 0; i < 3; i++) { /* a refusal does not keep its end from being proposed */
         await_version(i, 2);
         await(i, "topology abort node9", "INVALID: ");
@@ -258,6 +249,22 @@ static void one_that_goes_on_leaving_is_shown_so(void **state)
            "{'nodes': ['among', {'name': 'node3', 'state': 'leaving'},"
            " {'name': 'node2', 'state': 'normal'}]}");
     waits_for("node3", unsettled, "is removing what is not its own");
+}
+
+static void of_those_that_leave_no_two_may_be_away(void **state)
+{
+    (void)state;
+    struct member_view views[] = {AS_DONE, AS_DONE, AS_DONE};
+    char text[NODE_FILE_TEXT_BYTES];
+    stepped_cluster(3, 1, "");
+    const struct topology *topology = stepped.nodes[0].node->topology;
+    const uint16_t keeper = ring_document_replicas(topology)->node[0];
+    const unsigned stays = topology->nodes[keeper].name.data[4] - (unsigned)'0';
+    expect(stays, text_of("decommission node%u node%u", (stays + 1) % 3, (stays + 2) % 3), "{}");
+    await_version(stays, 2);
+    views[(keeper + 1) % 3] = views[(keeper + 2) % 3] = away;
+    assert_true(ring_awaits(stepped.nodes[stays].node, views, text, sizeof text));
+    assert_non_null(strstr(text, "of those that leave only one may be away. If they are gone"));
 }
 
 static void no_more_are_gathered_than_there_is_room_for(void **state)
@@ -485,6 +492,16 @@ static void a_node_that_is_rebuilt_is_what_the_ring_waits_for(void **state)
     assert_int_equal(stepped_start(2), COLUMBA_OK);
     await(0, "status", "{'nodes': [{}, {}, {'rebuilding': true}]}");
     waits_for("node2", unsettled, "is given what its place had, or it had lost");
+    expect(0, "topology",
+           "{'nodes': ['among', {'name': 'node2', 'rebuilding': true},"
+           " {'name': 'node1', 'rebuilding': false}]}");
+
+    /* It has no copy that could stand in for another node's. */
+    await_down(0, 1);
+    expect(0, "topology join node3 127.0.0.1 9 dc1 r1 4 node1 --dry-run",
+           "INVALID: node \"node1\" may be alone with the newest of 100.0% of all data");
+    expect(0, "topology join node3 127.0.0.1 9 dc1 r1 4 node1 --accept-data-loss --dry-run",
+           "{'moves': [{'node': 'node3', 'share': 1.0}]}");
 }
 
 static void nothing_is_built_on_an_agreement_that_is_lost(void **state)
@@ -513,6 +530,81 @@ static void a_newer_version_is_taken_up_without_a_pause(void **state)
     expect(1, "topology", "{'version': 2}");
 }
 
+static void several_that_are_gone_are_taken_out_at_once_and_data_given_up_on_purpose(void **state)
+{
+    (void)state;
+    stepped_cluster(5, 3, "");
+    stepped.nodes[3].is_frozen = stepped.nodes[4].is_frozen = true;
+    await(0, "status", "{'nodes': ['among', {'name': 'node4', 'state': 'suspect'}]}");
+    expect(0, "removenode node4", "UNAVAILABLE: whether the node is gone is not known yet");
+    await_down(0, 3);
+    await_down(0, 4);
+    expect(0, "removenode node3 node4 node1", "INVALID: the node is alive: `columbactl decommis");
+    expect(0, "removenode node3", "UNAVAILABLE: the ring cannot be changed now: node4 cannot be");
+    expect(0, "removenode node3 node4", "INVALID: what is to be taken out has most copies of");
+    expect(0, "removenode node3 node4 --accept-data-loss --dry-run", "{'seconds': 7}");
+    expect(0, "topology", "{'version': 1}");
+}
+
+static double owned_by(unsigned index, const char *name)
+{
+    json_t *status = report_of(index, "status"), *node;
+    double owns = 0;
+    size_t i;
+    json_array_foreach(json_object_get(status, "nodes"), i, node)
+    {
+        if (strcmp(json_string_value(json_object_get(node, "name")), name) == 0) {
+            owns = json_real_value(json_object_get(node, "owns"));
+        }
+    }
+    json_decref(status);
+    return owns;
+}
+
+static void nodes_are_given_what_the_plan_has_said(void **state)
+{
+    (void)state;
+    double owns[2];
+    stepped_cluster(3, 1, "");
+    json_t *plan = report_of(1, "decommission node2 --dry-run"), *move;
+    for (unsigned i = 0; i < 2; i++) {
+        owns[i] = owned_by(0, text_of("node%u", i));
+    }
+    size_t at;
+    json_array_foreach(json_object_get(plan, "moves"), at, move)
+    {
+        const int i = json_string_value(json_object_get(move, "node"))[4] - '0';
+        assert_in_range(i, 0, 1);
+        owns[i] += json_real_value(json_object_get(move, "share"));
+    }
+    json_decref(plan);
+    expect(1, "decommission node2", "{'version': 2}");
+    await_version(0, 3);
+    for (unsigned i = 0; i < 2; i++) {
+        assert_float_equal(owned_by(0, text_of("node%u", i)), owns[i], 1e-6);
+    }
+}
+
+static void a_keyspace_is_given_other_factors(void **state)
+{
+    (void)state;
+    stepped_cluster(2, 1, "");
+    expect(0, "keyspace create other consistency read=ONE retention 1s", "{'version': 2}");
+    await_rest(0, 2);
+    expect(0, "keyspace describe other",
+           "{'name': 'other', 'replication': {'dc1': 1}, 'own_replication': false,"
+           " 'read_consistency': 'ONE', 'write_consistency': 'QUORUM', 'retention_s': 1}");
+    await(0, "keyspace alter other replication dc1=2", "{'version': 3}");
+    await_version(0, 3);
+    expect(0, "keyspace describe other", "{'replication': {'dc1': 1}}");
+    await_rest(0, 4);
+    expect(
+        0, "describecluster",
+        "{'topology_version': 4, 'keyspace': {'name': 'chat'}, 'keyspaces': [{'replication':"
+        " {'dc1': 1}}, {'replication': {'dc1': 2}, 'own_replication': true, 'retention_s': 1}]}");
+    expect(0, "status", "{'topology_version': 4, 'keyspace': 'chat'}");
+}
+
 int test_stepped_changes(void)
 {
     const struct CMUnitTest tests[] = {
@@ -523,6 +615,7 @@ int test_stepped_changes(void)
         STEPPED_TEST(a_keyspace_comes_changes_and_goes),
         STEPPED_TEST(what_is_asked_for_within_a_second_begins_together),
         STEPPED_TEST(one_that_goes_on_leaving_is_shown_so),
+        STEPPED_TEST(of_those_that_leave_no_two_may_be_away),
         STEPPED_TEST(no_more_are_gathered_than_there_is_room_for),
         STEPPED_TEST(of_two_changes_at_once_one_is_made),
         STEPPED_TEST(a_change_that_nobody_was_told_of_is_found),
@@ -539,6 +632,9 @@ int test_stepped_changes(void)
         STEPPED_TEST(a_node_that_is_rebuilt_is_what_the_ring_waits_for),
         STEPPED_TEST(nothing_is_built_on_an_agreement_that_is_lost),
         STEPPED_TEST(a_newer_version_is_taken_up_without_a_pause),
+        STEPPED_TEST(several_that_are_gone_are_taken_out_at_once_and_data_given_up_on_purpose),
+        STEPPED_TEST(nodes_are_given_what_the_plan_has_said),
+        STEPPED_TEST(a_keyspace_is_given_other_factors),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

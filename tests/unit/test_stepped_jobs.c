@@ -121,6 +121,25 @@ static void work_is_paced_and_counted_and_one_of_a_kind_at_a_time(void **state)
     expect(0, text_of("backup verify %s", stepped.directory), "IN_USE: a backup-verify is under");
 }
 
+static void a_snapshot_is_not_deleted_beside_a_backup_that_may_be_of_it(void **state)
+{
+    (void)state;
+    static unsigned found;
+    node_begin(text_of("backup_directory: %s", stepped.directory));
+    expect(0, text_of("backup make %s ../a 0", stepped.directory), "INVALID: a name has");
+    turn_begin(stepped.nodes[0].node);
+    assert_non_null(
+        job_start(stepped.nodes[0].node, TASK_BACKUP, counting_work, &found, NULL, NULL));
+    expect(0, "snapshot delete a",
+           "IN_USE: a backup is under way on this node: wait for it, or abort it (tasks list)");
+    expect(0, text_of("backup make %s a 0", stepped.directory), "IN_USE: a backup is under way");
+    expect(0, text_of("backup snapshot %s a", stepped.directory), "IN_USE: a backup is under way");
+    expect(0, "snapshot create a", "{'task': '1.2'}");
+    expect(0, text_of("backup verify %s", stepped.directory), "{'task': '1.3'}");
+    expect(0, "tasks abort 1.1", "{'state': 'aborting'}");
+    expect(0, "tasks show 1.1", "{'state': 'aborting'}"); /* looking does not take that back */
+}
+
 static void a_task_goes_on_after_the_nodes_end_unless_it_was_aborted(void **state)
 {
     (void)state;
@@ -295,6 +314,7 @@ int test_stepped_jobs(void)
     const struct CMUnitTest tests[] = {
         STEPPED_TEST(a_task_shows_how_far_it_is_and_how_it_ended),
         STEPPED_TEST(work_is_paced_and_counted_and_one_of_a_kind_at_a_time),
+        STEPPED_TEST(a_snapshot_is_not_deleted_beside_a_backup_that_may_be_of_it),
         STEPPED_TEST(a_task_goes_on_after_the_nodes_end_unless_it_was_aborted),
         STEPPED_TEST(a_note_is_written_once_a_second_and_given_up_after_five_crashes),
         STEPPED_TEST(a_node_does_not_wait_for_ever_for_a_task),

@@ -7,6 +7,7 @@
 #include "ring/placement.h"
 #include "tests/unit/shell_sealed.h"
 #include "tests/unit/stepped_cluster.h"
+#include "tests/unit/trust_cast.h"
 
 static void assert_has(const char *text, const char *words)
 {
@@ -175,6 +176,9 @@ static void the_last_copy_is_given_up_only_on_purpose(void **state)
     stepped.nodes[3].rack = gone;
     stepped_configure_joining(3, 0, text_of("replace: node%u", gone));
     start_fails(3, ERR_CONFIGURATION, "has the last copy of");
+    char text[CONFIG_PROBLEM_BYTES];
+    plan_is(3, ERR_INVALID, "has the last copy of");
+    assert_int_equal(ring_join_plan(&stepped.nodes[3].config, true, text), COLUMBA_OK);
     stepped.nodes[3].accepts_loss = true;
     assert_int_equal(stepped_start(3), COLUMBA_OK);
 }
@@ -216,7 +220,43 @@ static struct {
     size_t said;
     bool is_mute;
     uint8_t heard[32]; /* the first of what the node says */
+    /* Not NULL: it shakes hands as this one, and says the rest in records. */
+    const struct identity *identity;
+    struct channel channel;
+    enum { HARM_NONE, HARM_GREETING_CUT, HARM_RECORD_CUT, HARM_RECORD_ALTERED } harm;
 } other;
+
+/* Whenever the node waits, all that it has said has come. */
+static void other_answers_sealed(void)
+{
+    static const uint8_t fresh[NOISE_KEY_BYTES] = {7};
+    uint8_t record[CHANNEL_RECORD_MAX_BYTES], answer[CHANNEL_RECORD_MAX_BYTES];
+    if (other.connected < 0) {
+        other.connected = accept(other.listening, NULL, NULL);
+        (void)channel_begin(
+            &other.channel,
+            &(struct channel_setup){.identity = other.identity, .fresh_secret = fresh}, answer);
+    }
+    if (other.channel.is_open || poll(&(struct pollfd){other.connected, POLLIN, 0}, 1, 0) == 0) {
+        return;
+    }
+    assert_int_equal(read(other.connected, record, CHANNEL_HEADER_BYTES), CHANNEL_HEADER_BYTES);
+    size_t size = channel_record_bytes(slice_of(record, CHANNEL_HEADER_BYTES));
+    assert_true(read(other.connected, record + CHANNEL_HEADER_BYTES, size - CHANNEL_HEADER_BYTES) >
+                0);
+    assert_int_equal(channel_greet(&other.channel, slice_of(record, size), answer, &size, NULL),
+                     CHANNEL_FINE);
+    if (other.channel.is_open) {
+        size = channel_sealed_bytes(other.size);
+        channel_seal(&other.channel, slice_of(other.says, other.size), answer);
+        answer[size - 1] ^= other.harm == HARM_RECORD_ALTERED ? 1 : 0;
+    }
+    const bool is_cut = other.harm == (other.channel.is_open ? HARM_RECORD_CUT : HARM_GREETING_CUT);
+    assert_true(write(other.connected, answer, size - (is_cut ? 1 : 0)) > 0);
+    if (is_cut) {
+        shutdown(other.connected, SHUT_WR);
+    }
+}
 
 static void other_answers(void)
 {
@@ -245,18 +285,24 @@ static void other_makes(enum columba_error error, const char *words)
     other.listening = shell_socket_bound(INADDR_LOOPBACK, stepped.nodes[1].port);
     other.connected = -1;
     assert_int_equal(listen(other.listening, 1), 0);
-    stepped.meanwhile = other_answers;
+    stepped.meanwhile = other.identity != NULL ? other_answers_sealed : other_answers;
     plan_is(0, error, words);
     close(other.connected);
     close(other.listening);
     other.size = other.said = 0;
     other.is_mute = false;
+    other.identity = NULL;
+    other.harm = HARM_NONE;
 }
+
+#define PLAN "{\"moves\": [{\"share\": 0.125, \"bytes\": 3145728}], \"seconds\": 7}"
+static const struct message welcome = {.type = MESSAGE_WELCOME};
+static const struct message plan = {.type = MESSAGE_ADMIN_REPLY,
+                                    .admin_reply.json = {(const uint8_t *)PLAN, sizeof PLAN - 1}};
 
 static void what_is_no_node_is_not_joined(void **state)
 {
     (void)state;
-    const struct message welcome = {.type = MESSAGE_WELCOME};
     stepped_configure_joining(0, 1, "");
     other_makes(ERR_DISCONNECTED, "it did not answer");
     other.is_mute = true;
@@ -274,6 +320,15 @@ static void what_is_no_node_is_not_joined(void **state)
     other_says(welcome);
     other_says(welcome);
     other_makes(ERR_BAD_ANSWER, "nothing would move");
+    other_says(welcome);
+    other_says(plan);
+    other_makes(
+        COLUMBA_OK,
+        "nothing was changed. node0 would be given 12.5% of all data, 3.0 MiB, in about 7 s");
+    other_says(welcome);
+    other_says(plan);
+    other.size--;
+    other_makes(ERR_MALFORMED, "what answers there is no node of Columba");
 
     /* The longest frame there may be is read, and found to mean nothing. */
     static const uint8_t zeros[FRAME_PAYLOAD_MAX_BYTES];
@@ -299,7 +354,103 @@ static void a_node_with_an_identity_joins_nobody_without(void **state)
     other.size = CHANNEL_HEADER_BYTES;
     memset(other.says, 0, other.size);
     other_makes(ERR_UNTRUSTED, "it has no encrypted connections");
-    assert_memory_not_equal(first, other.heard, sizeof first); /* no key is used twice */
+    assert_memory_not_equal(first, other.heard, sizeof first);        /* no key is used twice */
+    other.size = 4 * CHANNEL_RECORD_MAX_BYTES + CHANNEL_HEADER_BYTES; /* a record that long */
+    memset(other.says, 0xff, other.size);
+    other_makes(ERR_UNTRUSTED, "it has no encrypted connections");
+}
+
+static void a_node_believes_only_a_node_of_its_cluster_and_only_what_that_has_said(void **state)
+{
+    (void)state;
+    const struct identity cluster = trust_cluster(1), another = trust_cluster(2);
+    const struct identity node = sealed_node("node1");
+    const struct {
+        struct identity identity;
+        unsigned harm;
+        enum columba_error error;
+        const char *words;
+    } cases[] = {
+        {node, HARM_NONE, COLUMBA_OK, "would be given 12.5%"},
+        {trust_somebody(&cluster, CERTIFICATE_USER, "node1", 0), HARM_NONE, ERR_UNTRUSTED,
+         "what answers there is no node: it has no certificate as one"},
+        {sealed_tester(), HARM_NONE, ERR_UNTRUSTED, "it has no certificate as one"},
+        {trust_anybody(&cluster), HARM_NONE, ERR_UNTRUSTED, "it has no certificate as one"},
+        {trust_somebody(&cluster, CERTIFICATE_NODE, "node1", UINT64_C(1600000000000)), HARM_NONE,
+         ERR_UNTRUSTED, certificate_flaw_text(CERTIFICATE_EXPIRED)},
+        {trust_somebody(&another, CERTIFICATE_NODE, "node1", 0), HARM_NONE, ERR_UNTRUSTED,
+         "what it sent is not genuine"},
+        {node, HARM_GREETING_CUT, ERR_UNTRUSTED, "it has no encrypted connections"},
+        {node, HARM_RECORD_CUT, ERR_DISCONNECTED, "it did not answer"},
+        {node, HARM_RECORD_ALTERED, ERR_DISCONNECTED, "it did not answer"},
+    };
+    setenv("COLUMBA_TEST_SEALED", "1", 1);
+    stepped_configure_joining(0, 1, "");
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        other.identity = &cases[i].identity;
+        other.harm = cases[i].harm;
+        other_says(welcome);
+        other_says(plan);
+        other_makes(cases[i].error, cases[i].words);
+    }
+    assert_int_equal(unlink(stepped.nodes[0].config.identity), 0);
+    plan_is(0, ERR_CONFIGURATION, "node0.identity");
+    start_fails(0, ERR_CONFIGURATION, "node0.identity");
+}
+
+/* Once: afterwards nobody is there. */
+static void other_answers_and_goes(void)
+{
+    other_answers();
+    stepped.meanwhile = NULL;
+    close(other.listening);
+}
+
+static void a_node_does_not_start_by_an_answer_without_a_ring(void **state)
+{
+    (void)state;
+    stepped_configure_joining(0, 1, "");
+    other.listening = shell_socket_bound(INADDR_LOOPBACK, stepped.nodes[1].port);
+    other.connected = -1;
+    assert_int_equal(listen(other.listening, 1), 0);
+    setsockopt(other.listening, SOL_SOCKET, SO_SNDTIMEO, &(struct timeval){1, 0},
+               sizeof(struct timeval));
+    other_says(welcome);
+    other_says(plan);
+    stepped.meanwhile = other_answers_and_goes;
+    start_fails(0, ERR_NO_NODE, "Connection refused");
+    close(other.connected);
+    other.size = other.said = 0;
+    assert_int_equal(logged(0, "it does not say what the ring is; trying again for a minute"), 1);
+}
+
+static void a_refusal_for_good_is_not_taken_to_the_next_contact(void **state)
+{
+    (void)state;
+    stepped_cluster(1, 1, "");
+    const unsigned there = stepped.nodes[0].port, nobody = stepped.nodes[4].port;
+    stepped_configure(1, text_of("join: \"127.0.0.1:%u 127.0.0.1:%u\"", there, nobody));
+    stepped.nodes[1].config.cluster_name = "best";
+    const uint64_t begun_ms = stepped_now_ms();
+    start_fails(
+        1, ERR_CONFIGURATION,
+        text_of("cannot join the cluster of 127.0.0.1:%u: the node that was asked belongs", there));
+    assert_int_equal(stepped_now_ms(), begun_ms);
+    stepped.nodes[1].config.join = ", ";
+    plan_is(1, ERR_CONFIGURATION, "join names no address");
+    stepped.nodes[1].config.join = "127.0.0.1:x";
+    plan_is(1, ERR_CONFIGURATION, "join: \"127.0.0.1:x\" is not an address and port");
+
+    /* Only of who takes a place can data be given up. */
+    stepped_configure_joining(1, 0, "datacenter: far");
+    stepped.nodes[1].accepts_loss = true;
+    assert_int_equal(stepped_start(1), COLUMBA_OK);
+    expect(1, "status",
+           "{'nodes': [{'joining': false}, {'name': 'node1', 'datacenter': 'far', 'rack': 'r1',"
+           " 'tokens': 4, 'joining': true, 'rebuilding': false}]}");
+    await_rest(0, 3);
+    expect(0, text_of("topology join node1 127.0.0.1 %u far r1 4", stepped.nodes[1].port),
+           "INVALID: node \"node1\" is part of the cluster already");
 }
 
 static void contact_dies(void)
@@ -359,6 +510,9 @@ int test_stepped_joins(void)
         STEPPED_TEST(who_only_joins_may_not_administer),
         STEPPED_TEST(what_is_no_node_is_not_joined),
         STEPPED_TEST(a_node_with_an_identity_joins_nobody_without),
+        STEPPED_TEST(a_node_believes_only_a_node_of_its_cluster_and_only_what_that_has_said),
+        STEPPED_TEST(a_node_does_not_start_by_an_answer_without_a_ring),
+        STEPPED_TEST(a_refusal_for_good_is_not_taken_to_the_next_contact),
         STEPPED_TEST(a_node_does_not_wait_for_its_turn_at_one_that_has_died),
         STEPPED_TEST(a_ring_that_is_longer_than_a_record_is_received),
         STEPPED_TEST(a_node_without_standard_input_asks_all_the_same),
