@@ -278,7 +278,7 @@ static enum columba_error start_count(struct directory *directory,
     json_t *ownership = ownership_describe(options->config, options->cluster);
     enum columba_error error =
         was == NULL ? COLUMBA_OK : record_check(directory, options, was, ownership, out_text);
-    if (error == COLUMBA_OK && (was == NULL || directory->is_volatile)) {
+    if (error == COLUMBA_OK && (was == NULL || (directory->is_volatile && !options->keeps_store))) {
         error = identity_make(directory, host, out_text);
     }
     if (error != COLUMBA_OK) {

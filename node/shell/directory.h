@@ -60,6 +60,7 @@ struct directory_options {
     bool accepts_loss; /* an empty directory takes the place of one that is lost … */
     bool rebuilds;     /* … and, as one that is old, is rebuilt from the other nodes */
     bool restores;     /* its data are to be made out of a backup */
+    bool keeps_store;  /* that of the start before, in the same process, is still open */
     const struct ring_record *ring; /* the cluster's, if it is made of one; may be NULL */
 };
 

@@ -241,11 +241,13 @@ static enum columba_error state_open(struct node *node, const struct node_option
     if (error != COLUMBA_OK) {
         return error;
     }
+    const bool keeps_store = options->absences != NULL && options->engine != NULL;
     const struct directory_options directory = {.config = node->config,
                                                 .cluster = &node->cluster,
                                                 .accepts_loss = options->accepts_data_loss,
                                                 .rebuilds = options->rebuilds ||
                                                             node->ring.record.is_of_lost,
+                                                .keeps_store = keeps_store,
                                                 .ring = &node->ring.record};
     error = directory_open(&node->directory, &directory, out_text);
     if (error == COLUMBA_OK && node->directory.is_rebuilding &&
@@ -651,12 +653,13 @@ bool node_goes_on(const struct node *node)
     return node->ring.is_due && !node->is_stopped && !node->has_failed;
 }
 
-/* Flushing and opening it would keep the node away five times as long, and empty its caches. */
+/* Flushing and opening it would keep the node away five times as long, and empty its caches. One
+ * in memory would be lost. */
 struct engine *node_engine_leave(struct node *node)
 {
     struct engine *engine = node->engine;
     COLUMBA_ASSERT(node->mode == NODE_STOPPING); /* no thread uses it any more */
-    if (!node_goes_on(node) || node_needs_mending(node) || node->directory.is_volatile) {
+    if (!node_goes_on(node) || node_needs_mending(node)) {
         return NULL;
     }
     node->engine = NULL;

@@ -515,6 +515,21 @@ static void nothing_is_built_on_an_agreement_that_is_lost(void **state)
     await(0, "keyspace drop other", "CORRUPT: the nodes' agreement about the ring is lost");
 }
 
+static void a_store_in_memory_lasts_as_long_as_the_process(void **state)
+{
+    (void)state;
+    stepped.is_volatile = true;
+    stepped_cluster(2, 2, "");
+    for (unsigned version = 2; version <= 3; version++) {
+        await(0, text_of("keyspace create k%u", version), text_of("{'version': %u}", version));
+        await_rest(0, version);
+    }
+    assert_int_equal(logged(0, "peer_replaced"), 0); /* nobody has lost anything */
+    stepped_stop(1);
+    assert_int_equal(stepped_start(1), COLUMBA_OK);
+    STEPPED_UNTIL(logged(0, "peer_replaced") == 1)
+}
+
 static void a_newer_version_is_taken_up_without_a_pause(void **state)
 {
     (void)state;
@@ -631,6 +646,7 @@ int test_stepped_changes(void)
         STEPPED_TEST(a_change_does_not_wait_for_the_pace_of_gossip),
         STEPPED_TEST(a_node_that_is_rebuilt_is_what_the_ring_waits_for),
         STEPPED_TEST(nothing_is_built_on_an_agreement_that_is_lost),
+        STEPPED_TEST(a_store_in_memory_lasts_as_long_as_the_process),
         STEPPED_TEST(a_newer_version_is_taken_up_without_a_pause),
         STEPPED_TEST(several_that_are_gone_are_taken_out_at_once_and_data_given_up_on_purpose),
         STEPPED_TEST(nodes_are_given_what_the_plan_has_said),
