@@ -213,9 +213,13 @@ static void progress_keep(struct node *node)
     ring->record.settled = ring->keeper.settled;
     if (ring->record.document.size > 0 &&
         directory_ring_set(&node->directory, &ring->record, text) != COLUMBA_OK) {
-        log_error(node->log, "ring", "%s", text);
+        if (!ring->is_unkept) {
+            log_error(node->log, "ring", "%s; the other nodes wait for that", text);
+        }
+        ring->is_unkept = true;
         return;
     }
+    ring->is_unkept = false;
     gossiper_ring_set(node);
 }
 
@@ -249,6 +253,9 @@ void ring_look(struct node *node)
     struct ring_change change;
     switch (act) {
     case KEEPER_REST:
+        if (ring->is_unkept) {
+            progress_keep(node);
+        }
         break;
     case KEEPER_KEEP:
         progress_keep(node);

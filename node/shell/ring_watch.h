@@ -28,6 +28,7 @@ struct ring_watch {
     struct ring_record newer;     /* … of the newest that it knows beyond that */
     struct topology_problem news; /* … and what it changes, in words */
     bool is_due;                  /* the node ends to start again with the newer one */
+    bool is_unkept;               /* how far the keeper is could not be written down yet */
     /* Has the end of a change proposed, or that it is taken back; for those below. */
     void (*propose)(struct node *node, const struct ring_change *change);
 };

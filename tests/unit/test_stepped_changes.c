@@ -391,6 +391,25 @@ static void a_version_that_cannot_be_written_down_waits(void **state)
     assert_int_equal(logged(0, RING_HISTORY_FILE " cannot be written"), 1);
 }
 
+static void a_step_that_cannot_be_written_down_is_told_when_it_can(void **state)
+{
+    (void)state;
+    char path[STEPPED_PATH_BYTES], aside[STEPPED_PATH_BYTES];
+    stepped_cluster(2, 2, "");
+    stepped.has_errors = true;
+    expect(0, "keyspace create other", "{'version': 2}");
+    await_version(0, 2);
+    assert_int_equal(rename(stepped_path(0, "node.json", path), stepped_path(0, "aside", aside)),
+                     0);
+    assert_int_equal(mkdir(path, 0700), 0);
+    stepped_pass(5000);
+    expect(1, "topology",
+           "{'nodes': ['among', {'name': 'node0', 'version': 2, 'refuses': 1, 'settled': 1}]}");
+    assert_true(rmdir(path) == 0 && rename(aside, path) == 0);
+    await_rest(1, 2);
+    assert_int_equal(logged(0, "ERROR ring: "), 1);
+}
+
 static void record_is(unsigned index, uint64_t refuses, uint64_t settled)
 {
     struct ring_record record;
@@ -640,6 +659,7 @@ int test_stepped_changes(void)
         STEPPED_TEST(only_those_who_are_away_are_named_as_missing),
         STEPPED_TEST(a_node_that_is_drained_proposes_nothing_more),
         STEPPED_TEST(a_version_that_cannot_be_written_down_waits),
+        STEPPED_TEST(a_step_that_cannot_be_written_down_is_told_when_it_can),
         STEPPED_TEST(how_far_a_node_is_outlives_it),
         STEPPED_TEST(a_document_is_as_long_as_it_may_be_and_not_empty),
         STEPPED_TEST(the_history_has_the_newest_versions),
