@@ -191,6 +191,7 @@
  * … --dry-run                 (of decommission, removenode, alter) nothing is changed
  *   {"moves": [{"node": text, "share": 0.25,                  of all data, is given to it
  *               "bytes": n}, …], "bytes": n, "seconds": n}    about
+ *   Of `keyspace alter`: shares of that keyspace, and bytes as if it held all data.
  *
  * flush     {"done": true, "elapsed_ms": n}       what is in memory is written to sorted files
  * compact   {"task": "12.1"}                      all of them are merged; it may be under way

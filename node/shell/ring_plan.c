@@ -26,7 +26,7 @@ static double copy_bytes(const struct node *node)
     return shares == 0 ? 0 : loads / shares;
 }
 
-/* The share of all data that the node is to be given. */
+/* The share of all data, or of the keyspace that is altered, that the node is to be given. */
 static double share_gained(const struct topology *next, uint16_t index,
                            const struct ring_change *change)
 {
@@ -34,6 +34,9 @@ static double share_gained(const struct topology *next, uint16_t index,
     if (change->kind == RING_REPLACE) {
         bool is_new = id_equal(&next->nodes[index].host_id, &change->node->host_id);
         return is_new ? placement_ownership_effective(next, index) : 0;
+    }
+    if (change->kind == RING_KEYSPACE_ALTER) {
+        next = topology_of_keyspace(next, topology_keyspace_by_name(next, change->name)->number);
     }
     for (uint32_t i = 0; i < placement_range_count(next); i++) {
         struct ring_range range = placement_range(next, i);

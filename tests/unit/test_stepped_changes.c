@@ -628,6 +628,8 @@ static void a_keyspace_is_given_other_factors(void **state)
     expect(0, "keyspace describe other",
            "{'name': 'other', 'replication': {'dc1': 1}, 'own_replication': false,"
            " 'read_consistency': 'ONE', 'write_consistency': 'QUORUM', 'retention_s': 1}");
+    expect(0, "keyspace alter other replication dc1=2 --dry-run",
+           "{'moves': [{'share': '+'}, {'share': '+'}]}");
     await(0, "keyspace alter other replication dc1=2", "{'version': 3}");
     await_version(0, 3);
     expect(0, "keyspace describe other", "{'replication': {'dc1': 1}}");
