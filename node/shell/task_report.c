@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/utf8.h"
+
 #define NUMBER_MASK ((UINT64_C(1) << SEQUENCE_COUNT_BITS) - 1)
 
 static const char *state_name(const struct task *task)
@@ -68,6 +70,15 @@ static json_t *awaited_report(const struct task *task)
     return name.size == 0 ? json_null() : json_stringn_nocheck((const char *)name.data, name.size);
 }
 
+/* It may name a file in any bytes, and be cut within a character. */
+static json_t *text_report(const struct task *task)
+{
+    char text[TASK_TEXT_BYTES];
+    snprintf(text, sizeof text, "%s", task->text);
+    utf8_hide(text);
+    return *text == '\0' ? json_null() : json_string(text);
+}
+
 json_t *task_report(const struct task *task, uint64_t unix_ms)
 {
     double pace = per_second(task, unix_ms);
@@ -81,8 +92,7 @@ json_t *task_report(const struct task *task, uint64_t unix_ms)
         task->state == TASK_RUNNING ? json_null() : json_integer((json_int_t)task->ended_ms),
         "found", (json_int_t)task->found, "mended", (json_int_t)task->mended, "error",
         task->error == 0 ? json_null() : json_string(error_name(error_from_number(task->error))),
-        "text", *task->text == '\0' ? json_null() : json_string(task->text), "waits_for",
-        awaited_report(task));
+        "text", text_report(task), "waits_for", awaited_report(task));
 }
 
 static int newest_first(const void *a, const void *b)
