@@ -402,7 +402,8 @@ static enum columba_error talk_open(struct talk *talk)
 {
     arena_init(&talk->arena, memory_system(), DECODE_ARENA_MAX_BYTES);
     talk->bytes = malloc(FRAME_HEADER_BYTES + FRAME_PAYLOAD_MAX_BYTES);
-    return talk->bytes == NULL ? ERR_NO_MEMORY : identity_read(talk);
+    return talk->bytes == NULL ? fail(talk, ERR_NO_MEMORY, error_text(ERR_NO_MEMORY))
+                               : identity_read(talk);
 }
 
 static void talk_close(struct talk *talk)
@@ -421,9 +422,11 @@ static enum columba_error join(const struct config *config, const char *gone, bo
     uint64_t until_ms = monotonic_ms() + RING_JOIN_WAIT_MS;
     char told[CONFIG_PROBLEM_BYTES] = "";
     enum columba_error error = talk_open(&talk);
-    if (error == COLUMBA_OK) {
-        error = contacts_ask(&talk, out_record);
+    if (error != COLUMBA_OK) {
+        talk_close(&talk);
+        return error;
     }
+    error = contacts_ask(&talk, out_record);
     while (error_is_retryable(error) && monotonic_ms() < until_ms) {
         if (talk.has_said) { /* it has its turn, however long what is under way takes */
             until_ms = monotonic_ms() + RING_JOIN_WAIT_MS;

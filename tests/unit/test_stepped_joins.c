@@ -496,6 +496,18 @@ static void a_node_without_standard_input_asks_all_the_same(void **state)
     assert_int_equal(error, ERR_NO_NODE);
 }
 
+static void without_memory_a_node_asks_nobody_and_says_so(void **state)
+{
+    (void)state;
+    stepped_cluster(1, 1, "");
+    stepped_configure_joining(1, 0, "");
+    for (unsigned k = 1; k <= 2; k++) { /* the node itself, and the room for answers */
+        stepped.failing_allocation = k;
+        start_fails(1, ERR_NO_MEMORY, error_text(ERR_NO_MEMORY));
+    }
+    expect(0, "topology", "{'version': 1, 'waits_for': null}");
+}
+
 int test_stepped_joins(void)
 {
     const struct CMUnitTest tests[] = {
@@ -516,6 +528,7 @@ int test_stepped_joins(void)
         STEPPED_TEST(a_node_does_not_wait_for_its_turn_at_one_that_has_died),
         STEPPED_TEST(a_ring_that_is_longer_than_a_record_is_received),
         STEPPED_TEST(a_node_without_standard_input_asks_all_the_same),
+        STEPPED_TEST(without_memory_a_node_asks_nobody_and_says_so),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
