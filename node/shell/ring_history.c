@@ -15,13 +15,20 @@ static FILE *file_open(const char *directory, const char *mode)
     return fopen(path, mode);
 }
 
+/* A line that was cut off in writing must not take the next one with it. */
+static bool line_begin(FILE *file)
+{
+    const bool is_cut = fseek(file, -1, SEEK_END) == 0 && fgetc(file) != '\n';
+    return fseek(file, 0, SEEK_END) == 0 && (!is_cut || fputc('\n', file) != EOF);
+}
+
 bool ring_history_add(const char *directory, uint64_t version, uint64_t unix_ms, const char *text)
 {
-    FILE *file = file_open(directory, "ae");
+    FILE *file = file_open(directory, "a+e");
     json_t *entry = json_pack("{s:I, s:I, s:s}", "version", (json_int_t)version, "unix_ms",
                               (json_int_t)unix_ms, "text", text);
-    bool is_written = file != NULL && entry != NULL && json_dumpf(entry, file, JSON_COMPACT) == 0 &&
-                      fputc('\n', file) != EOF;
+    bool is_written = file != NULL && entry != NULL && line_begin(file) &&
+                      json_dumpf(entry, file, JSON_COMPACT) == 0 && fputc('\n', file) != EOF;
     json_decref(entry);
     return file != NULL && fclose(file) == 0 && is_written;
 }

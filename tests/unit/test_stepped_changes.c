@@ -471,7 +471,11 @@ static void a_document_is_as_long_as_it_may_be_and_not_empty(void **state)
 static void the_history_has_the_newest_versions(void **state)
 {
     (void)state;
-    stepped_file_write(text_of("%s/" RING_HISTORY_FILE, stepped.directory), "{\"cut off\n");
+    stepped_file_write(text_of("%s/" RING_HISTORY_FILE, stepped.directory), "{\"cut off");
+    assert_true(ring_history_add(stepped.directory, 0, 7, "behind a line without an end"));
+    json_t *first = ring_history_tell(stepped.directory);
+    assert_int_equal(json_array_size(json_object_get(first, "history")), 1);
+    json_decref(first);
     for (unsigned i = 0; i <= RING_HISTORY_MAX; i++) {
         assert_true(ring_history_add(stepped.directory, i, 7, "something"));
     }
