@@ -189,12 +189,11 @@ static json_t *versions_report(const struct node *node)
         if (heard.size == 0) {
             continue;
         }
-        json_t *names = json_object_get(versions, version);
-        if (names == NULL) {
-            names = json_array();
-            json_object_set_new(versions, version, names);
+        if (json_object_get(versions, version) == NULL) {
+            json_object_set_new(versions, version, json_array());
         }
-        json_array_append_new(names, report_text(node->topology->nodes[i].name));
+        json_array_append_new(json_object_get(versions, version),
+                              report_text(node->topology->nodes[i].name));
     }
     return versions;
 }

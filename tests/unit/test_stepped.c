@@ -448,7 +448,8 @@ static void without_memory_a_command_is_refused_and_not_forgotten(void **state)
 {
     (void)state;
     static const char *const commands[] = {
-        "version", "topology", "flush", "datakeys", "keyspace drop other", "move node9 1"};
+        "version",      "topology",       "flush", "datakeys", "keyspace drop other",
+        "move node9 1", "describecluster"};
     stepped_cluster(1, 1, "");
     stepped.has_errors = true;
     json_set_alloc_funcs(malloc, free); /* this program's */
