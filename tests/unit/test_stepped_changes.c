@@ -251,6 +251,33 @@ static void one_that_goes_on_leaving_is_shown_so(void **state)
     waits_for("node3", unsettled, "is removing what is not its own");
 }
 
+static void one_that_goes_on_joining_is_shown_so_and_not_waited_for_as_one_that_parts(void **state)
+{
+    (void)state;
+    struct shell_client client;
+    struct member_view views[] = {AS_DONE, AS_DONE, AS_DONE};
+    char text[NODE_FILE_TEXT_BYTES];
+    stepped_cluster(1, 1, "");
+    stepped_order(&client, 0, "topology join node1 127.0.0.1 8 dc1 r1 4");
+    expect(0, "topology join node2 127.0.0.1 9 dc1 r2 4", "{'version': 2}");
+    stepped_answer_is(&client, "{'version': 2}");
+    await_version(0, 2);
+    await(0, "topology abort node1", "{'version': 3}");
+    await_version(0, 3);
+    expect(0, "status",
+           "{'nodes': [{}, {'joining': false, 'leaving': true}, {'joining': true, 'leaving': "
+           "false}]}");
+    expect(0, "topology", "{'nodes': ['among', {'name': 'node2', 'state': 'joining'}]}");
+    waits_for("node2", unsettled, "is removing what is not its own");
+    const struct node *node = stepped.nodes[0].node;
+    const uint16_t joins = topology_node_by_name(node->topology, slice_of_text("node2"));
+    views[joins] = away;
+    assert_false(ring_awaits(node, views, text, sizeof text));
+    views[joins] = (struct member_view)AS_DONE;
+    views[topology_node_by_name(node->topology, slice_of_text("node1"))].is_there = false;
+    assert_false(ring_awaits(node, views, text, sizeof text)); /* node1 had done its part */
+}
+
 static void of_those_that_leave_no_two_may_be_away(void **state)
 {
     (void)state;
@@ -405,8 +432,11 @@ static void a_step_that_cannot_be_written_down_is_told_when_it_can(void **state)
     stepped_pass(5000);
     expect(1, "topology",
            "{'nodes': ['among', {'name': 'node0', 'version': 2, 'refuses': 1, 'settled': 1}]}");
+    expect(0, "forgetdirectory node1", "IO: node.json could not be written");
     assert_true(rmdir(path) == 0 && rename(aside, path) == 0);
     await_rest(1, 2);
+    expect(0, "forgetdirectory node1", "{'done': true}");
+    assert_int_equal(logged(0, "had it forgotten which data directory node1 had"), 1);
     assert_int_equal(logged(0, "ERROR ring: "), 1);
 }
 
@@ -655,6 +685,7 @@ int test_stepped_changes(void)
         STEPPED_TEST(a_keyspace_comes_changes_and_goes),
         STEPPED_TEST(what_is_asked_for_within_a_second_begins_together),
         STEPPED_TEST(one_that_goes_on_leaving_is_shown_so),
+        STEPPED_TEST(one_that_goes_on_joining_is_shown_so_and_not_waited_for_as_one_that_parts),
         STEPPED_TEST(of_those_that_leave_no_two_may_be_away),
         STEPPED_TEST(no_more_are_gathered_than_there_is_room_for),
         STEPPED_TEST(of_two_changes_at_once_one_is_made),
