@@ -78,7 +78,8 @@ static void wish_answer(struct node *node, uint32_t index, enum columba_error er
     } else if (request != NULL && proposal->is_read_only) {
         answer_json(node, request, ring_report(node));
     } else if (request != NULL) {
-        answer_json(node, request, ring_record_tell(node->ring.keeper.newer, proposal->document));
+        const struct slice document = proposal->document;
+        answer_json(node, request, ring_record_tell(document_version(document), document));
     }
 }
 

@@ -209,6 +209,20 @@ static void only_what_goes_along_joins_a_proposal_and_only_until_that_is_written
     assert_in_range(number_in(0, "topology history", "history.0.unix_ms"), now_ms - 100, now_ms);
 }
 
+static void who_has_changed_the_ring_is_told_the_version_that_came_of_it(void **state)
+{
+    (void)state;
+    struct shell_client client;
+    stepped_cluster(1, 1, "");
+    questions_take();
+    stepped_order(&client, 0, "keyspace create a");
+    answer(MESSAGE_REGISTER_READ, nothing);
+    turn_begin(stepped.nodes[0].node);
+    assert_true(ring_learn(stepped.nodes[0].node, version_of(3), false));
+    answer(MESSAGE_REGISTER_CHANGE, made);
+    stepped_answer_is(&client, "{'version': 2}");
+}
+
 static void only_taking_a_change_back_does_without_reading(void **state)
 {
     (void)state;
@@ -358,6 +372,7 @@ int test_stepped_proposals(void)
         STEPPED_TEST(a_change_of_unknown_outcome_is_said_to_be_so_and_looked_after),
         STEPPED_TEST(nothing_is_proposed_over_what_is_not_read_or_not_understood),
         STEPPED_TEST(only_what_goes_along_joins_a_proposal_and_only_until_that_is_written),
+        STEPPED_TEST(who_has_changed_the_ring_is_told_the_version_that_came_of_it),
         STEPPED_TEST(only_taking_a_change_back_does_without_reading),
         STEPPED_TEST(the_register_is_read_until_that_succeeds_and_then_once_a_minute),
         STEPPED_TEST(the_end_of_a_change_is_proposed_once_a_second_until_it_is_made),
