@@ -61,6 +61,9 @@ static void a_number_of_replicas_that_counts_no_more_is_told(void **state)
     struct config silent = configured(SELF, &other);
     assert_false(cluster_overrules(&cluster, &config, text));
     assert_false(cluster_overrules(&cluster, &silent, text));
+    config.has_replication = false; /* what nobody has said is not overruled */
+    assert_false(cluster_overrules(&other, &config, text));
+    config.has_replication = true;
     assert_true(cluster_overrules(&other, &config, text));
     assert_non_null(strstr(text, "dc1 keeps 1 replicas, as the nodes have agreed; the "
                                  "configuration's 2 do not count any more"));

@@ -136,6 +136,8 @@ static void a_task_is_told_with_its_pace_since_it_last_began(void **state)
             "{'begun_ms': 1000, 'done': 103, 'ended_ms': 6000, 'error': 'IO', 'found': 7,"
             " 'id': '12.5000000000', 'kind': 'backup', 'left_s': null, 'mended': 6, 'per_s': 3.0,"
             " 'state': 'failed', 'text': 'why', 'total': 133, 'unit': 'bytes', 'waits_for': null}");
+    task.resumed_ms = 8000; /* it had ended before the node's start */
+    member_is(&task, 9000, "per_s", "0.0");
     strcpy(task.text, "/srv/gr\xc3\xbc\xc3"); /* it had no room for more */
     member_is(&task, 9000, "text", "'/srv/gr\xc3\xbc?'");
 }

@@ -132,6 +132,7 @@ static void a_change_of_unknown_outcome_is_said_to_be_so_and_looked_after(void *
     answer(MESSAGE_REGISTER_CHANGE,
            holding((struct message_register_state){.value = version_of(2), .is_set = true}));
     stepped_answer_is(&client, "UNAVAILABLE: another change of the ring came first");
+    assert_false(stepped.nodes[0].node->ring.keeper.is_first);
     await(0, "topology history", "{'history': [{'version': 2, 'text': 'the same nodes'}]}");
 }
 
@@ -197,6 +198,7 @@ static void only_what_goes_along_joins_a_proposal_and_only_until_that_is_written
     expect(0, "topology join node2 127.0.0.8 9 dc1 r8 3", busy);
     ring_heard(stepped.nodes[0].node, 9); /* of which nothing more is known */
     answer(MESSAGE_REGISTER_CHANGE, made);
+    assert_true(stepped.nodes[0].node->ring.keeper.is_first);
     stepped_answer_is(&joins, "{'version': 2}");
     stepped_answer_is(&moves, "{'version': 2}");
     expect(0, "topology", "{'waits_for': 'node0 starts again with version 2 when it is its turn'}");
@@ -284,6 +286,22 @@ static void the_register_is_read_until_that_succeeds_and_then_once_a_minute(void
     expect(0, "drain", "{'done': true}");
     stepped_pass(RING_READ_MS);
     nothing_is_asked();
+}
+
+/* The others hear of it from there, so that one does not wait for its turn. */
+static void who_finds_a_version_that_may_be_its_own_takes_it_up_first(void **state)
+{
+    (void)state;
+    questions_take();
+    stepped_cluster(1, 1, "");
+    const struct keeper *keeper = &stepped.nodes[0].node->ring.keeper;
+    for (uint64_t version = 2; version <= 3; version++) { /* the first read after its start alone */
+        turn_begin(stepped.nodes[0].node);
+        ring_confirm(stepped.nodes[0].node, NULL);
+        answer(MESSAGE_REGISTER_READ,
+               holding((struct message_register_state){.value = version_of(version)}));
+        assert_int_equal(keeper->is_first, version == 2);
+    }
 }
 
 static void the_end_of_a_change_is_proposed_once_a_second_until_it_is_made(void **state)
@@ -375,6 +393,7 @@ int test_stepped_proposals(void)
         STEPPED_TEST(who_has_changed_the_ring_is_told_the_version_that_came_of_it),
         STEPPED_TEST(only_taking_a_change_back_does_without_reading),
         STEPPED_TEST(the_register_is_read_until_that_succeeds_and_then_once_a_minute),
+        STEPPED_TEST(who_finds_a_version_that_may_be_its_own_takes_it_up_first),
         STEPPED_TEST(the_end_of_a_change_is_proposed_once_a_second_until_it_is_made),
         STEPPED_TEST(only_a_newer_version_of_its_own_cluster_is_news_to_a_node),
         STEPPED_TEST(a_node_that_is_out_stays_with_those_who_do_not_know_it_yet),

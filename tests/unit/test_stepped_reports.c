@@ -173,6 +173,16 @@ static void what_store_and_core_have_counted_is_told_under_its_name(void **state
                 ", 'received_bytes': %" PRIu64 ", 'sent_bytes': %" PRIu64 "}",
                 counters.comparisons_left, counters.comparison_repairs, counters.rows_streamed,
                 counters.bytes_streamed, node->counters.bytes_received, node->counters.bytes_sent));
+
+    const struct intake intake = node->intake;
+    node->intake.sides[INTAKE_CLIENTS].unsent_bytes = 11;
+    node->intake.sides[INTAKE_NODES].unsent_bytes = 12;
+    node->intake.batch_bytes = 13;
+    node->intake.reads = 14;
+    info = report_info(node);
+    node->intake = intake;
+    assert_fits(info, "{'shell': {'output_bytes': 11, 'peers_output_bytes': 12, 'batch_bytes': 13,"
+                      " 'reads_queued': 14, 'requests': 0}}");
 }
 
 static int64_t us_of(struct timeval time)
