@@ -170,6 +170,16 @@ static inline const char *bob_hears(void)
     return heard;
 }
 
+/* A client sets its clock by the node's greeting, and is behind by as long as that has waited to be
+ * read. After this its ids are behind all that were made so far. */
+static inline void clock_catches_up(const struct person *person)
+{
+    for (const uint64_t before_ms = fake_unix_ms(); fake_unix_ms() == before_ms;) {
+        usleep(200);
+    }
+    ENDS(columba_ping(person->client, NULL, NULL), OK);
+}
+
 static inline uint64_t alice_says(const char *text)
 {
     uint64_t number = 0;
@@ -198,6 +208,7 @@ static inline struct columba_id bob_says(const char *text)
 {
     const struct columba_message_send send = {
         .to = "garden", .body = text, .body_bytes = strlen(text)};
+    clock_catches_up(&bob);
     struct columba_future *sent = columba_secure_send(bob.secure, &send, NULL);
     assert_int_equal(columba_future_wait(sent), COLUMBA_ERROR_OK);
     struct columba_id id = columba_future_message(sent);
@@ -209,11 +220,13 @@ static inline void bob_says_plainly(const char *text)
 {
     const struct columba_message_send send = {
         .from = "bob", .to = "garden", .body = text, .body_bytes = strlen(text)};
+    clock_catches_up(&bob);
     assert_int_equal(finish(columba_send(bob.client, &send, NULL)), COLUMBA_ERROR_OK);
 }
 
 static inline bool alice_encrypts(const char *text)
 {
+    clock_catches_up(&alice);
     columba_list_update(alice.garden, NULL);
     bool is_announced = columba_list_conversation(alice.garden, 0)->is_encrypted;
     alice_says(text);
