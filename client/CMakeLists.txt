@@ -136,7 +136,11 @@ endif()
 columba_unit_test(any_answer LIBS libcolumba columba_proto LABELS threads)
 columba_unit_test(archive LIBS columba_client LABELS threads)
 columba_unit_test(seen LIBS columba_client)
-columba_unit_test(vault LIBS columba_client)
+set(vault_calls calloc fdopen fopen fsync ftruncate malloc mkdir open open_memstream pwrite read
+    realloc remove rename renameat2 scandir statvfs symlink write)
+list(TRANSFORM vault_calls PREPEND -Wl,--wrap=)
+columba_unit_test(vault LIBS columba_client ${vault_calls}
+    SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/call_faults.c)
 columba_unit_test(rollback LIBS columba_client)
 columba_unit_test(setback LIBS columba_client)
 columba_unit_test(places LIBS columba_client)
@@ -146,6 +150,7 @@ columba_unit_test(store_timed LIBS columba_client
     SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/store_ground.c
         ${CMAKE_SOURCE_DIR}/tests/unit/test_store_timed_news.c
         ${CMAKE_SOURCE_DIR}/tests/unit/test_store_timed_calls.c
+        ${CMAKE_SOURCE_DIR}/tests/unit/test_store_timed_lists.c
         ${CMAKE_SOURCE_DIR}/tests/unit/test_store_timed_archive.c)
 if(COLUMBA_TESTS)
     foreach(name clock_gettime connect malloc calloc realloc strdup arena_allocate arena_copy

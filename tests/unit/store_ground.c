@@ -123,7 +123,12 @@ IN_PLACE_OF(int, sqlite3_step, sqlite3_stmt *statement)
     ground.statements++;
     if (strncmp(sql, "BEGIN", 5) == 0) {
         changes_before = sqlite3_total_changes(file);
-    } else if (sqlite3_get_autocommit(file) != 0) {
+        if (ground.is_busy && strcmp(sql, "BEGIN") != 0) {
+            return SQLITE_BUSY;
+        }
+    } else if (sqlite3_get_autocommit(file) != 0 ||
+               (!sqlite3_stmt_readonly(statement) &&
+                sqlite3_txn_state(file, "main") != SQLITE_TXN_WRITE)) {
         stray(statement);
     } else if (ground.is_damaged) {
         return SQLITE_CORRUPT;

@@ -19,11 +19,13 @@ struct ground {
     unsigned commits_left; /* of those that have something to write */
     bool is_full;          /* all of those fail */
     bool is_damaged;       /* so does every reading */
+    bool is_busy;          /* another process is writing */
     bool is_spared;        /* for now nothing fails or is counted: it is the test that acts */
     unsigned statements;
     unsigned commits;
     unsigned syncs;
-    /* The first statement that ran outside of a transaction, or was left running at its end. */
+    /* The first statement that ran outside of a transaction, wrote in one that was begun to read,
+     * or was left running at its end. */
     char stray[120];
 };
 

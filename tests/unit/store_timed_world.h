@@ -19,7 +19,7 @@
 #define MINUTE (60u * SECOND)
 #define DAY (24u * 60u * MINUTE)
 #define SHOWN_ROWS 4u
-#define ROW_TEXT_BYTES 400u
+#define ROW_TEXT_BYTES 600u
 /* A node answers a device after so long, even with nothing. */
 #define SYNC_WAIT_MS (15u * SECOND)
 
@@ -37,12 +37,15 @@ static struct world {
     struct columba_store_new open;
     struct columba_store *reader;
     struct display messages, conversations; /* without lists: nothing is shown */
+    struct columba_list *filed;
     unsigned rings;
     /* The node: */
+    char names[8][COLUMBA_NAME_MAX_BYTES + 1]; /* of conversations */
     fake_script *script;
     struct message_status refusals[256]; /* by request type */
     unsigned asked[256];
-    int held_type; /* its answers are on their way until `arrive` */
+    struct message last[256]; /* that was asked; what it points to is gone */
+    int held_type;            /* its answers are on their way until `arrive` */
     int held[2];
     bool is_mute;      /* it tells devices nothing for now */
     bool is_behind;    /* … and not that they have everything */
@@ -114,14 +117,54 @@ static inline void node_tells(int link, struct waiting *waiting)
     waiting->request_id = 0;
 }
 
+static inline void name_keep(struct slice name)
+{
+    size_t at = 0;
+    while (world.names[at][0] != '\0' && !slice_equal(slice_of_text(world.names[at]), name)) {
+        assert_true(++at < COUNT(world.names));
+    }
+    memcpy(world.names[at], name.data, name.size);
+}
+
+static inline int by_newest_message(const void *one, const void *other)
+{
+    const struct message_inbox_row *row = one;
+    return fake_inbox_order(other, &row->last, &row->conversation);
+}
+
+/* Else the client takes the node for a broken one: the inbox is in order, however it was listed,
+ * conversations have their names, and a stranger is no contact. */
+static inline void answer_complete(struct message *answer)
+{
+    static struct message_inbox_row rows[COUNT(node->inbox)];
+    if (answer->type == MESSAGE_INBOX) {
+        answer->inbox.rows =
+            memcpy(rows, answer->inbox.rows, answer->inbox.row_count * sizeof(rows[0]));
+        qsort(rows, answer->inbox.row_count, sizeof(rows[0]), by_newest_message);
+    }
+    if (answer->type == MESSAGE_CONTACTS && node->contact.rule == CONTACT_UNSET) {
+        answer->contacts.row_count = 0;
+    }
+    for (size_t i = 0; answer->type == MESSAGE_CONVERSATION && i < COUNT(world.names); i++) {
+        const struct id named = conversation_named(world.names[i]);
+        if (id_equal(&named, &answer->conversation.conversation)) {
+            answer->conversation.name = slice_of_text(world.names[i]);
+        }
+    }
+}
+
 static inline void node_is_asked(unsigned link, uint64_t request_id, const struct message *request)
 {
     struct message answer = {.type = MESSAGE_STATUS, .status = world.refusals[request->type]};
     const bool is_refused = answer.status.error != COLUMBA_OK;
     world.asked[request->type]++;
+    world.last[request->type] = *request;
     if (request->type == MESSAGE_HELLO) {
         fake_welcome(node, ground.links[link], request_id);
         return;
+    }
+    if (request->type == MESSAGE_CONVERSATION_CREATE) {
+        name_keep(request->conversation_create.name);
     }
     if (request->type == MESSAGE_SYNC && !is_refused) {
         const struct message_sync *sync = &request->sync;
@@ -136,6 +179,7 @@ static inline void node_is_asked(unsigned link, uint64_t request_id, const struc
     }
     if (!is_refused && !(world.script != NULL && world.script(node, request, &answer))) {
         answer = fake_answer(node, request);
+        answer_complete(&answer);
     }
     bool is_held = (int)request->type == world.held_type;
     fake_reply(node, is_held ? world.held[0] : ground.links[link], request_id, &answer);
@@ -222,8 +266,10 @@ static inline void row_draw(const struct columba_list *list, size_t at, char *ou
         return;
     }
     out += snprintf(out, ROW_TEXT_BYTES / 4,
-                    "%.20s, %u unread, active %llu, muted %llu: ", talk->title, talk->unread,
-                    (unsigned long long)talk->active_ms, (unsigned long long)talk->muted_until_ms);
+                    "%.20s, %u unread, active %llu, muted %llu, %d%d%d%d%d, %.20s: ", talk->title,
+                    talk->unread, (unsigned long long)talk->active_ms,
+                    (unsigned long long)talk->muted_until_ms, talk->is_archived, talk->is_pinned,
+                    talk->is_marked_unread, talk->has_left, talk->unread_is_at_least, talk->draft);
     out += talk->newest != NULL ? message_draw(talk->newest, out, ROW_TEXT_BYTES / 2) : 0;
     snprintf(out, ROW_TEXT_BYTES / 4, "\n%s", talk->typing);
 }
@@ -300,6 +346,20 @@ static inline const struct columba_stored_conversation *garden(void)
 
 #define SHOWS(text) assert_string_equal(shown(world.messages.list), text)
 
+/* What the file has of a conversation; nothing is fetched for it. It lives until the next call. */
+static inline struct columba_list *filed(const char *name)
+{
+    columba_list_destroy(world.filed);
+    world.filed = columba_store_messages(world.reader, name, 1000);
+    columba_list_update(world.filed, NULL);
+    return world.filed;
+}
+
+static inline const struct columba_stored_conversation *talk_of(const char *name)
+{
+    return columba_list_conversation(filed(name), 0);
+}
+
 /* ---- time ---- */
 
 static inline uint64_t next_due_ms(void)
@@ -363,6 +423,12 @@ static inline void until_asked(enum message_type type)
     }
 }
 
+static inline void goes_offline(void)
+{
+    ground.is_offline = true;
+    settle();
+}
+
 /* The answers that were held. */
 static inline void arrive(void)
 {
@@ -384,6 +450,7 @@ static inline struct id written(const char *conversation, struct content content
     content.type = content.type != 0 ? content.type : CONTENT_TYPE_TEXT;
     content.created_at_ms = content.created_at_ms != 0 ? content.created_at_ms : ++ground.now_ms;
     const struct id message = message_id_make(content.created_at_ms, 0, &by);
+    name_keep(slice_of_text(conversation));
     content_encode(&content, bytes);
     ground.is_spared = true;
     fake_store(node, &to, &message, slice_of(bytes, content_size(&content)));
@@ -486,6 +553,8 @@ static inline void device_closes(void)
         columba_list_destroy(displays[i]->in_file);
         *displays[i] = (struct display){.count = 0};
     }
+    columba_list_destroy(world.filed);
+    world.filed = NULL;
     columba_store_close(world.reader);
     columba_store_close(store);
     store = world.reader = NULL;
@@ -555,6 +624,7 @@ static inline int world_end(void **state)
 
 int test_store_timed_news(void);
 int test_store_timed_calls(void);
+int test_store_timed_lists(void);
 int test_store_timed_archive(void);
 
 #endif

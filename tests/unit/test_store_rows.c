@@ -138,6 +138,17 @@ static void what_was_opened_stays_until_something_later_is(void **state)
          {"*", NULL, 0, "rBycAy", 0, false},
          true,
          {"hi", NULL, 0, "rAxrBycAx", 0, false}},
+        {{.text = "hi"}, {.text = "other", .marks = "sAx"}, true, {.text = "hi"}},
+        {{.text = "*"}, {.text = "forged", .edit = "forged"}, false, {.text = "*"}},
+        {{.text = "*"}, {.text = "* too"}, true, {.text = "*"}},
+        {{"hi", "*", 2, NULL, 60, false},
+         {"*", "!", 1, NULL, 0, false},
+         true,
+         {"hi", "!", 1, NULL, 60, false}},
+        {{.text = "hi", .edit = "b", .edit_number = 1},
+         {.text = "*"},
+         false,
+         {.text = "hi", .edit = "b", .edit_number = 1}},
         {{.text = "hi"}, {.is_deleted = true}, false, {.text = "hi"}},
         {{.text = "hi"}, {.is_deleted = true}, true, {.is_deleted = true}},
         {{.is_deleted = true}, {.text = "hi"}, true, {.is_deleted = true}},
@@ -156,7 +167,8 @@ static void an_entry_tells_the_nodes_nothing_and_opens_in_its_place_alone(void *
     struct archive_entry entry = {.row = row_of((struct version){.text = "hi"})}, opened;
     recovery_key_make(1, &key);
     recovery_key_make(1, &other);
-    assert_memory_not_equal(&key, &other, sizeof(key));
+    assert_memory_not_equal(key.bytes, other.bytes, 8);
+    assert_memory_not_equal(key.bytes + 16, other.bytes + 16, 8);
     const struct slice first = archive_entry_seal(&key, &entry, &arena);
     assert_memory_not_equal(archive_entry_seal(&key, &entry, &arena).data, first.data, first.size);
     entry.row = row_of((struct version){.text = "a text that is a good deal longer"});
@@ -171,6 +183,69 @@ static void an_entry_tells_the_nodes_nothing_and_opens_in_its_place_alone(void *
     assert_string_equal(opened.name, entry.name);
     assert_false(archive_entry_open(&other, place, sealed, &arena, &opened));
     assert_false(archive_entry_open(&key, place, first, &arena, &opened));
+}
+
+static void of_the_nodes_word_only_columns_outlast_an_opening(void **state)
+{
+    (void)state;
+    const struct message_history_row told = row_of(
+                                         (struct version){"forged", "e", 1, "rAxcBy", 5, false}),
+                                     opened = row_of(
+                                         (struct version){"hi", "f", 2, "rCzcDz", 60, false}),
+                                     sealed = row_of((struct version){.text = "*"}),
+                                     undecided = {.is_undecided = true};
+    expect_row(row_distrust(&told, &opened, &arena),
+               (struct version){"hi", NULL, 0, "cBy", 60, false});
+    expect_row(row_merge_opened(&told, &undecided, false, &arena),
+               (struct version){"forged", "e", 1, "rAxcBy", 5, false});
+    assert_true(row_contradicts(&told, &opened));
+    assert_false(row_contradicts(&opened, &opened));
+    assert_false(row_contradicts(&sealed, &opened) || row_contradicts(&opened, &sealed));
+    assert_true(row_is_opened(&(struct message_history_row){.is_deleted = true}));
+    assert_false(row_is_opened(&sealed) || row_is_opened(&undecided));
+}
+
+static void expect_hex(const struct id *id, const char *hex)
+{
+    char text[2 * ID_BYTES + 1];
+    assert_string_equal(sodium_bin2hex(text, sizeof(text), id->bytes, ID_BYTES), hex);
+}
+
+static void what_was_saved_once_is_found_and_opened_for_ever(void **state)
+{
+    (void)state;
+    struct recovery_key key;
+    uint8_t secret[32], plain[1024];
+    char text[600] = "";
+    assert_true(recovery_key_from_text(
+        "00010203-04050607 08090A0B\t0c0d0e0f\r\n101112131415161718191a1b1c1d1e1f", &key));
+    assert_int_equal(recovery_key_generation(&key), 0x18191a1b1c1d1e1f);
+    struct archive_entry entry = {.conversation = {{2}}, .name = "another", .row.message = {{1}}},
+                         opened;
+    const struct id partition = recovery_key_partition(&key),
+                    place = archive_entry_place(&key, &entry);
+    expect_hex(&partition, "7dd2f5f9a89784989f664d62cabfde45");
+    expect_hex(&place, "2714edf020265954eb086a7db4b2fa65");
+    crypto_kdf_derive_from_key(secret, sizeof(secret), 3, "coluarch", key.bytes);
+    for (size_t size = 0; size < sizeof(text) - 1; text[size++] = 'x') {
+        entry.row = row_of((struct version){.text = text});
+        const struct slice sealed = archive_entry_seal(&key, &entry, &arena);
+        assert_int_equal(sealed.size % 256, 24 + 16);
+        assert_false(sodium_is_zero(sealed.data + 16, 8));
+        assert_int_equal(crypto_aead_xchacha20poly1305_ietf_decrypt(
+                             plain, NULL, NULL, sealed.data + 24, sealed.size - 24, place.bytes,
+                             ID_BYTES, sealed.data, secret),
+                         0);
+        assert_memory_equal(plain + ID_BYTES, "\7another", 8);
+        assert_true(
+            archive_entry_open(&key, slice_of(place.bytes, ID_BYTES), sealed, &arena, &opened));
+        expect_row(opened.row, (struct version){.text = text});
+        assert_string_equal(opened.name, ""); /* it is not that conversation's */
+        arena_reset(&arena);
+    }
+    memset(text, 'a', 66);
+    text[66] = '\0';
+    assert_false(recovery_key_from_text(text, &key) || recovery_key_from_text(text + 4, &key));
 }
 
 static void an_entry_is_sealed_whole_or_not_at_all(void **state)
@@ -219,6 +294,8 @@ int test_store_rows(void)
         TEST(of_what_the_nodes_tell_the_furthest_counts_in_either_order),
         TEST(what_was_opened_stays_until_something_later_is),
         TEST(an_entry_tells_the_nodes_nothing_and_opens_in_its_place_alone),
+        TEST(of_the_nodes_word_only_columns_outlast_an_opening),
+        TEST(what_was_saved_once_is_found_and_opened_for_ever),
         TEST(an_entry_is_sealed_whole_or_not_at_all),
         TEST(an_entry_with_more_than_a_name_is_none),
         TEST(a_recovery_key_is_written_in_eight_groups),

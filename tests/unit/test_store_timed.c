@@ -279,6 +279,30 @@ static void waits_for_room_on_the_disk(const struct errand *errand)
     EXPECT(status_now().error.code == COLUMBA_ERROR_OK && status_now().queued == 0);
 }
 
+static void goes_on_when_the_store_is_opened_again(const struct errand *errand)
+{
+    world.refusals[errand->request].error = ERR_UNAVAILABLE;
+    errand_begin(errand);
+    until_asked(errand->request);
+    device_closes();
+    world.refusals[errand->request].error = COLUMBA_OK;
+    pass(SECOND);
+    device_opens();
+    pass(SOON_MS);
+    EXPECT(errand->is_done());
+}
+
+static void is_repeated_where_nobody_knows_whether_it_was_done(const struct errand *errand)
+{
+    world.refusals[errand->request] =
+        (struct message_status){.error = ERR_INTERNAL, .outcome_unknown = true};
+    errand_begin(errand);
+    until_asked(errand->request);
+    world.refusals[errand->request] = (struct message_status){.error = COLUMBA_OK};
+    pass(SECOND);
+    EXPECT(errand->is_done());
+}
+
 static void is_given_up(const struct errand *errand)
 {
     world.refusals[errand->request].error = ERR_NOT_A_MEMBER;
@@ -304,6 +328,10 @@ static void under_trouble(void **state)
     is_repeated_ever_more_rarely(errand);
     is_repeated_soon_after_a_success(errand);
     waits_for_room_on_the_disk(errand);
+    goes_on_when_the_store_is_opened_again(errand);
+    if (errand->request != MESSAGE_CONVERSATION_GET) { /* a reading has no outcome */
+        is_repeated_where_nobody_knows_whether_it_was_done(errand);
+    }
     is_given_up(errand);
     ends_with_the_store(errand);
 }
@@ -342,5 +370,6 @@ int main(void)
             errand_world_begin, world_end, (void *)(uintptr_t)errand};
     }
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
-    return failed + test_store_timed_news() + test_store_timed_calls() + test_store_timed_archive();
+    return failed + test_store_timed_news() + test_store_timed_calls() + test_store_timed_lists() +
+           test_store_timed_archive();
 }

@@ -180,6 +180,32 @@ static void an_encrypted_text_is_opened_when_it_is_decided(void **state)
     assert_int_equal(found("late"), 0);
 }
 
+static void what_is_plain_is_left_so_until_anything_is_encrypted_there(void **state)
+{
+    (void)state;
+    struct content noise = text_by("bob", "noise");
+    noise.type = COLUMBA_TYPE_SECURE;
+    device_closes();
+    world.open.leaves_plain = true;
+    device_opens();
+    OK(columba_store_set_draft(store, "garden", "plain"));
+    OK(columba_store_set_draft(store, "drafted", "secret"));
+    OK(columba_store_set_draft(store, "empty", ""));
+    settle();
+    assert_false(garden()->is_encrypted || talk_of("empty")->is_encrypted);
+    assert_true(talk_of("drafted")->is_encrypted);
+    written("garden", noise);
+    happens(HAPPENED_CHANNEL, "bob", NULL);
+    settle();
+    says("bob", "plain again");
+    node->inbox[0].draft = slice_of("\0forged", 7);
+    happens(HAPPENED_CHOICE, "alice", NULL);
+    settle();
+    assert_true(garden()->is_encrypted);
+    assert_string_equal(garden()->draft, "plain");
+    assert_false(talk_of("empty")->is_encrypted);
+}
+
 /* ---- saving ---- */
 
 static void it_saves_by_itself_soon_after_it_begins_and_then_every_ten_seconds(void **state)
@@ -275,6 +301,50 @@ static void a_message_that_fits_into_no_row_holds_up_no_other(void **state)
     ENDS(columba_archive_join(store, NULL, NULL), OK);
 }
 
+static void only_what_is_encrypted_and_has_left_is_saved_and_not_while_catching_up(void **state)
+{
+    (void)state;
+    alice_says("sent");
+    world.refusals[MESSAGE_SEND].error = ERR_NOT_A_MEMBER;
+    alice_says("failed");
+    assert_false(archive_now().has_archive);
+    archive_begins();
+    alice_says("failed too");
+    says("bob", "plain");
+    device_closes();
+    world.is_behind = true;
+    device_opens();
+    pass(11 * SECOND);
+    assert_int_equal(archive_now().unsaved, 1);
+    assert_true(archive_now().has_archive && archive_now().is_loading);
+    world.is_behind = false;
+    happens(HAPPENED_DELIVERED, "bob", NULL);
+    asked(MESSAGE_WIDE_WRITE);
+    pass(11 * SECOND);
+    assert_int_equal(asked(MESSAGE_WIDE_WRITE), 1);
+    assert_true(archive_now().has_archive && !archive_now().is_loading);
+    asked(MESSAGE_WIDE_READ);
+    pass(MINUTE);
+    assert_int_equal(asked(MESSAGE_WIDE_READ), 0);
+}
+
+static void a_long_text_and_its_edit_take_two_columns(void **state)
+{
+    (void)state;
+    static char text[40000];
+    memset(text, ' ', sizeof(text) - 1);
+    archive_begins();
+    const uint64_t number = alice_says(text);
+    OK(columba_store_edit(store, number, text, sizeof(text) - 2));
+    settle();
+    world.script = gives_a_row_a_page;
+    ENDS(columba_archive_sync(store, NULL), OK);
+    assert_int_equal(columns_seen, 2);
+    assert_in_range(column_seen.expires_ms / SECOND, RETENTION_S - 1, RETENTION_S + 1);
+    ENDS(columba_archive_join(store, key, NULL), OK);
+    assert_int_equal(archive_now().loaded, 1);
+}
+
 /* ---- loading ---- */
 
 /* As another device would, where archive_entry.h says. Returns the message. */
@@ -357,6 +427,86 @@ static void an_entry_that_is_older_than_the_message_is_saved_anew(void **state)
     assert_int_equal(archive_now().unsaved, 1);
 }
 
+static void what_was_altered_is_counted_over_all_pages_and_anew_with_each_join(void **state)
+{
+    (void)state;
+    archive_begins();
+    struct group_value *head = &group_values[group_value_count - 1];
+    for (unsigned i = 0; i < 3; i++) {
+        laptop_saves("yard", "text");
+    }
+    head[1].bytes[head[1].size - 1] ^= 1;
+    head[3].bytes[head[3].size - 1] ^= 1;
+    for (unsigned by_rows = 0; by_rows < 2; by_rows++) {
+        world.script = by_rows ? gives_a_row_a_page : NULL;
+        ENDS(columba_archive_join(store, key, NULL), CORRUPT);
+        assert_int_equal(archive_now().refused, 2);
+        assert_int_equal(archive_now().loaded, 1);
+        assert_int_equal(archive_now().unsaved, 0);
+    }
+    head->bytes[head->size - 1]++;
+    ENDS(columba_archive_join(store, key, NULL), NEWER_FORMAT);
+}
+
+static void another_archive_of_the_same_devices_takes_no_archives_place(void **state)
+{
+    (void)state;
+    char earlier[sizeof(key)], kept[sizeof(key)];
+    archive_begins();
+    strcpy(earlier, key);
+    archive_begins();
+    alice_says("one");
+    ENDS(columba_archive_join(store, earlier, NULL), IN_USE);
+    ENDS(columba_archive_delete(store, earlier, NULL), OK);
+    OK(columba_archive_key(store, kept));
+    assert_string_equal(kept, key);
+    ground.syncs = 0;
+    ENDS(columba_archive_delete(store, NULL, NULL), OK);
+    assert_int_equal(ground.syncs, 1);
+    assert_int_equal(archive_now().unsaved, 0);
+    assert_int_equal(columba_archive_key(store, NULL), COLUMBA_ERROR_INVALID);
+    assert_int_equal(columba_archive_key(NULL, kept), COLUMBA_ERROR_INVALID);
+    columba_archive_status_get(store, NULL);
+    columba_archive_status_get(NULL, &(struct columba_archive_status){.loaded = 0});
+    ENDS(columba_archive_sync(NULL, NULL), INVALID);
+    ENDS(columba_archive_share(NULL, "laptop", NULL), INVALID);
+}
+
+static void an_entry_brings_back_no_text_whose_deletion_the_device_has_seen(void **state)
+{
+    (void)state;
+    archive_begins();
+    const struct id deleted = laptop_saves("garden", "deleted"),
+                    unseen = laptop_saves("garden", "true");
+    row_at_node(&deleted)->conversation = row_at_node(&unseen)->conversation = world.garden;
+    strcpy(row_at_node(&deleted)->deleted_sender, "bob");
+    memcpy(memmem(row_at_node(&unseen)->content, row_at_node(&unseen)->size, "true", 4), "fake", 4);
+    happens(HAPPENED_CHANNEL, "bob", NULL);
+    settle();
+    SHOWS("hello< < fake< ");
+    ENDS(columba_archive_join(store, key, NULL), OK);
+    SHOWS("hello< < true< ");
+    assert_true(message_at(0)->message.is_encrypted);
+}
+
+static void what_changes_while_it_is_saved_is_saved_again(void **state)
+{
+    (void)state;
+    archive_begins();
+    const uint64_t number = alice_says("one");
+    world.held_type = MESSAGE_WIDE_WRITE;
+    struct columba_future *saving = columba_archive_sync(store, NULL);
+    settle();
+    OK(columba_store_react(store, number, "x"));
+    settle();
+    arrive();
+    ENDS(saving, OK);
+    assert_int_equal(archive_now().unsaved, 1);
+    laptop_saves("garden", "two");
+    ENDS(columba_archive_join(store, key, NULL), OK);
+    assert_int_equal(archive_now().unsaved, 1);
+}
+
 static void a_place_in_the_archive_is_as_long_as_a_cursor_may_be(void **state)
 {
     (void)state;
@@ -424,6 +574,7 @@ static void a_call_without_memory_says_so_and_can_be_repeated(void **state)
     ENDS(columba_archive_join(store, key, NULL), OK);
     for (unsigned nth = 1; ground.allocations_left == 0; nth++) {
         archive_begins();
+        asked(MESSAGE_WIDE_WRITE);
         ground.allocations_left = nth;
         const enum columba_error_code code = end_of(columba_archive_sync(store, NULL));
         assert_true(code == COLUMBA_ERROR_OK || ground.allocations_left == 0);
@@ -440,11 +591,18 @@ int test_store_timed_archive(void)
         ARCHIVE_TEST(a_text_of_ones_own_goes_by_the_retention_whichever_way_that_is_learnt),
         ARCHIVE_TEST(what_the_device_sent_without_its_store_is_shown_with_its_text),
         ARCHIVE_TEST(an_encrypted_text_is_opened_when_it_is_decided),
+        ARCHIVE_TEST(what_is_plain_is_left_so_until_anything_is_encrypted_there),
         ARCHIVE_TEST(it_saves_by_itself_soon_after_it_begins_and_then_every_ten_seconds),
         ARCHIVE_TEST(an_entry_replaces_its_row_and_lives_as_long_as_its_message),
         ARCHIVE_TEST(a_message_that_fits_into_no_row_holds_up_no_other),
+        ARCHIVE_TEST(only_what_is_encrypted_and_has_left_is_saved_and_not_while_catching_up),
+        ARCHIVE_TEST(what_changes_while_it_is_saved_is_saved_again),
+        ARCHIVE_TEST(a_long_text_and_its_edit_take_two_columns),
         ARCHIVE_TEST(what_is_loaded_is_counted_and_listed_and_saved_with_its_name),
         ARCHIVE_TEST(an_entry_that_is_older_than_the_message_is_saved_anew),
+        ARCHIVE_TEST(what_was_altered_is_counted_over_all_pages_and_anew_with_each_join),
+        ARCHIVE_TEST(another_archive_of_the_same_devices_takes_no_archives_place),
+        ARCHIVE_TEST(an_entry_brings_back_no_text_whose_deletion_the_device_has_seen),
         ARCHIVE_TEST(a_place_in_the_archive_is_as_long_as_a_cursor_may_be),
         ARCHIVE_TEST(an_archive_is_deleted_by_its_key_also_where_its_head_is_gone),
         ARCHIVE_TEST(calls_go_one_at_a_time_and_say_what_is_wrong),

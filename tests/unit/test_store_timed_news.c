@@ -1,6 +1,7 @@
 /* What a store makes of what comes, what it asks for because of that, and what it lets go. */
 #include "store_timed_world.h"
 
+#include "base/random.h"
 #include "client/store/internal.h"
 
 static void device_is_at_rest(void)
@@ -102,12 +103,13 @@ static void all_that_has_waited_leaves_when_a_node_is_reached(void **state)
     const struct columba_id hello = id_out(&node->rows[0].message);
     OK(columba_store_mark_read(store, "garden", &hello));
     OK(columba_store_block(store, "eve", true));
+    OK(columba_store_block(store, "mallory", true));
     OK(queue("hi", NULL));
     pass(MINUTE);
     ground.is_offline = false;
     until_asked(MESSAGE_SYNC);
     assert_int_equal(asked(MESSAGE_MARK_READ) + asked(MESSAGE_CONTACT_SET) + asked(MESSAGE_SEND),
-                     3);
+                     4);
 }
 
 /* ---- what is unread ---- */
@@ -225,29 +227,13 @@ static void a_title_that_changes_while_it_is_asked_for_is_asked_for_again(void *
     assert_int_equal(asked(MESSAGE_CONVERSATION_GET), 1);
 }
 
-static char direct[COLUMBA_NAME_MAX_BYTES + 1];
-
-static bool names_the_direct_one(struct fake_node *whose, const struct message *request,
-                                 struct message *answer)
-{
-    const struct id id = conversation_named(direct);
-    if (request->type != MESSAGE_CONVERSATION_GET ||
-        !id_equal(&request->conversation_get.conversation, &id)) {
-        return false;
-    }
-    *answer = fake_answer(whose, request);
-    answer->conversation.name = slice_of_text(direct);
-    return true;
-}
-
 static void a_direct_conversation_is_called_by_the_other_user_however_long_that_name_is(
     void **state)
 {
     (void)state;
-    char name[COLUMBA_NAME_MAX_BYTES + 1] = "";
+    char name[COLUMBA_NAME_MAX_BYTES + 1] = "", direct[sizeof(name)];
     memset(name, 'b', COLUMBA_NAME_MAX_BYTES);
     assert_true(columba_direct_name("alice", name, direct));
-    world.script = names_the_direct_one;
     device_opens();
     said_in(direct, text_by("alice", "from her laptop"));
     said_in(direct, text_by(name, "from him"));
@@ -434,6 +420,8 @@ static void messages_without_a_body_are_asked_for_in_turn_once_all_has_come(void
     }
     world.is_behind = true;
     device_opens();
+    assert_int_equal(status_now().state, COLUMBA_STORE_CATCHING_UP);
+    assert_int_equal(asked(MESSAGE_INBOX_READ), 0);
     row_at_node(&ids[1])->conversation = conversation_named("nowhere");
     row_at_node(&ids[2])->size = bytes;
     asked(MESSAGE_HISTORY_READ);
@@ -446,6 +434,9 @@ static void messages_without_a_body_are_asked_for_in_turn_once_all_has_come(void
     row_at_node(&ids[0])->size = bytes;
     pass(SECOND);
     assert_string_equal(message_at(2)->message.body, "stuck");
+    const struct message_history_read *read = &world.last[MESSAGE_HISTORY_READ].history_read;
+    assert_true(read->limit == 1 && read->consistency == COLUMBA_CONSISTENCY_QUORUM);
+    assert_memory_equal(&read->reader, &store->user_id, ID_BYTES);
     asked(MESSAGE_HISTORY_READ);
     pass(MINUTE);
     assert_int_equal(asked(MESSAGE_HISTORY_READ), 0);
@@ -471,18 +462,43 @@ static void a_list_that_lacks_many_asks_for_them_at_once(void **state)
     columba_list_destroy(yard);
 }
 
-static void stretches_without_holes_grow_together(void **state)
+#define POINTS 12u
+
+static struct id point(unsigned number)
+{
+    return (struct id){{[ID_BYTES - 1] = (uint8_t)number}};
+}
+
+static void stretches_without_holes_grow_together_and_are_cut(void **state)
 {
     (void)state;
     struct database *file;
-    const struct id at[] = {{{1}}, {{2}}, {{3}}, {{4}}, {{5}}};
+    bool follows[2][POINTS] = {{false}}; /* the point before it without a hole */
+    uint64_t seed = 1;
     device_opens_unseen();
     database_begin(file = &store->database, DATABASE_WRITE);
-    span_add(file, &world.garden, &at[0], &at[2]);
-    span_add(file, &world.garden, &at[3], &at[4]);
-    assert_int_equal(span_begin(file, &world.garden, &at[4]).bytes[0], 4);
-    span_add(file, &world.garden, &at[1], &at[3]);
-    assert_int_equal(span_begin(file, &world.garden, &at[4]).bytes[0], 1);
+    for (unsigned turn = 0; turn < 300; turn++) {
+        const uint64_t dice = random_split(&seed);
+        const unsigned which = dice & 1, from = (dice >> 8 & 0xff) % POINTS;
+        const unsigned to = from + (dice >> 16 & 3), how = dice >> 24 & 15;
+        const struct id talk = point(100 + which), low = point(from), high = point(to);
+        if (how > 3) {
+            span_add(file, &talk, &low, &high);
+        } else if (how > 0) {
+            span_cut(file, &talk, &low);
+        } else {
+            spans_forget(file, &talk);
+        }
+        for (unsigned i = 0; i < POINTS; i++) {
+            bool *is = &follows[which][i];
+            *is = how > 3 ? *is || (i > from && i <= to) : *is && how > 0 && i > from + 1;
+        }
+        for (unsigned i = 0, begin = 0; i < 2 * POINTS; i++) {
+            const struct id whose = point(100 + i / POINTS), at = point(i % POINTS);
+            begin = follows[i / POINTS][i % POINTS] ? begin : i % POINTS;
+            assert_int_equal(span_begin(file, &whose, &at).bytes[ID_BYTES - 1], begin);
+        }
+    }
     OK(database_end(file));
 }
 
@@ -490,6 +506,7 @@ static void channels_that_are_too_many_are_read_anew_each_half_minute_while_they
 {
     (void)state;
     node->inbox[0].has_unread = false;
+    listed("yard", written("yard", text_by("bob", "no channel")), 1);
     device_is_at_rest();
     says("bob", "told");
     settle();
@@ -503,6 +520,13 @@ static void channels_that_are_too_many_are_read_anew_each_half_minute_while_they
     asked(MESSAGE_HISTORY_READ);
     pass(MINUTE + 5 * SECOND);
     assert_int_equal(asked(MESSAGE_HISTORY_READ), 4); /* twice, by each of the two lists */
+    static const enum happening others[] = {HAPPENED_JOINED, HAPPENED_CHANNEL};
+    for (size_t i = 0; i < COUNT(others); i++) { /* may be too many now */
+        world.sessions = 0;
+        happens(others[i], "alice", NULL);
+        pass(SECOND);
+        assert_int_equal(world.sessions, 1);
+    }
 
     node->has_unfollowed = false;
     world.sessions = 0;
@@ -520,8 +544,12 @@ static void a_message_whose_time_is_over_is_found_and_counted_no_more(void **sta
 {
     (void)state;
     struct content brief = text_by("bob", "brief");
+    struct content lasting = text_by("bob", "lasting");
     brief.lifetime_s = 5;
+    lasting.lifetime_s = 50;
     device_opens();
+    said_in("yard", lasting);
+    pass(11 * SECOND);
     said_in("garden", brief);
     pass(5 * SECOND - 1);
     assert_int_equal(garden()->unread, 2);
@@ -589,6 +617,16 @@ static void words_that_are_gone_are_overwritten_once_a_minute(void **state)
     assert_true(files_have("quagmire"));
     pass(MINUTE);
     assert_false(files_have("quagmire"));
+    const struct id hidden = says("bob", "jukebox");
+    happens(HAPPENED_HIDING, "alice", &hidden);
+    pass(MINUTE + SECOND);
+    assert_false(files_have("jukebox"));
+    says("alice", "ZEPPELIN");
+    settle();
+    assert_true(files_have("zeppelin"));
+    OK(columba_store_edit(store, message_at(0)->number, "plane", 5));
+    pass(MINUTE + SECOND);
+    assert_false(files_have("zeppelin"));
 }
 
 /* With a day between each two, and the last one today. */
@@ -649,7 +687,7 @@ static void the_oldest_go_where_they_are_too_old_or_the_file_too_large(void **st
         uint32_t days;
         uint64_t bytes;
         size_t kept;
-    } bounds[] = {{0, 100 * MIB, 6}, {3, 0, 3}, {0, 1, 1}};
+    } bounds[] = {{0, 100 * MIB, 6}, {UINT32_MAX, 0, 6}, {3, 0, 3}, {0, 1, 1}};
     listed("yard", (struct id){{0}}, 0);
     bob_has_written("yard", 6, "weeds");
     for (size_t i = 0; i < COUNT(bounds); i++) {
@@ -685,7 +723,7 @@ int test_store_timed_news(void)
         TIMED_TEST(without_keys_a_message_that_turns_out_encrypted_is_shown_as_that),
         TIMED_TEST(messages_without_a_body_are_asked_for_in_turn_once_all_has_come),
         TIMED_TEST(a_list_that_lacks_many_asks_for_them_at_once),
-        TIMED_TEST(stretches_without_holes_grow_together),
+        TIMED_TEST(stretches_without_holes_grow_together_and_are_cut),
         TIMED_TEST(channels_that_are_too_many_are_read_anew_each_half_minute_while_they_are),
         TIMED_TEST(a_message_whose_time_is_over_is_found_and_counted_no_more),
         TIMED_TEST(what_is_over_leaves_as_the_store_opens_a_hundred_at_a_time),

@@ -17,6 +17,7 @@
 #include "client/store/database.h"
 #include "client/store/replacement.h"
 #include "client/store/vault.h"
+#include "tests/unit/call_faults.h"
 
 #define BLOCK_BYTES (FILE_PAGE_BYTES + FILE_SEAL_BYTES)
 
@@ -260,7 +261,10 @@ static void no_two_files_share_a_key_and_no_two_blocks_a_nonce(void **state)
         assert_int_equal(file_key_create(&key, &keys[i], &text), COLUMBA_OK);
         file_block_seal(keys[0], FILE_PAGES, 0, slice_of("", 0), blocks[i]);
     }
-    assert_memory_not_equal(blocks[0], blocks[1], FILE_SEAL_BYTES);
+    for (size_t at = 0; at < FILE_SEAL_BYTES; at += 8) {
+        assert_memory_not_equal(blocks[0] + at, blocks[1] + at, 8);
+    }
+    assert_memory_not_equal(keys[0]->header + 24, keys[1]->header + 24, 8); /* the salt's end */
     assert_true(
         file_block_open(keys[0], FILE_PAGES, 0, slice_of(blocks[0], FILE_SEAL_BYTES), nothing));
     assert_false(
@@ -323,6 +327,7 @@ static void reseal_fails(struct columba_file_reseal given, enum columba_error_co
                          const char *part)
 {
     struct columba_error_info error = {.code = COLUMBA_ERROR_OK};
+    assert_int_equal(columba_reseal(&given, NULL), code);
     assert_int_equal(columba_reseal(&given, &error), code);
     assert_string_equal(strstr(error.text, part) != NULL ? part : error.text, part);
 }
@@ -335,6 +340,10 @@ static void a_file_that_is_not_sealed_anew_says_why(void **state)
     reseal_fails(given, COLUMBA_ERROR_INVALID, "does not know");
     given.size = 0;
     reseal_fails(given, COLUMBA_ERROR_INVALID, "a new store key or passphrase");
+    reseal_fails((struct columba_file_reseal){.new_store_key = two}, COLUMBA_ERROR_INVALID,
+                 "a path");
+    reseal_fails((struct columba_file_reseal){.path = "/dev/null/x", .new_passphrase = "new"},
+                 COLUMBA_ERROR_IO, "Not a directory");
     given.new_store_key = two;
     reopen(&key);
     database_close(&database);
@@ -408,6 +417,78 @@ static void a_name_that_is_too_long_is_not_cut_to_another_files(void **state)
     replacement_clear(&replacement);
 }
 
+/* A header, and block 258 of the log. */
+static void files_that_were_sealed_once_open_for_ever(void **state)
+{
+    (void)state;
+    static const char *const golden[] = {
+        "436f6c756d6261207365616c65640102000102030405060708090a0b0c0d0e0f45f9970e"
+        "6d0c7b55fc3a2ea227a9cde741f00247174a6437c8fd603855aef18a0001020304050607"
+        "08090a0b0c0d0e0f101112131415161755790ff37fc68dac27d2feefa75e268a9f23debb",
+        "436f6c756d6261207365616c65640101000102030405060708090a0b0c0d0e0f35143e7f"
+        "3a0c476d489a33278d0715a6acb1f5cf31074d694077b2a9164ac1ea0001020304050607"
+        "08090a0b0c0d0e0f10111213141516178650cd5e9d1739916b74c2b6a6fbda7186df0b16"};
+    uint8_t bytes[FILE_HEADER_BYTES + FILE_SEAL_BYTES + 4] = {0}, plain[4];
+    const struct slice header = slice_of(bytes, FILE_HEADER_BYTES);
+    const struct slice block = slice_of(bytes + FILE_HEADER_BYTES, FILE_SEAL_BYTES + 4);
+    struct file_key *opened;
+    const char *text;
+    for (unsigned i = 0; i < 2; i++) {
+        sodium_hex2bin(bytes, sizeof(bytes), golden[i], strlen(golden[i]), NULL, NULL, NULL);
+        assert_int_equal(file_key_derive(i == 0 ? &phrase : &key, header, &opened, &text),
+                         COLUMBA_OK);
+        assert_false(file_block_open(opened, FILE_PAGES, 258, block, plain));
+        assert_true(file_block_open(opened, FILE_LOG, 258, block, plain));
+        assert_memory_equal(plain, "page", 4);
+        sodium_free(opened);
+    }
+    assert_int_equal(file_key_derive(&other_key, header, &opened, &text), ERR_WRONG_KEY);
+    assert_non_null(strstr(text, "wrong store key"));
+    assert_int_equal(file_key_derive(&key, slice_of(bytes, header.size - 1), &opened, &text),
+                     ERR_CORRUPT);
+    bytes[strlen("Columba sealed")]++;
+    crypto_generichash(bytes + 48, 16, bytes, 48, NULL, 0);
+    assert_int_equal(file_key_derive(&key, header, &opened, &text), ERR_NEWER_FORMAT);
+    assert_false(file_is_sealed(slice_of_text("Columba sealeD")));
+}
+
+static void whichever_call_fails_the_file_is_the_old_or_the_new_one(void **state)
+{
+    (void)state;
+    static const int faults[] = {EIO, ENOSPC, FAULT_SHORT};
+    char left[96];
+    struct stat about;
+    snprintf(left, sizeof(left), "%s-new", path);
+    for (unsigned i = 0; i < 6; i++) {
+        const bool is_made = i < 3; /* else sealed anew */
+        const int fault = faults[i % 3];
+        const char *calls = fault == EIO ? DISK_CALLS : fault == ENOSPC ? "write fsync" : "write";
+        for (unsigned k = 1; truncate(path, 0) == 0; k++) {
+            if (!is_made) {
+                file_make(&key);
+            }
+            fault_set(calls, k, fault);
+            const int error = is_made ? (int)reopen(&other_key) : (int)reseal(one, two);
+            const bool was_met = fault_end() != NULL;
+            assert_true(was_met || fault != EIO ||
+                        strstr(fault_calls_made(), "fsync rename fsync"));
+            assert_int_equal(error, !was_met || fault == FAULT_SHORT ? COLUMBA_OK
+                                    : fault == EIO                   ? ERR_IO
+                                                                     : ERR_DISK_FULL);
+            assert_int_equal(access(left, F_OK), -1);
+            assert_true(is_made || reseal(one, two) == COLUMBA_ERROR_OK);
+            assert_int_equal(reopen(&other_key), COLUMBA_OK);
+            row_add();
+            assert_int_equal(rows_of(&database), is_made ? 1 : 3);
+            assert_true(stat(path, &about) == 0 && (about.st_mode & 0777) == 0600);
+            database_close(&database);
+            if (!was_met) {
+                break;
+            }
+        }
+    }
+}
+
 int main(void)
 {
     sqlite3_vfs *files = sqlite3_vfs_find(NULL);
@@ -427,6 +508,8 @@ int main(void)
         TEST(a_file_that_is_not_sealed_anew_says_why),
         TEST(a_file_is_sealed_anew_once_also_by_a_program_without_input),
         TEST(a_name_that_is_too_long_is_not_cut_to_another_files),
+        TEST(files_that_were_sealed_once_open_for_ever),
+        TEST(whichever_call_fails_the_file_is_the_old_or_the_new_one),
 
     };
     return sodium_init() < 0 ? 1 : cmocka_run_group_tests(tests, NULL, NULL);
