@@ -78,12 +78,16 @@ static unsigned oldest_remove(struct columba_store *store, const struct id *conv
     sqlite3_stmt *found = database_ask(
         database,
         "SELECT max(id) FROM (SELECT id FROM message WHERE conversation = ?1 AND id < ?2"
-        " ORDER BY id LIMIT ?3)",
+        " AND state IN (0, 3) ORDER BY id LIMIT ?3)",
         VALUES(of_id(conversation), of_id(end), of_number(STEP_MESSAGES)));
     if (database_row(database, found)) {
         last = column_id(found, 0);
     }
     database_enough(found);
+    /* What the nodes do not have stays, and says nothing of how far their conversation goes. */
+    if (id_is_zero(&last)) {
+        return 0;
+    }
     conversation_count_to(database, conversation, &last);
     while (removable_take(store, conversation, &last, &post)) {
         post_remove(store, &post);

@@ -615,6 +615,27 @@ static void where_the_file_is_too_large_the_oldest_conversation_gives_way(void *
     assert_int_equal(columba_list_count(filed(names[!older])), 10);
 }
 
+static void what_waits_beyond_the_bound_leaves_its_conversation_as_it_is(void **state)
+{
+    (void)state;
+    const struct columba_message_send send = {.to_user = "carol", .body = "hi", .body_bytes = 2};
+    char direct[COLUMBA_NAME_MAX_BYTES + 1];
+    assert_true(columba_direct_name("alice", "carol", direct));
+    world.open.keep_messages = 1;
+    ground.is_offline = true;
+    device_opens();
+    OK(columba_store_send(store, &send, NULL));
+    OK(columba_store_send(store, &send, NULL));
+    pass(11 * SECOND);
+    ground.is_offline = false;
+    pass(MINUTE);
+    assert_int_equal(asked(MESSAGE_CONVERSATION_CREATE), 1);
+    said_in(direct, text_by("carol", "hello"));
+    settle();
+    assert_int_equal(talk_of(direct)->unread, 1);
+    assert_int_equal(talk_of(direct)->active_ms, ground.now_ms);
+}
+
 int test_store_timed_lists(void)
 {
     const struct CMUnitTest tests[] = {
@@ -636,6 +657,7 @@ int test_store_timed_lists(void)
         TIMED_TEST(what_is_being_changed_stays_where_there_are_too_many),
         TIMED_TEST(the_newest_message_stays_however_old_it_is),
         TIMED_TEST(where_the_file_is_too_large_the_oldest_conversation_gives_way),
+        TIMED_TEST(what_waits_beyond_the_bound_leaves_its_conversation_as_it_is),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
