@@ -103,7 +103,7 @@ void archive_file_load(struct columba_store *store, const struct archive_entry *
         return;
     }
     const bool is_here = post_find(store, &entry->conversation, &merged.message, &post) &&
-                         row_decode(post.row, arena, &here);
+                         post_row(store, &post, arena, &here);
     if (is_here && !post.is_sealed && here.is_deleted && !merged.is_deleted) {
         return; /* signed, for all that a new device knows; and the nodes could withhold the entry
                  */
@@ -142,7 +142,7 @@ static void message_take(struct columba_store *store, struct unsaved *unsaved)
     struct post post;
     if (post_find(store, &entry->conversation, &entry->row.message, &post) &&
         (post.gone_ms == 0 || post.gone_ms > now_ms) &&
-        row_decode(post.row, &store->scratch, &entry->row) && row_is_opened(&entry->row)) {
+        post_row(store, &post, &store->scratch, &entry->row) && row_is_opened(&entry->row)) {
         unsaved->action = UNSAVED_PUT;
         unsaved->lifetime_s =
             post.gone_ms == 0 ? 0 : (uint32_t)((post.gone_ms - now_ms + 999) / 1000);

@@ -349,6 +349,9 @@ struct post post_read(sqlite3_stmt *statement);
 /* The statement's one row, copied into the arena. False: there is none, or it has failed. */
 bool post_take(struct database *database, sqlite3_stmt *statement, struct arena *arena,
                struct post *out_post);
+/* False: it does not parse; or there is no memory, and then the transaction fails. */
+bool post_row(struct columba_store *store, const struct post *post, struct arena *arena,
+              struct message_history_row *out_row);
 /* Its time is over. */
 bool post_is_over(const struct columba_store *store, const struct post *post);
 /* By number, into the scratch memory. */

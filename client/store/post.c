@@ -60,6 +60,16 @@ bool post_take(struct database *database, sqlite3_stmt *statement, struct arena 
     return is_kept;
 }
 
+bool post_row(struct columba_store *store, const struct post *post, struct arena *arena,
+              struct message_history_row *out_row)
+{
+    enum columba_error error = row_parse(post->row, arena, out_row);
+    if (error == ERR_NO_MEMORY) {
+        database_fail(&store->database, error, error_text(error));
+    }
+    return error == COLUMBA_OK;
+}
+
 bool post_is_over(const struct columba_store *store, const struct post *post)
 {
     return post->gone_ms > 0 && post->gone_ms <= client_unix_ms(store->client->core);
@@ -96,7 +106,7 @@ bool post_open(struct columba_store *store, struct columba_future *page, const s
 {
     struct message_history_row row = {.is_undecided = true};
     arena_reset(&store->opening);
-    (void)row_decode(post->row, &store->opening, &row); /* what does not parse has a problem */
+    (void)post_row(store, post, &store->opening, &row); /* what does not parse has a problem */
     row.message = id_to_open(store, post, &row);
     *out = (struct columba_stored_message){.number = post->number,
                                            .state = post->state,
@@ -125,11 +135,11 @@ bool post_show(struct columba_store *store, struct columba_future *page, const s
 static void words_change(struct columba_store *store, const struct post *post, bool is_added)
 {
     struct columba_stored_message opened;
-    struct columba_future *page = store->is_searchable ? future_create(store->client) : NULL;
-    if (page == NULL) {
+    if (!store->is_searchable) {
         return;
     }
-    if (!post_open(store, page, post, &opened)) {
+    struct columba_future *page = future_create(store->client);
+    if (page == NULL || !post_open(store, page, post, &opened)) {
         database_fail(&store->database, ERR_NO_MEMORY, error_text(ERR_NO_MEMORY));
     } else if (opened.message.body_bytes > 0) {
         const struct slice text = slice_of(opened.message.body, opened.message.body_bytes);
@@ -317,7 +327,7 @@ bool post_put(struct columba_store *store, const struct id *conversation,
     changes_told(&store->database, post.number);
     bool is_sealed = post.is_sealed || is_opened;
     struct message_history_row older, merged = *row;
-    if (row_decode(post.row, &store->scratch, &older)) {
+    if (post_row(store, &post, &store->scratch, &older)) {
         if (older.is_deleted && deletion_stands(&post, row, is_opened)) {
             return false;
         }
@@ -394,7 +404,7 @@ void post_retain(struct columba_store *store, uint64_t number, uint32_t retentio
     struct message_history_row row;
     struct post post;
     if (retention_s > 0 && post_of_number(store, number, &post) &&
-        row_decode(post.row, &store->scratch, &row)) {
+        post_row(store, &post, &store->scratch, &row)) {
         retention_take(&row, retention_s);
         post_update(store, &post, &row, post.is_sealed);
     }

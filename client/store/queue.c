@@ -146,7 +146,7 @@ static void rewrite(struct columba_store *store, const struct post *post, struct
     struct message_history_row row;
     struct content content;
     struct id waiting = post_waiting_id(post->number);
-    if (!row_decode(post->row, &store->scratch, &row) ||
+    if (!post_row(store, post, &store->scratch, &row) ||
         content_decode(row.content, &content) != COLUMBA_OK) {
         database_fail(&store->database, ERR_CORRUPT, "a queued message does not parse");
         return;
@@ -240,7 +240,7 @@ static enum columba_error change_problem(struct columba_store *store, const stru
     if ((kind == CHANGE_EDIT || kind == CHANGE_DELETION) && !is_own) {
         return ERR_NOT_THE_SENDER;
     }
-    bool is_deleted = (row_decode(post->row, &store->scratch, &row) && row.is_deleted) ||
+    bool is_deleted = (post_row(store, post, &store->scratch, &row) && row.is_deleted) ||
                       change_deletes(&store->database, post->number);
     return is_deleted && kind != CHANGE_DELETION ? ERR_MESSAGE_DELETED : COLUMBA_OK;
 }

@@ -21,17 +21,25 @@ struct slice row_encode(const struct message_history_row *row, struct arena *are
     return slice_of(bytes + FRAME_HEADER_BYTES, encoding.payload_bytes);
 }
 
-bool row_decode(struct slice bytes, struct arena *arena, struct message_history_row *out_row)
+enum columba_error row_parse(struct slice bytes, struct arena *arena,
+                             struct message_history_row *out_row)
 {
     struct message page;
     struct slice copy;
-    if (arena_copy(arena, bytes, &copy) != 0 ||
-        codec_decode(MESSAGE_HISTORY, copy, arena, &page) != COLUMBA_OK ||
-        page.history.row_count != 1) {
-        return false;
+    if (arena_copy(arena, bytes, &copy) != 0) {
+        return ERR_NO_MEMORY;
+    }
+    enum columba_error error = codec_decode(MESSAGE_HISTORY, copy, arena, &page);
+    if (error != COLUMBA_OK || page.history.row_count != 1) {
+        return error == ERR_NO_MEMORY ? ERR_NO_MEMORY : ERR_CORRUPT;
     }
     *out_row = page.history.rows[0];
-    return true;
+    return COLUMBA_OK;
+}
+
+bool row_decode(struct slice bytes, struct arena *arena, struct message_history_row *out_row)
+{
+    return row_parse(bytes, arena, out_row) == COLUMBA_OK;
 }
 
 static bool is_empty(const struct message_history_row *row)

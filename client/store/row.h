@@ -13,7 +13,10 @@
 
 /* Empty: no memory. */
 struct slice row_encode(const struct message_history_row *row, struct arena *arena);
-/* Views into the arena. False: no memory, or no row. */
+/* Views into the arena. ERR_NO_MEMORY; any other error: it is no row. */
+enum columba_error row_parse(struct slice bytes, struct arena *arena,
+                             struct message_history_row *out_row);
+/* The same, where the reason makes no difference. */
 bool row_decode(struct slice bytes, struct arena *arena, struct message_history_row *out_row);
 
 /* Two versions of one message, whichever came first: a deletion beats everything, a later edit an

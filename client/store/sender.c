@@ -86,7 +86,7 @@ static bool message_take(struct sender *sender, struct leaving *out)
     struct message_history_row row;
     database_begin(&store->database, DATABASE_MAKE_SURE);
     bool is_found = next_find(sender, post);
-    if (is_found && !row_decode(post->row, &sender->arena, &row)) {
+    if (is_found && !post_row(store, post, &sender->arena, &row)) {
         database_fail(&store->database, ERR_CORRUPT, "a queued message does not parse");
     }
     if (is_found && store->database.error == COLUMBA_OK) {

@@ -13,7 +13,7 @@
 static bool came_plain(struct columba_store *store, const struct post *post)
 {
     struct message_history_row row;
-    return !row_decode(post->row, &store->scratch, &row) || row_is_opened(&row);
+    return !post_row(store, post, &store->scratch, &row) || row_is_opened(&row);
 }
 
 enum way way_of(struct columba_store *store, const struct post *post, const struct change *change)

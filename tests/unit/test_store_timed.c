@@ -346,6 +346,9 @@ static void sweep(const struct errand *errand, unsigned *left)
             EXPECT(waits < 10);
             pass(SECOND);
         }
+        ground.is_spared = true;
+        EXPECT(!newest_is_word() || found(word) == 1);
+        ground.is_spared = false;
     }
     *left = 0;
 }

@@ -206,6 +206,22 @@ static void what_is_plain_is_left_so_until_anything_is_encrypted_there(void **st
     assert_false(talk_of("empty")->is_encrypted);
 }
 
+static void an_opened_text_stays_whichever_allocation_fails_as_it_is_fetched(void **state)
+{
+    (void)state;
+    bob = keys_of("bob");
+    ENDS(columba_secure_send(
+             bob, &(struct columba_message_send){.to = "garden", .body = "once", .body_bytes = 4},
+             NULL),
+         OK);
+    for (unsigned nth = 1; ground.allocations_left == 0; nth++) {
+        ground.allocations_left = nth;
+        happens(HAPPENED_CHANNEL, "bob", NULL);
+        pass(SECOND);
+        assert_string_equal(message_at(0)->message.body, "once");
+    }
+}
+
 /* ---- saving ---- */
 
 static void it_saves_by_itself_soon_after_it_begins_and_then_every_ten_seconds(void **state)
@@ -579,6 +595,7 @@ static void a_call_without_memory_says_so_and_can_be_repeated(void **state)
         const enum columba_error_code code = end_of(columba_archive_sync(store, NULL));
         assert_true(code == COLUMBA_ERROR_OK || ground.allocations_left == 0);
         assert_true(code != COLUMBA_ERROR_OK || archive_now().unsaved == 0);
+        assert_true(code != COLUMBA_ERROR_OK || asked(MESSAGE_WIDE_WRITE) == 1);
     }
     ground.allocations_left = 0;
 }
@@ -592,6 +609,7 @@ int test_store_timed_archive(void)
         ARCHIVE_TEST(what_the_device_sent_without_its_store_is_shown_with_its_text),
         ARCHIVE_TEST(an_encrypted_text_is_opened_when_it_is_decided),
         ARCHIVE_TEST(what_is_plain_is_left_so_until_anything_is_encrypted_there),
+        ARCHIVE_TEST(an_opened_text_stays_whichever_allocation_fails_as_it_is_fetched),
         ARCHIVE_TEST(it_saves_by_itself_soon_after_it_begins_and_then_every_ten_seconds),
         ARCHIVE_TEST(an_entry_replaces_its_row_and_lives_as_long_as_its_message),
         ARCHIVE_TEST(a_message_that_fits_into_no_row_holds_up_no_other),
