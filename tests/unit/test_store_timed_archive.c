@@ -518,9 +518,11 @@ static void what_changes_while_it_is_saved_is_saved_again(void **state)
     arrive();
     ENDS(saving, OK);
     assert_int_equal(archive_now().unsaved, 1);
+    OK(columba_store_delete(store, number, true));
     laptop_saves("garden", "two");
     ENDS(columba_archive_join(store, key, NULL), OK);
     assert_int_equal(archive_now().unsaved, 1);
+    SHOWS("hello< two< ");
 }
 
 static void a_place_in_the_archive_is_as_long_as_a_cursor_may_be(void **state)

@@ -248,6 +248,8 @@ static void a_direct_conversation_is_made_once_before_its_first_message(void **s
     assert_int_equal(asked(MESSAGE_SEND), 0);
     assert_string_equal(columba_list_conversation(world.conversations.list, 0)->title, other);
     assert_string_equal(garden()->title, "garden");
+    alice_says("waits for nothing");
+    assert_int_equal(asked(MESSAGE_SEND), 1);
     assert_int_equal(made->kind, COLUMBA_KIND_DIRECT);
     assert_int_equal(made->by.size, strlen("alice"));
     assert_true(made->member_count > 0);
@@ -370,6 +372,7 @@ static void changes_leave_in_their_conversations_line_unless_they_gave_way(void 
     OK(columba_store_react(store, last, "x"));
     OK(columba_store_delete(store, his, true));
     assert_int_equal(status_now().queued, 10);
+    assert_int_equal(found("b") + found("c"), 2);
     left[0] = '\0';
     world.script = notes_what_leaves;
     ground.is_offline = false;

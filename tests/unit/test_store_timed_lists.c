@@ -130,8 +130,16 @@ static void who_is_blocked_is_hidden_in_groups_whatever_happens_to_their_message
     bob_changes(&later, CHANGE_REACTION, slice_of("\0x", 2));
     bob_changes(&gone, CHANGE_DELETION, slice_of(NULL, 0));
     says("bob", "his");
-    says("carol", "too");
+    const struct id too = says("carol", "too"), undecided = says("bob", "his");
+    const size_t bytes = row_at_node(&undecided)->size;
+    row_at_node(&undecided)->size = 0;
+    happens(HAPPENED_TYPING, "dan", NULL);
+    settle();
+    row_at_node(&undecided)->size = bytes;
+    bob_changes(&too, CHANGE_REACTION, slice_of("\0x", 2));
+    pass(SECOND);
     UNREAD(2, 0);
+    assert_string_equal(garden()->typing, "dan");
     SHOWS("hers< too< ");
     assert_null(talk_of("yard")->newest);
     assert_string_equal(shown(filed(direct)), "his< ");
@@ -139,14 +147,14 @@ static void who_is_blocked_is_hidden_in_groups_whatever_happens_to_their_message
 
     /* A list that was on its way does not undo what she has chosen since. */
     for (unsigned is_blocked = 0; is_blocked < 2; is_blocked++) {
-        pass(5 * MINUTE - SECOND);
+        pass(5 * MINUTE - 10 * SECOND);
         world.held_type = MESSAGE_CONTACTS_READ;
         until_asked(MESSAGE_CONTACTS_READ);
         OK(columba_store_block(store, "bob", is_blocked));
         arrive();
         assert_int_equal(node->contact.rule, is_blocked ? CONTACT_BLOCKED : CONTACT_UNSET);
         happens(HAPPENED_TYPING, "bob", NULL);
-        UNREAD(is_blocked ? 2 : 5, !is_blocked);
+        UNREAD(is_blocked ? 2 : 6, !is_blocked);
         assert_string_equal(garden()->typing, is_blocked ? "" : "bob");
     }
 }
@@ -162,9 +170,13 @@ static void who_is_unblocked_while_the_blocking_is_on_its_way_is_not_blocked(voi
     happens(HAPPENED_TYPING, "bob", NULL);
     settle();
     assert_string_equal(garden()->typing, "bob");
+    SHOWS("hello< ");
+    says("bob", "again");
+    bob_changes(&node->rows[0].message, CHANGE_REACTION, slice_of("\0x", 2));
+    settle();
+    SHOWS("hello< again< ");
     arrive();
     assert_int_equal(node->contact.rule, CONTACT_UNSET);
-    SHOWS("hello< ");
 }
 
 /* ---- what is chosen ---- */
@@ -542,12 +554,15 @@ static void writing_is_shown_where_it_happens_of_sixteen_at_most(void **state)
 
 /* ---- what is kept ---- */
 
-static void what_is_being_changed_stays_where_there_are_too_many(void **state)
+static void what_has_not_left_stays_where_there_are_too_many(void **state)
 {
     (void)state;
     world.open.keep_messages = 2;
     listed("yard", has_written("bob", "yard", "1"), 1);
     device_opens();
+    world.refusals[MESSAGE_SEND].error = ERR_NOT_ALLOWED;
+    pass(1);
+    writes_to("yard", "failed");
     const struct id read = said_in("yard", text_by("bob", "2"));
     says("bob", "in between");
     said_in("yard", text_by("alice", "3"));
@@ -555,6 +570,7 @@ static void what_is_being_changed_stays_where_there_are_too_many(void **state)
     said_in("yard", text_by("bob", "5"));
     said_in("yard", text_by("bob", "6"));
     said_in("yard", text_by("bob", "7"));
+    says("alice", "later");
     const struct columba_id up_to = id_out(&read);
     OK(columba_store_block(store, "eve", true));
     settle();
@@ -564,7 +580,9 @@ static void what_is_being_changed_stays_where_there_are_too_many(void **state)
     UNREAD(2, 3);
     pass(11 * SECOND);
     UNREAD(2, 3);
-    assert_string_equal(shown(filed("yard")), "5< 6< 7< ");
+    assert_string_equal(shown(filed("yard")), "failed! 5< 6< 7< ");
+    assert_memory_equal(&world.last[MESSAGE_CHANGE].change.conversation, &talk_of("yard")->id,
+                        ID_BYTES);
     assert_true(columba_list_message(filed("yard"), 1)->is_hole_before);
     assert_false(columba_list_message(filed("yard"), 0)->is_hole_before);
     node->inbox[1].last = said_in("yard", text_by("bob", "8"));
@@ -582,7 +600,7 @@ static void the_newest_message_stays_however_old_it_is(void **state)
 {
     (void)state;
     world.open.keep_days = 1;
-    said_in("yard", text_by("bob", "older"));
+    said_in("yard", text_by("alice", "older"));
     said_in("yard", text_by("bob", "old"));
     device_opens_unseen();
     device_closes();
@@ -654,7 +672,7 @@ int test_store_timed_lists(void)
         TIMED_TEST(a_store_that_was_made_unsearchable_stays_so),
         TIMED_TEST(marks_follow_the_slowest_member_and_never_fall),
         TIMED_TEST(writing_is_shown_where_it_happens_of_sixteen_at_most),
-        TIMED_TEST(what_is_being_changed_stays_where_there_are_too_many),
+        TIMED_TEST(what_has_not_left_stays_where_there_are_too_many),
         TIMED_TEST(the_newest_message_stays_however_old_it_is),
         TIMED_TEST(where_the_file_is_too_large_the_oldest_conversation_gives_way),
         TIMED_TEST(what_waits_beyond_the_bound_leaves_its_conversation_as_it_is),
