@@ -358,15 +358,18 @@ static void signals_open(struct node *node)
     node->has_signals = true;
 }
 
-/* A loop that cannot even be made (no file descriptors) is left as it is: the process ends. */
 static enum columba_error handles_open(struct node *node, const struct node_options *options)
 {
     uint64_t interval_ms = sweep_interval_ms(node->config);
-    if (uv_loop_init(&node->loop) != 0 || turn_init(node, &turn_table) != COLUMBA_OK ||
-        uv_async_init(&node->loop, &node->stop, stop_asked) != 0) {
+    if (uv_loop_init(&node->loop) != 0) {
+        return ERR_NO_MEMORY;
+    }
+    if (turn_init(node, &turn_table) != COLUMBA_OK) {
+        uv_loop_close(&node->loop);
         return ERR_NO_MEMORY;
     }
     node->has_handles = true;
+    uv_async_init(&node->loop, &node->stop, stop_asked);
     drain_init(node, &drain_table);
     ring_proposal_open(node);
     uv_timer_init(&node->loop, &node->sweep);

@@ -387,6 +387,10 @@ static void after_wait(uv_check_t *check)
 enum columba_error turn_init(struct node *node, const struct turn_table *table)
 {
     struct turn *turn = &node->turn;
+    turn->scratch = malloc(TURN_SCRATCH_BYTES);
+    if (turn->scratch == NULL) {
+        return ERR_NO_MEMORY;
+    }
     turn->table = table;
     turn->tick_due_ms = UINT64_MAX;
     turn->prepare.data = turn->check.data = turn->tick.data = turn->hand.data = node;
@@ -397,11 +401,9 @@ enum columba_error turn_init(struct node *node, const struct turn_table *table)
     uv_timer_init(&node->loop, &turn->hand);
     uv_prepare_start(&turn->prepare, before_wait);
     uv_check_start(&turn->check, after_wait);
-    turn->scratch = malloc(TURN_SCRATCH_BYTES);
-    if (turn->scratch == NULL || uv_async_init(&node->loop, &turn->committed, committed) != 0 ||
-        uv_async_init(&node->loop, &turn->read_done, read_done) != 0) {
-        return ERR_NO_MEMORY;
-    }
+    /* They cannot fail: all of a loop's share the descriptor that it was made with. */
+    uv_async_init(&node->loop, &turn->committed, committed);
+    uv_async_init(&node->loop, &turn->read_done, read_done);
     return COLUMBA_OK;
 }
 

@@ -76,6 +76,7 @@ struct turn {
     bool has_work;
 };
 
+/* ERR_NO_MEMORY: no handle was made. */
 enum columba_error turn_init(struct node *node, const struct turn_table *table);
 /* Closes the handles; turn_clear once the loop has let go of them. */
 void turn_close(struct node *node);

@@ -409,23 +409,6 @@ WRAPPED(void *, calloc, size_t count, size_t size)
     return allocation_fails() ? NULL : __real_calloc(count, size);
 }
 
-__attribute__((weak)) void __lsan_disable(void);
-__attribute__((weak)) void __lsan_enable(void);
-
-/* A node that has no memory for its handles leaves its loop to the end of the process. */
-WRAPPED(int, uv_loop_init, uv_loop_t *loop)
-{
-    const bool may_stay = stepped.failing_allocation != 0 && __lsan_disable != NULL;
-    if (may_stay) {
-        __lsan_disable();
-    }
-    const int failed = __real_uv_loop_init(loop);
-    if (may_stay) {
-        __lsan_enable();
-    }
-    return failed;
-}
-
 WRAPPED(void, _exit, int code)
 {
     if (stepped.on_exit != NULL) {

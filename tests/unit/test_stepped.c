@@ -7,6 +7,7 @@
 #include "base/bytes.h"
 #include "node/shell/admin.h"
 #include "ring/token.h"
+#include "tests/unit/directory.h"
 #include "tests/unit/stepped_cluster.h"
 
 static const char *const nonsense[] = {"ring chat chat",
@@ -486,8 +487,10 @@ static void without_memory_a_node_starts_or_says_why_not(void **state)
     for (unsigned k = 1; stepped.failing_allocation == 0; k++) {
         stepped_kill(0);
         stepped_wipe(0);
+        const size_t open_before = files_open();
         stepped.failing_allocation = k;
         if (stepped_start(0) != COLUMBA_OK) {
+            assert_int_equal(files_open(), open_before);
             const char *problem = stepped.nodes[0].problem;
             assert_non_null(strstr(problem, error_text(ERR_NO_MEMORY)));
             of_gossip += strstr(problem, "gossip cannot start: ") == problem;
