@@ -35,6 +35,7 @@ static void connection_arrived(uv_stream_t *server, int status)
 {
     struct node *node = server->data;
     struct connection *connection = status == 0 ? connection_create(node) : NULL;
+    node->listener.has_waiting = status == 0 && connection == NULL;
     if (connection == NULL) {
         node->counters.accept_errors++;
         return;
@@ -70,6 +71,13 @@ enum columba_error listener_open(struct node *node, char *out_text)
              uv_strerror(failed),
              failed == UV_EADDRINUSE ? ": is another node running there?" : "");
     return failed == UV_EADDRINUSE ? ERR_IN_USE : ERR_IO;
+}
+
+void listener_look(struct node *node)
+{
+    if (node->listener.is_open && node->listener.has_waiting) {
+        connection_arrived((uv_stream_t *)&node->listener.tcp, 0);
+    }
 }
 
 void listener_close(struct node *node)

@@ -19,10 +19,13 @@ struct node;
 struct listener {
     uv_tcp_t tcp;
     bool is_open;
+    bool has_waiting; /* one for which there was no memory: libuv tells of no other before it */
 };
 
 /* ERR_IN_USE, ERR_IO: out_text (CONFIG_PROBLEM_BYTES) says why. */
 enum columba_error listener_open(struct node *node, char *out_text);
+/* Now and then: takes the connection that waits. */
+void listener_look(struct node *node);
 /* No further connections. May be called twice. */
 void listener_close(struct node *node);
 

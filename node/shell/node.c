@@ -307,6 +307,7 @@ static void sweep_fired(uv_timer_t *timer)
     struct node *node = timer->data;
     turn_begin(node);
     stream_sweep(&node->streams);
+    listener_look(node);
     connections_sweep(node);
     passports_look(node);
     audit_look(node);

@@ -88,6 +88,30 @@ static void a_connection_has_its_options_and_from_its_coming_its_time_to_greet(v
     UNTIL(node->intake.greetings == 0);
 }
 
+static void a_connection_that_comes_without_memory_is_taken_later_and_so_are_others(void **state)
+{
+    (void)state;
+    struct shell_client first;
+    const struct message hello = shell_hello(ROLE_CLIENT, 0);
+    configure(1, ENGINE_MEMORY, "");
+    node = start(0);
+    held.is_still = true;
+    shell_client_open(&first, cluster.nodes[0].port);
+    for (uint64_t since = 0; node->counters.accept_errors == 0; held_wait(&since)) {
+        fault_set("malloc", 1, ENOMEM);
+        held_turn();
+        fault_end();
+    }
+    assert_int_equal(node->counters.connections_accepted, 0);
+    held_leap(NODE_SWEEP_MAX_MS);
+    assert_int_equal(node->counters.connections_accepted, 1);
+    assert_int_equal(shell_client_ask(&first, &hello).type, MESSAGE_WELCOME);
+    shell_client_close(&first);
+    connected();
+    held_leap(NODE_SWEEP_MAX_MS);
+    assert_int_equal(node->counters.accept_errors, 1);
+}
+
 static void deadlines_are_looked_at_four_times_in_the_shortest(void **state)
 {
     (void)state;
@@ -540,6 +564,7 @@ int test_shell_node_connections(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(a_connection_has_its_options_and_from_its_coming_its_time_to_greet),
+        TEST(a_connection_that_comes_without_memory_is_taken_later_and_so_are_others),
         TEST(deadlines_are_looked_at_four_times_in_the_shortest),
         TEST(what_is_no_request_is_counted_by_its_kind),
         TEST(the_answer_of_one_who_has_hung_up_is_dropped_and_its_place_is_free),
