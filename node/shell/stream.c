@@ -91,10 +91,23 @@ static bool is_late_again(bool *is_late)
     return was_late;
 }
 
+/* The owner of a stream that ends may end others, so a sweep keeps its place in the list by a link
+ * of its own. Returns what the place was moved past; NULL: it was the last, and is unlinked. */
+static struct list *place_advance(struct list *head, struct list *place)
+{
+    struct list *passed = place->next;
+    list_remove(place);
+    if (passed == head) {
+        return NULL;
+    }
+    list_insert_after(passed, place);
+    return passed;
+}
+
 static void watched_sweep(struct stream_shared *shared, uint64_t now_ms)
 {
-    list_for_each_safe(at, &shared->watched)
-    {
+    list_prepend(&shared->watched, &shared->swept);
+    for (struct list *at; (at = place_advance(&shared->watched, &shared->swept)) != NULL;) {
         struct stream *stream = container_of(at, struct stream, watched);
         if (stream->deadline_ms <= now_ms && is_late_again(&stream->is_overdue)) {
             deadline_passed(stream);
@@ -132,10 +145,11 @@ static void stalled_sweep(struct stream_shared *shared, uint64_t now_ms)
                                ? shared->options.output_timeout_ms
                                : INTAKE_STALL_MS;
     bool is_short = intake_is_short(shared->options.intake, INTAKE_CLIENTS);
-    list_for_each_safe(at, &shared->stalled)
-    {
+    list_prepend(&shared->stalled, &shared->swept);
+    for (struct list *at; (at = place_advance(&shared->stalled, &shared->swept)) != NULL;) {
         struct stream *stream = container_of(at, struct stream, stalled);
         if (stream->stalled_ms + shortest_ms > now_ms) {
+            list_remove(&shared->swept);
             return; /* the rest has waited less */
         }
         uint64_t *counter = stall_verdict(stream, now_ms - stream->stalled_ms, is_short);

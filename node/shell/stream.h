@@ -131,6 +131,7 @@ struct stream_shared {
     struct buffer_pool buffers;
     struct list dirty;
     struct list watched;
+    struct list swept; /* how far a sweep has come: in that list meanwhile */
     struct list stalled;
 };
 

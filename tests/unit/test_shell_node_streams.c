@@ -19,6 +19,7 @@ static struct end {
     unsigned drained;
     bool pauses; /* after each frame */
     bool is_made;
+    struct stream *takes_along; /* its owner closes that one, too */
 } ends[2];
 
 static struct end *const end = &ends[0];
@@ -35,6 +36,9 @@ static uint8_t payload[LARGE_BYTES], wire[2 * LARGE_BYTES];
 static void tell(struct stream *told, const char *what)
 {
     strcat(strcat(((struct end *)told)->told, what), " ");
+    if (((struct end *)told)->takes_along != NULL) {
+        stream_close(((struct end *)told)->takes_along);
+    }
 }
 
 static void frame_hear(struct stream *told, const struct frame *frame, struct slice bytes)
@@ -419,6 +423,29 @@ static void who_takes_nothing_in_time_is_reset(void **state)
     close(own);
 }
 
+/* The loss of a node has requests answered, and an answer can end a client's connection. */
+static void the_end_of_one_that_is_late_may_end_the_next(void **state)
+{
+    (void)state;
+    for (unsigned is_output = 0; is_output < 2; is_output++) {
+        reopen();
+        end_open(&ends[1], NULL);
+        end->takes_along = &ends[1].stream;
+        for (unsigned i = 0; i < 2; i++) {
+            if (is_output) {
+                send_from(&ends[i], LARGE_BYTES);
+            } else {
+                give_to(&ends[i], 0, frame_put(0, 40) - 1);
+            }
+        }
+        run();
+        sweep_after(OUTPUT_MS);
+        sweep_after(0);
+        assert_string_equal(ends[1].told, "closed ");
+        assert_int_equal(counters.frames_timed_out + counters.outputs_timed_out, is_output + 1);
+    }
+}
+
 static void a_write_that_fails_ends_it_at_once_or_later(void **state)
 {
     (void)state;
@@ -567,6 +594,7 @@ int test_shell_node_streams(void)
         TEST(frames_do_not_move_the_deadline_of_a_handshake),
         TEST(what_the_socket_does_not_take_leaves_later_and_in_order),
         TEST(who_takes_nothing_in_time_is_reset),
+        TEST(the_end_of_one_that_is_late_may_end_the_next),
         TEST(a_write_that_fails_ends_it_at_once_or_later),
         TEST(last_words_leave_and_it_stays_until_the_other_side_has_closed),
         TEST(sealed_frames_wait_for_the_handshake_and_arrive_wherever_they_are_cut),
