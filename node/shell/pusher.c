@@ -95,6 +95,7 @@ static bool call_make(struct node *node)
     bool failed = ferror(body) != 0;
     if (fclose(body) != 0 || failed) {
         free(call->body);
+        call->body = NULL;
         return false;
     }
     call->body_bytes = size;

@@ -101,7 +101,6 @@ WRAP(void *, calloc, NULL, (size_t count, size_t size), (count, size))
 WRAP(void *, realloc, NULL, (void *old, size_t size), (old, size))
 WRAP(FILE *, fopen, NULL, (const char *path, const char *mode), (path, mode))
 WRAP(FILE *, fdopen, NULL, (int file, const char *mode), (file, mode))
-WRAP(FILE *, open_memstream, NULL, (char **bytes, size_t *size), (bytes, size))
 WRAP(ssize_t, read, -1, (int file, void *bytes, size_t size), (file, bytes, size))
 WRAP(ssize_t, pwrite, -1, (int file, const void *bytes, size_t size, off_t at),
      (file, bytes, size, at))
@@ -129,6 +128,20 @@ ssize_t __wrap_write(int file, const void *bytes, size_t size)
         return __real_write(file, bytes, (size + 1) / 2);
     }
     return fault.error == FAULT_NOTHING ? 0 : -1;
+}
+
+FILE *__real_open_memstream(char **bytes, size_t *size);
+FILE *__wrap_open_memstream(char **bytes, size_t *size);
+FILE *__wrap_open_memstream(char **bytes, size_t *size)
+{
+    if (!fault_comes("open_memstream")) {
+        return __real_open_memstream(bytes, size);
+    }
+    FILE *file = fault.error == FAULT_SHORT ? __real_open_memstream(bytes, size) : NULL;
+    if (file != NULL) {
+        file->_flags |= _IO_ERR_SEEN;
+    }
+    return file;
 }
 
 int __real_open(const char *path, int flags, ...);

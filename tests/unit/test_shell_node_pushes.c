@@ -203,11 +203,15 @@ static void without_memory_for_a_call_the_lines_wait_a_minute(void **state)
 {
     (void)state;
     service_begin();
-    lines_add('a', 1);
-    fault_set("open_memstream", 1, ENOMEM);
-    held_leap(PUSHER_GATHER_MS);
-    assert_hands_after(PUSHER_WAIT_MAX_MS);
-    assert_int_equal(serve(200), 1);
+    for (unsigned is_begun = 0; is_begun < 2; is_begun++) {
+        lines_add('a', 1);
+        fault_set("open_memstream", 1, is_begun ? FAULT_SHORT : ENOMEM);
+        held_leap(PUSHER_GATHER_MS);
+        assert_null(node->pusher.call.body); /* the node's end frees it */
+        assert_hands_after(PUSHER_WAIT_MAX_MS);
+        assert_int_equal(serve(200), 1);
+        UNTIL(!is_handing());
+    }
 }
 
 static void what_the_service_says_does_not_reach_standard_output(void **state)
