@@ -320,21 +320,27 @@ static void sweep_fired(uv_timer_t *timer)
     rebuild_end(node);
 }
 
-static void stop_asked(uv_async_t *async)
+/* One that is ending already, for a newer ring, was not asked before. */
+static void stop_begin(struct node *node)
 {
-    struct node *node = async->data;
+    bool was_asked = node->is_stopped;
     node->is_stopped = true;
     turn_begin(node);
-    drain_stop(node);
+    if (was_asked || !node->drain.is_stop) {
+        drain_stop(node);
+    }
+}
+
+static void stop_asked(uv_async_t *async)
+{
+    stop_begin(async->data);
 }
 
 static void signal_arrived(uv_signal_t *handle, int signal_number)
 {
     struct node *node = handle->data;
     log_info(node->log, "signal", "%s: stopping", strsignal(signal_number));
-    node->is_stopped = true;
-    turn_begin(node);
-    drain_stop(node);
+    stop_begin(node);
 }
 
 static uint64_t sweep_interval_ms(const struct config *config)

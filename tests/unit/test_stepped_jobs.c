@@ -292,12 +292,10 @@ static void a_node_that_only_starts_again_does_not_flush(void **state)
     assert_int_equal(flushes, 1);
 }
 
-static void what_came_for_users_is_folded_before_the_end(void **state)
+static void unfolded_make(void)
 {
-    (void)state;
     struct shell_client client;
     uint8_t buffer[256];
-    node_begin("");
     shell_client_connect(&client, stepped.nodes[0].port);
     shell_conversation_create(&client, "chat", "alice", "bob");
     const struct message send = shell_send_make("chat", "alice", "hello", buffer);
@@ -305,6 +303,30 @@ static void what_came_for_users_is_folded_before_the_end(void **state)
     shell_client_close(&client);
     stepped_pass(100);
     assert_true(core_unfolded(stepped.nodes[0].node->core) > 0);
+}
+
+static void a_node_that_is_stopped_as_it_starts_again_ends_in_order_and_for_good(void **state)
+{
+    (void)state;
+    struct shell_client client;
+    node_begin("");
+    unfolded_make();
+    stepped_order(&client, 0, "keyspace create other");
+    for (unsigned ms = 0; stepped.nodes[0].node->mode != NODE_DRAINING; ms += DRAIN_POLL_MS / 2) {
+        assert_true(ms < 10000);
+        stepped_pass(DRAIN_POLL_MS / 2);
+    }
+    shell_client_close(&client);
+    stepped_stop(0);
+    assert_int_equal(logged(0, "asked twice"), 0);
+    assert_int_equal(flushes, 1);
+}
+
+static void what_came_for_users_is_folded_before_the_end(void **state)
+{
+    (void)state;
+    node_begin("");
+    unfolded_make();
     expect(0, "drain", "{'requests_left': 0}");
     assert_int_equal(core_unfolded(stepped.nodes[0].node->core), 0);
 }
@@ -322,6 +344,7 @@ int test_stepped_jobs(void)
         STEPPED_TEST(a_drain_waits_for_requests_no_longer_than_it_may),
         STEPPED_TEST(who_stops_a_node_twice_does_not_wait),
         STEPPED_TEST(a_node_that_only_starts_again_does_not_flush),
+        STEPPED_TEST(a_node_that_is_stopped_as_it_starts_again_ends_in_order_and_for_good),
         STEPPED_TEST(what_came_for_users_is_folded_before_the_end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
