@@ -120,9 +120,7 @@ static void jobs_ended(struct node *node)
 static void job_after(uv_work_t *work, int status)
 {
     struct job *job = container_of(work, struct job, work);
-    if (status != 0) {
-        job->error = ERR_CANCELLED;
-    }
+    (void)status; /* nobody cancels work: it has run */
     turn_begin(job->node);
     job_look(job);
     task_over(job);
@@ -131,7 +129,6 @@ static void job_after(uv_work_t *work, int status)
         job->done(job);
     }
     jobs_ended(job->node);
-    json_decref(job->note.state); /* if its work never began */
     free(job);
 }
 
