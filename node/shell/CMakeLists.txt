@@ -83,6 +83,8 @@ foreach(noun shell_admin shell_cluster shell_gossip shell_hostile shell_limits s
 endforeach()
 # The same with identities: nothing that holds for frames may depend on how they travel.
 if(COLUMBA_TESTS)
+    target_sources(test_shell_trust PRIVATE
+        ${CMAKE_SOURCE_DIR}/tests/unit/test_shell_trust_rights.c)
     target_compile_definitions(test_shell_trust PRIVATE
         SECURITY_PAGE="${CMAKE_SOURCE_DIR}/docs/SECURITY.md")
     foreach(noun hostile cluster limits)
