@@ -37,7 +37,7 @@ columba_unit_test(sandbox LIBS columba_shell -Wl,--wrap=syscall)
 columba_unit_test(manifest LIBS columba_shell)
 set(stepped shell_cluster.c shell_sealed.c stepped_cluster.c test_stepped_changes.c
     test_stepped_jobs.c test_stepped_joins.c test_stepped_neighbours.c test_stepped_proposals.c
-    test_stepped_reports.c)
+    test_stepped_reports.c test_stepped_greetings.c)
 list(TRANSFORM stepped PREPEND ${CMAKE_SOURCE_DIR}/tests/unit/)
 columba_unit_test(stepped LIBS columba_shell LABELS threads SOURCES ${stepped})
 columba_unit_test(account LIBS columba_shell)
@@ -59,12 +59,13 @@ if(COLUMBA_ROCKSDB)
                 ${CMAKE_SOURCE_DIR}/tests/unit/test_backup_restore.c
                 ${CMAKE_SOURCE_DIR}/tests/unit/test_backup_sets.c)
     # What tests/unit/held_nodes.c stands in front of.
-    set(held_calls core_step nanosleep pthread_create pthread_join recv sleep storage_open
+    set(held_calls core_effect_next core_step nanosleep pthread_create pthread_join recv sleep storage_open
         uv_hrtime)
     list(TRANSFORM held_calls PREPEND -Wl,--wrap=)
     set(held_sources call_faults.c held_nodes.c shell_cluster.c shell_sealed.c
-        test_shell_node_audit.c test_shell_node_connections.c test_shell_node_pushes.c
-        test_shell_node_streams.c test_shell_node_tasks.c)
+        test_shell_node_audit.c test_shell_node_connections.c test_shell_node_passports.c
+        test_shell_node_peers.c test_shell_node_pushes.c test_shell_node_streams.c
+        test_shell_node_tasks.c test_shell_node_turns.c)
     list(TRANSFORM held_sources PREPEND ${CMAKE_SOURCE_DIR}/tests/unit/)
     columba_unit_test(shell_node LIBS columba_shell ${COLUMBA_FAULTY_CALLS} ${held_calls}
         SOURCES ${held_sources})

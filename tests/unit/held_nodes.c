@@ -180,6 +180,17 @@ void __wrap_core_step(struct core *core, const struct event *event)
     __real_core_step(core, event);
 }
 
+WRAP(core_effect_next)
+bool __wrap_core_effect_next(struct core *core, struct effect *out_effect)
+{
+    if (!is_holder || held.effect_count == 0) {
+        return __real_core_effect_next(core, out_effect);
+    }
+    held.effect_count--;
+    *out_effect = *held.effects++;
+    return true;
+}
+
 WRAP(pthread_create)
 int __wrap_pthread_create(pthread_t *thread, const pthread_attr_t *attributes, void *(*run)(void *),
                           void *context)
@@ -239,8 +250,9 @@ static enum columba_error get(struct engine *engine, enum engine_space space, en
 
 static enum columba_error scan(struct engine *engine, const struct engine_scan *range)
 {
-    return held.is_on_disk && range->tier == TIER_MEMORY ? ERR_OVERLOADED
-                                                         : real_of(engine)->scan(engine, range);
+    const enum columba_error error =
+        held.is_on_disk && range->tier == TIER_MEMORY ? ERR_OVERLOADED : held.scan_error;
+    return error != COLUMBA_OK ? error : real_of(engine)->scan(engine, range);
 }
 
 static bool is_full(struct engine *engine, uint64_t coming_bytes)

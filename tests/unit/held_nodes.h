@@ -13,6 +13,8 @@
 #include "tests/unit/shell_cluster.h"
 
 #define HELD_NODES_MAX 2u
+/* For a test's effects: a core gives out no ids from here on. */
+#define OWN_ID (UINT64_C(1) << 60)
 
 extern struct held {
     struct node *nodes[HELD_NODES_MAX]; /* NULL: it does not run */
@@ -22,6 +24,8 @@ extern struct held {
     _Atomic int threads;                /* that were made and not joined yet */
     void (*slept)(void);                /* in place of sleep() */
     void (*stepped)(const struct event *event);
+    const struct effect *effects; /* a core asks for these next, before its own */
+    unsigned effect_count;
     /* A job that keeps to its pace does not wait, or else until this is false again. */
     _Atomic bool stops_jobs;
     _Atomic unsigned jobs_stopped;
@@ -29,6 +33,7 @@ extern struct held {
     /* What every store that is opened does and says from now on. */
     _Atomic bool stops_commits;
     _Atomic enum columba_error commit_error;
+    _Atomic enum columba_error scan_error;
     _Atomic bool is_on_disk; /* nothing is in memory */
 
     bool is_full;

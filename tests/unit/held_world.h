@@ -80,6 +80,12 @@ static inline void stop(unsigned index)
     held.nodes[index] = NULL;
 }
 
+/* No other thread is at work for the first node: a fault that is set now meets what comes next. */
+static inline void threads_wait(void)
+{
+    UNTIL(!held.nodes[0]->committer.is_busy && held.nodes[0]->intake.reads == 0);
+}
+
 static inline bool is_seen(unsigned by, unsigned index)
 {
     return gossiper_view_of(held.nodes[by], held.nodes[index]->self) == VIEW_UP &&

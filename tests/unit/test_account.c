@@ -19,7 +19,7 @@ static struct process {
     gid_t group;
     bool has_groups;
     bool keeps_capabilities;
-    bool refuses_groups;
+    bool refuses_groups, refuses_group, refuses_user;
 } process;
 static unsigned warnings;
 
@@ -56,14 +56,14 @@ WRAPPED(int, setresgid, gid_t real, gid_t effective, gid_t saved)
 {
     assert_true(process.effective == 0 && real == effective && real == saved);
     process.group = real;
-    return 0;
+    return process.refuses_group ? -1 : 0;
 }
 
 WRAPPED(int, setresuid, uid_t real, uid_t effective, uid_t saved)
 {
     assert_true(process.effective == 0 && real == effective && real == saved);
-    process.real = process.effective = real;
-    return 0;
+    process.real = process.effective = process.refuses_user ? 0 : real;
+    return process.refuses_user ? -1 : 0;
 }
 
 WRAPPED(int, setuid, uid_t user)
@@ -99,6 +99,9 @@ static void who_cannot_become_the_user_for_good_is_told_why(void **state)
         {"crow", {.real = 0}, "user crow: this machine has no such user"},
         {"dove", {.real = 5, .effective = 5}, "user dove: only root can become another user"},
         {"dove", {.refuses_groups = true}, "user dove: Operation not permitted"},
+        {"dove", {.refuses_group = true}, "user dove: Operation not permitted"},
+        {"dove", {.refuses_user = true}, "user dove: Operation not permitted"},
+        {"dove", {.real = 0, .effective = DOVE}, "user dove: only root can become another user"},
         {"dove", {.keeps_capabilities = true}, "user dove: the node could become root again"},
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {

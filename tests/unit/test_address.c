@@ -53,6 +53,11 @@ static void what_names_no_place_is_refused(void **state)
             fail_msg("taken: %s", texts[i]);
         }
     }
+    char host[4 * ADDRESS_HOST_BYTES] = "";
+    for (size_t i = 0; i < sizeof host - 1; i++) {
+        host[i] = i == 1 ? 'x' : '1';
+        assert_false(address_parse(host, &address));
+    }
     assert_int_equal(address.port, 5);
     const struct sockaddr other = {.sa_family = AF_UNIX};
     assert_false(address_of_socket(&other, &address));

@@ -47,6 +47,9 @@ static void a_few_small_ones_are_kept_and_come_back_empty(void **state)
     fill(&large, BUFFER_KEPT_BYTES + 1, 0);
     buffer_release(&large, &pool);
     assert_null(large.bytes);
+    fill(&large, 20, 0);
+    buffer_trim(&large, 10); /* too small for the next one */
+    buffer_release(&large, &pool);
     assert_int_equal(pool.count, 0);
     for (unsigned i = 0; i <= BUFFERS_KEPT_MAX; i++) {
         fill(&buffers[i], 10, 0);

@@ -152,9 +152,12 @@ static void a_program_has_the_signals_that_programs_usually_have(void **state)
     sigemptyset(&blocked);
     sigaddset(&blocked, SIGUSR1);
     sigprocmask(SIG_BLOCK, &blocked, &before);
+    signal(SIGPIPE, SIG_IGN); /* as in a node */
     assert_true(runner_start(&runner, "read name; kill -$name $$"));
     sigprocmask(SIG_SETMASK, &before, NULL);
     assert_int_equal(WTERMSIG(status_after(&runner, "TERM\n")), SIGTERM);
+    assert_int_equal(WTERMSIG(status_after(&runner, "INT\n")), SIGINT);
+    assert_int_equal(WTERMSIG(status_after(&runner, "PIPE\n")), SIGPIPE);
     assert_int_equal(WTERMSIG(status_after(&runner, "HUP\n")), SIGHUP);
     assert_int_equal(WTERMSIG(status_after(&runner, "USR1\n")), SIGUSR1);
     runner_stop(&runner);
@@ -183,6 +186,20 @@ static void an_earlier_program_goes_when_the_next_begins(void **state)
     assert_true(read(watched.output, line, sizeof line) > 0);
     runner_end(&watched.runner);
     assert_int_equal(state_at_last(&watched.runner, &status), RUNNER_ENDED);
+    assert_int_equal(watched_end(&watched), 0);
+}
+
+static void what_a_program_has_begun_is_ended_with_it(void **state)
+{
+    (void)state;
+    int status;
+    char line[32];
+    struct watched watched = watched_begin("read line; sleep 600 & echo begun >&9; wait");
+    assert_int_equal(write(watched.input, "\n", 1), 1);
+    assert_true(read(watched.output, line, sizeof line) > 0);
+    runner_end(&watched.runner);
+    assert_int_equal(state_at_last(&watched.runner, &status), RUNNER_ENDED);
+    assert_int_equal(WTERMSIG(status), SIGKILL);
     assert_int_equal(watched_end(&watched), 0);
 }
 
@@ -226,6 +243,7 @@ int main(void)
         cmocka_unit_test(the_runner_ends_with_the_node_and_not_by_its_signals),
         cmocka_unit_test(a_runner_that_was_killed_is_gone),
         cmocka_unit_test(an_earlier_program_goes_when_the_next_begins),
+        cmocka_unit_test(what_a_program_has_begun_is_ended_with_it),
         cmocka_unit_test(what_a_program_prints_is_not_the_nodes_output),
         cmocka_unit_test(a_program_has_the_signals_that_programs_usually_have),
         cmocka_unit_test(the_end_of_an_earlier_program_is_not_taken_for_this_ones),

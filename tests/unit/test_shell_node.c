@@ -61,6 +61,7 @@ static void each_of_three_signals_stops_it_in_order(void **state)
         raise(SIGPIPE);
         raise(numbers[i]);
         assert_int_equal(node_run(held.nodes[0]), COLUMBA_OK);
+        held.nodes[0]->ring.is_due = true; /* not even then */
         assert_false(node_goes_on(held.nodes[0]));
         assert_int_equal(logged(printed("signal: %s: stopping", strsignal(numbers[i]))), 1);
         assert_int_equal(logged("stopped: stopped"), i + 1);
@@ -113,6 +114,27 @@ static void a_start_that_fails_anywhere_says_why_and_leaves_nothing_open(void **
     assert_int_equal(files_open(), open_before);
 }
 
+static void a_store_stays_open_only_for_a_node_that_goes_on_with_it_as_it_is(void **state)
+{
+    (void)state;
+    static struct node node;
+    struct engine engine;
+    bool *const reasons[] = {&node.is_stopped, &node.has_failed, &node.mending.is_due,
+                             &node.directory.is_volatile};
+    node = (struct node){.mode = NODE_STOPPING, .engine = &engine};
+    assert_false(node_goes_on(&node));
+    assert_null(node_engine_leave(&node));
+    node.ring.is_due = true;
+    for (size_t i = 0; i < LENGTH_OF(reasons); i++) {
+        *reasons[i] = true;
+        assert_int_equal(node_goes_on(&node), i >= 2);
+        assert_null(node_engine_leave(&node));
+        *reasons[i] = false;
+    }
+    assert_ptr_equal(node_engine_leave(&node), &engine);
+    assert_null(node.engine);
+}
+
 static void a_port_that_cannot_be_had_is_named(void **state)
 {
     (void)state;
@@ -123,6 +145,9 @@ static void a_port_that_cannot_be_had_is_named(void **state)
     assert_like(text, printed("cannot listen on 127.0.0.1:%u: *: is another node running there?",
                               cluster.nodes[0].port));
     close(other);
+    assert_true(address_parse("[fe80::1]:7411", &config_of(0)->listen_address)); /* on no link */
+    assert_int_equal(created(0, plainly), ERR_IO);
+    assert_like(text, "cannot listen on ?fe80::1?:7411: *[a-z]");
 }
 
 static void open_files_that_are_too_few_are_told_with_what_would_do(void **state)
@@ -135,10 +160,14 @@ static void open_files_that_are_too_few_are_told_with_what_would_do(void **state
     assert_int_equal(created(0, plainly), ERR_CONFIGURATION);
     assert_like(text, "the limit of open files is *, and * are needed before the first client *");
     const uint64_t others = strtoull(strstr(text, ", and ") + 6, NULL, 10) - limit;
+    /* To and from the one node, of administrators, and of who has not greeted yet. */
+    assert_int_equal(others, OPEN_FILES_OTHER + 1 + INTAKE_CONNECTIONS_OF_NODE +
+                                 INTAKE_ADMINISTRATION_CONNECTIONS + INTAKE_GREETINGS_SPARE);
     *of_engine = limit - others - OPEN_FILES_CONNECTIONS_MIN + 1;
     assert_int_equal(created(0, plainly), ERR_CONFIGURATION);
     --*of_engine;
-    start(0);
+    assert_int_equal(start(0)->intake.limits.sides[INTAKE_CLIENTS].connections,
+                     OPEN_FILES_CONNECTIONS_MIN);
     assert_int_equal(number_at(command("info"), "open_files_max"), limit);
     assert_int_equal(
         logged(printed("too low for 100 connections *; %u are taken*", OPEN_FILES_CONNECTIONS_MIN)),
@@ -415,6 +444,11 @@ static void only_a_commit_that_fails_for_damage_is_mended_and_only_beside_others
         assert_int_equal(logged("nothing can be written before they are mended*"), cases[i].mends);
         assert_int_equal(logged("so the node stops; what was acknowledged is safe*"),
                          !cases[i].mends);
+        assert_int_equal(
+            logged(printed("writing to */node0/store failed: %s. *", error_text(cases[i].error))),
+            !cases[i].mends);
+        assert_int_equal(node_run(node), cases[i].mends ? COLUMBA_OK : ERR_IO);
+        assert_int_equal(logged("stopped: stopped"), cases[i].mends);
         stop(0);
     }
 }
@@ -504,9 +538,12 @@ static void what_a_start_needs_is_made_anew_if_it_has_rotted(void **state)
 
 int test_shell_node_audit(void);
 int test_shell_node_connections(void);
+int test_shell_node_passports(void);
+int test_shell_node_peers(void);
 int test_shell_node_pushes(void);
 int test_shell_node_streams(void);
 int test_shell_node_tasks(void);
+int test_shell_node_turns(void);
 
 int main(void)
 {
@@ -514,6 +551,7 @@ int main(void)
         TEST(a_start_is_told_and_goes_on_from_the_one_before),
         TEST(each_of_three_signals_stops_it_in_order),
         TEST(a_start_that_fails_anywhere_says_why_and_leaves_nothing_open),
+        TEST(a_store_stays_open_only_for_a_node_that_goes_on_with_it_as_it_is),
         TEST(a_port_that_cannot_be_had_is_named),
         TEST(open_files_that_are_too_few_are_told_with_what_would_do),
         TEST(replicas_that_are_not_what_one_may_think_are_told),
@@ -534,5 +572,6 @@ int main(void)
     setenv("no_proxy", "*", 1);
     const int failed = cmocka_run_group_tests(tests, NULL, NULL);
     return failed + test_shell_node_audit() + test_shell_node_connections() +
-           test_shell_node_pushes() + test_shell_node_streams() + test_shell_node_tasks();
+           test_shell_node_pushes() + test_shell_node_streams() + test_shell_node_tasks() +
+           test_shell_node_passports() + test_shell_node_peers() + test_shell_node_turns();
 }

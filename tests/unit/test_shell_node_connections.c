@@ -96,6 +96,7 @@ static void a_connection_that_comes_without_memory_is_taken_later_and_so_are_oth
     configure(1, ENGINE_MEMORY, "");
     node = start(0);
     held.is_still = true;
+    threads_wait();
     shell_client_open(&first, cluster.nodes[0].port);
     for (uint64_t since = 0; node->counters.accept_errors == 0; held_wait(&since)) {
         fault_set("malloc", 1, ENOMEM);
@@ -110,6 +111,27 @@ static void a_connection_that_comes_without_memory_is_taken_later_and_so_are_oth
     connected();
     held_leap(NODE_SWEEP_MAX_MS);
     assert_int_equal(node->counters.accept_errors, 1);
+}
+
+static void of_those_who_do_not_greet_the_oldest_make_room(void **state)
+{
+    (void)state;
+    struct pollfd silent[8 + INTAKE_GREETINGS_SPARE + 1];
+    node_begin("limits: {connections_max: 8}"); /* one has greeted */
+    held.is_still = true;
+    for (size_t i = 0; i < LENGTH_OF(silent); i++) {
+        struct shell_client one;
+        shell_client_open(&one, cluster.nodes[0].port);
+        silent[i] = (struct pollfd){.fd = dup(one.socket), .events = POLLIN};
+        shell_client_close(&one);
+    }
+    UNTIL(node->counters.connections_accepted == 1 + LENGTH_OF(silent) &&
+          poll(silent, LENGTH_OF(silent), 0) >= 2);
+    assert_int_equal(node->counters.connections_refused, 2);
+    for (size_t i = 0; i < LENGTH_OF(silent); i++) {
+        assert_int_equal(silent[i].revents != 0, i < 2);
+        close(silent[i].fd);
+    }
 }
 
 static void deadlines_are_looked_at_four_times_in_the_shortest(void **state)
@@ -142,6 +164,7 @@ static void what_is_no_request_is_counted_by_its_kind(void **state)
         uint64_t *counter;
     } cases[] = {
         {true, 255, slice_of(many, 0), ERR_NOT_SUPPORTED, &node->counters.frames_unexpected},
+        {false, 255, slice_of(many, 0), ERR_MALFORMED, &node->counters.frames_malformed},
         {false, MESSAGE_PING, slice_of(many, 0), ERR_INVALID, &node->counters.frames_unexpected},
         {true, MESSAGE_PING, slice_of(many, 1), ERR_MALFORMED, &node->counters.frames_malformed},
         {true, MESSAGE_ADMIN, slice_of(many, 2000), ERR_TOO_LARGE,
@@ -157,9 +180,12 @@ static void what_is_no_request_is_counted_by_its_kind(void **state)
         assert_int_equal(*cases[i].counter, 1);
     }
     client_leave();
+    held.is_still = node->ring.keeper.is_out = true; /* it has left, and is not drained yet */
+    assert_int_equal(message_send("late"), ERR_SHUTTING_DOWN);
+    held.is_still = node->ring.keeper.is_out = false;
     command("drain");
     assert_int_equal(message_send("late"), ERR_SHUTTING_DOWN);
-    assert_int_equal(node->counters.requests_draining, 1);
+    assert_int_equal(node->counters.requests_draining, 2);
     node_stop(node);
 }
 
@@ -565,6 +591,7 @@ int test_shell_node_connections(void)
     const struct CMUnitTest tests[] = {
         TEST(a_connection_has_its_options_and_from_its_coming_its_time_to_greet),
         TEST(a_connection_that_comes_without_memory_is_taken_later_and_so_are_others),
+        TEST(of_those_who_do_not_greet_the_oldest_make_room),
         TEST(deadlines_are_looked_at_four_times_in_the_shortest),
         TEST(what_is_no_request_is_counted_by_its_kind),
         TEST(the_answer_of_one_who_has_hung_up_is_dropped_and_its_place_is_free),

@@ -146,7 +146,7 @@ static void lines_gather_and_are_posted_together(void **state)
     end_add('b');
     held_leap(PUSHER_GATHER_MS);
     assert_string_equal(ends, "");
-    assert_int_equal(serve(202), 2);
+    assert_int_equal(serve(299), 2);
     assert_like(request, "POST /wake HTTP/1.1\r\n*Content-Type: application/x-ndjson\r\n*\r\n\r\n"
                          "{\"keyspace\":\"chat\",\"user\":\"bob\",\"device\":\"phone\","
                          "\"token\":\"to\\\\\"ken\",\"priority\":\"high\","
@@ -173,7 +173,7 @@ static void what_is_not_taken_comes_again_ever_later_and_is_told_once(void **sta
         end_add('a');
         assert_hands_after(PUSHER_GATHER_MS);
         for (size_t i = 0; i < (round == 0 ? LENGTH_OF(waits_s) : 1); i++) {
-            assert_int_equal(serve(i == 0 ? 503 : 302), 3);
+            assert_int_equal(serve(i == 0 ? 503 : 299 + (int)i), 3);
             UNTIL(!is_handing());
             assert_hands_after(1000 * waits_s[i]);
         }
@@ -307,6 +307,24 @@ static void a_program_that_fails_is_told_by_how_it_ended(void **state)
     assert_int_equal(node->counters.pushes_failed, LENGTH_OF(endings));
 }
 
+static void a_program_is_given_more_than_a_pipe_holds_and_need_not_read_it(void **state)
+{
+    (void)state;
+    command_begin(". ./doing");
+    held.is_still = true;
+    const size_t open_before = files_open();
+    for (unsigned reads = 0; reads < 2; reads++) {
+        file_put("doing", reads ? "wc -l >given" : "exit 0");
+        lines_add('a', PUSHER_BATCH_LINES - 1);
+        end_add('a');
+        assert_hands_after(PUSHER_GATHER_MS);
+        UNTIL(!is_handing());
+    }
+    assert_string_equal(ends, "a+a+");
+    assert_int_equal(atoi(file_text("given")), PUSHER_BATCH_LINES - 1);
+    assert_true(files_open() <= open_before);
+}
+
 static void a_runner_that_has_gone_is_told(void **state)
 {
     (void)state;
@@ -363,6 +381,7 @@ int test_shell_node_pushes(void)
         PUSH_TEST(a_node_ends_whether_or_not_a_call_is_under_way),
         PUSH_TEST(a_message_whose_lines_found_no_room_is_not_done),
         PUSH_TEST(a_program_that_fails_is_told_by_how_it_ended),
+        PUSH_TEST(a_program_is_given_more_than_a_pipe_holds_and_need_not_read_it),
         PUSH_TEST(a_runner_that_has_gone_is_told),
         PUSH_TEST(a_program_does_not_keep_the_node_from_ending),
     };

@@ -446,6 +446,32 @@ static void the_end_of_one_that_is_late_may_end_the_next(void **state)
     }
 }
 
+static void when_memory_is_short_the_slowest_clients_go_until_half_is_free(void **state)
+{
+    (void)state;
+    uint64_t *limit = &intake.limits.sides[INTAKE_CLIENTS].unsent_bytes;
+    for (unsigned first_is_node = 0; first_is_node < 2; first_is_node++) {
+        reopen();
+        end_open(&ends[1], NULL);
+        *limit = 4 * MIB;
+        stream_side_set(stream, first_is_node ? INTAKE_NODES : INTAKE_CLIENTS);
+        send_from(&ends[0], LARGE_BYTES);
+        send_from(&ends[1], LARGE_BYTES);
+        run();
+        const uint64_t taken = intake.sides[INTAKE_CLIENTS].unsent_bytes;
+        *limit = taken;
+        sweep_after(INTAKE_STALL_MS - 1);
+        *limit = taken / 2 * 3; /* more than half, and not short */
+        sweep_after(1);
+        assert_int_equal(counters.outputs_cut_off, first_is_node);
+        *limit = taken;
+        sweep_after(0);
+        assert_string_equal(ends[first_is_node].told, "ETIMEDOUT closed ");
+        assert_string_equal(ends[!first_is_node].told, "");
+        assert_int_equal(counters.outputs_cut_off, first_is_node + 1);
+    }
+}
+
 static void a_write_that_fails_ends_it_at_once_or_later(void **state)
 {
     (void)state;
@@ -569,6 +595,29 @@ static void no_two_handshakes_begin_alike_and_only_a_plain_caller_is_advised(voi
     assert_int_equal(counters.channels_refused, 2);
 }
 
+static void a_stream_that_cannot_get_through_its_handshake_ends(void **state)
+{
+    (void)state;
+    signal(SIGPIPE, SIG_IGN);
+    sealed_open();
+    const size_t size = take_from(&ends[1]);
+    send_from(&ends[1], 100);
+    stream_finish(&ends[1].stream); /* nobody could read its last words */
+    run();
+    assert_string_equal(ends[1].told, "closed ");
+    assert_int_equal(shutdown(end->far, SHUT_RD), 0);
+    give(0, size);
+    assert_like(end->told, "UNTRUSTED *");
+
+    sealed_open();
+    shared.options.input_max_bytes = 9;
+    give(0, take_from(&ends[1]) - 1);
+    assert_string_equal(end->told, "closed ");
+    assert_int_equal(counters.input_refused, 1);
+    fault_set("malloc", 1, ENOMEM);
+    assert_false(stream_start(stream, NULL));
+}
+
 static void without_memory_there_are_no_streams(void **state)
 {
     (void)state;
@@ -595,10 +644,12 @@ int test_shell_node_streams(void)
         TEST(what_the_socket_does_not_take_leaves_later_and_in_order),
         TEST(who_takes_nothing_in_time_is_reset),
         TEST(the_end_of_one_that_is_late_may_end_the_next),
+        TEST(when_memory_is_short_the_slowest_clients_go_until_half_is_free),
         TEST(a_write_that_fails_ends_it_at_once_or_later),
         TEST(last_words_leave_and_it_stays_until_the_other_side_has_closed),
         TEST(sealed_frames_wait_for_the_handshake_and_arrive_wherever_they_are_cut),
         TEST(no_two_handshakes_begin_alike_and_only_a_plain_caller_is_advised),
+        TEST(a_stream_that_cannot_get_through_its_handshake_ends),
         TEST(without_memory_there_are_no_streams),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

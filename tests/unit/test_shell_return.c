@@ -31,7 +31,8 @@ static int start(void **state)
     assert_int_equal(write(file, lines, strlen(lines)), strlen(lines));
     close(file);
     close(mkstemp(strcpy(audit, "/tmp/columba-audit-XXXXXX")));
-    snprintf(options, sizeof options, "revoked: %s\naudit_log: %s\n", revoked, audit);
+    snprintf(options, sizeof options, "revoked: %s\naudit_log: %s\nlimits: {connections_max: 8}\n",
+             revoked, audit);
     signer = trust_cluster(1);
     memo_wipe(&met);
     shell_cluster_start_first(&cluster, 2, 1, options);
@@ -138,6 +139,32 @@ static void what_is_said_early_lets_nobody_in(void **state)
     first_answer_is(&client, &ping, ERR_INVALID);
 }
 
+static void who_will_be_refused_is_not_welcomed_ahead(void **state)
+{
+    (void)state;
+    struct shell_client client, others[8];
+    static const enum columba_error errors[] = {ERR_PROTOCOL_VERSION, ERR_WRONG_CLUSTER,
+                                                ERR_UNKNOWN_KEYSPACE, ERR_OVERLOADED};
+    const struct message hello = shell_hello(ROLE_CLIENT, 0);
+    struct message hellos[] = {hello, hello, hello, hello};
+    const struct identity app = trust_somebody(&signer, CERTIFICATE_SERVICE, "app", 0);
+    hellos[0].hello.protocol_max = PROTOCOL_VERSION_MIN - 1;
+    hellos[1].hello.cluster_name = hellos[2].hello.keyspace = slice_of_text("other");
+    for (unsigned i = 0; i < 4; i++) {
+        for (unsigned k = 0; i == 3 && k < 8; k++) {
+            shell_client_connect(&others[k], cluster.nodes[0].port);
+        }
+        come(&client, &app, &hellos[i], i == 0 ? NOISE_XX : NOISE_IK);
+        first_answer_is(&client, &hellos[i], errors[i]);
+        come(&client, &app, &hellos[i], NOISE_IK);
+        first_answer_is(&client, &hellos[i], errors[i]);
+    }
+    assert_int_equal(counter("welcomes_early"), 0);
+    for (unsigned k = 0; k < 8; k++) {
+        shell_client_close(&others[k]);
+    }
+}
+
 static void who_is_revoked_or_too_late_is_refused_in_every_pattern(void **state)
 {
     (void)state;
@@ -233,6 +260,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(who_comes_back_is_welcomed_in_one_round_trip_and_once,
                                         start, stop),
         cmocka_unit_test_setup_teardown(what_is_said_early_lets_nobody_in, start, stop),
+        cmocka_unit_test_setup_teardown(who_will_be_refused_is_not_welcomed_ahead, start, stop),
         cmocka_unit_test_setup_teardown(who_is_revoked_or_too_late_is_refused_in_every_pattern,
                                         start, stop),
         cmocka_unit_test_setup_teardown(a_client_that_is_played_back_does_nothing, start, stop),

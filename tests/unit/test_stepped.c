@@ -365,7 +365,7 @@ static void comparisons_that_are_refused_are_told_every_ten_minutes(void **state
 static void gibibyte_stats(struct engine *engine, struct engine_stats *out_stats)
 {
     (void)engine;
-    *out_stats = (struct engine_stats){.bytes_on_disk = 1024 * MIB};
+    *out_stats = (struct engine_stats){.bytes_on_disk = 1000 * MIB, .bytes_in_memory = 24 * MIB};
 }
 
 static void a_plan_tells_how_much_would_move_and_for_how_long(void **state)
@@ -615,5 +615,6 @@ int main(void)
     }
     const int failed = cmocka_run_group_tests(tests, NULL, NULL);
     return failed + test_stepped_changes() + test_stepped_joins() + test_stepped_neighbours() +
-           test_stepped_jobs() + test_stepped_proposals() + test_stepped_reports();
+           test_stepped_jobs() + test_stepped_proposals() + test_stepped_reports() +
+           test_stepped_greetings();
 }

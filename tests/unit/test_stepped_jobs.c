@@ -140,6 +140,50 @@ static void a_snapshot_is_not_deleted_beside_a_backup_that_may_be_of_it(void **s
     expect(0, "tasks show 1.1", "{'state': 'aborting'}"); /* looking does not take that back */
 }
 
+static enum columba_error slow_work(struct job *job)
+{
+    job_remember(job, json_object());
+    stepped_stand();
+    job_pace(job, job->node->config->background_bytes_per_s / 4);
+    job_pace(job, job->node->config->background_bytes_per_s / 4 * 9);
+    return outcome;
+}
+
+static void slow_work_begin(void)
+{
+    turn_begin(stepped.nodes[0].node);
+    assert_non_null(job_start(stepped.nodes[0].node, TASK_COMPACT, slow_work, NULL, NULL, NULL));
+}
+
+static void work_sleeps_for_what_is_left_and_leaves_no_note_when_it_fails_at_the_end(void **state)
+{
+    (void)state;
+    node_begin("");
+    slow_work_begin();
+    stepped_pass(500);
+    stepped_release();
+    assert_int_equal(stepped.slept_ms, 2250 - 500);
+    outcome = ERR_IO;
+    slow_work_begin();
+    stepped_pass(0);
+    assert_true(has_file("compact.task"));
+    stop_while_it_stands();
+    assert_false(has_file("compact.task"));
+    assert_int_equal(logged(0, "WARN  flush_failed: flushing failed ("), 1);
+}
+
+static void with_all_tasks_under_way_no_other_begins_but_a_drain(void **state)
+{
+    (void)state;
+    node_begin("");
+    struct node *node = stepped.nodes[0].node;
+    while (task_begin(core_tasks(node->core), TASK_SNAPSHOT, node->turn.unix_ms) != NULL) {
+    }
+    assert_null(job_start(node, TASK_FLUSH, job_flush, NULL, NULL, NULL));
+    expect(0, "drain", "{'done': true}");
+    assert_int_equal(flushes, 1);
+}
+
 static void a_task_goes_on_after_the_nodes_end_unless_it_was_aborted(void **state)
 {
     (void)state;
@@ -190,14 +234,25 @@ static void a_note_is_written_once_a_second_and_given_up_after_five_crashes(void
         json_decref(note.state);
     }
     assert_int_equal(noted(), -1);
+    for (int format = 0; format < 3; format++) {
+        stepped_file_write(text_of("%s/some.task", stepped.directory),
+                           text_of("{\"format\":%d,\"task\":7,\"crashes\":4,\"state\":6}", format));
+        assert_int_equal(noted(), format == 1 ? 6 : -1);
+    }
+    note = fresh;
+    note.task = 8;
+    assert_false(job_note_read(&note));
+    note = fresh;
+    job_note_set(&note, json_integer(7), 5);
+    job_note_set(&note, NULL, 2000); /* there was no memory for it */
+    job_note_close(&note, true);
+    assert_int_equal(noted(), 7);
 }
 
-static void a_node_does_not_wait_for_ever_for_a_task(void **state)
+static void process_ends_with(int code)
 {
-    (void)state;
     static jmp_buf exited;
     static uint64_t begun_ms;
-    node_begin("");
     expect(0, "compact", "{'task': '1.1'}");
     begun_ms = stepped_now_ms();
     node_stop(stepped.nodes[0].node);
@@ -207,9 +262,24 @@ static void a_node_does_not_wait_for_ever_for_a_task(void **state)
         fail_msg("it still waits");
     }
     stepped.on_exit = NULL;
-    assert_int_equal(stepped.exit_code, EXIT_DONE);
+    assert_int_equal(stepped.exit_code, code);
     assert_in_range(stepped_now_ms() - begun_ms, JOBS_END_MS, JOBS_END_MS + 1000);
     assert_int_equal(logged(0, "job_left"), 1);
+}
+
+static void a_node_does_not_wait_for_ever_for_a_task(void **state)
+{
+    (void)state;
+    node_begin("");
+    process_ends_with(EXIT_DONE);
+}
+
+static void nor_does_one_that_has_failed_and_its_exit_code_says_so(void **state)
+{
+    (void)state;
+    node_begin("");
+    stepped.nodes[0].node->has_failed = true;
+    process_ends_with(EXIT_FAILED);
 }
 
 /* ---- draining ---- */
@@ -261,6 +331,29 @@ static void a_drain_waits_for_requests_no_longer_than_it_may(void **state)
     shell_client_close(&client);
 }
 
+static void a_stopping_node_takes_no_order_to_drain_and_waits_a_while_for_callers(void **state)
+{
+    (void)state;
+    struct shell_client client;
+    node_begin(text_of("audit_log: %s/audit", stepped.directory));
+    stepped.engines.flush = flush_held;
+    outcome = ERR_IO;
+    stepped_order(&client, 0, "flush"); /* and is not there to hear that it has failed */
+    shell_client_close(&client);
+    stepped_release();
+    expect(0, "info", "{'shell': {'replies_dropped': 1}}");
+    node_stop(stepped.nodes[0].node);
+    expect(0, "drain", "INVALID: the node is being drained already");
+    assert_false(stepped.nodes[0].node->listener.is_open);
+    stepped_pass(70);
+    stepped_release();
+    assert_int_equal(logged(0, "drained in 70 ms, 0 requests were left"), 1);
+    stepped_pass(DRAIN_OUTPUT_MS - 1);
+    assert_non_null(stepped.nodes[0].node);
+    stepped_pass(4 * DRAIN_POLL_MS);
+    assert_null(stepped.nodes[0].node);
+}
+
 static void who_stops_a_node_twice_does_not_wait(void **state)
 {
     (void)state;
@@ -286,7 +379,9 @@ static void a_node_that_only_starts_again_does_not_flush(void **state)
     (void)state;
     node_begin("");
     expect(0, "keyspace create other", "{'version': 2}");
-    await(0, "info", "{'start_count': 2}");
+    STEPPED_UNTIL(logged(0, "draining") == 1)
+    stepped_pass(2 * DRAIN_OUTPUT_SHORT_MS); /* though the administrator has not closed */
+    expect(0, "info", "{'start_count': 2}");
     assert_int_equal(flushes, 0);
     expect(0, "drain", "{'done': true}");
     assert_int_equal(flushes, 1);
@@ -337,11 +432,15 @@ int test_stepped_jobs(void)
         STEPPED_TEST(a_task_shows_how_far_it_is_and_how_it_ended),
         STEPPED_TEST(work_is_paced_and_counted_and_one_of_a_kind_at_a_time),
         STEPPED_TEST(a_snapshot_is_not_deleted_beside_a_backup_that_may_be_of_it),
+        STEPPED_TEST(work_sleeps_for_what_is_left_and_leaves_no_note_when_it_fails_at_the_end),
+        STEPPED_TEST(with_all_tasks_under_way_no_other_begins_but_a_drain),
         STEPPED_TEST(a_task_goes_on_after_the_nodes_end_unless_it_was_aborted),
         STEPPED_TEST(a_note_is_written_once_a_second_and_given_up_after_five_crashes),
         STEPPED_TEST(a_node_does_not_wait_for_ever_for_a_task),
+        STEPPED_TEST(nor_does_one_that_has_failed_and_its_exit_code_says_so),
         STEPPED_TEST(a_node_is_drained_once_and_says_how_long_that_took),
         STEPPED_TEST(a_drain_waits_for_requests_no_longer_than_it_may),
+        STEPPED_TEST(a_stopping_node_takes_no_order_to_drain_and_waits_a_while_for_callers),
         STEPPED_TEST(who_stops_a_node_twice_does_not_wait),
         STEPPED_TEST(a_node_that_only_starts_again_does_not_flush),
         STEPPED_TEST(a_node_that_is_stopped_as_it_starts_again_ends_in_order_and_for_good),

@@ -173,6 +173,22 @@ static void nodes_find_each_other_by_ipv6(void **state)
     assert_true(fit);
 }
 
+static void a_node_that_listens_by_ipv6_knows_one_that_calls_by_ipv4(void **state)
+{
+    (void)state;
+    struct shell_client client;
+    const struct message hello = shell_hello(ROLE_NODE, 1);
+    skip_without_ipv6();
+    stepped.listed = 2;
+    stepped_configure(0, "");
+    assert_true(address_parse(text_of("[::ffff:127.0.0.1]:%u", stepped.nodes[0].port),
+                              &stepped.nodes[0].config.listen_address));
+    assert_int_equal(stepped_start(0), COLUMBA_OK);
+    shell_client_open(&client, stepped.nodes[0].port);
+    assert_int_equal(shell_client_ask(&client, &hello).type, MESSAGE_WELCOME);
+    shell_client_close(&client);
+}
+
 static void a_node_that_the_system_cannot_send_to_is_told_and_counted(void **state)
 {
     (void)state;
@@ -467,6 +483,7 @@ int test_stepped_neighbours(void)
         STEPPED_TEST(a_lost_connection_has_its_node_probed_at_once),
         STEPPED_TEST(nodes_call_from_their_own_addresses_and_notice_a_dead_line),
         STEPPED_TEST(nodes_find_each_other_by_ipv6),
+        STEPPED_TEST(a_node_that_listens_by_ipv6_knows_one_that_calls_by_ipv4),
         STEPPED_TEST(a_node_that_the_system_cannot_send_to_is_told_and_counted),
         STEPPED_TEST(other_tokens_from_the_same_list_are_told_once),
         STEPPED_TEST(gossip_of_another_cluster_is_not_heard),

@@ -1,0 +1,314 @@
+/* A held node with an identity: what others are to it by their certificates, and what follows when
+ * its files change. */
+#include <fcntl.h>
+
+#include "base/id_buckets.h"
+#include "proto/sharing.h"
+#include "tests/unit/trust_cast.h"
+#include "trust/enrolment.h"
+
+#include "tests/unit/held_world.h"
+#include "tests/unit/shell_sealed.h"
+
+static struct node *node;
+static struct identity signer;
+
+static void identity_put(const struct identity *identity)
+{
+    char lines[IDENTITY_FILE_MAX_BYTES];
+    identity_format(identity, "", lines);
+    file_put("next", lines);
+    assert_int_equal(rename(at("next"), at("identity")), 0);
+}
+
+static void node_configure(const char *options)
+{
+    signer = trust_cluster(1);
+    configure(2, ENGINE_MEMORY,
+              printed("identity: %s\nrevoked: %s\n%s", at("identity"), at("revoked"), options));
+    sealed_node_make("node0", at("identity"));
+    file_put("revoked", "");
+}
+
+static void node_begin(const char *options)
+{
+    node_configure(options);
+    node = start(0);
+    held.is_still = true;
+}
+
+/* ---- its own ---- */
+
+static void a_node_needs_every_part_of_a_nodes_identity(void **state)
+{
+    (void)state;
+    static const char *const problems[] = {"it is not a node's: *", "it is not a node's: *",
+                                           "it was made for another name than this node's *"};
+    node_configure("");
+    struct identity flawed[] = {sealed_node("node0"), sealed_node("node0"), sealed_node("node0")};
+    struct certificate certificate;
+    flawed[0].has_gossip = false;
+    flawed[1] = trust_anybody(&signer);
+    flawed[1].has_gossip = true;
+    assert_true(certificate_view(flawed[2].credentials, &certificate));
+    certificate.kind = CERTIFICATE_OPERATOR; /* with the node's id */
+    certificate_sign(&certificate, signer.cluster.key, signer.signing, flawed[2].credentials);
+    for (size_t i = 0; i < LENGTH_OF(flawed); i++) {
+        identity_put(&flawed[i]);
+        assert_int_equal(created(0, (struct node_options){0}), ERR_CONFIGURATION);
+        assert_like(text, printed("identity %s: %s", at("identity"), problems[i]));
+    }
+}
+
+/* Writes the list over itself, or in its place, with that time. Returns whether it is read. */
+static bool list_is_read(const char *name, const char *lines, time_t seconds, long nanoseconds)
+{
+    const struct timespec times[] = {{seconds, nanoseconds}, {seconds, nanoseconds}};
+    FILE *file = fopen(at(name), "w");
+    assert_true(file != NULL && fputs(lines, file) >= 0 && fclose(file) == 0);
+    assert_int_equal(utimensat(AT_FDCWD, at(name), times, 0), 0);
+    assert_int_equal(rename(at(name), at("revoked")), 0);
+    const bool is_read = passport_look(node);
+    assert_false(passport_look(node));
+    return is_read;
+}
+
+static void a_file_is_read_once_after_each_kind_of_change(void **state)
+{
+    (void)state;
+    node_begin("");
+    assert_false(passport_look(node));
+    assert_true(list_is_read("revoked", "user ada 1001\n", 1, 0));
+    assert_false(list_is_read("revoked", "user ada 1001\n", 1, 0));
+    assert_true(list_is_read("revoked", "user bob 1001\n", 2, 0));
+    assert_true(list_is_read("revoked", "user cid 1001\n", 2, 500000000));
+    assert_true(list_is_read("another", "user dan 1001\n", 2, 500000000));
+    assert_true(list_is_read("revoked", "user dan 1001\nuser eve 1001\n", 2, 500000000));
+    assert_int_equal(logged(printed("INFO  revoked: %s: read anew, 2 lines", at("revoked"))), 1);
+    assert_false(list_is_read("revoked", "nonsense\n", 3, 0));
+    assert_int_equal(
+        logged("ERROR revoked: */revoked: ?*; those whom it named before stay revoked"), 1);
+    file_put("revoked", "");
+    fault_set("fopen", 1, EMFILE);
+    assert_false(passport_look(node));
+    assert_true(passport_look(node));
+    assert_int_equal(logged("identity: *"), 0);
+}
+
+static void assert_gossip_keys(const uint8_t *sealing, const uint8_t *also_taken)
+{
+    const uint8_t *key, *other;
+    passport_gossip_keys(node, &key, &other);
+    assert_memory_equal(key, sealing, NOISE_KEY_BYTES);
+    assert_memory_equal(other, also_taken, NOISE_KEY_BYTES);
+}
+
+static const struct stream *stream_of(const struct identity *identity)
+{
+    static struct channel channel;
+    static struct stream stream = {.channel = &channel};
+    const struct credentials_judge judge = {.cluster = &passport_of(node)->cluster};
+    channel.flaw = credentials_check(identity_credentials(identity), &judge, &channel.other);
+    return &stream;
+}
+
+static void the_key_from_before_counts_to_the_millisecond_and_for_packets_longer(void **state)
+{
+    (void)state;
+    node_begin("");
+    const struct identity next = trust_next(&signer, wall_clock_ms() + 100);
+    const struct identity own = trust_somebody(&next, CERTIFICATE_NODE, "node0", 0);
+    const struct identity other = sealed_node("node1");
+    const struct stream *stream = stream_of(&other);
+    const struct id *host = &stream->channel->other.subject;
+    assert_gossip_keys(other.gossip, other.gossip);
+    identity_put(&own);
+    assert_true(passport_look(node));
+    held_leap(99);
+    assert_false(passport_look(node));
+    assert_true(passport_shows(node, stream, host));
+    assert_null(passport_flaw(node, stream, ROLE_NODE));
+    assert_gossip_keys(other.gossip, own.gossip);
+    held_leap(1);
+    assert_true(passport_look(node));
+    assert_false(passport_look(node));
+    assert_false(passport_shows(node, stream, host));
+    assert_like(passport_flaw(node, stream, ROLE_NODE), "* that the cluster has given up: *");
+    assert_gossip_keys(own.gossip, other.gossip);
+    held_leap(PASSPORT_GOSSIPED_MS - 1);
+    assert_gossip_keys(own.gossip, other.gossip);
+    held_leap(1);
+    assert_gossip_keys(own.gossip, own.gossip);
+}
+
+/* ---- others ---- */
+
+static void each_kind_of_certificate_is_what_it_is_and_no_more(void **state)
+{
+    (void)state;
+    static const struct {
+        enum certificate_kind kind;
+        const char *is;
+    } kinds[] = {{CERTIFICATE_NODE, "host "},         {CERTIFICATE_OPERATOR, "asks ends "},
+                 {CERTIFICATE_SERVICE, "asks ends "}, {CERTIFICATE_USER, "asks speaks holds ends "},
+                 {CERTIFICATE_TOKEN, "holds ends "},  {CERTIFICATE_ISSUER, ""}};
+    const struct message read = {.type = MESSAGE_HISTORY_READ};
+    node_begin("");
+    for (size_t i = 0; i < LENGTH_OF(kinds); i++) {
+        turn_begin(node);
+        const struct identity identity =
+            trust_somebody(&signer, kinds[i].kind, "ada", node->turn.unix_ms + 2);
+        const struct stream *stream = stream_of(&identity);
+        const struct id *subject = &stream->channel->other.subject;
+        const struct id user = passport_user(stream), *holder = passport_holder(stream);
+        assert_false(passport_has_ended(node, stream));
+        held_leap(3);
+        turn_begin(node);
+        assert_string_equal(
+            printed("%s%s%s%s%s", passport_shows(node, stream, subject) ? "host " : "",
+                    passport_may(stream, &read) ? "asks " : "", id_is_zero(&user) ? "" : "speaks ",
+                    holder == NULL ? "" : "holds ",
+                    passport_has_ended(node, stream) ? "ends " : ""),
+            kinds[i].is);
+        assert_true(id_is_zero(&user) || id_equal(&user, subject));
+        assert_true(holder == NULL || id_equal(holder, subject));
+    }
+}
+
+static void a_token_takes_what_lies_ready_for_it_as_it_was_laid_and_changes_nothing(void **state)
+{
+    (void)state;
+    node_begin("");
+    const struct identity token = trust_somebody(&signer, CERTIFICATE_TOKEN, "ada", 0);
+    const struct message take = {.type = MESSAGE_REGISTER_CHANGE,
+                                 .register_change = {.id = sharing_token_id(token.pair.public),
+                                                     .revision = ENROLMENT_REVISION,
+                                                     .takes = true}};
+    struct message asked[] = {take, take, take, take, take, take, take};
+    asked[1].type = MESSAGE_REGISTER_READ;
+    asked[2].register_change.takes = false;
+    asked[3].register_change.revision--;
+    asked[4].register_change.revision += UINT64_C(1) << 32;
+    asked[5].register_change.id.bytes[0] ^= 1;
+    asked[6].register_change.id.bytes[ID_BYTES - 1] ^= 1;
+    for (size_t i = 0; i < LENGTH_OF(asked); i++) {
+        assert_int_equal(passport_may(stream_of(&token), &asked[i]), i == 0);
+    }
+}
+
+/* Role 0: it does not greet. */
+static void come(struct shell_client *caller, enum certificate_kind kind, const char *name,
+                 enum peer_role role)
+{
+    const struct identity identity = trust_somebody(&signer, kind, name, 0);
+    const struct message hello = shell_hello(role, 1);
+    shell_client_open_plainly(caller, cluster.nodes[0].port);
+    caller->sealed = sealed_begin(caller->socket, &identity);
+    assert_true(role == 0 || shell_client_ask(caller, &hello).type == MESSAGE_WELCOME);
+}
+
+/* What it is told first, after a ping. */
+static enum columba_error ping_error(struct shell_client *caller)
+{
+    const struct message answer = shell_client_ask(caller, &(struct message){.type = MESSAGE_PING});
+    return answer.type == MESSAGE_PING ? COLUMBA_OK : answer.status.error;
+}
+
+static void in_every_role_who_is_revoked_goes_and_the_others_stay(void **state)
+{
+    (void)state;
+    static const struct {
+        enum certificate_kind kind;
+        const char *name;
+        enum peer_role role;
+    } callers[] = {{CERTIFICATE_OPERATOR, "ops", ROLE_ADMINISTRATOR},
+                   {CERTIFICATE_NODE, "node1", ROLE_NODE},
+                   {CERTIFICATE_NODE, "node1", ROLE_NEWCOMER},
+                   {CERTIFICATE_USER, "ada", ROLE_CLIENT}};
+    struct shell_client connections[LENGTH_OF(callers)];
+    const struct message hello = shell_hello(ROLE_NODE, 1);
+    node_begin("");
+    come(&client, CERTIFICATE_NODE, "node1", 0);
+    for (size_t i = 0; i < LENGTH_OF(callers); i++) {
+        come(&connections[i], callers[i].kind, callers[i].name, callers[i].role);
+    }
+    file_put("revoked", "service app 1001\n");
+    held_leap(NODE_SWEEP_MAX_MS);
+    assert_int_equal(shell_client_ask(&client, &hello).type, MESSAGE_WELCOME);
+    for (size_t i = 0; i < LENGTH_OF(callers); i++) {
+        assert_int_equal(ping_error(&connections[i]), COLUMBA_OK);
+    }
+    file_put("revoked", "operator ops 1001\nnode node1 1001\nuser ada 1001\n");
+    held_leap(NODE_SWEEP_MAX_MS);
+    for (size_t i = 0; i < LENGTH_OF(callers); i++) {
+        assert_int_equal(ping_error(&connections[i]), ERR_UNTRUSTED);
+        shell_client_close(&connections[i]);
+    }
+    assert_int_equal(node->counters.channels_refused, LENGTH_OF(callers) + 1);
+    assert_int_equal(connections_of_node(node, !node->self), 0);
+}
+
+static uint32_t bucket_of(const char *name)
+{
+    const struct id user = id_of_name(ID_USER, slice_of_text(name));
+    return id_bucket_number(CONNECTION_USER_BUCKETS, &user);
+}
+
+static void only_a_users_own_connections_and_tokens_make_its_oldest_give_way(void **state)
+{
+    (void)state;
+    struct shell_client adas[4];
+    char neighbour[16] = "u";
+    for (unsigned i = 0; bucket_of(neighbour) != bucket_of("ada"); i++) {
+        snprintf(neighbour, sizeof neighbour, "u%u", i);
+    }
+    node_begin("limits: {user_connections: 2}");
+    come(&client, CERTIFICATE_USER, neighbour, ROLE_CLIENT);
+    come(&adas[0], CERTIFICATE_USER, "ada", ROLE_CLIENT);
+    come(&adas[1], CERTIFICATE_TOKEN, "ada", ROLE_CLIENT);
+    assert_int_equal(node->counters.connections_refused, 0);
+    for (unsigned i = 2; i < 4; i++) {
+        come(&adas[i], CERTIFICATE_USER, "ada", ROLE_CLIENT);
+        assert_int_equal(node->counters.connections_refused, i - 1);
+        assert_int_equal(ping_error(&adas[i - 2]), ERR_OVERLOADED);
+        assert_int_equal(ping_error(&adas[i - 1]), COLUMBA_OK);
+        /* One lingers for its last words; the one before has gone, though it did not close. */
+        assert_int_equal(node->intake.sides[INTAKE_CLIENTS].connections, 4);
+    }
+    assert_int_equal(ping_error(&client), COLUMBA_OK);
+    for (unsigned i = 0; i < 4; i++) {
+        shell_client_close(&adas[i]);
+    }
+}
+
+static void what_was_remembered_under_an_identity_goes_with_it(void **state)
+{
+    (void)state;
+    node_begin("");
+    const struct memo *memo = &node->streams.memo;
+    const struct identity renewed = trust_keyed(&signer, CERTIFICATE_NODE, "node0", 0, 1);
+    come(&client, CERTIFICATE_USER, "ada", ROLE_CLIENT);
+    assert_false(sodium_is_zero((const uint8_t *)memo->rows, memo->count * sizeof *memo->rows));
+    identity_put(&renewed);
+    held_leap(NODE_SWEEP_MAX_MS);
+    assert_true(sodium_is_zero((const uint8_t *)memo->rows, memo->count * sizeof *memo->rows));
+    assert_memory_equal(node->streams.options.identity->pair.public, renewed.pair.public,
+                        NOISE_KEY_BYTES);
+    assert_int_equal(ping_error(&client), COLUMBA_OK);
+}
+
+int test_shell_node_passports(void);
+int test_shell_node_passports(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(a_node_needs_every_part_of_a_nodes_identity),
+        TEST(a_file_is_read_once_after_each_kind_of_change),
+        TEST(the_key_from_before_counts_to_the_millisecond_and_for_packets_longer),
+        TEST(each_kind_of_certificate_is_what_it_is_and_no_more),
+        TEST(a_token_takes_what_lies_ready_for_it_as_it_was_laid_and_changes_nothing),
+        TEST(in_every_role_who_is_revoked_goes_and_the_others_stay),
+        TEST(only_a_users_own_connections_and_tokens_make_its_oldest_give_way),
+        TEST(what_was_remembered_under_an_identity_goes_with_it),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
