@@ -24,7 +24,7 @@ columba_library(columba_shell
 columba_program(columbad SOURCES main.c LIBS columba_shell PkgConfig::POPT)
 
 columba_unit_test(shell_directory LIBS columba_shell LABELS threads)
-columba_unit_test(committer LIBS columba_shell LABELS threads)
+columba_unit_test(committer LIBS columba_shell -Wl,--wrap=pthread_cond_timedwait LABELS threads)
 columba_unit_test(log_limit LIBS columba_shell LABELS threads)
 columba_unit_test(address LIBS columba_shell)
 columba_unit_test(cluster_advice LIBS columba_shell)

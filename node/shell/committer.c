@@ -4,10 +4,8 @@
 
 #include "base/assert.h"
 
-static struct timespec deadline_after(uint64_t interval_ms)
+static struct timespec deadline_after(struct timespec at, uint64_t interval_ms)
 {
-    struct timespec at;
-    clock_gettime(CLOCK_MONOTONIC, &at);
     at.tv_sec += (time_t)(interval_ms / 1000);
     at.tv_nsec += (long)(interval_ms % 1000) * 1000000;
     if (at.tv_nsec >= 1000000000) {
@@ -27,9 +25,9 @@ static uint64_t thread_cpu_us(void)
 /* What the thread does next, decided under the mutex. */
 enum task { TASK_COMMIT, TASK_SYNC, TASK_STOP };
 
-static enum task task_wait(struct committer *committer, bool is_unsynced)
+static enum task task_wait(struct committer *committer, bool is_unsynced, struct timespec synced_at)
 {
-    struct timespec due = deadline_after(committer->options.sync_interval_ms);
+    struct timespec due = deadline_after(synced_at, committer->options.sync_interval_ms);
     while (!committer->has_work && !committer->is_stopping) {
         if (!is_unsynced) {
             pthread_cond_wait(&committer->changed, &committer->mutex);
@@ -89,7 +87,7 @@ static void *committer_run(void *context)
     clock_gettime(CLOCK_MONOTONIC, &synced_at);
     for (;;) {
         pthread_mutex_lock(&committer->mutex);
-        enum task task = task_wait(committer, is_unsynced);
+        enum task task = task_wait(committer, is_unsynced, synced_at);
         pthread_mutex_unlock(&committer->mutex);
         if (task == TASK_STOP) {
             return NULL;

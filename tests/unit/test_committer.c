@@ -2,6 +2,7 @@
  * What durability stands on: with `batch` every commit is synced before it is told; with `periodic`
  * a sync comes within the interval, in quiet and under load, and at the end; a failed sync is told.
  */
+#include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdatomic.h>
@@ -53,6 +54,38 @@ static enum columba_error counting_sync(struct engine *engine)
     return (enum columba_error)counting->sync_error;
 }
 
+/* ---- the wait for the next sync: while it is held, it ends when the test says so ---- */
+
+static struct {
+    atomic_bool is_held, is_over;
+    _Atomic uint64_t due_ns;
+} waiting;
+
+static void pause_ms(long ms)
+{
+    nanosleep(&(struct timespec){.tv_nsec = ms * 1000000}, NULL);
+}
+
+#define AWAIT(condition)                                                                           \
+    for (unsigned tries = 0; !(condition); tries++) {                                              \
+        assert_true(tries < 20000);                                                                \
+        pause_ms(1);                                                                               \
+    }
+
+__typeof__(pthread_cond_timedwait) __real_pthread_cond_timedwait, __wrap_pthread_cond_timedwait;
+int __wrap_pthread_cond_timedwait(pthread_cond_t *changed, pthread_mutex_t *mutex,
+                                  const struct timespec *due)
+{
+    if (!waiting.is_held) {
+        return __real_pthread_cond_timedwait(changed, mutex, due);
+    }
+    waiting.due_ns = (uint64_t)due->tv_sec * 1000000000u + (uint64_t)due->tv_nsec;
+    pthread_mutex_unlock(mutex);
+    pause_ms(1);
+    pthread_mutex_lock(mutex);
+    return due->tv_nsec >= 1000000000 ? EINVAL : waiting.is_over ? ETIMEDOUT : 0;
+}
+
 /* ---- one committer and its loop ---- */
 
 static struct engine_table table;
@@ -94,15 +127,11 @@ static void start(bool sync_each, uint64_t interval_ms)
 static void stop(void)
 {
     committer_stop(&committer);
+    waiting.is_held = waiting.is_over = false;
     uv_close((uv_handle_t *)&done, NULL);
     uv_run(&loop, UV_RUN_DEFAULT);
     uv_loop_close(&loop);
     counting.inner->table->close(counting.inner);
-}
-
-static void pause_ms(long ms)
-{
-    nanosleep(&(struct timespec){.tv_nsec = ms * 1000000}, NULL);
 }
 
 static void commit_with(uint64_t number, bool must_sync)
@@ -149,6 +178,33 @@ static void no_sync_comes_before_the_interval_is_over(void **state)
         stop();
         assert_int_equal(counting.syncs, 1);
     }
+}
+
+static uint64_t sync_due_ns(void)
+{
+    waiting.due_ns = 0;
+    AWAIT(waiting.due_ns != 0)
+    return waiting.due_ns;
+}
+
+static void a_later_commit_does_not_put_off_the_sync_of_an_earlier_one(void **state)
+{
+    (void)state;
+    const uint64_t interval_ms = 3600999, before_ns = uv_hrtime();
+    waiting.is_held = true;
+    start(false, interval_ms);
+    commit(1);
+    const uint64_t due_ns = sync_due_ns();
+    assert_in_range(due_ns - interval_ms * 1000000, before_ns, uv_hrtime());
+    commit(2);
+    assert_int_equal(sync_due_ns(), due_ns);
+    assert_int_equal(counting.syncs, 0);
+    waiting.is_over = true;
+    AWAIT(counting.syncs == 1)
+    waiting.is_over = false;
+    commit(3);
+    assert_true(sync_due_ns() > due_ns);
+    stop();
 }
 
 static void every_commit_is_synced_before_it_is_told(void **state)
@@ -210,14 +266,12 @@ static void the_end_leaves_nothing_unsynced(void **state)
 static void a_sync_that_fails_is_told(void **state)
 {
     (void)state;
-    start(false, 20);
+    waiting.is_held = true;
+    start(false, 3600000);
     commit(1);
     counting.sync_error = ERR_IO;
-    for (unsigned tries = 0; told_count == 1; tries++) {
-        assert_true(tries < 1000);
-        uv_run(&loop, UV_RUN_NOWAIT);
-        pause_ms(2);
-    }
+    waiting.is_over = true;
+    AWAIT((uv_run(&loop, UV_RUN_NOWAIT), told_count == 2))
     assert_int_equal(told_number, 0);
     assert_int_equal(told_error, ERR_IO);
     assert_true(committer.has_failed);
@@ -229,6 +283,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_commit_that_must_be_synced_is_so_in_spite_of_the_interval),
         cmocka_unit_test(no_sync_comes_before_the_interval_is_over),
+        cmocka_unit_test(a_later_commit_does_not_put_off_the_sync_of_an_earlier_one),
         cmocka_unit_test(every_commit_is_synced_before_it_is_told),
         cmocka_unit_test(in_quiet_a_sync_comes_after_the_interval_and_only_one),
         cmocka_unit_test(under_load_a_sync_comes_with_every_interval),
