@@ -419,6 +419,26 @@ static enum columba_error parser_fail(const struct config_load *load, const yaml
                        parser->context ? ", " : "", parser->context ? parser->context : "");
 }
 
+/* What stood in a further document would be passed over without a word. */
+static enum columba_error end_check(const struct config_load *load, yaml_parser_t *parser)
+{
+    enum columba_error error = COLUMBA_OK;
+    for (bool has_more = true; has_more && error == COLUMBA_OK;) {
+        yaml_document_t document;
+        if (!yaml_parser_load(parser, &document)) {
+            return parser_fail(load, parser);
+        }
+        const yaml_node_t *root = yaml_document_get_root_node(&document);
+        has_more = root != NULL;
+        if (has_more && (root->type != YAML_SCALAR_NODE || root->data.scalar.length > 0)) {
+            error = config_fail(load, node_line(root),
+                                "a configuration is one document: take out the --- before this");
+        }
+        yaml_document_delete(&document);
+    }
+    return error;
+}
+
 enum columba_error config_file_read(struct config_load *load, struct slice yaml)
 {
     yaml_parser_t parser;
@@ -433,6 +453,9 @@ enum columba_error config_file_read(struct config_load *load, struct slice yaml)
     } else {
         error = document_read(&file);
         yaml_document_delete(&file.document);
+    }
+    if (error == COLUMBA_OK) {
+        error = end_check(load, &parser);
     }
     yaml_parser_delete(&parser);
     return error;

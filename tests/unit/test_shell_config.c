@@ -211,6 +211,8 @@ static const struct mistake {
     {"- a\n", "c.yaml:1: a configuration is a map of options", "not a list"},
     {"? [a]\n: b\n", "c.yaml:1: a key must be a word", "not a list"},
     {SMALLEST "rack: *nowhere\n", "c.yaml:3: not valid YAML", "undefined alias"},
+    {SMALLEST "---\ndata_key_file: keys\n", "c.yaml:4: a configuration is one document", "---"},
+    {SMALLEST "...\ndata_key_file: keys\n", "c.yaml:4: not valid YAML", "document start"},
 };
 
 static void every_mistake_is_told_with_its_line_and_with_what_is_allowed(void **state)
@@ -396,6 +398,7 @@ static void each_limit_may_be_reached_and_not_passed(void **state)
 static void options_that_need_or_exclude_each_other_say_so(void **state)
 {
     (void)state;
+    taken("---\n" SMALLEST "---\n# nothing\n...\n");
     taken(SMALLEST "data_key_file: keys\n");
     taken(SMALLEST "data_key_command: cat keys\n");
     refused(SMALLEST "data_key_file: keys\ndata_key_command: cat keys\n", "c.yaml:4", "not both");
