@@ -163,22 +163,22 @@ static int older_first(const void *a, const void *b)
     return first < second ? -1 : first > second ? 1 : 0;
 }
 
+/* NULL: no memory. */
 static json_t *backups_in_order(const json_t *backups)
 {
     size_t count = 0;
     json_t **reports = calloc(json_object_size(backups) + 1, sizeof *reports);
+    if (reports == NULL) {
+        return NULL;
+    }
     json_t *list = json_array();
     const char *label;
     json_t *report;
     json_object_foreach((json_t *)(uintptr_t)backups, label, report)
     {
-        if (reports != NULL) {
-            reports[count++] = report;
-        }
+        reports[count++] = report;
     }
-    if (count > 0) {
-        qsort(reports, count, sizeof *reports, older_first);
-    }
+    qsort(reports, count, sizeof *reports, older_first);
     for (size_t i = 0; i < count; i++) {
         json_array_append(list, reports[i]);
     }
@@ -207,5 +207,5 @@ enum columba_error backup_check(const char *root, const struct backup_watch *wat
     *out_result = check.result;
     *out_backups = backups_in_order(check.backups);
     json_decref(check.backups);
-    return error;
+    return *out_backups == NULL ? ERR_NO_MEMORY : error;
 }

@@ -357,6 +357,7 @@ enum columba_error config_load(struct config *out_config, const char *path,
     size_t size = 0;
     enum columba_error error = ERR_NO_MEMORY;
     if (buffer == NULL) {
+        config_fail(&load, 0, "%s", error_text(error));
         goto out;
     }
     error = file_read(path, buffer, &size);

@@ -252,6 +252,8 @@ static void a_check_reads_each_file_once_and_tells_of_every_backup(void **state)
     assert_string_equal(seen.wrong, "");
     assert_int_equal(seen.done, 18);
     assert_int_equal(seen.total, 18);
+    fault_set("calloc", 1, ENOMEM);
+    assert_like(checked(place, 0), "NO_MEMORY *"); /* and not that there are none */
     assert_like(checked(place, 5), "CANCELLED *");
     assert_int_equal(seen.done, 5);
     assert_string_equal(seen.wrong, "");

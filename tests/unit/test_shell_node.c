@@ -219,6 +219,9 @@ static void want_of_memory_is_named(void **state)
     assert_int_equal(config_parse(&config, "c", slice_of_text("num_tokens: 1"), &problem),
                      ERR_NO_MEMORY);
     assert_like(problem.text, lack);
+    fault_set(MEMORY_CALLS, 1, ENOMEM);
+    assert_int_equal(config_load(&config, "file", &problem), ERR_NO_MEMORY);
+    assert_like(problem.text, printed("file: %s", lack));
 }
 
 /* ---- data that are lost ---- */
