@@ -88,6 +88,14 @@ static int moment_read(poptContext context, struct arguments *arguments)
                                  "not a time with its zone, such as 2026-12-24T17:30:00Z");
 }
 
+/* Of what it does in the place of running a node. */
+static int errands_count(const struct arguments *arguments)
+{
+    return arguments->check_config + arguments->dry_run + arguments->print_config +
+           (arguments->checked_path != NULL) + (arguments->audit_path != NULL) +
+           (arguments->restored_path != NULL);
+}
+
 static int arguments_read(int argc, const char **argv, struct arguments *out_arguments)
 {
     struct poptOption table[] = {
@@ -133,6 +141,11 @@ static int arguments_read(int argc, const char **argv, struct arguments *out_arg
         printf("columbad %s\nProtocol: %u to %u\n", COLUMBA_VERSION, PROTOCOL_VERSION_MIN,
                PROTOCOL_VERSION_MAX);
         code = EXIT_DONE;
+    } else if (errands_count(out_arguments) > 1) {
+        code = arguments_wrong(context,
+                               "give only one of --check-config, --dry-run, --print-config, "
+                               "--check-data, --check-audit and --restore",
+                               "");
     } else if (out_arguments->config_path == NULL && !out_arguments->print_config &&
                out_arguments->checked_path == NULL && out_arguments->audit_path == NULL) {
         code = arguments_wrong(context, "--config FILE must be given", "");
@@ -267,7 +280,7 @@ static int config_check(const char *path, const struct config *config)
     }
     for (uint8_t i = 0; i < cluster.topology->datacenter_count; i++) {
         if (cluster_lacks_nodes(&cluster, i, text)) {
-            fprintf(stderr, "columbad: %s: %s\n", path, text);
+            say("columbad: %s: %s", path, text);
         }
     }
     cluster_clear(&cluster);

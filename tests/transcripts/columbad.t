@@ -1,0 +1,206 @@
+`columbad` is the node. It also checks configurations, data and audit logs, and restores backups. It
+ends with 0 if that is done, 1 for wrong usage or configuration, and 2 if it has failed.
+
+  $ . "$TRANSCRIPTS/world.sh"
+  $ briefly() { columbad "$@" >said; local code=$?; grep -vE '^! (Usage:|  +\[)| root: | sandbox: ' said; return $code; }
+  $ columbad --version
+  columbad \d+\.\d+\.\d+ (re)
+  Protocol: \d+ to \d+ (re)
+  $ columbad
+  ! columbad: --config FILE must be given
+  ! Usage: columbad [-?] [-c|--config=FILE] [--accept-data-loss] [--rebuild]
+  !         [--check-config] [--dry-run] [--print-config]
+  !         [--check-data=DIRECTORY] [--check-audit=FILE] [--restore=DIRECTORY]
+  !         [--label=LABEL] [--until=TIME] [--version] [-?|--help] [--usage]
+  [1]
+
+What it does not understand it does not do, nor only one of two things that it is asked for.
+
+  $ briefly --nonsense
+  ! columbad: --nonsense: unknown option
+  [1]
+  $ briefly --config a.yaml $'\e[2Jnow'
+  ! columbad: ?[2Jnow: not an option
+  [1]
+  $ briefly -c a.yaml --label monday
+  ! columbad: --label and --until go with --restore DIRECTORY
+  [1]
+  $ briefly -c a.yaml --until 2026-12-24T17:30:00Z
+  ! columbad: --label and --until go with --restore DIRECTORY
+  [1]
+  $ briefly -c a.yaml --restore backups --until 2026-12-24T17:30:00
+  ! columbad: 2026-12-24T17:30:00: not a time with its zone, such as 2026-12-24T17:30:00Z
+  [1]
+  $ briefly -c a.yaml --restore backups --until 2026-12-24T17:30:00Z --label monday
+  ! columbad: --until: it sets a whole cluster back, so neither --label nor --rebuild goes with it
+  [1]
+  $ briefly -c a.yaml --restore backups --until 2026-12-24T17:30:00Z --rebuild
+  ! columbad: --until: it sets a whole cluster back, so neither --label nor --rebuild goes with it
+  [1]
+  $ briefly -c a.yaml --restore backups --dry-run
+  ! columbad: give only one of --check-config, --dry-run, --print-config, --check-data, --check-audit and --restore
+  [1]
+  $ briefly -c a.yaml --check-config --print-config
+  ! columbad: give only one of --check-config, --dry-run, --print-config, --check-data, --check-audit and --restore
+  [1]
+  $ briefly --check-data data --check-audit audit
+  ! columbad: give only one of --check-config, --dry-run, --print-config, --check-data, --check-audit and --restore
+  [1]
+
+--check-config names the file, and the line where there is one. A node needs an identity, or leave to
+go without.
+
+  $ columbad -c a.yaml --check-config
+  ! columbad: a.yaml: cannot be read: No such file or directory
+  [1]
+  $ printf '%s\n' 'node_name: a' 'data_directory: data' 'num_tokens: 3' >a.yaml
+  $ columbad -c a.yaml --check-config
+  ! columbad: a.yaml: this node has no identity. `columbactl keys init`, once for the cluster, and `columbactl keys node a` make one: name it in `identity`. Or, for plain connections on loopback that let everybody do everything, set `insecure_listen: true`
+  [1]
+  $ columbad -c a.yaml >said
+  [1]
+  $ with() { cat a.yaml >b.yaml; printf '%s\n' "$@" >>b.yaml; }
+  $ with 'identity: a.node'; columbad -c b.yaml --check-config
+  ! b.yaml: the configuration is valid
+  $ with 'insecure_listen: yes'; columbad -c b.yaml --check-config
+  ! columbad: b.yaml:4: insecure_listen: "yes" is not allowed; it must be one of false, true
+  [1]
+  $ echo 'insecure_listen: true' >>a.yaml
+  $ with 'nodes: [{name: a, address: 127.0.0.1, datacenter: "\u009bx"}, {name: b, address: 127.0.0.2, datacenter: "\u009bx"}]'
+  $ columbad -c b.yaml --check-config
+  ! columbad: b.yaml: data centre ?x keeps 3 replicas but has 2 nodes: quorums are counted from 3
+  ! b.yaml: the configuration is valid
+  $ with nodes: "$(for i in {1..257}; do echo "- {name: a${i#257}, address: 127.0.0.1:$i, rack: r$i}"; done)"
+  $ sed -i 's/^num_tokens.*/num_tokens: 1/' b.yaml; columbad -c b.yaml --check-config
+  ! columbad: b.yaml: cluster "columba" has more than 256 racks
+  [1]
+  $ columbad -c a.yaml --dry-run
+  ! a.yaml: join names no node to ask
+  [1]
+
+Without its user or its keys it touches no data.
+
+  $ with 'user: no-such-user'
+  $ for how in '' '--check-data data' '--restore backups'; do briefly -c b.yaml $how; echo $?; done
+  ! columbad: user no-such-user: this machine has no such user: make it (systemd-sysusers, useradd --system)
+  1
+  ! columbad: user no-such-user: this machine has no such user: make it (systemd-sysusers, useradd --system)
+  1
+  ! columbad: user no-such-user: this machine has no such user: make it (systemd-sysusers, useradd --system)
+  1
+  $ with 'data_key_command: exit 3'
+  $ for how in '' '--check-data data' '--restore backups'; do briefly -c b.yaml $how; echo $?; done
+  ! columbad: data_key_command: it failed (exit code 3)
+  1
+  ! columbad: data_key_command: it failed (exit code 3)
+  1
+  ! columbad: data_key_command: it failed (exit code 3)
+  1
+  $ test -e data
+  [1]
+
+A node that cannot start says why in its log, which may be for programs.
+
+  $ with 'audit_log: none/audit' 'log_format: json' 'log_level: error'; columbad -c b.yaml
+  ! {"time":"<now>","level":"error","event":"start_failed","text":"audit_log none/audit: No such file or directory"}
+  [1]
+  $ with 'repair_rate: 0' 'log_level: error' 'memtable_size: 1MiB'; columbad -c b.yaml --rebuild
+  ! <now> ERROR start_failed: data is to be rebuilt from the other nodes, but repair_rate is 0: nothing would be compared with them. Give a rate
+  [1]
+  $ echo '{' >data/node.json; briefly -c a.yaml
+  ! <now> ERROR start_failed: data directory data: node.json is damaged (*); bring back a copy of it (glob)
+  [2]
+
+--print-config shows what is in effect, and without a file the defaults. Operators rely on these, and
+on what each option may be.
+
+  $ command columbad -c a.yaml --print-config | grep -E '^(node_name|num_tokens):'
+  node_name: a
+  num_tokens: 3
+  $ command columbad --print-config | perl -ne '
+  >   if (/^ *# (.*)/) { $may = $1 =~ s/^(a .*? from |one of |text of )|, with its unit.*| without control.*|; default.*//gr }
+  >   elsif (/: /) { chomp; print "$_  # $may\n" } elsif (/\S/) { print }'
+  cluster_name: columba  # 1 to 512 bytes
+  node_name: "node1"  # 1 to 64 bytes
+  listen: ""  # 0 to 64 bytes
+  identity: ""  # 0 to 1024 bytes
+  insecure_listen: false  # false, true
+  revoked: ""  # 0 to 1024 bytes
+  audit_log: ""  # 0 to 1024 bytes
+  audit_members: false  # false, true
+  user: ""  # 0 to 256 bytes
+  sandbox: on  # on, off
+  join: ""  # 0 to 1024 bytes
+  replace: ""  # 0 to 64 bytes
+  data_directory: /var/lib/columba  # 1 to 1024 bytes
+  data_key_file: ""  # 0 to 1024 bytes
+  data_key_command: ""  # 0 to 4096 bytes
+  backup_directory: ""  # 0 to 1024 bytes
+  backup_journal: 0ms  # 0ms to 30d
+  datacenter: ""  # 0 to 64 bytes
+  rack: ""  # 0 to 64 bytes
+  num_tokens: 16  # 1 to 256
+  engine: rocksdb  # rocksdb, memory
+  keyspace:
+    name: chat  # 1 to 64 bytes
+    read_consistency: QUORUM  # ONE, TWO, THREE, QUORUM, ALL, LOCAL_ONE, LOCAL_QUORUM, EACH_QUORUM
+    write_consistency: QUORUM  # ONE, TWO, THREE, QUORUM, ALL, LOCAL_ONE, LOCAL_QUORUM, EACH_QUORUM
+  commit_sync: batch  # batch, periodic
+  commit_sync_interval: 1s  # 1ms to 1m
+  write_timeout: 2s  # 10ms to 10m
+  read_timeout: 5s  # 10ms to 10m
+  speculative_read: 50ms  # 1ms to 10m
+  takeover_delay: 5s  # 100ms to 1h
+  hints:
+    window: 3h  # 0ms to 30d
+    node_max: 1GiB  # 1MiB to 1TiB
+    max: 4GiB  # 1MiB to 1TiB
+    rate: 4MiB  # 1KiB to 1GiB
+  log_retention: 30d  # 1s to 3650d
+  probe_interval: 1s  # 20ms to 1m
+  handshake_timeout: 5s  # 10ms to 10m
+  frame_timeout: 30s  # 10ms to 10m
+  output_timeout: 30s  # 10ms to 10m
+  drain_timeout: 10s  # 0ms to 1h
+  memtable_size: 64MiB  # 1MiB to 16GiB
+  block_cache_size: 256MiB  # 1MiB to 1TiB
+  background_write_rate: 64MiB  # 1MiB to 64GiB
+  disk_reserve: 0B  # 0B to 1TiB
+  repair_rate: 16MiB  # 0B to 64GiB
+  repair_pause: 1m  # 10ms to 1d
+  background_threads: 2  # 1 to 64
+  reader_threads: 2  # 1 to 64
+  fanout_members_max: 1024  # 1 to 7000
+  push_command: ""  # 0 to 4096 bytes
+  push_url: ""  # 0 to 4096 bytes
+  limits:
+    connections_max: 12000  # 8 to 1000000
+    user_connections: 256  # 1 to 1000000
+    connection_requests: 512  # 1 to 65536
+    connection_requests_per_s: 0  # 0 to 1000000000
+    user_sends_per_s: 0  # 0 to 1000000000
+    user_bytes_per_s: 0B  # 0B to 1TiB
+    conversation_sends_per_s: 0  # 0 to 1000000
+    member_sends_per_min: 0  # 0 to 1000000
+    user_conversations_per_h: 0  # 0 to 1000000
+    user_invitations_per_h: 0  # 0 to 1000000
+    user_claims_per_h: 0  # 0 to 1000000
+    peer_requests: 16384  # 1 to 1000000
+    requests: 65536  # 1 to 1000000
+    request_bytes: 128MiB  # 2MiB to 64GiB
+    connection_output: 2MiB  # 64KiB to 1GiB
+    connection_output_max: 32MiB  # 2MiB to 4GiB
+    peer_output_max: 64MiB  # 2MiB to 4GiB
+    output_max: 128MiB  # 4MiB to 64GiB
+    peers_output_max: 256MiB  # 4MiB to 64GiB
+    input_max: 256MiB  # 4MiB to 64GiB
+    batch_max: 64MiB  # 2MiB to 4GiB
+    reads_queued: 4096  # 1 to 1000000
+    operations: 16384  # 1 to 1000000
+    operations_bytes: 192MiB  # 32MiB to 64GiB
+    sessions: 32768  # 1 to 10000000
+    outbox_entries: 100000  # 16 to 10000000
+    conversations_cached: 100000  # 16 to 10000000
+    engine_open_files: 512  # 64 to 1000000
+  log_level: info  # debug, info, warning, error
+  log_format: text  # text, json

@@ -1,0 +1,65 @@
+What `columbad` does with a node's files, in the place of running it. First a node with keys, an audit
+log, and two backups with a moment between them.
+
+  $ . "$TRANSCRIPTS/world.sh"
+  $ quietly columbactl keys data
+  $ own=('engine: rocksdb' 'memtable_size: 4MiB' "data_key_file: $HOME/data.keys" "audit_log: $HOME/audit"
+  >      "backup_directory: $HOME/backups" 'backup_journal: 1h')
+  $ up 1 "${own[@]}"
+  $ say() { quietly columba send --from alice --to chat "$1"; }
+  $ quietly columba conversation create chat --member alice --member bob
+  $ say one; quietly columbactl backup --label monday
+  $ say two; moment=$(date -u +%FT%T.%3NZ)
+  $ say three; quietly columbactl backup --label tuesday
+
+--dry-run tells what a node would get if it joined, and changes nothing.
+
+  $ printf '%s\n' 'cluster_name: local' 'node_name: node2' 'data_directory: data2' 'insecure_listen: true' \
+  >   "listen: $net.2" "join: $net.1" >node2.yaml
+  $ columbad -c node2.yaml --dry-run; test ! -e data2
+  ! node2.yaml: nothing was changed. node2 would be given *% of all data, 0.0 MiB, in about * s (glob)
+
+--check-data reads what no node uses, with the keys that the configuration names. SIGTERM ends a node
+in order.
+
+  $ columbad --check-data data1
+  ! columbad: a node is running in data1: let it check itself (columbactl verify), or stop it first
+  [2]
+  $ node_stop 1; tail -n 1 node1.log | steady
+  <now> INFO  stopped: stopped
+  $ columbad -c node1.yaml --check-data data1
+  [1-9]\d+ rows, \d{4} bytes, 0 damaged places (re)
+  $ columbad --check-data data1
+  ! columbad: data1/store/* is encrypted under the key *, and no key was given. Nothing is damaged, and nothing was changed: give that key (data_key_file or data_key_command in the configuration) (glob)
+  [2]
+
+--check-audit follows the chain of an audit log, or of several on standard input.
+
+  $ columbad --check-audit audit
+  3 lines, one chain; the last one's hash is <key1>
+  $ sed s/monday/sunday/ audit | columbad --check-audit -
+  line 2: it does not follow the line before: that was changed, or lines are missing or added
+  3 lines, the chain is broken; the last one's hash is <key1>
+  [2]
+  $ columbad --check-audit none
+  ! columbad: none: No such file or directory
+  [2]
+
+--restore makes an empty data directory into that of the newest backup, of the one with a label, or of
+a moment.
+
+  $ columbad -c node1.yaml --restore backups
+  ! <now> INFO  restoring: the backup tuesday of <now>
+  ! <now> ERROR restore_failed: data directory ~/data1: was in use; a backup is restored into an empty one: empty it, or give another data_directory
+  [2]
+  $ rm -r data1; columbad -c node1.yaml --restore backups --until "$moment"
+  ! <now> INFO  restoring: the backup monday of <now>, rolled forward by journals
+  ! <now> INFO  restored: * rows, * bytes: start this node now (glob)
+  $ node_start 1; eventually is_ready 1; command columba history chat | grep -owE 'one|two|three'
+  one
+  two
+  $ node_stop 1 KILL; rm -r data1; columbad -c node1.yaml --restore backups --label monday --rebuild
+  ! <now> INFO  restoring: the backup monday of <now>
+  ! <now> INFO  restored: * rows, * bytes: start this node now (glob)
+  $ gojq .is_rebuilding data1/node.json
+  true
