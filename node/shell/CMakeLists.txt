@@ -54,7 +54,7 @@ if(COLUMBA_ROCKSDB)
     columba_unit_test(journal LIBS columba_shell)
     columba_unit_test(backup LIBS columba_shell ${COLUMBA_FAULTY_CALLS}
         -Wl,--wrap=json_array_append_new,--wrap=json_array_insert_new,--wrap=json_object_set_new
-        -Wl,--wrap=ring_record_make,--wrap=storage_open_to_fill
+        -Wl,--wrap=engine_rocksdb_open,--wrap=ring_record_make,--wrap=storage_open_to_fill
         SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/call_faults.c
                 ${CMAKE_SOURCE_DIR}/tests/unit/test_backup_restore.c
                 ${CMAKE_SOURCE_DIR}/tests/unit/test_backup_sets.c)
@@ -65,7 +65,7 @@ if(COLUMBA_ROCKSDB)
     set(held_sources call_faults.c held_nodes.c shell_cluster.c shell_sealed.c
         test_shell_node_audit.c test_shell_node_connections.c test_shell_node_passports.c
         test_shell_node_peers.c test_shell_node_pushes.c test_shell_node_streams.c
-        test_shell_node_tasks.c test_shell_node_turns.c)
+        test_shell_node_tasks.c test_shell_node_turns.c test_shell_node_disk.c)
     list(TRANSFORM held_sources PREPEND ${CMAKE_SOURCE_DIR}/tests/unit/)
     columba_unit_test(shell_node LIBS columba_shell ${COLUMBA_FAULTY_CALLS} ${held_calls}
         SOURCES ${held_sources})

@@ -54,6 +54,14 @@ static inline bool is_there(const char *name)
     return access(at(name), F_OK) == 0;
 }
 
+/* As it was asked for: no umask takes anything from it. */
+static inline mode_t mode_of(const char *name)
+{
+    struct stat found;
+    assert_int_equal(stat(at(name), &found), 0);
+    return found.st_mode & 0777;
+}
+
 static inline void folder_put(const char *name)
 {
     char failed[PATH_MAX];
@@ -242,6 +250,7 @@ static inline int place_make(void **state)
 {
     (void)state;
     place = directory_create();
+    umask(0); /* the place itself is closed */
     text[0] = '\0';
     log_forget();
     return sodium_init() < 0;

@@ -4,7 +4,9 @@
  * test_backup_restore.c has real ones.
  */
 #include <fcntl.h>
+#include <signal.h>
 #include <sys/file.h>
+#include <sys/resource.h>
 
 #include "node/shell/backup.h"
 #include "node/shell/directory.h"
@@ -219,6 +221,9 @@ static void a_backup_has_every_file_under_its_hash_and_says_whose_and_of_when(vo
     assert_false(result.has_gap);
     assert_string_equal(names_in("root/n1"), "a.json files lock ");
     assert_string_equal(file_text(copy_of("second table")), "second table");
+    assert_int_equal(mode_of("root") | mode_of("root/n1") | mode_of("root/n1/files"), 0750);
+    assert_int_equal(mode_of("root/n1/a.json") | mode_of("root/n1/lock"), 0640);
+    assert_int_equal(mode_of(copy_of("now")), 0640);
     assert_whole("a", 0);
     assert_like(manifest_says("a", ""), "{*,format:3,hash:*,keys:{plain:23},label:a,log_end:7,"
                                         "record:{cluster:c,node:n1,*},*,store:0123-abcd,*}");
@@ -313,6 +318,13 @@ static void only_so_many_stay_and_the_files_that_they_name(void **state)
     file_put("root/n1/u.json", "rotten, and nobody knows what it names");
     make("t");
     assert_true(is_there(copy_of("u")));
+    assert_true(tree_remove(at("root")));
+    file_put("data/node.json",
+             "{\"cluster\": \"c\", \"node\": \"n1\", \"nodes\": [{\"name\": \"n2\"}]}");
+    make("s");
+    make("r");
+    make("q"); /* also where no backup has enough nodes */
+    assert_string_equal(names_in("root/n1"), "files lock q.json r.json ");
 }
 
 static void the_newest_that_enough_nodes_have_stays_however_old(void **state)
@@ -349,6 +361,8 @@ static void a_journal_leads_from_the_backup_before_or_the_gap_is_told(void **sta
     assert_false(result.has_gap);
     assert_string_equal(manifest_says("b", "journal_after"), "2");
     assert_whole("b", 3);
+    assert_int_equal(mode_of(printed("root/n1/files/%s", manifest_says("b", "files/0/hash"))),
+                     0640);
 
     store.log_end = store.log_lost = 6;
     make("c");
@@ -426,6 +440,42 @@ static void one_that_is_stopped_anywhere_goes_on_and_is_of_its_own_moment(void *
         assert_whole("b", 2);
     }
     assert_int_equal(gone_on("b"), COLUMBA_OK); /* the node ended just after it was made */
+}
+
+static void a_journal_that_the_disk_takes_a_part_of_fails_the_backup(void **state)
+{
+    (void)state;
+    struct rlimit usual;
+    assert_int_equal(getrlimit(RLIMIT_FSIZE, &usual), 0);
+    signal(SIGXFSZ, SIG_IGN);
+    for (uint64_t commits = 2; commits <= 2000; commits *= 1000) { /* in its buffer, or beyond */
+        second_prepare();
+        store.log_end = 2 + commits;
+        setrlimit(RLIMIT_FSIZE, &(struct rlimit){JOURNALED_BYTES, usual.rlim_max});
+        const enum columba_error error = made("b");
+        setrlimit(RLIMIT_FSIZE, &usual);
+        assert_int_equal(error, ERR_IO);
+        assert_like(text, "cannot write */root/n1/files/.copy: File too large");
+        assert_true(seen.reports < 2000);
+        assert_false(is_there("root/n1/files/.copy") || is_there("root/n1/b.json"));
+    }
+}
+
+static void a_drafts_journal_is_made_anew_if_the_backup_before_is_another_one_now(void **state)
+{
+    (void)state;
+    store.log_end = 1;
+    order.has_journal = true;
+    make("a");
+    store.log_end = 2;
+    make("gone");
+    store.log_end = 4;
+    seen.stop_at = 5;
+    assert_int_equal(made("b"), ERR_CANCELLED);
+    assert_int_equal(number_at(seen.draft, "journal_after"), 2);
+    unlink(at("root/n1/gone.json"));
+    assert_int_equal(gone_on("b"), COLUMBA_OK);
+    assert_whole("b", 3);
 }
 
 static void one_goes_on_only_with_what_is_still_there(void **state)
@@ -552,6 +602,7 @@ static void a_snapshot_is_like_a_data_directory_until_it_is_deleted(void **state
     assert_int_equal(snapshot("one"), ERR_INVALID);
     assert_string_equal(text, "there is a snapshot one already");
     assert_string_equal(names_in("data/snapshots/one"), "node.json store ");
+    assert_int_equal(mode_of("data/snapshots") | mode_of("data/snapshots/one"), 0750);
     json_t *report = snapshots_report(at("data"));
     const size_t bytes = STORE_BYTES + strlen(file_text("data/snapshots/one/node.json"));
     assert_like(shown_at(report, ""),
@@ -585,6 +636,11 @@ static void a_snapshot_that_has_a_name_is_whole_whichever_call_fails(void **stat
         assert_int_equal(snapshot_delete(at("data"), "one"), ERR_IO);
         assert_string_equal(names_in("data/snapshots"), ".unfinished ");
     }
+    fault_set("remove", 1, EIO);
+    assert_int_equal(snapshot("one"), ERR_IO);
+    assert_like(text, "cannot remove */.unfinished: Input/output error");
+    fault_set("mkdir", 2, ENOSPC);
+    assert_int_equal(snapshot("one"), ERR_DISK_FULL);
     unlink(at("data/node.json"));
     assert_int_equal(snapshot("one"), ERR_IO);
     assert_string_equal(text, "there is no node.json");
@@ -609,6 +665,8 @@ static void a_tasks_snapshot_goes_also_if_it_is_half_and_a_strangers_folder_stay
     file_put("data/backup.unfinished.tmp/000001.sst", "");
     file_put("data/backup.unfinished/000001.sst", "");
     file_put("data/backup/notes", "");
+    fault_set("remove", 1, EIO);
+    assert_false(snapshot_of_task_remove(at("data"), "backup"));
     assert_true(snapshot_of_task_remove(at("data"), "backup"));
     assert_string_equal(names_in("data"), "backup node.json store ");
     file_put("data/backup/CURRENT", "");
@@ -623,14 +681,16 @@ static void a_backup_of_a_snapshot_is_of_then(void **state)
     assert_int_equal(made("a"), ERR_NOT_FOUND);
     assert_string_equal(text, "there is no snapshot a");
     assert_int_equal(snapshot("a"), COLUMBA_OK);
+    const struct timespec then[2] = {{1000, 234000000}, {1000, 234000000}};
+    assert_int_equal(utimensat(AT_FDCWD, at("data/snapshots/a/node.json"), then, 0), 0);
+    file_put("data/node.json", "{\"cluster\": \"c\", \"node\": \"later\"}");
     file_put("data/store/CURRENT", "later");
     seen.stop_at = 3;
     assert_int_equal(made("a"), ERR_CANCELLED);
     assert_int_equal(gone_on("a"), COLUMBA_OK);
     assert_int_equal(result.copied_files, 2);
     assert_whole("a", 0);
-    assert_int_equal(atoll(manifest_says("a", "taken_ms")),
-                     snapshot_made_ms(at("data/snapshots/a")));
+    assert_like(manifest_says("a", ""), "{closed_ms:1000234,*,node:n1,*,taken_ms:1000234}");
 }
 
 /* ---- which keys are needed ---- */
@@ -685,7 +745,10 @@ static void it_is_told_what_lies_under_which_key(void **state)
         json_decref(report);
     }
     report = json_object();
+    file_put("data/store/000006.sst", "");
+    assert_true(key_use_add(report, at("data/store/000006.sst")));
     assert_true(key_use_add(report, at("data/store/compacted meanwhile.sst")));
+    assert_int_equal(json_object_size(report), 0);
     json_decref(report);
     free((char *)(uintptr_t)config.data_directory);
 }
@@ -706,6 +769,8 @@ int main(void)
         TEST(a_journal_leads_from_the_backup_before_or_the_gap_is_told),
         TEST(a_commit_of_any_size_is_journaled_whole),
         TEST(one_that_is_stopped_anywhere_goes_on_and_is_of_its_own_moment),
+        TEST(a_journal_that_the_disk_takes_a_part_of_fails_the_backup),
+        TEST(a_drafts_journal_is_made_anew_if_the_backup_before_is_another_one_now),
         TEST(one_goes_on_only_with_what_is_still_there),
         TEST(whichever_call_fails_it_is_told_and_no_half_backup_has_a_name),
         TEST(want_of_memory_costs_no_backup_a_file),

@@ -2,6 +2,8 @@
  * A data directory out of the backups of a cluster: it has what is this node's of all that any old
  * node had, or no node starts with it. The stores are real; no node runs.
  */
+#include <fcntl.h>
+
 #include "node/core/coordinator/register_state.h"
 #include "node/core/machine/recovery.h"
 #include "node/shell/backup.h"
@@ -63,6 +65,18 @@ enum columba_error __wrap_storage_open_to_fill(const struct config *config, cons
         (*out_engine)->table = &table;
     }
     return error;
+}
+
+static struct engine_rocksdb_options opened; /* last */
+
+__typeof__(engine_rocksdb_open) __real_engine_rocksdb_open, __wrap_engine_rocksdb_open;
+enum columba_error __wrap_engine_rocksdb_open(const struct engine_rocksdb_options *options,
+                                              struct engine **out_engine, char *out_text)
+{
+    opened = *options;
+    strcpy(out_text, "no");
+    return fault_comes("store") ? ERR_IO
+                                : __real_engine_rocksdb_open(options, out_engine, out_text);
 }
 
 __typeof__(ring_record_make) __real_ring_record_make, __wrap_ring_record_make;
@@ -212,6 +226,11 @@ static bool go_on(void *context, uint64_t done, uint64_t total, uint64_t bytes)
     return true;
 }
 
+static bool part_pass(void *context, uint64_t bytes)
+{
+    return go_on(context, 0, 0, bytes);
+}
+
 static void draft_drop(void *context, json_t *draft)
 {
     (void)context;
@@ -280,6 +299,31 @@ static void manifest_change(const char *node, const char *label, const char *key
     json_integer_set(member_at(manifest, key), (json_int_t)number);
     assert_int_equal(manifest_write(folder, manifest, text), COLUMBA_OK);
     json_decref(manifest);
+}
+
+static void a_store_is_opened_as_configured_and_one_that_is_filled_at_full_speed(void **state)
+{
+    (void)state;
+    struct config config;
+    struct engine *engine;
+    config_make(&config, "b", "b",
+                TWO "block_cache_size: 3MiB\nbackground_write_rate: 5MiB\nbackground_threads: 7\n"
+                    "limits: {engine_open_files: 99}\n");
+    config.backup_journal_ms = 2001;
+    for (unsigned fills = 0; fills < 2; fills++) {
+        fault_set("store", 1, EIO);
+        assert_int_equal((fills ? storage_open_to_fill : storage_open)(&config, "s", &engine, text),
+                         ERR_IO);
+        assert_string_equal(text, "the store in s cannot be opened: no");
+        assert_int_equal(opened.memtable_bytes, 8 * MIB - 2 * MIB * 618 / 1000); /* not as a's */
+        assert_int_equal(opened.block_cache_bytes, 3 * MIB);
+        assert_int_equal(opened.background_bytes_per_s, fills ? 0 : 5 * MIB);
+        assert_int_equal(opened.background_threads, 7);
+        assert_int_equal(opened.disk_reserve_bytes, MIB);
+        assert_int_equal(opened.log_kept_s, fills ? 0 : 3);
+        assert_int_equal(opened.open_files_max, 99);
+    }
+    config_clear(&config);
 }
 
 /* ---- rows ---- */
@@ -408,6 +452,11 @@ static void journals_bring_it_to_a_moment_between_two_backups(void **state)
     data_close();
     assert_true(tree_remove(at("new")));
 
+    asked.until_ms = 1;
+    assert_refused(ONE, ERR_NOT_FOUND, "that moment cannot be restored from */root: no backup *");
+    asked.until_ms = until_ms;
+    fault_set("store", 1, EIO);
+    assert_refused(ONE, ERR_IO, "the store in */new/restoring/0 cannot be opened: no");
     fault_set("flush", 1, EIO);
     assert_refused(ONE, ERR_IO, "the journal */root/a/files/* cannot be applied: *");
     file_put(first_file_of("2"), "another");
@@ -552,7 +601,7 @@ static void what_does_not_fit_is_refused_and_leaves_nothing(void **state)
     manifest_change("a", "1", "taken_ms", wall_clock_ms() - 30 * CONFIG_DAY_MS - 60000);
     assert_refused(ONE, ERR_INVALID, "this backup is more than 30 days old*");
     manifest_change("a", "1", "taken_ms", wall_clock_ms() - 30 * CONFIG_DAY_MS + 600000);
-    assert_int_equal(restored("a", ONE), COLUMBA_OK);
+    assert_int_equal(restored("a", "join: 127.0.0.2\n"), COLUMBA_OK); /* as it once did */
     assert_int_equal(restored("a", ONE), ERR_INVALID);
     assert_like(text, "data directory */new: was in use; *");
     assert_true(tree_remove(at("new/store")));
@@ -560,6 +609,34 @@ static void what_does_not_fit_is_refused_and_leaves_nothing(void **state)
     assert_true(tree_remove(at("new")));
     file_put(first_file_of("1"), "another table");
     assert_refused(ONE, ERR_CORRUPT, "*/root/a/files/* was altered after it was written");
+}
+
+static void what_one_node_has_wrong_is_not_made_up_for_by_the_next(void **state)
+{
+    (void)state;
+    for (unsigned old = 0; old < 2; old++) {
+        data_open(old == 0 ? "a" : "b", old == 0 ? "a" : "b", TWO);
+        message_write(0, 1, "hello");
+        back_up("1");
+    }
+    data_close();
+    json_t *manifest = json_load_file(at("root/a/1.json"), 0, NULL);
+    const char *table = first_file_of("1");
+    const int file = open(at(table), O_RDWR);
+    char hash[FILE_HASH_TEXT_BYTES];
+    assert_int_equal(pwrite(file, "rot", 3, 10), 3); /* as if before it was copied */
+    assert_int_equal(file_hash(file, -1, part_pass, NULL, hash), COLUMBA_OK);
+    close(file);
+    assert_refused(ONE, ERR_CORRUPT, "*/root/a/files/* was altered after it was written");
+    assert_int_equal(rename(at(table), at(printed("root/a/files/%s", hash))), 0);
+    json_string_set(member_at(manifest, "files/0/hash"), hash);
+    assert_int_equal(manifest_write(at("root/a"), manifest, text), COLUMBA_OK);
+    asked.rebuilds = true;
+    assert_refused(ONE, ERR_CORRUPT, "the data could not be made: *");
+    json_object_del(member_at(manifest, "record"), "keyspace");
+    assert_int_equal(manifest_write(at("root/a"), manifest, text), COLUMBA_OK);
+    assert_refused(ONE, ERR_CONFIGURATION, "* is a backup of the keyspace \\?, *");
+    json_decref(manifest);
 }
 
 static void it_is_told_which_backup_it_is_and_what_that_lacks(void **state)
@@ -600,7 +677,7 @@ static void no_node_starts_with_what_an_interrupted_restore_left(void **state)
         ERR_CORRUPT);
     assert_like(text, "*has only a part of its data: run --restore again");
     config_clear(&data.config);
-    assert_int_equal(restored("a", ONE), COLUMBA_OK);
+    assert_int_equal(restored("a", "join: 127.0.0.2\n" ONE), COLUMBA_OK); /* the list counts */
     data_open("new", "a", ONE);
     assert_string_equal(message_read(0), "backed up");
     assert_string_equal(message_read(1), "");
@@ -636,7 +713,7 @@ static void restore_sweep(const char *calls)
 static void whichever_write_fails_all_is_there_or_no_node_starts(void **state)
 {
     (void)state;
-    restore_sweep("symlink mkdir rename commit flush");
+    restore_sweep("symlink mkdir rename commit flush store");
     fault_set("ring_record_make", 1, ENOMEM);
     assert_refused(ONE, ERR_NO_MEMORY, "the keyspaces of the backup cannot be taken over: *");
     fault_set("remove", 1, EIO);
@@ -671,6 +748,7 @@ static void much_is_written_in_parts_and_a_part_that_fails_ends_it(void **state)
     fault_set("commit flush", 0, 0);
     assert_int_equal(restored("a", ONE), COLUMBA_OK);
     assert_string_equal(fault_calls_made(), "commit commit flush commit ");
+    assert_int_equal(logged("restored: 0 rows, 49????? bytes*"), 1);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
@@ -679,12 +757,14 @@ int test_backup_restore(void);
 int test_backup_restore(void)
 {
     const struct CMUnitTest tests[] = {
+        TEST(a_store_is_opened_as_configured_and_one_that_is_filled_at_full_speed),
         TEST(a_node_gets_what_is_its_own_of_all_that_any_had),
         TEST(logs_and_what_was_under_way_are_as_of_earlier_starts_and_hints_are_gone),
         TEST(journals_bring_it_to_a_moment_between_two_backups),
         TEST(the_ring_is_the_configurations_with_the_newest_keyspaces_of_the_backup),
         TEST(a_ring_that_says_nothing_of_keyspaces_is_left_and_a_damaged_one_refused),
         TEST(what_does_not_fit_is_refused_and_leaves_nothing),
+        TEST(what_one_node_has_wrong_is_not_made_up_for_by_the_next),
         TEST(it_is_told_which_backup_it_is_and_what_that_lacks),
         TEST(no_node_starts_with_what_an_interrupted_restore_left),
         TEST(whichever_write_fails_all_is_there_or_no_node_starts),

@@ -5,12 +5,14 @@
 #include "node/shell/copying.h"
 #include "node/shell/manifest.h"
 #include "node/shell/ring_record.h"
+#include "node/shell/tree.h"
 #include "ring/document.h"
 #include "tests/unit/shell_place.h"
 
 /* Of the manifests that are put from now on: a node for each letter, and their replicas. */
 static const char *ring;
 static int factor;
+static const char *store;
 static uint32_t own_factor; /* of the second of two further keyspaces; 0: there are none */
 
 static struct backup_set set;
@@ -20,6 +22,7 @@ static int begin(void **state)
     ring = "abc";
     factor = 3;
     own_factor = 0;
+    store = "0123";
     return place_make(state);
 }
 
@@ -66,8 +69,8 @@ static json_t *entry_put(char node, const char *name, const char *content)
 static void put(const char *nodes, const char *label, int taken_ms, int journal_after)
 {
     for (const char *node = nodes; *node != '\0'; node++) {
-        json_t *record = json_pack("{s:s, s:s#, s:[], s:{s:i}}", "cluster", "test", "node", node, 1,
-                                   "nodes", "replication", "dc1", factor);
+        json_t *record = json_pack("{s:s, s:s#, s:[], s:{s:i, s:i}}", "cluster", "test", "node",
+                                   node, 1, "nodes", "replication", "dc1", factor, "dc2", 0);
         for (const char *other = ring; *other != '\0'; other++) {
             json_array_append_new(member_at(record, "nodes"),
                                   json_pack("{s:s#}", "name", other, 1));
@@ -77,7 +80,7 @@ static void put(const char *nodes, const char *label, int taken_ms, int journal_
         }
         json_t *manifest = json_pack(
             "{s:i, s:s, s:i, s:i, s:s, s:i, s:i, s:o, s:[o, o]}", "format", (int)MANIFEST_FORMAT,
-            "label", label, "taken_ms", taken_ms, "closed_ms", taken_ms + 5, "store", "0123",
+            "label", label, "taken_ms", taken_ms, "closed_ms", taken_ms + 5, "store", store,
             "log_end", taken_ms, "journal_after", journal_after, "record", record, "files",
             entry_put(*node, "000001.sst", "table"), entry_put(*node, "JOURNAL", label));
         assert_int_equal(manifest_write(at(printed("%c", *node)), manifest, text), COLUMBA_OK);
@@ -188,6 +191,33 @@ static void a_moment_is_reached_from_the_last_backup_that_has_nothing_later(void
     assert_string_equal(found_until(205), "a:2 b:2 lacks(c)");
     assert_like(found_until(399), "NOT_FOUND: *: too few nodes have a journal of that time*");
     assert_like(found_until(400), "NOT_FOUND: *: no backup was made after it*");
+}
+
+static void the_newest_is_the_same_whichever_node_lacks_it(void **state)
+{
+    (void)state;
+    put("abc", "old", 100, 0);
+    put("ab", "new", 200, 100);
+    assert_string_equal(found(NULL), "a:new b:new lacks(c)");
+    put("c", "newest", 300, 0);
+    file_put("notes", "beside the nodes' folders");
+    file_put(".hidden/a.json", "");
+    assert_string_equal(found(NULL), "a:new b:new lacks(c) newer newest");
+    assert_string_equal(text, "");
+}
+
+static void a_journal_leads_on_from_the_same_store_of_the_same_node_only(void **state)
+{
+    (void)state;
+    ring = "a";
+    put("a", "1", 100, 0);
+    put("b", "2", 200, 100);
+    assert_like(found_until(150), "NOT_FOUND: *: too few nodes have a journal of that time*");
+    store = "4567";
+    put("a", "2", 200, 100);
+    assert_like(found_until(150), "NOT_FOUND: *: too few nodes have a journal of that time*");
+    put("a", "1", 100, 0);
+    assert_string_equal(found_until(150), "a:1 lacks()");
 }
 
 static void a_moment_lacks_whoever_was_in_the_ring_before_it_or_behind_it(void **state)
@@ -332,6 +362,39 @@ static void backups_lie_in_the_configured_folder_or_below_it(void **state)
     assert_false(copying_root(&config, slice_of_text(printed("/%0*d", 2048, 1)), root, text));
 }
 
+static void a_tree_is_counted_and_removed_without_what_its_links_lead_to(void **state)
+{
+    (void)state;
+    file_put("backup/table", "precious");
+    file_put("tree/one", "1");
+    file_put("tree/deep/er/two", "22");
+    assert_int_equal(symlink(at("backup"), at("tree/folder")), 0);
+    assert_int_equal(symlink(at("backup/table"), at("tree/file")), 0);
+    assert_int_equal(tree_bytes(at("tree")), 3);
+    assert_true(tree_remove(at("tree")));
+    assert_string_equal(names_in(""), "backup ");
+    assert_string_equal(file_text("backup/table"), "precious");
+    assert_int_equal(tree_bytes(at("tree")), 0);
+}
+
+static void without_memory_a_manifest_is_not_written_and_the_one_before_stays(void **state)
+{
+    (void)state;
+    json_t *manifest = NULL, *read = NULL;
+    put("a", "1", 100, 0);
+    assert_int_equal(manifest_read(at("a"), "1.json", &manifest, text), COLUMBA_OK);
+    for (unsigned k = 1; fault_is_due("growth", k, ENOMEM); k++) {
+        const enum columba_error error = manifest_write(at("a"), manifest, text);
+        assert_int_equal(error, fault_end() == NULL ? COLUMBA_OK : ERR_NO_MEMORY);
+        assert_like(text, "*/a: out of memory");
+        assert_int_equal(manifest_read(at("a"), "1.json", &read, text), COLUMBA_OK);
+        json_decref(read);
+    }
+    json_decref(manifest);
+    fault_set("scandir", 2, EIO);
+    assert_like(found(NULL), "CORRUPT: cannot read */a: Input/output error");
+}
+
 static void a_path_that_is_too_long_names_nothing_rather_than_something_else(void **state)
 {
     (void)state;
@@ -352,10 +415,14 @@ int test_backup_sets(void)
         TEST(without_a_label_it_is_the_newest_that_enough_nodes_have),
         TEST(one_that_is_too_little_for_a_keyspace_is_taken_only_if_it_is_asked_for),
         TEST(a_moment_is_reached_from_the_last_backup_that_has_nothing_later),
+        TEST(the_newest_is_the_same_whichever_node_lacks_it),
+        TEST(a_journal_leads_on_from_the_same_store_of_the_same_node_only),
         TEST(a_moment_lacks_whoever_was_in_the_ring_before_it_or_behind_it),
         TEST(a_check_reads_each_file_once_and_tells_of_every_backup),
         TEST(manifests_are_the_folders_json_files_by_their_time),
         TEST(backups_lie_in_the_configured_folder_or_below_it),
+        TEST(a_tree_is_counted_and_removed_without_what_its_links_lead_to),
+        TEST(without_memory_a_manifest_is_not_written_and_the_one_before_stays),
         TEST(a_path_that_is_too_long_names_nothing_rather_than_something_else),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

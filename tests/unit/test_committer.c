@@ -25,7 +25,14 @@ struct counting {
     atomic_uint synced_commits;
     atomic_uint syncs;
     atomic_int sync_error;
+    atomic_int commit_error;
+    atomic_bool commit_stands, sync_stands;
 };
+
+static void pause_ms(long ms)
+{
+    nanosleep(&(struct timespec){.tv_nsec = ms * 1000000}, NULL);
+}
 
 static struct counting *counting_of(struct engine *engine)
 {
@@ -44,13 +51,21 @@ static enum columba_error counting_commit(struct engine *engine, struct engine_b
     struct counting *counting = counting_of(engine);
     counting->commits++;
     counting->synced_commits += sync;
-    return counting->inner->table->commit(counting->inner, batch, sync);
+    while (counting->commit_stands) {
+        pause_ms(1);
+    }
+    const enum columba_error error = (enum columba_error)counting->commit_error;
+    return error != COLUMBA_OK ? error
+                               : counting->inner->table->commit(counting->inner, batch, sync);
 }
 
 static enum columba_error counting_sync(struct engine *engine)
 {
     struct counting *counting = counting_of(engine);
     counting->syncs++;
+    while (counting->sync_stands) {
+        pause_ms(1);
+    }
     return (enum columba_error)counting->sync_error;
 }
 
@@ -60,11 +75,6 @@ static struct {
     atomic_bool is_held, is_over;
     _Atomic uint64_t due_ns;
 } waiting;
-
-static void pause_ms(long ms)
-{
-    nanosleep(&(struct timespec){.tv_nsec = ms * 1000000}, NULL);
-}
 
 #define AWAIT(condition)                                                                           \
     for (unsigned tries = 0; !(condition); tries++) {                                              \
@@ -139,12 +149,20 @@ static void commit_with(uint64_t number, bool must_sync)
     unsigned before = told_count;
     struct engine_batch *batch = committer_filling(&committer);
     table.batch_put(batch, slice_of("key", 3), slice_of("value", 5));
+    const size_t bytes = table.batch_bytes(batch);
+    const uint64_t before_ns = uv_hrtime();
     committer_hand(&committer, number, must_sync);
+    assert_int_equal(committer.handed_rows, 1); /* what was committed before is gone */
+    assert_int_equal(committer.handed_bytes, bytes);
+    assert_in_range(committer.handed_ns, before_ns, uv_hrtime());
+    assert_int_equal(table.batch_count(committer_filling(&committer)), 0);
     while (told_count == before) {
         uv_run(&loop, UV_RUN_ONCE);
     }
     assert_int_equal(told_number, number);
-    assert_int_equal(told_error, COLUMBA_OK);
+    assert_int_equal(told_error, counting.commit_error);
+    assert_int_equal(committer.has_failed, told_error != COLUMBA_OK);
+    assert_false(committer.is_busy);
 }
 
 static void commit(uint64_t number)
@@ -263,6 +281,57 @@ static void the_end_leaves_nothing_unsynced(void **state)
     assert_int_equal(counting.syncs, 1);
 }
 
+static void a_sync_that_fails_is_not_made_good_by_the_batch_that_was_handed_meanwhile(void **state)
+{
+    (void)state;
+    waiting.is_held = true;
+    start(false, 3600000);
+    commit(1);
+    counting.sync_error = ERR_IO;
+    counting.sync_stands = counting.commit_stands = true;
+    waiting.is_over = true;
+    AWAIT(counting.syncs == 1)
+    committer_hand(&committer, 2, true);
+    counting.sync_stands = false;
+    AWAIT(committer_take_done(&committer, &told_number, &told_error))
+    counting.commit_stands = false;
+    assert_int_equal(told_number, 0);
+    assert_true(committer.is_busy);
+    AWAIT(committer_take_done(&committer, &told_number, &told_error))
+    assert_int_equal(told_number, 2);
+    assert_int_equal(told_error, ERR_IO);
+    stop();
+}
+
+static void a_commit_that_fails_is_told_and_no_sync_follows_it(void **state)
+{
+    (void)state;
+    for (uint64_t interval_ms = 0; interval_ms <= 3600000; interval_ms += 3600000) {
+        start(false, interval_ms);
+        counting.commit_error = ERR_DISK_FULL;
+        commit(1);
+        stop();
+        assert_int_equal(counting.syncs, 0);
+    }
+}
+
+static void a_sync_that_is_due_comes_once_and_the_threads_time_is_counted(void **state)
+{
+    (void)state;
+    struct timespec used;
+    clockid_t clock;
+    start(false, 0);
+    commit(1);
+    assert_int_equal(counting.syncs, 1);
+    commit_with(2, true);
+    commit(3);
+    assert_int_equal(pthread_getcpuclockid(committer.thread, &clock), 0);
+    assert_int_equal(clock_gettime(clock, &used), 0);
+    assert_in_range(committer_cpu_us(&committer), 1, used.tv_sec * 1000000 + used.tv_nsec / 1000);
+    stop();
+    assert_int_equal(counting.syncs, 2);
+}
+
 static void a_sync_that_fails_is_told(void **state)
 {
     (void)state;
@@ -288,6 +357,9 @@ int main(void)
         cmocka_unit_test(in_quiet_a_sync_comes_after_the_interval_and_only_one),
         cmocka_unit_test(under_load_a_sync_comes_with_every_interval),
         cmocka_unit_test(the_end_leaves_nothing_unsynced),
+        cmocka_unit_test(a_sync_that_fails_is_not_made_good_by_the_batch_that_was_handed_meanwhile),
+        cmocka_unit_test(a_commit_that_fails_is_told_and_no_sync_follows_it),
+        cmocka_unit_test(a_sync_that_is_due_comes_once_and_the_threads_time_is_counted),
         cmocka_unit_test(a_sync_that_fails_is_told),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

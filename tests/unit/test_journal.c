@@ -180,6 +180,62 @@ static void commits_without_a_date_make_no_journal(void **state)
     assert_int_equal(journal_write(before, commit(COMMITS + 1)), ERR_NOT_FOUND);
 }
 
+/* ---- its bytes, without a store ---- */
+
+static uint8_t long_bytes[3 * 4096 + 1];
+static unsigned applied;
+
+static enum columba_error long_apply(struct engine *engine, const struct engine_commit *commit)
+{
+    (void)engine;
+    assert_int_equal(commit->first, 0x0102030405060708);
+    assert_true(slice_equal(commit->bytes, slice_of(long_bytes, sizeof long_bytes)));
+    return ++applied == 1 ? COLUMBA_OK : ERR_DISK_FULL;
+}
+
+static void long_commits_come_back_as_they_were_until_one_fails(void **state)
+{
+    static const uint8_t head[] = {1, 2, 3, 4, 5, 6, 7, 8, 0, 0, 1, 0, 0, 0, 0, 9, 0, 0, 0x30, 1};
+    static uint8_t written[4 * sizeof long_bytes];
+    const struct engine_log_table log = {.apply = long_apply};
+    struct engine engine = {.table = &(const struct engine_table){.log = &log}};
+    const struct engine_commit commit = {0x0102030405060708, 0x10000000009,
+                                         slice_of(long_bytes, sizeof long_bytes)};
+    struct journal own = {.file = fmemopen(written, sizeof written, "w+")};
+    for (size_t i = 0; i < sizeof long_bytes; i++) {
+        long_bytes[i] = (uint8_t)(i % 251);
+    }
+    assert_true(journal_begin(&own, *state));
+    for (unsigned i = 0; i < 3; i++) {
+        assert_true(journal_append(&own, &commit));
+    }
+    applied = 0;
+    assert_int_equal(journal_replay(&own, &engine, commit.unix_ms), ERR_DISK_FULL);
+    assert_int_equal(applied, 2);
+    assert_int_equal(memcmp(written, head, sizeof head) == 0, *state == NULL);
+    assert_int_equal(memmem(written, sizeof written, long_bytes + 4096, 32) != NULL,
+                     *state == NULL);
+    fclose(own.file);
+}
+
+static void a_file_that_fails_or_has_an_empty_commit_is_told(void **state)
+{
+    static char bytes[32];
+    const struct engine_commit commit = {1, 1, slice_of_text("more than there is room for")};
+    struct journal own = {.file = fmemopen(bytes, 20, "r")};
+    assert_false(journal_begin(&own, *state));
+    assert_true(journal_begin(&own, NULL));
+    assert_false(journal_append(&own, &commit));
+    own.cipher.header.kind = FILE_PLAIN;
+    assert_int_equal(journal_replay(&own, NULL, UINT64_MAX), ERR_CORRUPT);
+    fclose(own.file);
+    own.file = fmemopen(bytes, sizeof bytes, "w");
+    setvbuf(own.file, NULL, _IONBF, 0);
+    assert_false(journal_append(&own, &commit));
+    assert_int_equal(journal_replay(&own, NULL, UINT64_MAX), ERR_IO); /* it cannot be read */
+    fclose(own.file);
+}
+
 int main(void)
 {
     static struct data_keys keys = {.count = 1};
@@ -194,6 +250,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(nothing_is_applied_behind_a_gap, make, destroy),
         cmocka_unit_test_setup_teardown(a_journal_that_is_cut_anywhere_is_none, make, destroy),
         cmocka_unit_test_setup_teardown(commits_that_the_log_has_not_are_not_found, make, destroy),
+        cmocka_unit_test(long_commits_come_back_as_they_were_until_one_fails),
+        cmocka_unit_test_prestate(long_commits_come_back_as_they_were_until_one_fails, &keys),
+        cmocka_unit_test_prestate(a_file_that_fails_or_has_an_empty_commit_is_told, &keys),
         cmocka_unit_test_setup_teardown(commits_without_a_date_make_no_journal, make, destroy),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -63,6 +63,68 @@ static void a_manifest_is_read_as_it_was_written(void **state)
     json_decref(all);
 }
 
+/* As it lies on a disk, with something in the place of `taken_ms`. Its hash is BLAKE2b-256 of the
+ * rest, without spaces, its keys in order. */
+static enum columba_error read_with(const char *label, const char *member)
+{
+    static const char record[] = "\"record\":{\"cluster\":\"c\",\"node\":\"n\"}";
+    char rest[256], path[PATH_MAX], hash_text[65];
+    uint8_t hash[32];
+    json_t *read = NULL;
+    snprintf(rest, sizeof rest, "{\"files\":[],\"format\":3,\"label\":\"%s\",%s,\"taken_ms\":5}",
+             label, record);
+    crypto_generichash(hash, sizeof hash, (const uint8_t *)rest, strlen(rest), NULL, 0);
+    snprintf(path, sizeof path, "%s/a.json", directory);
+    FILE *file = fopen(path, "w");
+    fprintf(file, "{%s, \"label\": \"%s\", \"hash\": \"%s\", %s, \"format\": 3, \"files\": []}",
+            member, label, sodium_bin2hex(hash_text, sizeof hash_text, hash, sizeof hash), record);
+    fclose(file);
+    const enum columba_error error = manifest_read(directory, "a.json", &read, text);
+    json_decref(read);
+    return error;
+}
+
+static void whatever_is_changed_in_it_is_noticed(void **state)
+{
+    (void)state;
+    assert_int_equal(read_with("a", "\"taken_ms\": 5"), COLUMBA_OK);
+    assert_int_equal(read_with("a", "\"taken_ms\": 6"), ERR_CORRUPT);
+    assert_non_null(strstr(text, "/a.json was altered after it was written"));
+    assert_int_equal(read_with("a", "\"taken_ms\": 5, \"more\": 1"), ERR_CORRUPT);
+    assert_int_equal(read_with("a", "\"taken_ms\": 6, \"taken_ms\": 5"), ERR_CORRUPT);
+    assert_int_equal(read_with("../a", "\"taken_ms\": 5"),
+                     ERR_CORRUPT); /* it names what is removed */
+    json_t *numbers = json_pack("{s:i}", "log_end", -1);
+    assert_int_equal(manifest_number(numbers, "log_end"), 0);
+    json_decref(numbers);
+}
+
+static bool part_count(void *sum, uint64_t bytes)
+{
+    *(uint64_t *)sum += bytes;
+    return true;
+}
+
+static void a_long_file_is_hashed_and_copied_to_its_last_byte(void **state)
+{
+    (void)state;
+    static uint8_t bytes[(1u << 20) + 1], copied[sizeof bytes + 1];
+    char said[FILE_HASH_TEXT_BYTES], expected[65];
+    uint8_t hash[32];
+    uint64_t sum = 0;
+    FILE *file = tmpfile(), *copy = tmpfile();
+    bytes[1] = bytes[sizeof bytes - 1] = 7;
+    assert_int_equal(pwrite(fileno(file), bytes, sizeof bytes, 0), sizeof bytes);
+    assert_int_equal(file_hash(fileno(file), fileno(copy), part_count, &sum, said), COLUMBA_OK);
+    crypto_generichash(hash, sizeof hash, bytes, sizeof bytes, NULL, 0);
+    assert_string_equal(said, sodium_bin2hex(expected, sizeof expected, hash, sizeof hash));
+    assert_int_equal(sum, sizeof bytes);
+    assert_int_equal(pread(fileno(copy), copied, sizeof copied, 0), sizeof bytes);
+    assert_memory_equal(copied, bytes, sizeof bytes);
+    fclose(file);
+    fclose(copy);
+}
+
 static void a_newer_format_says_so(void **state)
 {
     (void)state;
@@ -90,6 +152,9 @@ static void what_cannot_be_right_is_refused_whatever_its_hash(void **state)
         {"hash", "\"../lock\""},
         {"hash", "null"},
         {"hash", "[]"},
+        {"hash", "\"" HASH "/../../lock\""},
+        {"hash", "\"0123456789abcdef0123456789abcdef0123456789abcdef0123456789/../..\""},
+        {"hash", "\"0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdeF\""},
     };
     for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++) {
         json_t *manifest = manifest_made();
@@ -97,10 +162,11 @@ static void what_cannot_be_right_is_refused_whatever_its_hash(void **state)
         json_object_set_new(file, wrong[i].key, json_loads(wrong[i].value, JSON_DECODE_ANY, NULL));
         assert_int_equal(written_and_read(manifest), ERR_CORRUPT);
     }
-    static const char *const parts[] = {"record", "files", "taken_ms"};
+    static const char *const parts[] = {"record", "files", "taken_ms", "cluster", "node"};
     for (size_t i = 0; i < sizeof parts / sizeof *parts; i++) {
         json_t *manifest = manifest_made();
         json_object_del(manifest, parts[i]);
+        json_object_del(json_object_get(manifest, "record"), parts[i]);
         assert_int_equal(written_and_read(manifest), ERR_CORRUPT);
     }
 }
@@ -211,6 +277,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(a_manifest_is_read_as_it_was_written),
+        TEST(whatever_is_changed_in_it_is_noticed),
+        TEST(a_long_file_is_hashed_and_copied_to_its_last_byte),
         TEST(a_newer_format_says_so),
         TEST(what_cannot_be_right_is_refused_whatever_its_hash),
         TEST(whatever_a_manifest_says_harms_nobody),

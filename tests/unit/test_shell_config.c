@@ -98,6 +98,15 @@ static void units_are_told_in_the_largest_that_loses_nothing(void **state)
     assert_true(value == UINT64_MAX);
     assert_true(units_parse_duration("2h", &value));
     assert_int_equal(value, 7200000);
+    assert_true(units_parse_duration("2d", &value));
+    assert_int_equal(value, 172800000);
+    assert_true(units_parse_bytes("16777215TiB", &value));
+    units_format_bytes(3000000, text); /* not in thousands */
+    assert_string_equal(text, "3000000B");
+    for (const char *const *wrong = (const char *const[]){"", "/", ":", "1/", "1:", "1 ", NULL};
+         *wrong != NULL; wrong++) {
+        assert_false(units_parse_number(*wrong, &value));
+    }
 }
 
 static void the_node_takes_its_place_from_the_list(void **state)
@@ -138,6 +147,11 @@ static void units_of_a_thousand_and_of_1024_are_not_the_same(void **state)
         assert_int_equal(bytes, sizes[i].bytes);
     }
 }
+
+#define FIRST_NODE "nodes:\n  - {name: node1, address: 127.0.0.1}\n"
+#define EAST                                                                                       \
+    "  - {name: b, address: 127.0.0.2, datacenter: east}\n"                                        \
+    "  - {name: c, address: 127.0.0.3, datacenter: east}\n"
 
 static const struct mistake {
     const char *yaml;
@@ -211,6 +225,51 @@ static const struct mistake {
     {"- a\n", "c.yaml:1: a configuration is a map of options", "not a list"},
     {"? [a]\n: b\n", "c.yaml:1: a key must be a word", "not a list"},
     {SMALLEST "rack: *nowhere\n", "c.yaml:3: not valid YAML", "undefined alias"},
+    {SMALLEST "listen: here\n", "c.yaml:3: listen: \"here\" is not", "as in 127.0.0.1:7411"},
+    {SMALLEST "nodes: [{name: node1, address: 10.0.0.1}, {name: b, address: 10.0.0.2}]\n",
+     "c.yaml:3: listen: 10.0.0.1 is not a loopback address", "identity"},
+    {SMALLEST "datacenter: east\nnodes: [{name: node1, address: 127.0.0.1}]\n",
+     "c.yaml:3: datacenter: \"east\"", "says dc1 for this node"},
+    {SMALLEST "limits:\n  connection_output: 4097KiB\n  connection_output_max: 4MiB\n",
+     "c.yaml:4: limits.connection_output: must not be above", "connection_output_max"},
+    {SMALLEST "join: 127.0.0.2\nreplace: node1\n", "c.yaml:4: replace: node1 is", "own name"},
+    {SMALLEST "rack: \"a\\x7fb\"\n", "c.yaml:3: rack", "without control characters"},
+    {SMALLEST "rack: \"a\\x1fb\"\n", "c.yaml:3: rack", "without control characters"},
+    {SMALLEST "cluster_name: ''\n", "c.yaml:3: cluster_name", "text of 1 to 512 bytes"},
+    {SMALLEST "commit_sync: batcH\n", "c.yaml:3: commit_sync", "one of"},
+    {SMALLEST "commit_sync: bat\n", "c.yaml:3: commit_sync", "one of"},
+    {SMALLEST "commit_sync: batches\n", "c.yaml:3: commit_sync", "one of"},
+    {SMALLEST "limits: {user_sends_per_s: ''}\n", "c.yaml:3: limits.user_sends_per_s", "whole"},
+    {SMALLEST "disk_reserve: MiB\n", "c.yaml:3: disk_reserve", "a size from 0B"},
+    {SMALLEST "hints.max: 1GiB\n", "c.yaml:3: hints.max: unknown key; allowed are: cluster_", ""},
+    {SMALLEST "replication: {dc1: 1}\n", "c.yaml:3: replication: unknown key;", ""},
+    {SMALLEST "limits: {name: a}\n", "c.yaml:3: name: unknown key in limits", "are: connections_"},
+    {SMALLEST "nodes: [{name: node1, address: 127.0.0.1}]\nnodes: []\n",
+     "c.yaml:4: nodes: given twice", "first in line 3"},
+    {SMALLEST "nodes: [{rack: a, rack: a}]\n", "c.yaml:3: rack: given twice", ""},
+    {SMALLEST "nodes: [{address: 127.0.0.1, address: 127.0.0.1}]\n", "c.yaml:3: address", "twice"},
+    {SMALLEST "nodes: [{name: [a]}]\n", "c.yaml:3: name: must be text", "1 to 64 bytes"},
+    {SMALLEST "nodes: [{name: \"a\\x1fb\"}]\n", "c.yaml:3: name", "control characters"},
+    {SMALLEST "nodes: [{address: [a]}]\n", "c.yaml:3: address: must be an IP address", ""},
+    {SMALLEST "nodes: [{address: here}]\n", "c.yaml:3: address: must be an IP address", ""},
+    {SMALLEST FIRST_NODE "  - {address: 127.0.0.2}\n", "c.yaml:5: a node needs a name", ""},
+    {SMALLEST FIRST_NODE "  - {name: b}\n", "c.yaml:5: a node needs a name", ""},
+    {SMALLEST FIRST_NODE "  - {name: b, address: 127.0.0.2}\n  - {name: b, address: 127.0.0.3}\n",
+     "c.yaml:6: two nodes have the name b", ""},
+    {SMALLEST "keyspace: {replication: 3}\n", "c.yaml:3: replication: must be a map from",
+     "single"},
+    {SMALLEST "keyspace: {replication: {dc1: 1, dc1: 1}}\n", "c.yaml:3: dc1: given twice", ""},
+    {SMALLEST "keyspace: {replication: {dc1: [1]}}\n", "c.yaml:3: dc1: the replicas", "0 to 16"},
+    {SMALLEST "keyspace: {replication: {dc1: one}}\n", "c.yaml:3: dc1: the replicas", "0 to 16"},
+    {SMALLEST "keyspace:\n  replication: {dc1: 1}\n  replication: {dc1: 1}\n",
+     "c.yaml:5: replication: given twice", "first in line 4"},
+    {SMALLEST FIRST_NODE EAST "keyspace: {replication: {dc1: 9, east: 8}}\n",
+     "c.yaml:7: replication: 17 replicas over all data centres", "1 to 16"},
+    {SMALLEST FIRST_NODE EAST "keyspace: {replication: {dc1: 3, east: 1}}\n",
+     "c.yaml:7: replication: a quorum of 4 replicas is 3, and the nodes can keep 2",
+     "factor to 2,"},
+    {SMALLEST "rack: \xff\n", "c.yaml: not valid YAML: invalid leading UTF-8 octet", ""},
+    {SMALLEST "a: [b\n", "c.yaml:4: not valid YAML: did not find", "']', while parsing"},
     {SMALLEST "---\ndata_key_file: keys\n", "c.yaml:4: a configuration is one document", "---"},
     {SMALLEST "...\ndata_key_file: keys\n", "c.yaml:4: not valid YAML", "document start"},
 };
@@ -238,6 +297,8 @@ static void a_missing_file_is_named(void **state)
     struct config config;
     assert_int_equal(config_load(&config, "/nonexistent/c.yaml", &problem), ERR_IO);
     assert_non_null(strstr(problem.text, "/nonexistent/c.yaml: cannot be read: No such file"));
+    assert_int_equal(config_load(&config, "/", &problem), ERR_IO);
+    assert_string_equal(problem.text, "/: cannot be read: Is a directory");
 }
 
 /* Not inline: gcc would take what the stream has allocated for the pointer to it. */
@@ -370,6 +431,10 @@ static void each_limit_may_be_reached_and_not_passed(void **state)
     } limits[] = {
         {"nodes:\n", "  - {name: node#, address: '127.0.0.1:#'}\n", "", "must name 1 to",
          NODES_MAX},
+        {"keyspace: {replication_factor: 1}\nnodes:\n",
+         "  - {name: node#, address: 127.0.0.#, datacenter: dc#}\n", "",
+         ":4: nodes: more than 8 data centres", DATACENTERS_MAX},
+        {"rack: ", "r", "\n", "must be text of 0 to 64 bytes", NODE_NAME_MAX_BYTES},
         {"nodes:\n  - {name: node1, address: 127.0.0.1, rack: ", "r",
          "}\nkeyspace: {replication_factor: 1}\n", "must be text of 1 to", NODE_NAME_MAX_BYTES},
     };
@@ -401,6 +466,8 @@ static void options_that_need_or_exclude_each_other_say_so(void **state)
     taken("---\n" SMALLEST "---\n# nothing\n...\n");
     taken(SMALLEST "data_key_file: keys\n");
     taken(SMALLEST "data_key_command: cat keys\n");
+    taken(SMALLEST "audit_log: audit\naudit_members: true\n");
+    taken(SMALLEST "identity: id\nlisten: 0.0.0.0\nrack: a ~ ä\nnum_tokens: 256\n");
     refused(SMALLEST "data_key_file: keys\ndata_key_command: cat keys\n", "c.yaml:4", "not both");
     refused(SMALLEST "replace: node2\n", "c.yaml:3", "needs `join`");
     taken(SMALLEST "replace: node2\njoin: 127.0.0.2\nlisten: 127.0.0.1\n");
@@ -458,6 +525,9 @@ static void a_file_is_read_up_to_its_limit(void **state)
     assert_non_null(strstr(problem.text, "larger than 1048576 bytes"));
 }
 
+#define IN_THE_EAST                                                                                \
+    SMALLEST "nodes:\n  - {name: node1, address: 127.0.0.1, datacenter: east, rack: top}\n" EAST
+
 static void what_is_printed_has_defaults_places_and_replicas(void **state)
 {
     (void)state;
@@ -465,6 +535,19 @@ static void what_is_printed_has_defaults_places_and_replicas(void **state)
         {SMALLEST, "; default 16\nnum_tokens: 16\n"},
         {SMALLEST, "without a list of nodes 1.\n  # replication: {dc1: 3}\n\n  # "},
         {SMALLEST "keyspace: {replication: {dc1: 1}}\n", "  replication:\n    \"dc1\": 1\n\n  # "},
+        {SMALLEST "keyspace: {replication_factor: 1}\n", "  replication:\n    \"dc1\": 1\n"},
+        {SMALLEST, "\ndatacenter: \"\"\n"},
+        {SMALLEST, "control characters\nrack: \"\"\n"},
+        {SMALLEST "datacenter: east\n", "\ndatacenter: east\n"},
+        {SMALLEST "rack: top\n", "\nrack: top\n"},
+        {SMALLEST "rack: 'a\\b'\n", "\nrack: \"a\\\\b\"\n"},
+        {SMALLEST "keyspace: {replication_factor: 2}\nnodes:\n" EAST
+                  "  - {name: node1, address: 127.0.0.1}\n",
+         "  replication:\n    east: 2\n    \"dc1\": 2\n\n"},
+        {SMALLEST FIRST_NODE EAST "keyspace: {replication_factor: 1}\n",
+         "\n  - {address: \"127.0.0.3:7411\", name: c, datacenter: east, rack: \"rack1\"}\n"},
+        {IN_THE_EAST, "\ndatacenter: \"\"\n"}, /* the other nodes take the same file */
+        {IN_THE_EAST, "\nrack: \"\"\n"},
         {SMALLEST "keyspace: {write_consistency: ALL}\n", "write_consistency: ALL\n"},
         {SMALLEST "nodes: [{name: node1, address: 127.0.0.1, rack: top}, {name: b, address: "
                   "127.0.0.2}]\n",

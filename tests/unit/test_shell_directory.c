@@ -3,6 +3,7 @@
  * ownership, to one process at a time; it never forgets how often it was started, nor which data
  * directories the other nodes had; and its store is the one it had.
  */
+#include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -16,6 +17,7 @@
 
 #include <cmocka.h>
 
+#include "base/wall_clock.h"
 #include "node/shell/directory.h"
 #include "node/shell/store_mark.h"
 #include "node/store/key.h"
@@ -55,6 +57,7 @@ static int make_place(void **state)
 /* Of the next openings: the store they find (NULL: none is looked at), and --accept-data-loss. */
 static struct engine *store;
 static bool accepts_loss;
+static bool rebuilds, restores;
 static struct ring_record ring;
 
 static int remove_place(void **state)
@@ -64,7 +67,7 @@ static int remove_place(void **state)
         store->table->close(store);
     }
     store = NULL;
-    accepts_loss = false;
+    accepts_loss = rebuilds = restores = false;
     ring = (struct ring_record){0};
     directory_destroy(place);
     return 0;
@@ -88,8 +91,12 @@ static uint64_t open_as(const char *yaml, enum columba_error expected, struct di
         fail_msg("%s", problem.text);
     }
     assert_int_equal(cluster_init(&cluster, &config, slice_of(NULL, 0), text), COLUMBA_OK);
-    const struct directory_options options = {
-        .config = &config, .cluster = &cluster, .accepts_loss = accepts_loss, .ring = &ring};
+    const struct directory_options options = {.config = &config,
+                                              .cluster = &cluster,
+                                              .accepts_loss = accepts_loss,
+                                              .rebuilds = rebuilds,
+                                              .restores = restores,
+                                              .ring = &ring};
     enum columba_error error = directory_open(&directory, &options, text);
     if (error == COLUMBA_OK && store != NULL) {
         error = directory_store_check(&directory, store, text);
@@ -108,11 +115,16 @@ static uint64_t open_as(const char *yaml, enum columba_error expected, struct di
     return start_count;
 }
 
+static const char *inside(const char *name)
+{
+    static char path[512];
+    snprintf(path, sizeof path, "%s/deep/er/%s", place, name);
+    return path;
+}
+
 static void identity_write(const char *json)
 {
-    char path[512];
-    snprintf(path, sizeof path, "%s/deep/er/node.json", place);
-    FILE *file = fopen(path, "w");
+    FILE *file = fopen(inside("node.json"), "w");
     assert_non_null(file);
     fputs(json, file);
     fclose(file);
@@ -186,7 +198,7 @@ static void a_newer_format_is_left_alone(void **state)
 {
     (void)state;
     open_as("node_name: a\n" NODES, COLUMBA_OK, NULL);
-    identity_write("{\"format\": 1000}");
+    identity_write("{\"format\": 4}");
     open_as("node_name: a\n" NODES, ERR_NEWER_FORMAT, NULL);
     assert_non_null(strstr(text, "written by a newer version"));
 }
@@ -195,18 +207,24 @@ static void a_damaged_identity_is_told(void **state)
 {
     (void)state;
     open_as("node_name: a\n" NODES, COLUMBA_OK, NULL);
-    identity_write("{\"format\": 1, \"clus");
-    open_as("node_name: a\n" NODES, ERR_CORRUPT, NULL);
-    assert_non_null(strstr(text, "node.json is damaged"));
+    static const char *const damaged[] = {"{\"format\": 1, \"clus", "", "[]",
+                                          "{\"a\": 1, \"a\": 2}"};
+    for (size_t i = 0; i < sizeof damaged / sizeof *damaged; i++) {
+        identity_write(damaged[i]);
+        open_as("node_name: a\n" NODES, ERR_CORRUPT, NULL);
+        assert_non_null(strstr(text, "node.json is damaged"));
+    }
+    assert_int_equal(remove(inside("node.json")), 0);
+    assert_int_equal(symlink("node.json", inside("node.json")), 0);
+    open_as("node_name: a\n" NODES, ERR_IO, NULL);
+    assert_non_null(strstr(text, "cannot read node.json: Too many levels"));
 }
 
 static void a_lost_identity_is_not_made_anew_over_a_store(void **state)
 {
     (void)state;
-    char path[512];
     open_as("node_name: a\n" NODES, COLUMBA_OK, NULL);
-    snprintf(path, sizeof path, "%s/deep/er/node.json", place);
-    assert_int_equal(remove(path), 0);
+    assert_int_equal(remove(inside("node.json")), 0);
     open_as("node_name: a\n" NODES, ERR_CORRUPT, NULL);
     assert_non_null(strstr(text, "node.json is missing"));
 }
@@ -215,11 +233,18 @@ static void a_lost_identity_is_not_made_anew_over_a_store(void **state)
 
 static json_t *record_load(void)
 {
-    char path[512];
-    snprintf(path, sizeof path, "%s/deep/er/node.json", place);
-    json_t *record = json_load_file(path, 0, NULL);
+    json_t *record = json_load_file(inside("node.json"), 0, NULL);
     assert_non_null(record);
     return record;
+}
+
+static json_int_t noted(const char *key)
+{
+    json_t *record = record_load();
+    const json_t *value = json_object_get(record, key);
+    const json_int_t number = json_is_true(value) ? 1 : json_integer_value(value);
+    json_decref(record);
+    return number;
 }
 
 static void record_save(json_t *record)
@@ -276,6 +301,10 @@ static void what_cannot_be_right_in_node_json_is_refused(void **state)
         {"known", NULL},
         {"known", "[]"},
         {"known", "{\"x\": \"y\"}"},
+        {"known", "{\"01000000-0000-0000-0000-000000000000\": 7}"},
+        {"known", "{\"01000000-0000-0000-0000-000000000000\": \"y\"}"},
+        {"known", "{\"01000000-0000-0000-0000-000000000000\": "
+                  "\"00000000-0000-0000-0000-000000000000\"}"},
         {"known", "{\"x\": \"01000000-0000-0000-0000-000000000000\"}"},
     };
     for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++) {
@@ -355,13 +384,22 @@ static void a_node_json_that_is_one_start_behind_is_noticed(void **state)
 static void a_mark_that_is_none_is_damage(void **state)
 {
     (void)state;
+    static const uint8_t marks[][26] = {{1, 0xaa, [16] = 0xbb, [23] = 1, 2}, {2}};
+    const struct slice values[] = {slice_of(marks[0], 24), slice_of(marks[0], 26),
+                                   slice_of(marks[1], 25), slice_of(marks[0], 25)};
     const struct key_bytes key = local_meta_key("directory");
+    struct store_mark mark;
     store = engine_memory_open(memory_system());
-    struct engine_batch *batch = store->table->batch_create(store);
-    store->table->batch_put(batch, key_slice(&key), slice_of_text("\1short"));
-    assert_int_equal(store->table->commit(store, batch, true), COLUMBA_OK);
-    store->table->batch_destroy(batch);
-    refused("cannot read its store");
+    for (size_t i = 0; i < 4; i++) {
+        struct engine_batch *batch = store->table->batch_create(store);
+        store->table->batch_put(batch, key_slice(&key), values[i]);
+        assert_int_equal(store->table->commit(store, batch, true), COLUMBA_OK);
+        store->table->batch_destroy(batch);
+        refused(i < 3 ? "cannot read its store" : "another data directory's");
+    }
+    assert_int_equal(store_mark_get(store, &mark), COLUMBA_OK);
+    assert_memory_equal(&mark.directory_id, marks[0] + 1, ID_BYTES);
+    assert_int_equal(mark.start_count, 0x102);
 }
 
 static void an_older_store_is_noticed(void **state)
@@ -450,12 +488,17 @@ static void with_an_agreed_ring_it_is_kept_and_only_its_nodes_are_remembered(voi
     meet(&directory, &host, 1000, false);
     meet(&directory, &gone, 1000, false);
     directory_close(&directory);
+    open_as(A, COLUMBA_OK, &directory);
+    assert_non_null(known_of(&directory, &gone));
+    assert_int_equal(noted("format"), 2);
+    directory_close(&directory);
     ring = (struct ring_record){.document = slice_of_text("ring"), .settled = 4};
     open_as(A, COLUMBA_OK, &directory);
     assert_non_null(known_of(&directory, &host));
     assert_null(known_of(&directory, &gone));
     assert_int_equal(ring_record_read(directory.path, &ring, text), COLUMBA_OK);
     assert_int_equal(ring.settled, 4);
+    assert_int_equal(noted("format"), 3); /* versions that know no ring keep off */
     directory_close(&directory);
     open_as(A, COLUMBA_OK, NULL); /* in the format that says so */
     ring_record_clear(&ring);
@@ -544,6 +587,102 @@ static void a_directory_in_use_accepts_no_loss(void **state)
     directory_close(&directory);
 }
 
+static void the_store_has_its_mark_for_good_before_node_json_says_so(void **state)
+{
+    (void)state;
+    store = engine_memory_open(memory_system());
+    engine_memory_fail_commit(store, 1);
+    open_as(A, ERR_IO, NULL);
+    assert_non_null(strstr(text, "/deep/er: cannot write to the store: "));
+    assert_int_equal(noted("store_start"), 0);
+    engine_memory_crash(store, 0);
+    open_as(A, COLUMBA_OK, NULL);
+    assert_int_equal(noted("store_start"), 2);
+    assert_int_equal(engine_memory_unsynced(store), 0);
+    open_as(A "engine: memory\n", ERR_CONFIGURATION, NULL);
+    assert_non_null(strstr(text, "holds a store on the disk"));
+
+    json_t *record = record_load();
+    json_object_set_new(record, "start_count", json_integer(16777214));
+    record_save(record);
+    assert_int_equal(open_as(A, COLUMBA_OK, NULL), 16777215); /* the last one */
+}
+
+static void one_that_keeps_nothing_is_another_one_at_each_start_and_says_so(void **state)
+{
+    (void)state;
+    struct id before = {{0}};
+    struct store_mark mark;
+    struct directory directory;
+    store = engine_memory_open(memory_system());
+    for (uint64_t start = 1; start <= 2; start++) {
+        const uint64_t before_ms = wall_clock_ms();
+        assert_int_equal(open_as(A "engine: memory\n", COLUMBA_OK, &directory), start);
+        assert_true(directory.identity.accepts_loss);
+        assert_false(id_equal(&directory.identity.id, &before));
+        before = directory.identity.id;
+        assert_in_range(message_id_unix_ms(&before), before_ms, wall_clock_ms());
+        directory_close(&directory);
+    }
+    assert_int_equal(store_mark_get(store, &mark), ERR_NOT_FOUND);
+}
+
+static void a_rebuild_accepts_the_loss_and_lasts_until_it_is_done(void **state)
+{
+    (void)state;
+    struct directory directory;
+    for (unsigned start = 1; start <= 3; start++) {
+        rebuilds = start == 1;
+        open_as(A, COLUMBA_OK, &directory);
+        assert_true(directory.identity.accepts_loss);
+        assert_int_equal(directory.is_rebuilding, start <= 2);
+        assert_int_equal(noted("is_rebuilding"), start <= 2);
+        if (start > 1) {
+            assert_int_equal((start == 2 ? directory_rebuilt : directory_rebuild)(&directory, text),
+                             COLUMBA_OK);
+            assert_int_equal(directory.is_rebuilding, start == 3);
+            assert_int_equal(noted("is_rebuilding"), start == 3);
+        }
+        directory_close(&directory);
+    }
+}
+
+static void a_restore_takes_no_directory_that_has_a_store_or_a_node_json(void **state)
+{
+    (void)state;
+    restores = true;
+    open_as(A, COLUMBA_OK, NULL);
+    assert_int_equal(mkdir(inside("restoring/0"), 0700), 0);
+    assert_int_equal(open_as(A, COLUMBA_OK, NULL), 1); /* but for what another one has left */
+    assert_int_equal(rmdir(inside("restoring")), 0);
+    assert_int_equal(rmdir(inside("store")), 0);
+    open_as(A, ERR_INVALID, NULL);
+    assert_int_equal(remove(inside("node.json")), 0);
+    assert_int_equal(mkdir(inside("store"), 0700), 0);
+    open_as(A, ERR_INVALID, NULL);
+}
+
+static void what_it_makes_is_closed_to_others_and_to_programs_that_are_started(void **state)
+{
+    (void)state;
+    static const char *const names[] = {"lock", "node.json", "..", ".", "store", "restoring"};
+    struct directory directory;
+    struct stat found;
+    const mode_t mask = umask(0);
+    restores = true;
+    open_as(A, COLUMBA_OK, &directory);
+    umask(mask);
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        assert_int_equal(stat(inside(names[i]), &found), 0);
+        assert_int_equal(found.st_mode & 0777, i < 2 ? 0640 : 0750);
+    }
+    assert_int_equal(fcntl(directory.lock, F_GETFD), FD_CLOEXEC);
+    assert_int_equal(ftruncate(directory.lock, 0), 0);
+    open_as(A, ERR_IN_USE, NULL);
+    assert_non_null(strstr(text, "(process unknown)"));
+    directory_close(&directory);
+}
+
 static void two_directories_have_two_ids(void **state)
 {
     (void)state;
@@ -580,7 +719,8 @@ static void a_directory_that_cannot_be_made_is_told(void **state)
     assert_non_null(file);
     fclose(file);
     open_as("node_name: a\n" NODES, ERR_IO, NULL);
-    assert_non_null(strstr(text, "Not a directory"));
+    assert_non_null(strstr(text, "/deep/er: cannot make "));
+    assert_non_null(strstr(text, "/deep/er: Not a directory"));
 }
 
 int main(void)
@@ -611,6 +751,11 @@ int main(void)
         TEST(no_directory_at_all_is_refused),
         TEST(loss_is_accepted_by_a_directory_nobody_has_met),
         TEST(a_directory_in_use_accepts_no_loss),
+        TEST(the_store_has_its_mark_for_good_before_node_json_says_so),
+        TEST(one_that_keeps_nothing_is_another_one_at_each_start_and_says_so),
+        TEST(a_rebuild_accepts_the_loss_and_lasts_until_it_is_done),
+        TEST(a_restore_takes_no_directory_that_has_a_store_or_a_node_json),
+        TEST(what_it_makes_is_closed_to_others_and_to_programs_that_are_started),
         TEST(two_directories_have_two_ids),
         TEST(node_json_is_synced_before_and_after_it_gets_its_name),
         TEST(a_directory_that_cannot_be_made_is_told),

@@ -215,10 +215,14 @@ static void want_of_memory_is_named(void **state)
     fault_set(MEMORY_CALLS, 1, ENOMEM);
     assert_int_equal(storage_open(&config, "", &engine, text), ERR_NO_MEMORY);
     assert_like(text, lack);
-    fault_set(MEMORY_CALLS, 1, ENOMEM);
-    assert_int_equal(config_parse(&config, "c", slice_of_text("num_tokens: 1"), &problem),
-                     ERR_NO_MEMORY);
-    assert_like(problem.text, lack);
+    static const char *const firsts[] = {"num_tokens: 1", "nodes: [a]",
+                                         "keyspace: {replication: {a: 1}}"};
+    for (size_t i = 0; i < LENGTH_OF(firsts); i++) {
+        fault_set(MEMORY_CALLS, 1, ENOMEM);
+        assert_int_equal(config_parse(&config, "c", slice_of_text(firsts[i]), &problem),
+                         ERR_NO_MEMORY);
+        assert_like(problem.text, lack);
+    }
     fault_set(MEMORY_CALLS, 1, ENOMEM);
     assert_int_equal(config_load(&config, "file", &problem), ERR_NO_MEMORY);
     assert_like(problem.text, printed("file: %s", lack));
@@ -247,6 +251,11 @@ static void another_nodes_new_directory_is_told_whether_it_is_taken_or_not(void 
                      1);
     id_to_text(&told.id, id);
     assert_string_equal(shown_at(command("directories"), "directories/0/directory_id"), id);
+    assert_int_equal(json_array_size(member_at(report, "directories")), 1);
+    id_to_text(&node->topology->nodes[other].host_id, id);
+    assert_like(shown_at(report, "directories"),
+                printed("({directory_id:*,host_id:%s,made_ms:%llu,name:node1})", id,
+                        (unsigned long long)message_id_unix_ms(&told.id)));
 }
 
 static void a_directory_that_is_not_the_one_it_had_is_refused_until_that_is_accepted(void **state)
@@ -543,6 +552,7 @@ int test_shell_node_audit(void);
 int test_shell_node_connections(void);
 int test_shell_node_passports(void);
 int test_shell_node_peers(void);
+int test_shell_node_disk(void);
 int test_shell_node_pushes(void);
 int test_shell_node_streams(void);
 int test_shell_node_tasks(void);
@@ -573,7 +583,7 @@ int main(void)
         TEST(what_a_start_needs_is_made_anew_if_it_has_rotted),
     };
     setenv("no_proxy", "*", 1);
-    const int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    const int failed = cmocka_run_group_tests(tests, NULL, NULL) + test_shell_node_disk();
     return failed + test_shell_node_audit() + test_shell_node_connections() +
            test_shell_node_pushes() + test_shell_node_streams() + test_shell_node_tasks() +
            test_shell_node_passports() + test_shell_node_peers() + test_shell_node_turns();

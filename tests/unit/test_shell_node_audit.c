@@ -115,6 +115,58 @@ static void commands_and_refusals_say_from_where_and_what(void **state)
     assert_like(last_line(), "{act:connect,error:WRONG_CLUSTER,*}");
 }
 
+static void a_command_says_whose_certificate_was_proven_and_nothing_that_steers(void **state)
+{
+    (void)state;
+    struct channel channel = {.is_open = true,
+                              .other = {.kind = CERTIFICATE_USER,
+                                        .subject = {{0xa0}},
+                                        .issuer = {{0xb0}},
+                                        .key = {1, [31] = 2}}};
+    const struct stream stream = {.channel = &channel};
+    const struct slice arguments[] = {slice_of_text("a\033\377b"),
+                                      slice_of_text(printed("%0256d", 1))};
+    const struct message_admin order = {
+        .command = slice_of("dropped", 4), .arguments = arguments, .argument_count = 2};
+    node_begin("");
+    assert_int_equal(mode_of("audit"), 0640);
+    audit_command(node, &stream, &order);
+    assert_string_equal(last_line(),
+                        printed("{act:drop,arguments:(a??b,%0255d),from:?,who:null}", 0));
+    channel.is_proven = true;
+    audit_command(node, &stream, &order);
+    assert_like(last_line(),
+                printed("{*,from:?,id:a0000000" ZERO_ID ",key:01%060d02,who:user}", 0));
+    channel.other.kind = CERTIFICATE_OPERATOR;
+    audit_command(node, &stream, &order);
+    assert_like(last_line(), "{*,from:?,id:a0000000" ZERO_ID ",who:operator}");
+}
+
+static void a_long_log_goes_on_behind_its_last_line_also_if_that_was_cut_off(void **state)
+{
+    (void)state;
+    struct audit_chain chain = {.last = ""};
+    file_put("audit", "");
+    assert_int_equal(truncate(at("audit"), 2 * MIB), 0);
+    FILE *file = fopen(at("audit"), "a");
+    const char *last = printed("{%05000d", 1);
+    fprintf(file, "\n%s", last);
+    fclose(file);
+    assert_true(audit_chain_resume(&chain, at("audit")));
+    assert_string_equal(chain.last, hash_of(last));
+
+    file_put("audit", "{cut");
+    node_begin("");
+    fault_set("write", 1, FAULT_SHORT);
+    command("hints pause");
+    fault_set("write", 1, ENOSPC); /* the break behind that */
+    command("hints pause");
+    command("hints resume");
+    assert_like(chain_checked(file_text("audit")),
+                "no line 1: it is cut off*\nline 2: it is cut off*chain\n3 lines, *");
+    assert_int_equal(logged("/audit cannot be written: No space left on device; *"), 2);
+}
+
 static void changes_of_members_say_who_gave_whom_what(void **state)
 {
     (void)state;
@@ -195,6 +247,8 @@ int test_shell_node_audit(void)
     const struct CMUnitTest tests[] = {
         TEST(a_chain_breaks_at_every_line_that_does_not_follow),
         TEST(commands_and_refusals_say_from_where_and_what),
+        TEST(a_command_says_whose_certificate_was_proven_and_nothing_that_steers),
+        TEST(a_long_log_goes_on_behind_its_last_line_also_if_that_was_cut_off),
         TEST(changes_of_members_say_who_gave_whom_what),
         TEST(the_chain_goes_on_over_starts_rotations_and_a_full_disk),
     };

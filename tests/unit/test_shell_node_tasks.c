@@ -1,12 +1,17 @@
 /* Snapshots, backups and checks as an operator has them done: what their tasks say, and that they
  * go on after the node's end. And the check of data that no node uses. */
 #include <fcntl.h>
+#include <inttypes.h>
+#include <sys/resource.h>
 
 #include "node/core/machine/tasks.h"
 #include "node/shell/check_data.h"
 #include "node/shell/copying.h"
 #include "node/shell/key_source.h"
+#include "node/shell/storage.h"
 #include "node/shell/task_report.h"
+#include "node/store/key.h"
+#include "node/store/row.h"
 #include "tests/unit/held_world.h"
 
 static char task[32];
@@ -62,6 +67,7 @@ static void a_snapshots_task_says_what_came_of_it(void **state)
     (void)state;
     node_begin("");
     assert_string_equal(outcome_of("snapshot create one"), "done: one");
+    assert_string_equal(shown_at(report, "kind"), "snapshot");
     assert_string_equal(outcome_of("snapshot create one"),
                         "failed: there is a snapshot one already");
     assert_like(outcome_of(printed("backup snapshot %s one", at("backups/own"))),
@@ -69,6 +75,7 @@ static void a_snapshots_task_says_what_came_of_it(void **state)
     assert_like(outcome_of(printed("backup snapshot %s one", at("backups"))), "done: one: *");
     assert_like(shown_at(command("datakeys"), "keys"), "{plain:{backups:(one),*snapshots:(one),*");
     assert_string_equal(outcome_of("snapshot delete one"), "done: null");
+    assert_string_equal(shown_at(report, "kind"), "snapshot");
     assert_string_equal(outcome_of("snapshot delete one"),
                         "failed: there is no snapshot of that name");
 }
@@ -82,7 +89,21 @@ static void a_backups_task_says_what_was_new_and_whether_a_journal_is_missing(vo
     assert_int_equal(number_at(report, "done"), number_at(report, "total"));
     assert_false(is_there("node0/" DIRECTORY_BACKUP));
     assert_int_equal(message_send("more"), COLUMBA_OK);
-    assert_like(outcome_of(backup("b")), "done: b: * were new");
+    unsigned long files, bytes, new_files, new_bytes, sum = 0;
+    assert_int_equal(sscanf(outcome_of(backup("b")),
+                            "done: b: %lu files, %lu bytes; %lu of them, %lu bytes", &files, &bytes,
+                            &new_files, &new_bytes),
+                     4);
+    assert_like(shown_at(report, ""), "*kind:backup,* were new,*");
+    json_t *manifest = json_load_file(at("backups/node0/b.json"), 0, NULL);
+    assert_int_equal(json_array_size(member_at(manifest, "files")), files);
+    for (unsigned long i = 0; i < files; i++) {
+        sum += number_at(manifest, printed("files/%lu/bytes", i));
+    }
+    json_decref(manifest);
+    assert_int_equal(bytes, sum);
+    assert_in_range(new_files, 2, files - 1);
+    assert_in_range(new_bytes, files, bytes - 1);
     const struct task *second =
         task_find(core_tasks(held.nodes[0]->core), task_id_read(slice_of_text(task)));
     assert_in_range(second->passed, 1, second->done - 1); /* what was there is no work */
@@ -116,6 +137,47 @@ static void a_backup_goes_on_after_the_nodes_end_but_not_after_an_abort(void **s
     assert_false(is_there("backups/node0/b.json"));
 }
 
+static void a_backup_goes_on_with_all_that_was_ordered(void **state)
+{
+    (void)state;
+    node_begin("backup_journal: 1h");
+    stop(0);
+    config_of(0)->data_keys = keys_up_to(1);
+    start(0);
+    assert_like(outcome_of("snapshot create then"), "done: *");
+    const uint64_t then_ms = snapshot_made_ms(at("node0/snapshots/then"));
+    static const char *const orders[][2] = {{"snapshot", "then"}, {"make", "a 0"}, {"make", "b 2"}};
+    for (size_t i = 0; i < LENGTH_OF(orders); i++) {
+        held_leap(wall_clock_ms() <= then_ms ? then_ms - wall_clock_ms() + 1 : 1);
+        task_give_and_stop(printed("backup %s %s %s", orders[i][0], at("backups"), orders[i][1]));
+        stop(0);
+        start(0);
+        assert_like(task_end_wait(), "done: *");
+        assert_true(i > 0 ||
+                    strstr(file_text("backups/node0/then.json"), printed("%" PRIu64, then_ms)));
+    }
+    assert_string_equal(names_in("backups/node0"), "a.json b.json files lock ");
+    json_t *manifest = json_load_file(at("backups/node0/b.json"), 0, NULL);
+    assert_string_equal(shown_at(manifest, "files/0/name"), "JOURNAL");
+    assert_like(file_text(printed("backups/node0/files/%s", shown_at(manifest, "files/0/hash"))),
+                "?*"); /* a plain one begins with 0 */
+    json_decref(manifest);
+    assert_like(outcome_of("verify"), "done: * rows, 0 damaged places");
+}
+
+static void a_task_that_finds_no_memory_does_not_begin(void **state)
+{
+    (void)state;
+    node_begin("");
+    for (unsigned k = 1; k <= 2; k++) {
+        fault_set(MEMORY_CALLS, k, ENOMEM);
+        assert_null(copying_snapshot(held.nodes[0], &(struct copying){.name = "a"}));
+        fault_set(MEMORY_CALLS, k, ENOMEM);
+        assert_false(verify_resume(held.nodes[0], NULL));
+        assert_true(list_is_empty(&held.nodes[0]->jobs));
+    }
+}
+
 static void a_note_that_does_not_fit_the_configuration_starts_nothing(void **state)
 {
     (void)state;
@@ -139,6 +201,8 @@ static void a_check_of_backups_counts_all_that_is_wrong_and_tells_a_hundred(void
     (void)state;
     node_begin("");
     assert_like(outcome_of(backup("a")), "done: *");
+    unsigned long files, bytes;
+    assert_int_equal(sscanf(shown_at(report, "text"), "a: %lu files, %lu", &files, &bytes), 2);
     for (unsigned i = 0; i < 101; i++) {
         file_put(printed("backups/other/%u.json", i), "{}");
     }
@@ -152,6 +216,9 @@ static void a_check_of_backups_counts_all_that_is_wrong_and_tells_a_hundred(void
     assert_like(shown_at(command("backup result"), ""),
                 "{backups:({*label:a*}),*,problems:(*/other/0.json was altered*");
     assert_int_equal(json_array_size(member_at(report, "problems")), 100);
+    assert_in_range(number_at(report, "files"), 2, files); /* empty ones are one */
+    assert_int_equal(number_at(report, "bytes"), bytes);
+    assert_string_equal(shown_at(report, "directory"), at("backups"));
 }
 
 static void a_check_of_the_store_goes_on_after_the_nodes_end(void **state)
@@ -167,6 +234,81 @@ static void a_check_of_the_store_goes_on_after_the_nodes_end(void **state)
     assert_false(is_there("node0/" DIRECTORY_VERIFIED));
     assert_like(shown_at(command("verify result"), ""), "{*damaged:0,*places:(),rows:[1-9]*");
     assert_in_range(number_at(report, "ended_ms"), before_ms, wall_clock_ms());
+}
+
+/* The node ends while a check pauses. Returns the check's note. */
+static json_t *check_interrupted(void)
+{
+    task_give_and_stop("verify");
+    stop(0);
+    return json_load_file(at("node0/verify.task"), 0, NULL);
+}
+
+static void start_by(json_t *note)
+{
+    assert_int_equal(json_dump_file(note, at("node0/verify.task"), 0), 0);
+    json_decref(note);
+    start(0);
+}
+
+static void a_check_goes_on_from_its_note_if_that_can_be_right(void **state)
+{
+    (void)state;
+    static const int permilles[] = {500, 1000, -1};
+    node_begin("");
+    for (size_t i = 0; i < LENGTH_OF(permilles); i++) {
+        json_t *note = check_interrupted();
+        assert_int_equal(number_at(note, "state/permille"), 500); /* all rows are read */
+        assert_in_range(number_at(note, "state/rows"), 1, number_at(note, "state/bytes") / 20);
+        json_object_set_new(note, "state",
+                            json_pack("{s:i, s:i, s:i}", "permille", permilles[i], "rows", 7000000,
+                                      "bytes", 9000000));
+        start_by(note);
+        assert_like(task_end_wait(), "done: *");
+        assert_like(shown_at(report, ""), "*done:1000,*kind:verify,*total:1000*");
+        assert_int_equal(
+            task_find(core_tasks(held.nodes[0]->core), task_id_read(slice_of_text(task)))->passed,
+            i == 0 ? 500 : 0);
+        assert_int_equal(number_at(command("verify result"), "rows") / 1000000, i == 0 ? 7 : 0);
+        assert_int_equal(number_at(report, "bytes") / 1000000, i == 0 ? 9 : 0);
+        assert_in_range(held.job_pause_ms, 1000, 1000000); /* a millisecond for each byte of now */
+    }
+    json_t *note = check_interrupted();
+    json_object_del(note, "state");
+    start_by(note);
+    assert_like(task_end_wait(), "failed: the node ended before it was done*");
+    assert_false(is_there("node0/verify.task"));
+
+    file_put("node0/" DIRECTORY_VERIFIED "/somebody's", "");
+    assert_like(outcome_of("verify"), "failed: */node0/verified*");
+    assert_int_equal(shell_client_command(connected(), "verify result").status.error,
+                     ERR_NOT_FOUND);
+}
+
+static void a_check_counts_all_damage_keeps_a_hundred_and_never_goes_on_behind_any(void **state)
+{
+    (void)state;
+    struct engine *engine;
+    node_begin("");
+    stop(0);
+    assert_int_equal(storage_open(config_of(0), at("node0/store"), &engine, text), COLUMBA_OK);
+    struct engine_batch *batch = engine->table->batch_create(engine);
+    for (uint8_t i = 0; i < 101; i++) { /* in front of all, under keys that are too short */
+        struct key_bytes key = row_key_encode(
+            &(struct row_key){.token = i, .table = TABLE_MESSAGE, .clustering_size = ID_BYTES});
+        key.size--;
+        engine->table->batch_merge(batch, key_slice(&key), slice_of((uint8_t[]){ROW_FORMAT}, 1));
+    }
+    assert_int_equal(engine->table->commit(engine, batch, true), COLUMBA_OK);
+    engine->table->batch_destroy(batch);
+    engine->table->close(engine);
+    start(0);
+    json_t *note = check_interrupted();
+    assert_string_equal(shown_at(note, "state"), "{bytes:0,permille:0,rows:0}");
+    start_by(note);
+    assert_like(task_end_wait(), "done: * rows, 101 damaged places");
+    assert_int_equal(number_at(report, "found"), 101);
+    assert_int_equal(json_array_size(member_at(command("verify result"), "places")), 100);
 }
 
 static void rot_is_named_by_the_stores_own_files(void **state)
@@ -273,6 +415,7 @@ static void data_keys_come_from_a_file_or_a_command_that_ends_well(void **state)
     } cases[] = {{"keys", "", NULL},
                  {NULL, "cat", NULL},
                  {"none", "", "data_key_file */none: No such file or directory"},
+                 {".", "", "data_key_file */.: Is a directory"},
                  {"wrong", "", "data_key_file */wrong: ?*"},
                  {NULL, "trap 'exit 3' EXIT; cat", "data_key_command: it failed (exit code 3)"},
                  {NULL, "kill -9 $$; cat", "data_key_command: it failed (signal 9)"},
@@ -294,6 +437,10 @@ static void data_keys_come_from_a_file_or_a_command_that_ends_well(void **state)
         }
         key_source_forget(&config);
     }
+    struct rlimit core;
+    assert_null(config.data_keys);
+    assert_int_equal(getrlimit(RLIMIT_CORE, &core), 0);
+    assert_int_equal(core.rlim_max, 0); /* a core file would have the data in the plain */
 }
 
 int test_shell_node_tasks(void);
@@ -303,9 +450,13 @@ int test_shell_node_tasks(void)
         TEST(a_snapshots_task_says_what_came_of_it),
         TEST(a_backups_task_says_what_was_new_and_whether_a_journal_is_missing),
         TEST(a_backup_goes_on_after_the_nodes_end_but_not_after_an_abort),
+        TEST(a_backup_goes_on_with_all_that_was_ordered),
+        TEST(a_task_that_finds_no_memory_does_not_begin),
         TEST(a_note_that_does_not_fit_the_configuration_starts_nothing),
         TEST(a_check_of_backups_counts_all_that_is_wrong_and_tells_a_hundred),
         TEST(a_check_of_the_store_goes_on_after_the_nodes_end),
+        TEST(a_check_goes_on_from_its_note_if_that_can_be_right),
+        TEST(a_check_counts_all_damage_keeps_a_hundred_and_never_goes_on_behind_any),
         TEST(rot_is_named_by_the_stores_own_files),
         TEST(data_that_no_node_uses_are_checked_from_outside),
         TEST(what_keeps_a_store_from_opening_is_damage_like_any_other),

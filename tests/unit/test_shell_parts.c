@@ -6,9 +6,11 @@
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
+#include <sys/resource.h>
 
 #include <cmocka.h>
 
+#include "base/wall_clock.h"
 #include "node/shell/log_stderr.h"
 #include "node/shell/node.h"
 #include "node/shell/ownership.h"
@@ -16,6 +18,9 @@
 #include "node/shell/snapshots.h"
 #include "node/shell/task_report.h"
 #include "tests/unit/directory.h"
+#include "node/shell/open_files.h"
+#include "node/shell/store_mark.h"
+#include "node/store/id_bound.h"
 
 static void requests_have_so_many_places_and_each_a_name_of_its_own(void **state)
 {
@@ -226,9 +231,9 @@ static void the_log_is_dated_by_the_wall_clock(void **state)
 {
     (void)state;
     struct log log = log_stderr(&(struct config){.log_level = LOG_WARNING});
-    const uint64_t now_s = (uint64_t)time(NULL);
+    const uint64_t before_ms = wall_clock_ms(), dated_ms = log.now_unix_ms(&log);
     assert_int_equal(log.level, LOG_WARNING);
-    assert_in_range(log.now_unix_ms(&log) / 1000, now_s - 3600, now_s + 3600);
+    assert_in_range(dated_ms, before_ms, wall_clock_ms());
 }
 
 static void a_snapshot_that_cannot_be_made_says_where_and_why(void **state)
@@ -237,6 +242,55 @@ static void a_snapshot_that_cannot_be_made_says_where_and_why(void **state)
     char text[ENGINE_TEXT_MAX_BYTES] = "";
     assert_int_equal(snapshot_make(NULL, "/dev/null", "first", text), ERR_IO);
     assert_string_equal(text, "cannot make /dev/null/snapshots: Not a directory");
+}
+
+static char said[CONFIG_PROBLEM_BYTES];
+
+static void line_keep(struct log *log, const char *line, size_t size)
+{
+    (void)log;
+    snprintf(said, sizeof said, "%.*s", (int)size, line);
+}
+
+static void open_files_are_raised_to_the_most_and_it_is_told_what_would_do(void **state)
+{
+    (void)state;
+    struct rlimit limit;
+    struct log log = log_stderr(&(struct config){0});
+    assert_int_equal(getrlimit(RLIMIT_NOFILE, &limit), 0);
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &(struct rlimit){100, limit.rlim_max}), 0);
+    assert_int_equal(open_files_raise(), limit.rlim_max);
+    assert_int_equal(getrlimit(RLIMIT_NOFILE, &limit), 0);
+    assert_int_equal(limit.rlim_cur, limit.rlim_max);
+    log.write = line_keep;
+    open_files_warn(&log, 1024, 12000, 600);
+    assert_non_null(strstr(said, "is 1024: too low for 12000 connections (limits.connections_max); "
+                                 "424 are taken. Raise it (ulimit -Hn, LimitNOFILE=) to 12600"));
+    open_files_refuse(said, 512, 12000, 600);
+    assert_non_null(strstr(said, "is 512, and 600 are needed"));
+    assert_non_null(
+        strstr(said, "to 12600 for 12000 connections (limits.connections_max), or to 608 "));
+}
+
+static void either_row_that_a_start_needs_is_found_to_have_rotted(void **state)
+{
+    (void)state;
+    const struct key_bytes keys[] = {local_meta_key("directory"), id_bound_key()};
+    uint8_t bound[ID_BOUND_BYTES];
+    id_bound_encode(1, bound);
+    for (size_t i = 0; i < 2; i++) {
+        struct engine *engine = engine_memory_open(memory_system());
+        struct engine_batch *batch = engine->table->batch_create(engine);
+        assert_int_equal(mending_probe(engine), COLUMBA_OK); /* a new store has neither */
+        engine->table->batch_put(batch, key_slice(&keys[1]), slice_of(bound, sizeof bound));
+        assert_int_equal(engine->table->commit(engine, batch, true), COLUMBA_OK);
+        assert_int_equal(store_mark_set(engine, &(struct store_mark){0}), COLUMBA_OK);
+        assert_int_equal(mending_probe(engine), COLUMBA_OK);
+        engine_memory_damage(engine, SPACE_LOCAL, key_slice(&keys[i]));
+        assert_int_equal(mending_probe(engine), ERR_CORRUPT);
+        engine->table->batch_destroy(batch);
+        engine->table->close(engine);
+    }
 }
 
 /* It gives up what cannot be read: somebody else has to have that, and to bring it back. */
@@ -253,6 +307,14 @@ static void a_store_is_written_anew_only_where_others_have_its_rows(void **state
     node.topology = &topology;
     node.config = &config;
     assert_true(mending_is_possible(&node));
+    static struct topology_datacenter alone[] = {{.factor = 1}, {.factor = 2}};
+    static struct topology thin = {.datacenters = alone}; /* of a further keyspace */
+    variants.of[variants.count++] = &thin;
+    assert_false(mending_is_possible(&node));
+    variants.count--;
+    node.directory.is_volatile = true;
+    assert_false(mending_is_possible(&node));
+    node.directory.is_volatile = false;
     centres[1].factor = 1;
     assert_false(mending_is_possible(&node));
     topology.datacenter_count = 1;
@@ -275,6 +337,8 @@ int main(void)
         cmocka_unit_test(ownership_has_to_agree_but_for_what_a_running_cluster_changes),
         cmocka_unit_test(the_log_is_dated_by_the_wall_clock),
         cmocka_unit_test(a_snapshot_that_cannot_be_made_says_where_and_why),
+        cmocka_unit_test(open_files_are_raised_to_the_most_and_it_is_told_what_would_do),
+        cmocka_unit_test(either_row_that_a_start_needs_is_found_to_have_rotted),
         cmocka_unit_test(a_store_is_written_anew_only_where_others_have_its_rows),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
