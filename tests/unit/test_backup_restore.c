@@ -12,6 +12,7 @@
 #include "node/shell/restore.h"
 #include "node/shell/storage.h"
 #include "node/shell/tree.h"
+#include "node/store/file_cipher.h"
 #include "node/store/id_bound.h"
 #include "node/store/row.h"
 #include "ring/document.h"
@@ -432,6 +433,21 @@ static const char *first_file_of(const char *label)
     return name;
 }
 
+/* As if that was before it was copied: its hash is right. */
+static void first_file_rot(const char *label, off_t offset)
+{
+    char hash[FILE_HASH_TEXT_BYTES];
+    json_t *manifest = json_load_file(at(printed("root/a/%s.json", label)), 0, NULL);
+    const int file = open(at(first_file_of(label)), O_RDWR);
+    assert_int_equal(pwrite(file, "rotten", 6, offset), 6);
+    assert_int_equal(file_hash(file, -1, part_pass, NULL, hash), COLUMBA_OK);
+    close(file);
+    assert_int_equal(rename(at(first_file_of(label)), at(printed("root/a/files/%s", hash))), 0);
+    json_string_set(member_at(manifest, "files/0/hash"), hash);
+    assert_int_equal(manifest_write(at("root/a"), manifest, text), COLUMBA_OK);
+    json_decref(manifest);
+}
+
 static void journals_bring_it_to_a_moment_between_two_backups(void **state)
 {
     (void)state;
@@ -459,6 +475,8 @@ static void journals_bring_it_to_a_moment_between_two_backups(void **state)
     assert_refused(ONE, ERR_IO, "the store in */new/restoring/0 cannot be opened: no");
     fault_set("flush", 1, EIO);
     assert_refused(ONE, ERR_IO, "the journal */root/a/files/* cannot be applied: *");
+    first_file_rot("2", FILE_HEADER_BYTES + 16); /* the first commit's size */
+    assert_refused(ONE, ERR_CORRUPT, "the journal */root/a/files/* cannot be applied: *");
     file_put(first_file_of("2"), "another");
     assert_refused(ONE, ERR_CORRUPT, "*/root/a/files/* was altered after it was written");
     asked.until_ms = 0; /* then nobody needs it */
@@ -620,19 +638,10 @@ static void what_one_node_has_wrong_is_not_made_up_for_by_the_next(void **state)
         back_up("1");
     }
     data_close();
-    json_t *manifest = json_load_file(at("root/a/1.json"), 0, NULL);
-    const char *table = first_file_of("1");
-    const int file = open(at(table), O_RDWR);
-    char hash[FILE_HASH_TEXT_BYTES];
-    assert_int_equal(pwrite(file, "rot", 3, 10), 3); /* as if before it was copied */
-    assert_int_equal(file_hash(file, -1, part_pass, NULL, hash), COLUMBA_OK);
-    close(file);
-    assert_refused(ONE, ERR_CORRUPT, "*/root/a/files/* was altered after it was written");
-    assert_int_equal(rename(at(table), at(printed("root/a/files/%s", hash))), 0);
-    json_string_set(member_at(manifest, "files/0/hash"), hash);
-    assert_int_equal(manifest_write(at("root/a"), manifest, text), COLUMBA_OK);
+    first_file_rot("1", 10);
     asked.rebuilds = true;
     assert_refused(ONE, ERR_CORRUPT, "the data could not be made: *");
+    json_t *manifest = json_load_file(at("root/a/1.json"), 0, NULL);
     json_object_del(member_at(manifest, "record"), "keyspace");
     assert_int_equal(manifest_write(at("root/a"), manifest, text), COLUMBA_OK);
     assert_refused(ONE, ERR_CONFIGURATION, "* is a backup of the keyspace \\?, *");

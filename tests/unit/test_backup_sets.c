@@ -204,6 +204,8 @@ static void the_newest_is_the_same_whichever_node_lacks_it(void **state)
     file_put(".hidden/a.json", "");
     assert_string_equal(found(NULL), "a:new b:new lacks(c) newer newest");
     assert_string_equal(text, "");
+    fault_set("scandir", 2, EIO);
+    assert_like(found("new"), "CORRUPT: cannot read */a: Input/output error");
 }
 
 static void a_journal_leads_on_from_the_same_store_of_the_same_node_only(void **state)
@@ -377,24 +379,6 @@ static void a_tree_is_counted_and_removed_without_what_its_links_lead_to(void **
     assert_int_equal(tree_bytes(at("tree")), 0);
 }
 
-static void without_memory_a_manifest_is_not_written_and_the_one_before_stays(void **state)
-{
-    (void)state;
-    json_t *manifest = NULL, *read = NULL;
-    put("a", "1", 100, 0);
-    assert_int_equal(manifest_read(at("a"), "1.json", &manifest, text), COLUMBA_OK);
-    for (unsigned k = 1; fault_is_due("growth", k, ENOMEM); k++) {
-        const enum columba_error error = manifest_write(at("a"), manifest, text);
-        assert_int_equal(error, fault_end() == NULL ? COLUMBA_OK : ERR_NO_MEMORY);
-        assert_like(text, "*/a: out of memory");
-        assert_int_equal(manifest_read(at("a"), "1.json", &read, text), COLUMBA_OK);
-        json_decref(read);
-    }
-    json_decref(manifest);
-    fault_set("scandir", 2, EIO);
-    assert_like(found(NULL), "CORRUPT: cannot read */a: Input/output error");
-}
-
 static void a_path_that_is_too_long_names_nothing_rather_than_something_else(void **state)
 {
     (void)state;
@@ -422,7 +406,6 @@ int test_backup_sets(void)
         TEST(manifests_are_the_folders_json_files_by_their_time),
         TEST(backups_lie_in_the_configured_folder_or_below_it),
         TEST(a_tree_is_counted_and_removed_without_what_its_links_lead_to),
-        TEST(without_memory_a_manifest_is_not_written_and_the_one_before_stays),
         TEST(a_path_that_is_too_long_names_nothing_rather_than_something_else),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

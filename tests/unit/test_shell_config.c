@@ -271,6 +271,7 @@ static const struct mistake {
     {SMALLEST "rack: \xff\n", "c.yaml: not valid YAML: invalid leading UTF-8 octet", ""},
     {SMALLEST "a: [b\n", "c.yaml:4: not valid YAML: did not find", "']', while parsing"},
     {SMALLEST "---\ndata_key_file: keys\n", "c.yaml:4: a configuration is one document", "---"},
+    {SMALLEST "---\n---\nmore\n", "c.yaml:5: a configuration is one document", "---"},
     {SMALLEST "...\ndata_key_file: keys\n", "c.yaml:4: not valid YAML", "document start"},
 };
 

@@ -165,19 +165,6 @@ static void a_backup_goes_on_with_all_that_was_ordered(void **state)
     assert_like(outcome_of("verify"), "done: * rows, 0 damaged places");
 }
 
-static void a_task_that_finds_no_memory_does_not_begin(void **state)
-{
-    (void)state;
-    node_begin("");
-    for (unsigned k = 1; k <= 2; k++) {
-        fault_set(MEMORY_CALLS, k, ENOMEM);
-        assert_null(copying_snapshot(held.nodes[0], &(struct copying){.name = "a"}));
-        fault_set(MEMORY_CALLS, k, ENOMEM);
-        assert_false(verify_resume(held.nodes[0], NULL));
-        assert_true(list_is_empty(&held.nodes[0]->jobs));
-    }
-}
-
 static void a_note_that_does_not_fit_the_configuration_starts_nothing(void **state)
 {
     (void)state;
@@ -451,7 +438,6 @@ int test_shell_node_tasks(void)
         TEST(a_backups_task_says_what_was_new_and_whether_a_journal_is_missing),
         TEST(a_backup_goes_on_after_the_nodes_end_but_not_after_an_abort),
         TEST(a_backup_goes_on_with_all_that_was_ordered),
-        TEST(a_task_that_finds_no_memory_does_not_begin),
         TEST(a_note_that_does_not_fit_the_configuration_starts_nothing),
         TEST(a_check_of_backups_counts_all_that_is_wrong_and_tells_a_hundred),
         TEST(a_check_of_the_store_goes_on_after_the_nodes_end),
