@@ -549,6 +549,7 @@ static void what_is_printed_has_defaults_places_and_replicas(void **state)
          "\n  - {address: \"127.0.0.3:7411\", name: c, datacenter: east, rack: \"rack1\"}\n"},
         {IN_THE_EAST, "\ndatacenter: \"\"\n"}, /* the other nodes take the same file */
         {IN_THE_EAST, "\nrack: \"\"\n"},
+        {IN_THE_EAST, "\n  replication:\n    east: 3\n"},
         {SMALLEST "keyspace: {write_consistency: ALL}\n", "write_consistency: ALL\n"},
         {SMALLEST "nodes: [{name: node1, address: 127.0.0.1, rack: top}, {name: b, address: "
                   "127.0.0.2}]\n",

@@ -580,6 +580,7 @@ static void a_directory_in_use_accepts_no_loss(void **state)
     struct directory directory;
     open_as(A, COLUMBA_OK, &directory);
     assert_int_equal(directory_admit(&directory, text), COLUMBA_OK);
+    assert_true(directory.is_admitted);
     directory_close(&directory);
     accepts_loss = true;
     open_as(A, COLUMBA_OK, &directory);
@@ -718,7 +719,9 @@ static void a_directory_that_cannot_be_made_is_told(void **state)
     FILE *file = fopen(path, "w");
     assert_non_null(file);
     fclose(file);
+    const size_t open_before = files_open();
     open_as("node_name: a\n" NODES, ERR_IO, NULL);
+    assert_int_equal(files_open(), open_before);
     assert_non_null(strstr(text, "/deep/er: cannot make "));
     assert_non_null(strstr(text, "/deep/er: Not a directory"));
 }

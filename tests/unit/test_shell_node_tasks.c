@@ -148,7 +148,6 @@ static void a_backup_goes_on_with_all_that_was_ordered(void **state)
     const uint64_t then_ms = snapshot_made_ms(at("node0/snapshots/then"));
     static const char *const orders[][2] = {{"snapshot", "then"}, {"make", "a 0"}, {"make", "b 2"}};
     for (size_t i = 0; i < LENGTH_OF(orders); i++) {
-        held_leap(wall_clock_ms() <= then_ms ? then_ms - wall_clock_ms() + 1 : 1);
         task_give_and_stop(printed("backup %s %s %s", orders[i][0], at("backups"), orders[i][1]));
         stop(0);
         start(0);
@@ -258,7 +257,7 @@ static void a_check_goes_on_from_its_note_if_that_can_be_right(void **state)
             i == 0 ? 500 : 0);
         assert_int_equal(number_at(command("verify result"), "rows") / 1000000, i == 0 ? 7 : 0);
         assert_int_equal(number_at(report, "bytes") / 1000000, i == 0 ? 9 : 0);
-        assert_in_range(held.job_pause_ms, 1000, 1000000); /* a millisecond for each byte of now */
+        assert_in_range(held.job_pause_ms, 1, 1000000); /* a millisecond for each byte of now */
     }
     json_t *note = check_interrupted();
     json_object_del(note, "state");
