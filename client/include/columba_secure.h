@@ -362,7 +362,8 @@ COLUMBA_API enum columba_error_code columba_secure_refused(
 
 /* Lets another device of the user in, and then into all conversations in which this one is. Where
  * that is broken off any of the user's devices goes on with it. NOT_FOUND: no such device waits;
- * WRONG_KEY: it has other digits; NOT_ALLOWED: this device is none of the user's itself. */
+ * WRONG_KEY: it has other digits; NOT_ALLOWED: this device is none of the user's itself;
+ * TOO_LARGE: the user has 32 already. */
 COLUMBA_API struct columba_future *columba_secure_link(struct columba_secure *secure,
                                                        const char *device, const char *digits,
                                                        const struct columba_call *call);

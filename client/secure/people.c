@@ -289,6 +289,9 @@ static void candidate_told(struct device *device, const struct answer *answer)
                   task->members[0]);
     } else if (listed != NULL && slice_equal(listed->key, key)) {
         task_finish(device);
+    } else if (listed == NULL && known.roster.device_count == ROSTER_DEVICES_MAX) {
+        task_fail(device, ERR_TOO_LARGE, "a user has %u devices at most: unlink one first",
+                  ROSTER_DEVICES_MAX);
     } else {
         act_offer(device, &known.roster, ROSTER_ADD, name, key, task_finish);
     }

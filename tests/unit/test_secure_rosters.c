@@ -282,11 +282,12 @@ static struct device *laptop_stolen(void)
 }
 
 /* It lets another one in, behind this roster. */
-static void thief_writes(struct device *thief, struct slice behind, const char *name)
+static void thief_lets_in(struct device *thief, struct slice behind, const char *name,
+                          uint8_t number)
 {
     const struct roster_judge all = {.known_bytes = SIZE_MAX};
     static uint8_t made[ROSTER_MAX_BYTES + ROSTER_ACT_MAX_BYTES];
-    const uint8_t key[ROSTER_KEY_BYTES] = {7};
+    const uint8_t key[ROSTER_KEY_BYTES] = {number};
     struct roster read;
     assert_null(roster_read(slice_of_text("ann"), behind, &all, &read));
     const struct roster_step step = {.kind = ROSTER_ADD,
@@ -294,6 +295,11 @@ static void thief_writes(struct device *thief, struct slice behind, const char *
                                      .name = slice_of_text(name),
                                      .seed = mls_identity_seed(thief->identity)};
     register_set(roster_of("ann"), made, roster_grow(&read, &step, made));
+}
+
+static void thief_writes(struct device *thief, struct slice behind, const char *name)
+{
+    thief_lets_in(thief, behind, name, 7);
 }
 
 /* Who sees what it has written before its removal does not believe that any more. */
@@ -653,6 +659,29 @@ static void a_new_beginning_keeps_a_past_of_half_the_room(void **state)
     device_close(laptop);
 }
 
+/* A roster with one more would be nobody's to read, its writer's neither. */
+static void a_user_links_32_devices_and_then_only_in_anothers_place(void **state)
+{
+    (void)state;
+    const struct entry *roster = roster_of("ann");
+    for (uint8_t i = 2; i < ROSTER_DEVICES_MAX; i++) {
+        const char name[] = {'x', (char)('A' + i), '\0'};
+        thief_lets_in(ann, slice_of(roster->value, roster->size), name, i);
+    }
+    device_close(linked(ann, "laptop"));
+    struct device *tablet = published("ann", "tablet");
+    const size_t size = roster->size;
+    const struct doing refused = person_do(ann, people_link, "tablet", digits_of(tablet));
+    assert_int_equal(refused.code, COLUMBA_ERROR_TOO_LARGE);
+    assert_string_equal(refused.said, "a user has 32 devices at most: unlink one first");
+    assert_int_equal(roster->size, size);
+    device_close(linked(ann, "xC"));
+    assert_string_equal(change(ann, people_unlink, "laptop"), "");
+    assert_string_equal(person_do(ann, people_link, "tablet", digits_of(tablet)).said, "");
+    assert_string_equal(hear(tablet, say(bob, "all of you")), "all of you");
+    device_close(tablet);
+}
+
 int test_secure_rosters(void)
 {
     const struct CMUnitTest tests[] = {
@@ -681,6 +710,7 @@ int test_secure_rosters(void)
         TEST(a_new_device_that_is_shown_no_roster_begins_anew),
         TEST(a_roster_is_used_to_its_last_byte),
         TEST(a_new_beginning_keeps_a_past_of_half_the_room),
+        TEST(a_user_links_32_devices_and_then_only_in_anothers_place),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
