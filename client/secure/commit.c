@@ -269,32 +269,54 @@ static size_t removed(struct device *device, uint32_t *out)
     return count;
 }
 
-/* A package may break a rule that only the group can judge. It is left out, so that one device does
- * not keep the others away. */
+/* Where memory or the file fail no package is to blame. */
+static bool is_refusal(enum mls_error error)
+{
+    return error != MLS_OK && error != MLS_ERR_NO_MEMORY && error != MLS_ERR_STORAGE;
+}
+
+static void newcomer_refuse(struct device *device, struct slice *add, size_t at)
+{
+    const size_t behind = --device->newcomer_count - at;
+    refusal_count(device, REFUSED_PACKAGE, device->newcomers[at].credential, add[at]);
+    device->has_bad_packages = true;
+    memmove(&add[at], &add[at + 1], behind * sizeof(add[0]));
+    memmove(&device->newcomers[at], &device->newcomers[at + 1], behind * sizeof(struct newcomer));
+}
+
+/* A package may break a rule that only the group can judge, by itself or together with one before
+ * it. It is left out, so that one device does not keep the others away; and found by halving, as
+ * each trial checks all that are good so far. */
 static enum mls_error commit_without_broken(struct device *device,
                                             struct mls_commit_options *options, struct slice *add,
                                             struct mls_commit_bundle *out)
 {
     struct mls_group *group = device->group->mls;
     enum mls_error error = mls_group_commit(group, options, out);
-    if (error == MLS_OK || error == MLS_ERR_NO_MEMORY || error == MLS_ERR_STORAGE ||
-        options->add_count == 0) {
+    if (!is_refusal(error) || options->add_count == 0) {
         return error;
     }
-    size_t good = 0;
-    for (size_t i = 0; i < options->add_count; i++) {
-        const struct mls_commit_options alone = {.add = &add[i], .add_count = 1, .omit_tree = true};
-        enum mls_error tried = mls_group_commit(group, &alone, out);
-        if (tried == MLS_OK) {
+    for (size_t good = 0, step = options->add_count; good < device->newcomer_count;) {
+        const size_t left = device->newcomer_count - good, more = step < left ? step : left;
+        const struct mls_commit_options trial = {
+            .add = add, .add_count = good + more, .omit_tree = true};
+        error = mls_group_commit(group, &trial, out);
+        if (is_refusal(error) && more > 1) {
+            step = more / 2;
+        } else if (is_refusal(error)) {
+            newcomer_refuse(device, add, good);
+        } else {
             mls_commit_bundle_clear(out);
-            error = mls_group_discard(group, MLS_STAGED_OWN);
-            add[good++] = add[i];
-        } else if (tried != MLS_ERR_NO_MEMORY && tried != MLS_ERR_STORAGE) {
-            refusal_count(device, REFUSED_PACKAGE, device->newcomers[i].credential, add[i]);
+            error = error == MLS_OK ? mls_group_discard(group, MLS_STAGED_OWN) : error;
+            if (error != MLS_OK) {
+                return error;
+            }
+            good += more;
+            step = 2 * more;
         }
     }
-    options->add_count = good;
-    return error == MLS_ERR_STORAGE ? error : mls_group_commit(group, options, out);
+    options->add_count = device->newcomer_count;
+    return mls_group_commit(group, options, out);
 }
 
 static void commit_begin(struct device *device, struct mls_commit_options *options,

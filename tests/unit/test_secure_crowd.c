@@ -425,6 +425,35 @@ static void who_is_alone_in_changing_a_large_group_does_not_list_its_members(voi
     assert_int_equal(world_asked[ASK_MEMBERS], 0);
 }
 
+/* Each of them would do alone: two users have one key, and one names his device in two rows. */
+static void packages_that_rule_each_other_out_keep_nobody_from_sending(void **state)
+{
+    (void)state;
+    const uint8_t seed[crypto_sign_SEEDBYTES] = {1};
+    const struct columba_row_column again = {.name = "device", .value = "phone", .value_bytes = 5};
+    crowd_come(5);
+    bystander_publish_by("a twin", slice_of(seed, sizeof(seed)));
+    bystander_publish_by("the other twin", slice_of(seed, sizeof(seed)));
+    member_set("a twin", true);
+    member_set("the other twin", true);
+    member_set("carl", true);
+    row_put(&(struct columba_row_write){.table = "mls devices",
+                                        .partition = "bob",
+                                        .partition_bytes = 3,
+                                        .row = "2",
+                                        .row_bytes = 1,
+                                        .columns = &again,
+                                        .column_count = 1});
+    assert_string_equal(hear(carl, say(ann, "all the same")), "all the same");
+    assert_string_equal(hear(bob, 0), "all the same");
+    assert_int_equal(sents[0].reader_count, 3 + 5 + 1);
+    assert_string_equal(refusals_of(ann), "02000000");
+    world_asked[ASK_MEMBERS] = 0;
+    clock_looks += KNOWN_FRESH_S;
+    say(ann, "who was left out is tried again");
+    assert_int_equal(world_asked[ASK_MEMBERS], 1);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
@@ -442,6 +471,7 @@ int main(void)
         TEST(what_is_long_is_stored_in_as_few_parts_as_it_takes),
         TEST(behind_a_part_that_is_missing_none_is_asked_for),
         TEST(who_is_alone_in_changing_a_large_group_does_not_list_its_members),
+        TEST(packages_that_rule_each_other_out_keep_nobody_from_sending),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
