@@ -126,7 +126,7 @@ columba_unit_test(store_secure LIBS libcolumba columba_proto PkgConfig::SQLITE L
 foreach(noun secrecy authorship keeping)
     columba_unit_test(${noun} LIBS libcolumba columba_proto PkgConfig::SQLITE LABELS threads)
 endforeach()
-columba_unit_test(secure_file LIBS libcolumba columba_proto PkgConfig::SODIUM LABELS threads)
+columba_unit_test(secure_file LIBS columba_client LABELS threads)
 if(COLUMBA_TESTS)
     add_test(NAME store_crash_all COMMAND test_store_crash all)
     set_tests_properties(store_crash_all PROPERTIES LABELS "slow;threads" TIMEOUT 600)

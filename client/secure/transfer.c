@@ -236,11 +236,12 @@ static bool hash_is_right(struct transfer *transfer)
     return memcmp(hash, transfer->attachment.about.hash, sizeof(hash)) == 0;
 }
 
-/* The file has its name only once it is whole, and takes no other one's place. */
+/* The file has its name only once it is whole. One that is saved takes no other one's place; under
+ * the id of one that is attached lies nothing but the same, of an attempt that was all but done. */
 static bool part_keep(struct transfer *transfer, int file, const char *path)
 {
-    if (fsync(file) == 0 &&
-        renameat2(AT_FDCWD, transfer->part, AT_FDCWD, path, RENAME_NOREPLACE) == 0) {
+    const unsigned flags = file == transfer->plain ? RENAME_NOREPLACE : 0;
+    if (fsync(file) == 0 && renameat2(AT_FDCWD, transfer->part, AT_FDCWD, path, flags) == 0) {
         return true;
     }
     file_refuse(transfer, path);

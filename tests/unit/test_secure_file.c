@@ -1,5 +1,11 @@
 /* Files that go with encrypted messages: they come as they were, and what anybody has done to one
  * on its way is refused. */
+
+/* The world has this name for something of its own. */
+#define group_register device_group_register
+#include "client/secure/job.h"
+#undef group_register
+
 #include "group_node.h"
 #include "piece_server.h"
 
@@ -688,6 +694,27 @@ static void names_that_do_not_fit_into_a_url_are_refused(void **state)
     columba_secure_close(other);
 }
 
+static void keys_alter(const char *sql)
+{
+    database_begin(&ann->device->database, DATABASE_WRITE);
+    database_do_once(&ann->device->database, sql);
+    assert_int_equal(database_end(&ann->device->database), COLUMBA_OK);
+}
+
+/* The device's file has not noted that, as after a power failure. */
+static void a_file_that_is_in_its_directory_already_is_attached_again(void **state)
+{
+    (void)state;
+    const struct columba_secure_upload file = {.path = plain, .directory = folder};
+    file_make(10);
+    assert_int_equal(finish(columba_secure_person(ann, NULL, NULL)), COLUMBA_ERROR_OK);
+    keys_alter("CREATE TRIGGER stays BEFORE DELETE ON uploads BEGIN SELECT RAISE(FAIL, 'no'); END");
+    assert_int_not_equal(finish(columba_secure_attach(ann, &file, NULL)), COLUMBA_ERROR_OK);
+    keys_alter("DROP TRIGGER stays");
+    assert_int_equal(save(attach(folder), folder), COLUMBA_ERROR_OK);
+    assert_true(is_as_it_was());
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -719,6 +746,7 @@ int main(void)
         TEST(a_program_without_standard_input_sends_and_saves),
         TEST(a_file_that_nobody_waits_for_any_more_goes_no_further),
         TEST(names_that_do_not_fit_into_a_url_are_refused),
+        TEST(a_file_that_is_in_its_directory_already_is_attached_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
