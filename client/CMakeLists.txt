@@ -126,7 +126,13 @@ columba_unit_test(store_secure LIBS libcolumba columba_proto PkgConfig::SQLITE L
 foreach(noun secrecy authorship keeping)
     columba_unit_test(${noun} LIBS libcolumba columba_proto PkgConfig::SQLITE LABELS threads)
 endforeach()
-columba_unit_test(secure_file LIBS columba_client LABELS threads)
+# What tests/unit/call_faults.c stands in front of.
+set(faulty_calls calloc fdopen fopen fsync ftruncate malloc mkdir open open_memstream pwrite
+    read realloc remove rename renameat2 scandir statvfs symlink write)
+list(TRANSFORM faulty_calls PREPEND -Wl,--wrap=)
+columba_unit_test(secure_file LIBS columba_client ${faulty_calls} LABELS threads
+    SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/call_faults.c
+        ${CMAKE_SOURCE_DIR}/tests/unit/test_secure_file_faults.c)
 if(COLUMBA_TESTS)
     add_test(NAME store_crash_all COMMAND test_store_crash all)
     set_tests_properties(store_crash_all PROPERTIES LABELS "slow;threads" TIMEOUT 600)
@@ -161,11 +167,13 @@ endif()
 columba_unit_test(roster LIBS columba_client)
 columba_unit_test(secure LIBS columba_client
     SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/test_secure_rosters.c
+        ${CMAKE_SOURCE_DIR}/tests/unit/test_secure_apart.c
         ${CMAKE_SOURCE_DIR}/tests/unit/test_secure_commits.c
         ${CMAKE_SOURCE_DIR}/tests/unit/test_secure_keeping.c
         ${CMAKE_SOURCE_DIR}/tests/unit/test_secure_turns.c
         ${CMAKE_SOURCE_DIR}/tests/unit/test_secure_withheld.c)
-columba_unit_test(secure_calls LIBS columba_client LABELS threads)
+columba_unit_test(secure_calls LIBS columba_client LABELS threads
+    SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/test_secure_calls_people.c)
 columba_unit_test(secure_mishaps LIBS columba_client LABELS threads
     SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/test_secure_mishaps_calls.c)
 if(COLUMBA_TESTS)

@@ -88,6 +88,21 @@ static inline const struct columba_session_event *bobs_next_event(void)
     return &columba_future_session(page)->events[0];
 }
 
+/* Lives until the next call. */
+static inline const struct columba_session_event *bob_gets(enum columba_session_event_type type)
+{
+    for (unsigned pages = 0; page == NULL || next == columba_future_session(page)->count; pages++) {
+        assert_true(pages < 20);
+        columba_future_destroy(page);
+        page = columba_session_next(bob.session, NULL);
+        assert_int_equal(columba_future_wait(page), COLUMBA_ERROR_OK);
+        next = 0;
+    }
+    const struct columba_session_event *event = &columba_future_session(page)->events[next++];
+    assert_int_equal(event->type, type);
+    return event;
+}
+
 static inline void node_says_deleted(const struct columba_id *message, const char *by)
 {
     const struct id id = id_of(message);
@@ -163,5 +178,8 @@ static inline void laptop_is_linked(void)
          OK);
     columba_future_destroy(own);
 }
+
+/* The other file of test_secure_calls. */
+int test_secure_calls_people(void);
 
 #endif

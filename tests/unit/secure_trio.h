@@ -34,6 +34,7 @@ static inline int end(void **state)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 /* The other files of the program: each runs its tests, and says how many have failed. */
+int test_secure_apart(void);
 int test_secure_commits(void);
 int test_secure_keeping(void);
 int test_secure_rosters(void);

@@ -398,6 +398,67 @@ static void a_vouched_beginning_follows_a_roster_that_was_known_without_a_vouche
                               &(struct roster_judge){.cluster = &ada.cluster}));
 }
 
+static void a_certificate_of_another_cluster_vouches_for_nobody(void **state)
+{
+    (void)state;
+    const struct identity elsewhere = trust_cluster(2), keyless = {.has_key = false};
+    const struct identity other = trust_somebody(&elsewhere, CERTIFICATE_USER, "ada", 0);
+    assert_string_equal(follow(slice_of(NULL, 0), begun(&other)),
+                        "its first device has a certificate that does not speak for the user");
+    assert_string_equal(follow(slice_of(NULL, 0), begun(&keyless)),
+                        "its first device has no certificate of the user's");
+}
+
+/* It is longer than the known one, begins later, and is checked from its first byte. */
+static void what_does_not_go_on_from_the_known_roster_is_checked_whole(void **state)
+{
+    (void)state;
+    static uint8_t of_known[4096];
+    const struct slice known =
+        kept(grown(begun(&ada), ROSTER_ADD, &laptop, "laptop", &phone, NULL), of_known);
+    struct slice shown = grown(begun(&ada), ROSTER_ADD, &stranger, "ghost", &phone, NULL);
+    room[shown.size - 1] ^= 1;
+    shown = grown(shown, ROSTER_BEGIN, &phone, "phone", &phone, &ada);
+    assert_string_equal(follow(known, shown), "it is another one than was shown before");
+    assert_false(roster_goes_on(known, slice_of(of_known, known.size - 1)));
+    kept(known, room);
+    room[known.size - 1] ^= 1;
+    assert_false(roster_goes_on(known, slice_of(room, known.size + 1)));
+}
+
+/* However new its certificate is. */
+static void an_operators_word_does_not_outweigh_the_users(void **state)
+{
+    (void)state;
+    struct roster roster;
+    const struct roster_judge taking = {.cluster = &cluster.cluster, .takes = CERTIFICATE_OPERATOR};
+    assert_string_equal(
+        judge(grown(begun(&ada), ROSTER_BEGIN, &laptop, "laptop", &laptop, &operator_), &taking,
+              &roster),
+        "a device has begun anew with an older identity than the one before");
+    struct slice bytes = grown(begun(&operator_), ROSTER_BEGIN, &laptop, "laptop", &laptop, &ada);
+    bytes = grown(bytes, ROSTER_BEGIN, &stranger, "tablet", &stranger, &ada);
+    assert_null(judge(bytes, &taking, &roster));
+    assert_true(roster_had(NAME("ada"), &roster, &taking, slice_of(phone.public, 32)));
+    assert_false(roster_had(NAME("ada"), &roster,
+                            &(struct roster_judge){.cluster = &cluster.cluster},
+                            slice_of(phone.public, 32)));
+}
+
+static void a_device_has_a_name_that_may_be_one_and_a_key_has_one_name(void **state)
+{
+    (void)state;
+    struct roster roster;
+    assert_string_equal(
+        judge(grown(begun(NULL), ROSTER_ADD, &laptop, "", &phone, NULL), &anybody, &roster),
+        "it is cut short, or of a newer version");
+    struct slice bytes = grown(begun(NULL), ROSTER_ADD, &laptop, "laptop", &phone, NULL);
+    assert_null(
+        judge(grown(bytes, ROSTER_ADD, &phone, "renamed", &laptop, NULL), &anybody, &roster));
+    assert_true(roster.device_count == 2 && roster_find(&roster, NAME("phone")) == NULL);
+    assert_true(roster_digits_equal("1/2:3x", "123"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -421,6 +482,10 @@ int main(void)
         cmocka_unit_test(a_roster_as_long_as_the_known_one_is_not_called_older),
         cmocka_unit_test(the_first_act_behind_what_is_known_is_checked),
         cmocka_unit_test(a_vouched_beginning_follows_a_roster_that_was_known_without_a_voucher),
+        cmocka_unit_test(a_certificate_of_another_cluster_vouches_for_nobody),
+        cmocka_unit_test(what_does_not_go_on_from_the_known_roster_is_checked_whole),
+        cmocka_unit_test(an_operators_word_does_not_outweigh_the_users),
+        cmocka_unit_test(a_device_has_a_name_that_may_be_one_and_a_key_has_one_name),
     };
     return cmocka_run_group_tests(tests, setup, NULL);
 }

@@ -731,6 +731,6 @@ int main(void)
         TEST(a_withheld_commit_is_told_and_taken_later),
     };
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
-    return failed + test_secure_commits() + test_secure_keeping() + test_secure_rosters() +
-           test_secure_turns() + test_secure_withheld();
+    return failed + test_secure_apart() + test_secure_commits() + test_secure_keeping() +
+           test_secure_rosters() + test_secure_turns() + test_secure_withheld();
 }

@@ -61,21 +61,6 @@ static void alice_reacts(const struct columba_id *message, const char *reaction)
     ENDS(columba_secure_react(alice.secure, &react, NULL), OK);
 }
 
-/* Lives until the next call. */
-static const struct columba_session_event *bob_gets(enum columba_session_event_type type)
-{
-    for (unsigned pages = 0; page == NULL || next == columba_future_session(page)->count; pages++) {
-        assert_true(pages < 20);
-        columba_future_destroy(page);
-        page = columba_session_next(bob.session, NULL);
-        assert_int_equal(columba_future_wait(page), COLUMBA_ERROR_OK);
-        next = 0;
-    }
-    const struct columba_session_event *event = &columba_future_session(page)->events[next++];
-    assert_int_equal(event->type, type);
-    return event;
-}
-
 /* The node tells the event of this number once more, to a session that has not had it. */
 static void node_repeats(size_t number)
 {
@@ -222,6 +207,9 @@ static void each_event_brings_what_is_new_and_nothing_else(void **state)
     assert_int_equal(event->message.edit_number, 0);
     assert_int_equal(event->message.reaction_count, 1);
     assert_string_equal(event->message.reactions[0].text, "yes");
+    const struct columba_id reacting = columba_user_id("alice");
+    assert_memory_equal(&event->message.reactions[0].user, &reacting, sizeof(reacting));
+    assert_true(event->message.reactions[0].is_encrypted && !event->is_own);
     node_repeats(1);
     alice_reacts(&message, NULL);
     event = bob_gets(COLUMBA_SESSION_REACTION);
@@ -458,23 +446,26 @@ static void box_put(struct slice key, const void *box, size_t size)
     ENDS(columba_row_put(alice.client, &write, NULL), OK);
 }
 
-/* What the nodes have in the box that was written last. */
-static void box_note(uint8_t *out, size_t size)
+/* Of the box that was written last, which lives for a day. */
+static void nonce_note(uint8_t out[24])
 {
+    struct wide_column box = {0};
     pthread_mutex_lock(&node->lock);
     for (size_t i = 0; i < group_value_count; i++) {
-        if (group_values[i].key_bytes == ROSTER_KEY_BYTES && group_values[i].size >= size) {
-            memcpy(out, group_values[i].bytes + group_values[i].size - size, size);
+        struct reader reader = reader_of(slice_of(group_values[i].bytes, group_values[i].size));
+        if (group_values[i].key_bytes == ROSTER_KEY_BYTES && wide_column_next(&reader, &box)) {
+            memcpy(out, box.value.data, 24);
         }
     }
     pthread_mutex_unlock(&node->lock);
+    assert_int_equal(box.expires_ms, 24 * 3600 * 1000);
 }
 
 static void a_secret_is_handed_to_a_linked_device_alone(void **state)
 {
     (void)state;
     char text[HANDOVER_MAX_BYTES + 1] = "";
-    uint8_t boxes[2][HANDOVER_MAX_BYTES], rubbish[4 * HANDOVER_MAX_BYTES] = {0};
+    uint8_t nonces[2][24], rubbish[4 * HANDOVER_MAX_BYTES] = {0};
     laptop = device_of("alice", "laptop");
     ENDS(handover_give(alice.secure, "laptop", "", NULL), NOT_FOUND);
     ENDS(handover_take(laptop.secure, NULL), NOT_ALLOWED);
@@ -484,13 +475,15 @@ static void a_secret_is_handed_to_a_linked_device_alone(void **state)
     for (size_t i = 0; i < 3; i++) {
         memset(text, 's', i == 0 ? 0 : HANDOVER_MAX_BYTES);
         ENDS(handover_give(alice.secure, "laptop", text, NULL), OK);
-        box_note(boxes[i % 2], HANDOVER_MAX_BYTES);
+        nonce_note(nonces[i % 2]);
         struct columba_future *taken = handover_take(laptop.secure, NULL);
         assert_int_equal(columba_future_wait(taken), COLUMBA_ERROR_OK);
         assert_string_equal(taken->secret, text);
         columba_future_destroy(taken);
     }
-    assert_memory_not_equal(boxes[0], boxes[1], HANDOVER_MAX_BYTES);
+    for (size_t at = 0; at < 24; at += 8) {
+        assert_memory_not_equal(nonces[0] + at, nonces[1] + at, 8);
+    }
     for (size_t size = 1; size <= sizeof(rubbish); size *= 8) {
         box_put(mls_identity_signature_key(laptop.secure->device->identity), rubbish, size);
         ENDS(handover_take(laptop.secure, NULL), WRONG_KEY);
@@ -513,7 +506,10 @@ static void the_generation_changes_when_a_device_is_put_out_and_only_then(void *
     laptop_is_linked();
     assert_int_equal(generation(), first);
     ENDS(columba_secure_unlink(alice.secure, "laptop", NULL), OK);
-    assert_int_not_equal(generation(), first);
+    const uint64_t second = generation();
+    assert_true(second > first);
+    ENDS(columba_secure_reset(alice.secure, NULL), OK);
+    assert_true(generation() > second);
 }
 
 /* ---- groups that follow by themselves ---- */
@@ -722,5 +718,5 @@ int main(void)
         TEST(an_unlink_goes_on_when_nobody_waits_for_it),
         TEST(whether_commits_were_lost_is_asked_of_a_quorum),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, NULL, NULL) + test_secure_calls_people();
 }

@@ -26,12 +26,9 @@ static size_t carl_posts(struct slice body)
 /* As the commit that ends the epoch in which he is. */
 static void carl_offers(struct slice value)
 {
-    const struct columba_cas_change offer = {
-        .name = group_register(carl, mls_group_epoch(mls_of(carl))),
-        .value = value.data,
-        .value_bytes = value.size};
-    assert_true(register_change(&offer));
-    arena_clear(&carl->arena);
+    struct entry *entry = epoch_register(mls_group_epoch(mls_of(carl)));
+    assert_int_equal(entry->revision, 0);
+    register_set(entry, value.data, value.size);
 }
 
 /* That the device be added. */
@@ -112,8 +109,8 @@ static void a_message_as_a_commit_is_still_read(void **state)
     assert_string_equal(hear(bob, message), "do not trust carl");
 }
 
-/* With its row, as any commit. The bundle is cleared. */
-static void carl_publishes(struct mls_commit_bundle *bundle)
+/* Its rows, as of any commit. */
+static void rows_write(uint64_t epoch, const struct mls_commit_bundle *bundle)
 {
     const struct id garden = id_of_name(ID_CONVERSATION, slice_of_text("garden"));
     const struct slice commit = mls_buffer_done(&bundle->commit);
@@ -122,7 +119,7 @@ static void carl_publishes(struct mls_commit_bundle *bundle)
         {.name = "welcome", .value = bundle->welcome.data, .value_bytes = bundle->welcome.size}};
     uint8_t row[ID_BYTES + CHANGE_KEY_BYTES];
     memcpy(row, garden.bytes, ID_BYTES);
-    change_key(mls_group_epoch(mls_of(carl)), commit, row + ID_BYTES);
+    change_key(epoch, commit, row + ID_BYTES);
     row_put(&(struct columba_row_write){.table = "mls changes",
                                         .partition = garden.bytes,
                                         .partition_bytes = ID_BYTES,
@@ -137,7 +134,13 @@ static void carl_publishes(struct mls_commit_bundle *bundle)
                                             .row = row,
                                             .row_bytes = sizeof(row)});
     }
-    carl_offers(commit);
+}
+
+/* The bundle is cleared. */
+static void carl_publishes(struct mls_commit_bundle *bundle)
+{
+    rows_write(mls_group_epoch(mls_of(carl)), bundle);
+    carl_offers(mls_buffer_done(&bundle->commit));
     mls_commit_bundle_clear(bundle);
 }
 
@@ -447,6 +450,230 @@ static void a_deletion_waits_for_the_roster(void **state)
     assert_true(doing.task.is_proven);
 }
 
+/* With Ann in it, and as if it were the garden's. */
+static void carl_founds(const char *conversation, struct slice extensions, bool has_won)
+{
+    const struct id ids_twice[2] = {id_of_name(ID_CONVERSATION, slice_of_text(conversation))};
+    const struct mls_group_options options = {.group_id = slice_of(ids_twice, sizeof(ids_twice)),
+                                              .extensions = extensions};
+    struct mls_key_package *package = file_last_resort(ann);
+    const struct slice add = mls_key_package_message(package);
+    struct mls_commit_bundle bundle;
+    struct mls_group *group;
+    assert_int_equal(mls_group_create(carl->identity, &options, &group), MLS_OK);
+    assert_int_equal(
+        mls_group_commit(group, &(struct mls_commit_options){.add = &add, .add_count = 1}, &bundle),
+        MLS_OK);
+    rows_write(0, &bundle);
+    register_set(epoch_register(0), bundle.commit.data, bundle.commit.size - !has_won);
+    mls_commit_bundle_clear(&bundle);
+    mls_group_destroy(group);
+    mls_key_package_destroy(package);
+}
+
+/* Neither by its welcome nor by its group info. */
+static void nobody_enters_a_group_that_has_lost_or_is_anothers_or_has_extensions(void **state)
+{
+    (void)state;
+    struct mls_buffer list = mls_buffer_of(memory_system());
+    assert_int_equal(mls_extensions_add_sender(carl->identity, &list), MLS_OK);
+    carl_founds("garden", slice_of(NULL, 0), false);
+    assert_string_equal(change(ann, group_look, ""), NOT_IN_TEXT);
+    assert_string_equal(refusals_of(ann), "00000000");
+    carl_founds("pond", slice_of(NULL, 0), true);
+    assert_string_equal(say_try(ann).said, NOT_IN_TEXT);
+    assert_string_equal(refusals_of(ann), "00000020");
+    carl_founds("garden", mls_buffer_done(&list), true);
+    assert_string_equal(say_try(ann).said, NOT_IN_TEXT);
+    assert_string_equal(refusals_of(ann), "00000040");
+    carl_founds("garden", slice_of(NULL, 0), true);
+    assert_string_equal(change(ann, group_look, ""), "");
+    mls_buffer_clear(&list);
+}
+
+static void a_text_is_taken_in_its_form_alone(void **state)
+{
+    (void)state;
+    static const struct {
+        uint8_t head[2], told_kind;
+        size_t label_bytes, text_bytes; /* 0: all */
+        bool is_taken;
+    } cases[] = {{{4, TEXT_MESSAGE}, TEXT_MESSAGE, 16, 0, true},
+                 {{4, TEXT_MESSAGE}, TEXT_MESSAGE, 20, 0, true},
+                 {{4, TEXT_EDIT}, TEXT_EDIT, 40, 0, true},
+                 {{4, TEXT_REACTION}, TEXT_REACTION, 16, 2, true},
+                 {{3, TEXT_MESSAGE}, TEXT_MESSAGE, 16, 0, false},
+                 {{5, TEXT_MESSAGE}, TEXT_MESSAGE, 16, 0, false},
+                 {{4, TEXT_EDIT}, TEXT_MESSAGE, 16, 0, false},
+                 {{4, TEXT_MESSAGE}, TEXT_EDIT, 16, 0, false},
+                 {{4, TEXT_MESSAGE}, TEXT_REACTION, 16, 0, false},
+                 {{4, TEXT_REACTION}, TEXT_REACTION, 16, 1, false},
+                 {{4, TEXT_MESSAGE}, TEXT_MESSAGE, 16, 5, false},
+                 {{4, TEXT_EDIT}, TEXT_EDIT, 16, 5, false},
+                 {{4, TEXT_MESSAGE}, TEXT_MESSAGE, 0, 0, false},
+                 {{4, TEXT_MESSAGE}, TEXT_MESSAGE, 17, 0, false},
+                 {{4, TEXT_MESSAGE}, TEXT_MESSAGE, 36, 0, false},
+                 {{4, TEXT_MESSAGE}, TEXT_MESSAGE, 41, 0, false}};
+    const struct slice content = content_of("carl", "made by hand");
+    uint64_t forgeries = 0;
+    all_three_talk();
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        const struct columba_id id = next_id("carl");
+        uint8_t text[200] = {cases[i].head[0], cases[i].head[1]}, label[41] = {0};
+        const size_t size = cases[i].text_bytes > 0 ? cases[i].text_bytes : 2 + content.size;
+        struct mls_buffer sealed;
+        struct refusals refusals;
+        memcpy(text + 2, content.data, content.size);
+        memcpy(label, id.bytes, ID_BYTES);
+        assert_int_equal(mls_group_encrypt(mls_of(carl), slice_of(text, size),
+                                           slice_of(label, cases[i].label_bytes), &sealed),
+                         MLS_OK);
+        text_store(cases[i].told_kind, &id, "carl", mls_buffer_done(&sealed));
+        mls_buffer_clear(&sealed);
+        assert_int_equal(strstr(hear(bob, sent_count - 1), "than the nodes say") == NULL,
+                         cases[i].is_taken);
+        assert_int_equal(refusals_read(bob, &refusals), COLUMBA_OK);
+        assert_int_equal(refusals.counts[REFUSED_FORGERY], forgeries += !cases[i].is_taken);
+    }
+    assert_non_null(
+        strstr(hear_as(bob, amend(carl, TEXT_REACTION, 0, "+1"), "ann"), "than the nodes say"));
+}
+
+/* Bob's own key has signed them, for a name that his roster does not give it. */
+static void a_package_under_another_name_lets_nobody_in(void **state)
+{
+    (void)state;
+    static const char names[][10] = {"ann\0phone", "bob\0phony"};
+    struct device *laptop = linked(bob, "laptop");
+    struct entry *row = newest_row("mls devices");
+    claims_of(laptop)->revision = 1000;
+    for (size_t i = 0; i < 2; i++) {
+        struct mls_identity *identity;
+        struct mls_key_package *package;
+        assert_int_equal(mls_identity_load(
+                             &bob->environment, MLS_SUITE_X25519_CHACHA20POLY1305_SHA256_ED25519,
+                             slice_of(names[i], 9), mls_identity_seed(laptop->identity), &identity),
+                         MLS_OK);
+        assert_int_equal(mls_key_package_create(identity, NULL, &package), MLS_OK);
+        const struct slice bytes = mls_key_package_message(package);
+        free(row->columns[1].value);
+        row->columns[1].value = copy_of(bytes.data, bytes.size);
+        row->columns[1].size = bytes.size;
+        mls_key_package_destroy(package);
+        mls_identity_destroy(identity);
+        assert_string_equal(change(ann, members_add, "bob"), "");
+        assert_int_equal(mls_group_member_count(ann->group->mls), 2);
+        assert_int_equal(refusals_of(ann)[REFUSED_PACKAGE], '1' + i);
+    }
+    assert_false(group_has(ann->group->mls, slice_of(names[1], 9),
+                           mls_identity_signature_key(bob->identity)));
+    device_close(laptop);
+}
+
+/* It would lead to sending keys that he has used. */
+static void the_nodes_have_no_welcome_by_the_last_resort_taken_twice(void **state)
+{
+    (void)state;
+    struct doing doing;
+    claims_of(bob)->revision = 1000;
+    say(ann, "first");
+    say(bob, "with the first keys");
+    assert_string_equal(change(ann, members_remove, "bob"), "");
+    hear(bob, say(ann, "without bob"));
+    all_read(bob);
+    change_begin(bob, &doing, group_look, "");
+    assert_int_equal(change_epoch(slice_of(bob->from + ID_BYTES, 8)),
+                     mls_group_epoch(bob->group->mls));
+    bob->ask.of.range.from = NULL;
+    doing_end(bob, &doing);
+    assert_string_equal(doing.said, NOT_IN_TEXT);
+}
+
+/* The signature is over a context, the conversation and the message. */
+static void a_deletion_holds_for_its_message_and_with_its_whole_signature(void **state)
+{
+    (void)state;
+    struct device *laptop = linked(ann, "laptop");
+    all_three_talk();
+    for (unsigned is_hiding = 0; is_hiding < 2; is_hiding++) {
+        const struct task task = {.message = sents[0].id, .change = next_id("ann"), .from = "ann"};
+        struct device *reader = is_hiding ? laptop : bob;
+        struct doing doing = {.task = task};
+        uint8_t text[18 + 2 * ID_BYTES] = {0};
+        hear(reader, 0);
+        doing_begin(ann, &doing, is_hiding ? message_hide : message_delete);
+        doing_end(ann, &doing);
+        struct entry *row = newest_row(is_hiding ? "mls hidings" : "mls deletions");
+        strcpy((char *)text, is_hiding ? "columba hiding 1" : "columba deletion 1");
+        memcpy(text + 18, doing.task.conversation_id.bytes, ID_BYTES);
+        memcpy(text + 18 + ID_BYTES, task.message.bytes, ID_BYTES);
+        assert_int_equal(crypto_sign_verify_detached(row->columns[1].value, text, sizeof(text),
+                                                     row->columns[0].value),
+                         0);
+        for (unsigned lie = 0; lie <= 3; lie++) {
+            row->columns[0].size = 32 + (lie == 0);
+            row->columns[1].size = 64 + (lie == 1);
+            row->columns[1].value[40] ^= lie >= 2;
+            doing = (struct doing){.task = task};
+            doing_begin(reader, &doing, is_hiding ? hiding_read : deletion_read);
+            doing_end(reader, &doing);
+            assert_int_equal(doing.task.is_proven, lie == 3);
+            assert_true(lie == 3 || strstr(doing.task.problem_text,
+                                           is_hiding ? "this user has" : "its sender has") != NULL);
+        }
+        assert_string_equal(refusals_of(reader), "00000100");
+    }
+    device_close(laptop);
+}
+
+static void an_alert_names_up_to_sixteen_users_the_newest_first_and_each_once(void **state)
+{
+    (void)state;
+    uint8_t alerts[2][11 + 17 * ID_BYTES] = {0};
+    struct columba_cas_value value = {0};
+    for (unsigned i = 0; i < 20; i++) {
+        const struct id user = {{[15] = (uint8_t)(i < 19 ? i : 10)}};
+        value.value_bytes = alert_make(&value, &user, alerts[i % 2]);
+        value.value = alerts[i % 2];
+        assert_int_equal(alert_users(&value).size, (i < 16 ? i + 1 : 16) * ID_BYTES);
+    }
+    assert_memory_equal(value.value, "begun anew ", 11);
+    for (unsigned i = 0; i < 16; i++) {
+        assert_int_equal(alert_users(&value).data[i * ID_BYTES + 15], i == 0  ? 10
+                                                                      : i < 9 ? 19 - i
+                                                                              : 18 - i);
+    }
+    for (value.value_bytes = 0; value.value_bytes <= sizeof(alerts[1]); value.value_bytes++) {
+        const size_t size = value.value_bytes;
+        assert_int_equal(change_is_vacant(&value),
+                         size > 11 && size % 16 == 11 && size < sizeof(alerts[1]));
+    }
+    alerts[1][10] = '!';
+    value.value_bytes = 11 + ID_BYTES;
+    assert_false(change_is_vacant(&value));
+}
+
+/* All that Ann knows is fresh. One user of the alert is nobody, whose id is nearly Carl's. */
+static void each_user_of_an_alert_is_looked_at_and_no_other(void **state)
+{
+    (void)state;
+    struct id users[] = {id_of_name(ID_USER, slice_of_text("carl")),
+                         {{1}},
+                         id_of_name(ID_USER, slice_of_text("bob"))};
+    uint8_t alert[11 + sizeof(users)] = ALERT;
+    struct doing doing;
+    all_three_talk();
+    users[0].bytes[15] ^= 1;
+    memcpy(alert + 11, users, sizeof(users));
+    carl_offers(slice_of(alert, sizeof(alert)));
+    change_begin(ann, &doing, group_look, "");
+    world_step(ann);
+    assert_string_equal(ann->ask.of.name, roster_name("bob"));
+    world_step(ann);
+    assert_true(doing.is_done);
+    assert_string_equal(refusals_of(ann), "00000000");
+}
+
 int test_secure_commits(void)
 {
     const struct CMUnitTest tests[] = {
@@ -471,6 +698,13 @@ int test_secure_commits(void)
         TEST(a_path_with_another_name_is_refused),
         TEST(a_member_lets_nobody_in_from_outside),
         TEST(a_deletion_waits_for_the_roster),
+        TEST(nobody_enters_a_group_that_has_lost_or_is_anothers_or_has_extensions),
+        TEST(a_text_is_taken_in_its_form_alone),
+        TEST(a_package_under_another_name_lets_nobody_in),
+        TEST(the_nodes_have_no_welcome_by_the_last_resort_taken_twice),
+        TEST(a_deletion_holds_for_its_message_and_with_its_whole_signature),
+        TEST(an_alert_names_up_to_sixteen_users_the_newest_first_and_each_once),
+        TEST(each_user_of_an_alert_is_looked_at_and_no_other),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

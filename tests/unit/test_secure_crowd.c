@@ -120,7 +120,7 @@ static void a_thousand_devices_talk_come_and_go(void **state)
     assert_int_equal(mls_group_member_count(carl->group->mls), CROWD + 2);
     assert_int_equal(hear(bob, without)[0], '[');
     assert_null(part_of(PARTS_INFO, 0));
-    assert_non_null(part_of(PARTS_INFO, 2));
+    assert_true(part_of(PARTS_INFO, 1) != NULL && part_of(PARTS_INFO, 2) != NULL);
 }
 
 static void a_part_that_is_altered_or_cut_is_not_taken(void **state)
@@ -454,6 +454,101 @@ static void packages_that_rule_each_other_out_keep_nobody_from_sending(void **st
     assert_int_equal(world_asked[ASK_MEMBERS], 1);
 }
 
+static void from_64_devices_on_a_commit_is_announced(void **state)
+{
+    (void)state;
+    struct doing doing;
+    crowd_come(61);
+    say(ann, "first");
+    for (unsigned devices = 63; devices <= 64; devices++) {
+        change_begin(ann, &doing, devices == 63 ? members_add : members_remove, "carl");
+        go_to_the_register(ann);
+        assert_int_equal(ann->ask.of.cas.value_bytes == strlen(ANNOUNCEMENT), devices == 64);
+        doing_end(ann, &doing);
+    }
+}
+
+static void a_text_waits_for_sixteen_old_rosters_and_the_next_look_for_others(void **state)
+{
+    (void)state;
+    clock_stops(ann);
+    crowd_come(18);
+    say(ann, "first");
+    still_s += KNOWN_FRESH_S;
+    for (unsigned look = 0; look < 2; look++) {
+        unsigned asked = 0;
+        struct doing doing = say_begin(ann, "later");
+        members_version++;
+        for (doing_begin(ann, &doing, message_send); !doing.is_done; world_step(ann)) {
+            asked += ann->ask.type == ASK_REGISTER && strstr(ann->ask.of.name, "roster") != NULL;
+        }
+        assert_int_equal(asked, look == 0 ? 16 : 4);
+    }
+}
+
+static void a_reference_has_its_mark_its_form_and_a_size_that_may_be(void **state)
+{
+    (void)state;
+    static const struct {
+        uint8_t bytes[39];
+        size_t size, refers_to;
+    } cases[] = {{{0xff, 1, 0, 0x80, 0, 0}, 38, 8 * MIB},
+                 {{0xff, 1, 0, 0x80, 0, 1}, 38, 0},
+                 {{0xff, 1, 0, 1, 2, 3}, 38, 0x10203},
+                 {{0xff, 1, 1, 0, 0, 1}, 38, 0},
+                 {{0xfe, 1, 0, 1}, 38, 0},
+                 {{0xff, 2, 0, 1}, 38, 0},
+                 {{0xff, 1, 0, 1}, 37, 0},
+                 {{0xff, 1, 0, 1}, 39, 0}};
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        assert_int_equal(parts_size(slice_of(cases[i].bytes, cases[i].size)), cases[i].refers_to);
+    }
+}
+
+static void nearly_its_hash_read(struct device *device)
+{
+    uint8_t reference[38] = {0xff, 1, 0, 0, 0, 4};
+    crypto_generichash(reference + 6, 32, (const uint8_t *)"part", 4, NULL, 0);
+    reference[37] ^= 1;
+    parts_read(device, PARTS_COMMIT, 7, slice_of(reference, sizeof(reference)), nothing_read);
+}
+
+static void parts_are_held_to_all_of_their_hash(void **state)
+{
+    (void)state;
+    const struct columba_row_column data = {.name = "data", .value = "part", .value_bytes = 4};
+    const struct columba_row row = {.columns = &data, .column_count = 1};
+    struct doing doing;
+    change_begin(ann, &doing, nearly_its_hash_read, "");
+    world_pretend(
+        ann, (struct answer){.rows = &(struct columba_row_page){.rows = &row, .row_count = 1}});
+    assert_true(doing.is_done);
+}
+
+static void sweep_told(struct device *device, const struct answer *answer)
+{
+    (void)answer;
+    task_finish(device);
+}
+
+static void sweep_begin(struct device *device)
+{
+    parts_sweep(device, 20, sweep_told);
+}
+
+static void a_sweep_takes_the_group_infos_of_sixteen_epochs_and_may_fail(void **state)
+{
+    (void)state;
+    struct doing doing;
+    change_begin(ann, &doing, sweep_begin, "");
+    const struct columba_row_range *range = &ann->ask.of.range;
+    assert_true(range->from_bytes == 9 && range->to_bytes == 9);
+    assert_memory_equal(range->from, ((uint8_t[9]){3, [8] = 4}), 9);
+    assert_memory_equal(range->to, ((uint8_t[9]){3, [8] = 20}), 9);
+    world_refuse(ann, ERR_TIMEOUT);
+    assert_true(doing.is_done && doing.code == COLUMBA_ERROR_OK);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
@@ -472,6 +567,11 @@ int main(void)
         TEST(behind_a_part_that_is_missing_none_is_asked_for),
         TEST(who_is_alone_in_changing_a_large_group_does_not_list_its_members),
         TEST(packages_that_rule_each_other_out_keep_nobody_from_sending),
+        TEST(from_64_devices_on_a_commit_is_announced),
+        TEST(a_text_waits_for_sixteen_old_rosters_and_the_next_look_for_others),
+        TEST(a_reference_has_its_mark_its_form_and_a_size_that_may_be),
+        TEST(parts_are_held_to_all_of_their_hash),
+        TEST(a_sweep_takes_the_group_infos_of_sixteen_epochs_and_may_fail),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,103 +1,8 @@
 /* Files that go with encrypted messages: they come as they were, and what anybody has done to one
  * on its way is refused. */
+#include "secure_file_world.h"
 
-/* The world has this name for something of its own. */
-#define group_register device_group_register
-#include "client/secure/job.h"
-#undef group_register
-
-#include "group_node.h"
 #include "piece_server.h"
-
-#include <fcntl.h>
-#include <sodium.h>
-#include <poll.h>
-#include <sys/stat.h>
-
-#include "columba_secure.h"
-
-/* Of three chunks: client/secure/attachment.h. */
-#define FILE_BYTES 150000u
-
-static char folder[64];
-static char plain[96];
-static char saved[96];
-static struct columba_secure *ann;
-
-static int begin_ann(void **state)
-{
-    char keys[96];
-    struct columba_error_info error;
-    (void)state;
-    snprintf(folder, sizeof(folder), "/tmp/columba-secure-file-XXXXXX");
-    assert_non_null(mkdtemp(folder));
-    snprintf(keys, sizeof(keys), "%s/keys", folder);
-    snprintf(plain, sizeof(plain), "%s/heron.jpg", folder);
-    snprintf(saved, sizeof(saved), "%s/saved", folder);
-    assert_int_equal(mkdir(saved, 0700), 0);
-    snprintf(saved, sizeof(saved), "%s/saved/heron.jpg", folder);
-    group_node_begin();
-    client = patient_client(NULL);
-    ann = columba_secure_open(
-        client, &(struct columba_secure_new){.path = keys, .user = "alice", .device = "phone"},
-        &error);
-    assert_string_equal(error.text, "");
-    return 0;
-}
-
-static int end_ann(void **state)
-{
-    char command[128];
-    (void)state;
-    columba_secure_close(ann);
-    columba_client_destroy(client);
-    group_node_end();
-    snprintf(command, sizeof(command), "rm -r %s", folder);
-    return system(command);
-}
-
-/* No two parts of it are alike. */
-static void file_make(size_t size)
-{
-    FILE *file = fopen(plain, "w");
-    for (size_t i = 0; i < size; i++) {
-        fputc((int)(i * 7 + i / 251), file);
-    }
-    assert_int_equal(fclose(file), 0);
-}
-
-static bool is_as_it_was(void)
-{
-    char command[256];
-    snprintf(command, sizeof(command), "cmp -s %s %s", plain, saved);
-    return system(command) == 0;
-}
-
-/* Its URL; until the next call. */
-static const char *attach(const char *directory)
-{
-    static char url[COLUMBA_MEDIA_URL_MAX_BYTES + 1];
-    const struct columba_secure_upload file = {
-        .path = plain, .type = "image/jpeg", .directory = directory};
-    struct columba_future *put = columba_secure_attach(ann, &file, NULL);
-    columba_future_wait(put);
-    assert_string_equal(columba_future_error(put)->text, "");
-    snprintf(url, sizeof(url), "%s", columba_future_secure_file(put)->url);
-    columba_future_destroy(put);
-    return url;
-}
-
-static enum columba_error_code save(const char *url, const char *directory)
-{
-    char into[96];
-    snprintf(into, sizeof(into), "%s/saved", folder);
-    const struct columba_secure_download file = {
-        .url = url, .folder = into, .directory = directory};
-    return finish(columba_secure_save(ann, &file, NULL));
-}
-
-/* A file's id and a number: no other rows have such keys. */
-#define CHUNK_KEY_BYTES (ID_BYTES + 4u)
 
 /* Under the node's lock, as all that follows: the device has
  * errands of its own, which the node may be answering. */
@@ -176,8 +81,12 @@ static void a_file_that_was_altered_is_refused(void **state)
     file_make(FILE_BYTES);
     const char *url = attach(NULL);
     assert_int_equal(save_tampered(url, flip_a_bit), COLUMBA_ERROR_WRONG_KEY);
+    assert_non_null(strstr(said, "part 2 of 3 was altered"));
+    assert_null(part_path());
     assert_int_equal(save_tampered(url, swap_two_chunks), COLUMBA_ERROR_WRONG_KEY);
     assert_int_equal(save_tampered(url, hide_the_last_chunk), COLUMBA_ERROR_NOT_FOUND);
+    assert_non_null(strstr(said, "do not have part 3 of 3"));
+    assert_int_equal(truncate(part_path(), 2 * FILE_BYTES), 0); /* and what has come has grown */
     assert_int_equal(save(url, NULL), COLUMBA_ERROR_OK);
     assert_true(is_as_it_was());
 }
@@ -197,6 +106,9 @@ static void a_message_that_lies_about_its_file_is_refused(void **state)
                                           {"name=heron.jpg", "name="},
                                           {"name=heron.jpg", "name=a%00b"},
                                           {"name=heron.jpg", "name=a%0Ab"},
+                                          {"name=heron.jpg", "name=a%5Cb"},
+                                          {"name=heron.jpg", "name=a%1Fb"},
+                                          {"name=heron.jpg", "name=a%7Fb"},
                                           {"nodes/", "directory/"},
                                           {"nodes/", "elsewhere/"},
                                           {"hash=", "hash=00"},
@@ -212,20 +124,26 @@ static void a_message_that_lies_about_its_file_is_refused(void **state)
         assert_true(code == COLUMBA_ERROR_INVALID || code == COLUMBA_ERROR_WRONG_KEY);
         assert_int_not_equal(access(saved, F_OK), 0);
     }
-    char *hash = strstr(url, "hash=") + 5;
+    char *hash = strstr(url, "&bytes=") - 1;
     *hash = *hash == '0' ? '1' : '0';
     assert_int_equal(save(url, NULL), COLUMBA_ERROR_WRONG_KEY);
+    assert_null(part_path());
 }
 
 static void what_cannot_be_sent_says_why(void **state)
 {
     (void)state;
+    char too_long[COLUMBA_ATTACHMENT_NAME_MAX_BYTES + 2] = "";
+    memset(too_long, 'n', sizeof(too_long) - 1);
     file_make(10);
     const struct columba_secure_upload refused[] = {
         {.path = NULL},
         {.path = folder},
         {.path = plain, .name = "a/b"},
         {.path = plain, .name = ""},
+        {.path = plain, .name = "."},
+        {.path = plain, .name = ".."},
+        {.path = plain, .name = too_long},
         {.path = "/dev/null"},
     };
     for (size_t i = 0; i < sizeof(refused) / sizeof(refused[0]); i++) {
@@ -234,7 +152,10 @@ static void what_cannot_be_sent_says_why(void **state)
     assert_int_equal(truncate(plain, COLUMBA_ATTACHMENT_MAX_BYTES + 1), 0);
     const struct columba_secure_upload large = {.path = plain}, none = {.path = saved};
     assert_int_equal(finish(columba_secure_attach(ann, &large, NULL)), COLUMBA_ERROR_TOO_LARGE);
-    assert_int_equal(finish(columba_secure_attach(ann, &none, NULL)), COLUMBA_ERROR_NOT_FOUND);
+    const struct columba_secure_upload elsewhere = {.path = plain, .directory = "/nowhere"};
+    assert_int_equal(ended(columba_secure_attach(ann, &elsewhere, NULL)), COLUMBA_ERROR_NOT_FOUND);
+    assert_int_equal(ended(columba_secure_attach(ann, &none, NULL)), COLUMBA_ERROR_NOT_FOUND);
+    assert_non_null(strstr(said, saved));
 }
 
 /* The node takes so many chunks more, or gives so many. */
@@ -516,6 +437,10 @@ static void a_file_goes_to_an_endpoint_in_pieces_and_each_once(void **state)
     const struct columba_secure_upload file = {.path = plain, .endpoint.url = piece_server.url};
     piece_server.forbidden = 1;
     assert_int_equal(finish(columba_secure_attach(ann, &file, NULL)), COLUMBA_ERROR_FORBIDDEN);
+    piece_server.sizes[0]--; /* as of a request that was broken off */
+    assert_int_equal(finish(columba_secure_attach(ann, &file, NULL)), COLUMBA_ERROR_FORBIDDEN);
+    assert_int_equal(piece_server.sizes[0], 16 * 65017);
+    piece_server.puts--;
     piece_server.forbidden = PIECES_MAX;
     struct columba_future *put = columba_secure_attach(ann, &file, NULL);
     assert_int_equal(columba_future_wait(put), COLUMBA_ERROR_OK);
@@ -532,6 +457,10 @@ static void a_file_goes_to_an_endpoint_in_pieces_and_each_once(void **state)
     piece_server.forbidden = PIECES_MAX;
     assert_int_equal(finish(columba_secure_save(ann, &download, NULL)), COLUMBA_ERROR_OK);
     assert_true(is_as_it_was());
+    assert_int_equal(unlink(saved), 0);
+    piece_server.sizes[1] = 65017;
+    assert_int_equal(ended(columba_secure_save(ann, &download, NULL)), COLUMBA_ERROR_WRONG_KEY);
+    assert_non_null(strstr(said, "part 18 of 18"));
     columba_future_destroy(put);
     piece_server_end();
 }
@@ -718,7 +647,6 @@ static void a_file_that_is_in_its_directory_already_is_attached_again(void **sta
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-#define TEST(name) cmocka_unit_test_setup_teardown(name, begin_ann, end_ann)
         TEST(a_file_comes_as_it_was),
         TEST(a_silent_endpoint_holds_nothing_else_up),
         TEST(a_file_that_was_altered_is_refused),
@@ -748,5 +676,5 @@ int main(void)
         TEST(names_that_do_not_fit_into_a_url_are_refused),
         TEST(a_file_that_is_in_its_directory_already_is_attached_again),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, NULL, NULL) + test_secure_file_faults();
 }

@@ -6,20 +6,6 @@
 
 #include "client/secure/attachment.h"
 
-static uint64_t still_s;
-
-static uint64_t still_now_s(void *context)
-{
-    (void)context;
-    return still_s;
-}
-
-static void clock_stops(struct device *device)
-{
-    still_s = (uint64_t)time(NULL);
-    device->environment.now_s = still_now_s;
-}
-
 static void restart(struct device **device, const char *user)
 {
     device_close(*device);
@@ -63,8 +49,11 @@ static void a_file_that_cannot_be_used_says_why(void **state)
         enum columba_error_code code;
         const char *text;
     } cases[] = {
-        {"PRAGMA user_version = 1000", COLUMBA_ERROR_NEWER_FORMAT, "a newer version"},
         {"PRAGMA application_id = 1", COLUMBA_ERROR_WRONG_STORE, "another program's"},
+        {"PRAGMA user_version = 13", COLUMBA_ERROR_NEWER_FORMAT, "a newer version"},
+        {"PRAGMA user_version = 11", COLUMBA_ERROR_OLDER_FORMAT, "an older version"},
+        {"UPDATE owner SET user = 'davy'", COLUMBA_ERROR_WRONG_STORE, "another user or device"},
+        {"UPDATE owner SET device = 'phones'", COLUMBA_ERROR_WRONG_STORE, "another user or device"},
         {"DELETE FROM owner", COLUMBA_ERROR_CORRUPT, "whose it is"},
         {"UPDATE owner SET seed = x'00'", COLUMBA_ERROR_CORRUPT, "key pair"},
     };
@@ -82,6 +71,25 @@ static void a_file_that_cannot_be_used_says_why(void **state)
     snprintf(path, sizeof(path), "%s/keys-lock", folder);
     assert_int_equal(mkdir(path, 0700), 0);
     open_is_refused("keys", COLUMBA_ERROR_IO, "cannot be locked");
+}
+
+static void a_file_is_its_owners_alone_and_not_reached_by_a_link(void **state)
+{
+    (void)state;
+    char path[160];
+    struct stat about;
+    const mode_t mask = umask(0);
+    device_close(device_of("dave", "phone"));
+    umask(mask);
+    for (unsigned is_lock = 0; is_lock < 2; is_lock++) {
+        snprintf(path, sizeof(path), "%s/dave-phone%s", folder, is_lock ? "-lock" : "");
+        assert_true(stat(path, &about) == 0 && (about.st_mode & 0777) == 0600);
+        snprintf(path, sizeof(path), "%s/%s", folder, is_lock ? "other-lock" : "link");
+        assert_int_equal(symlink("elsewhere", path), 0);
+        open_is_refused(is_lock ? "other" : "link", COLUMBA_ERROR_IO, folder);
+    }
+    snprintf(path, sizeof(path), "%s/elsewhere", folder);
+    assert_int_not_equal(access(path, F_OK), 0);
 }
 
 static void a_program_without_standard_input_opens_and_closes_its_device(void **state)
@@ -273,18 +281,30 @@ static void a_users_first_device_may_begin_by_sending(void **state)
     device_close(dave);
 }
 
-static void devices_that_speak_as_an_operator_take_its_word(void **state)
+/* Dave's first device has the first identity, and Ann's the second. */
+static void only_devices_that_speak_as_an_operator_or_a_service_take_its_word(void **state)
 {
     (void)state;
+    static const enum certificate_kind kinds[][2] = {{CERTIFICATE_OPERATOR, CERTIFICATE_OPERATOR},
+                                                     {CERTIFICATE_SERVICE, CERTIFICATE_SERVICE},
+                                                     {CERTIFICATE_SERVICE, CERTIFICATE_OPERATOR},
+                                                     {CERTIFICATE_NODE, CERTIFICATE_NODE},
+                                                     {CERTIFICATE_USER, CERTIFICATE_USER}};
     const struct identity cluster = trust_cluster(1);
-    const struct identity ops = trust_somebody(&cluster, CERTIFICATE_OPERATOR, "ops", 0);
-    struct device *dave = device_of("dave", "phone");
-    device_speak_as(dave, &ops);
-    device_speak_as(ann, &ops);
-    publish(dave);
-    assert_string_equal(change(ann, people_tell, "dave"), "");
-    assert_true(known_had(ann, slice_of_text("dave"), mls_identity_signature_key(dave->identity)));
-    device_close(dave);
+    for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
+        const struct identity his = trust_somebody(&cluster, kinds[i][0], "ops", 0);
+        const struct identity hers = trust_somebody(&cluster, kinds[i][1], "ops", 0);
+        const char user[] = {'d', (char)('0' + i), '\0'};
+        struct device *dave = device_of(user, "phone");
+        device_speak_as(dave, &his);
+        dave->judge.cluster = NULL; /* he does not ask himself who will believe it */
+        device_speak_as(ann, &hers);
+        assert_string_equal(change(dave, people_reset, ""), "");
+        assert_string_equal(change(ann, people_tell, user), "");
+        assert_int_equal(
+            known_had(ann, slice_of_text(user), mls_identity_signature_key(dave->identity)), i < 2);
+        device_close(dave);
+    }
 }
 
 /* ---- notices ---- */
@@ -320,6 +340,13 @@ static void a_lie_is_told_once_and_no_notice_is_taken_unseen(void **state)
     known_notices_taken(ann);
     assert_int_equal(known_notices(ann, told_note, NULL), ERR_NO_MEMORY);
     assert_string_equal(last_notice(ann), "two");
+    refusal_tell(ann, REFUSED_FORGERY, &first, &second, user, "in another conversation");
+    assert_string_equal(last_notice(ann), "in another conversation");
+    refusal_count(ann, REFUSED_ROSTER, user, slice_of_text("roster 1"));
+    refusal_count(ann, REFUSED_ROSTER, user, slice_of_text("roster 2"));
+    refusal_count(ann, REFUSED_ROSTER, slice_of_text("bod"), slice_of_text("roster 2"));
+    refusal_count(ann, REFUSED_PACKAGE, user, slice_of_text("roster 2"));
+    assert_string_equal(refusals_of(ann), "31000300");
 }
 
 /* Ann's second text has reached the nodes, but she learns that only from its echo. */
@@ -346,15 +373,6 @@ static void a_missing_message_is_told_with_its_conversations_name(void **state)
 }
 
 /* ---- key packages ---- */
-
-static struct entry *claims_of(const struct device *device)
-{
-    char name[80] = "mls claims ";
-    const struct id id =
-        id_of_name(ID_DEVICE, slice_of(device->credential, device->credential_size));
-    id_to_text(&id, name + strlen(name));
-    return register_of(name, true);
-}
 
 static unsigned batches_published(uint64_t claimed)
 {
@@ -456,6 +474,15 @@ static void a_label_is_as_short_as_what_it_says(void **state)
     assert_int_equal(label_write(&(struct label){.message = {{1}}}, bytes), 16);
     assert_int_equal(label_write(&(struct label){.retention_s = 1}, bytes), 20);
     assert_int_equal(label_write(&(struct label){.previous = {{1}}}, bytes), 40);
+    const struct label whole = {.message = {{1, [15] = 2}},
+                                .retention_s = 0x03040506,
+                                .previous = {{7, [15] = 8}},
+                                .previous_retention_s = 0x090a0b0c};
+    struct label read;
+    assert_memory_equal(bytes, ((uint8_t[40]){1, [15] = 2, 3, 4, 5, 6, 7, [35] = 8, 9, 10, 11, 12}),
+                        label_write(&whole, bytes));
+    assert_true(label_read(slice_of(bytes, 40), &read));
+    assert_memory_equal(&read, &whole, sizeof(whole));
 }
 
 static void a_file_ends_with_the_chunk_that_was_sealed_as_its_last(void **state)
@@ -480,12 +507,14 @@ static void a_credential_names_a_user_and_a_device_or_nobody(void **state)
     assert_int_equal(credential_user(slice_of("ann\0phone", 9)).size, 3);
     assert_int_equal(credential_user(slice_of("ann\0", 4)).size, 0);
     assert_int_equal(credential_name(slice_of("\0phone", 6)).size, 0);
+    assert_int_equal(credential_user(slice_of("ann\0pho\0e", 9)).size, 0);
+    assert_int_equal(credential_user(slice_of(NULL, 0)).size, 0);
 }
 
 static void a_group_is_of_the_conversation_that_its_id_goes_on_from(void **state)
 {
     (void)state;
-    const struct id garden = {{1}}, other = {{2}};
+    const struct id garden = {{1}}, other = {{1, [15] = 2}};
     for (size_t size = ID_BYTES; size <= ID_BYTES + 1; size++) {
         struct mls_group *group;
         const struct mls_group_options options = {.group_id = slice_of((uint8_t[17]){1}, size)};
@@ -579,7 +608,7 @@ static void the_part_of_a_file_is_named_by_its_url_and_its_name(void **state)
     (void)state;
     char names[4][PART_NAME_BYTES];
     for (unsigned i = 0; i < 4; i++) {
-        attachment_part_name(i == 1 ? "other" : "url", i == 2 ? "other" : "name", names[i]);
+        attachment_part_name(i == 1 ? "url 2" : "url 1", i == 2 ? "name 2" : "name 1", names[i]);
         assert_int_equal(strcmp(names[i], names[0]) == 0, i == 0 || i == 3);
     }
 }
@@ -691,6 +720,7 @@ int test_secure_keeping(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(a_file_that_cannot_be_used_says_why),
+        TEST(a_file_is_its_owners_alone_and_not_reached_by_a_link),
         TEST(a_program_without_standard_input_opens_and_closes_its_device),
         TEST(a_damaged_roster_in_the_file_is_not_taken_for_none),
         TEST(a_groups_records_are_kept_as_the_library_of_mls_asks),
@@ -703,7 +733,7 @@ int test_secure_keeping(void)
         TEST(who_asks_about_a_user_is_told_when_the_nodes_do_not_answer),
         TEST(a_member_without_a_device_is_looked_for_once_a_second),
         TEST(a_users_first_device_may_begin_by_sending),
-        TEST(devices_that_speak_as_an_operator_take_its_word),
+        TEST(only_devices_that_speak_as_an_operator_or_a_service_take_its_word),
         TEST(a_lie_is_told_once_and_no_notice_is_taken_unseen),
         TEST(a_missing_message_is_told_with_its_conversations_name),
         TEST(a_device_keeps_sixteen_packages_in_stock),

@@ -4,6 +4,7 @@
 
 #include <execinfo.h>
 
+#include "client/secure/attachment.h"
 #include "client/secure/job.h"
 #include "mishap.h"
 
@@ -313,6 +314,38 @@ static void the_disk_is_waited_for_once_for_each_text_that_leaves_and_each_commi
     assert_int_equal(syncs_to_hear(bob), 1);
 }
 
+static unsigned syncs_to(struct device *device, task_step what, const char *name,
+                         const char *digits)
+{
+    syncs = 0;
+    assert_string_equal(person_do(device, what, name, digits).said, "");
+    return syncs;
+}
+
+/* Else the nodes could show a device that was put out once more, and nobody would know. */
+static void the_disk_is_waited_for_where_a_known_roster_changes_and_before_keys_leave(void **state)
+{
+    (void)state;
+    struct device *dave = device_of("dave", "phone"), *laptop = published("bob", "laptop");
+    /* The count, the roster, the last resort, a batch, and that this is published. */
+    assert_int_equal(syncs_to(dave, packages_publish, "", NULL), 5);
+    assert_int_equal(syncs_to(ann, people_tell, "bob", NULL), 0);
+    assert_int_equal(syncs_to(ann, people_tell, "bob", NULL), 0);
+    assert_int_equal(syncs_to(bob, people_link, "laptop", digits_of(laptop)), 1);
+    assert_int_equal(syncs_to(ann, people_tell, "bob", NULL), 1);
+    assert_int_equal(syncs_to(ann, people_verify, "bob", NULL), 1);
+    syncs = 0;
+    all_read(ann);
+    all_read(ann);
+    assert_int_equal(syncs, 1);
+    bool is_new;
+    assert_int_equal(file_upload(ann, &(struct attachment){.owner = ""}, NULL, &is_new),
+                     COLUMBA_OK);
+    assert_int_equal(syncs, 2);
+    device_close(dave);
+    device_close(laptop);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -320,6 +353,7 @@ int main(void)
         TEST(wherever_the_file_fails_nothing_is_lost),
         TEST(whichever_question_fails_nothing_is_lost),
         TEST(the_disk_is_waited_for_once_for_each_text_that_leaves_and_each_commit),
+        TEST(the_disk_is_waited_for_where_a_known_roster_changes_and_before_keys_leave),
     };
     return cmocka_run_group_tests(tests, NULL, NULL) + test_secure_mishaps_calls();
 }

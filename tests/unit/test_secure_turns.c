@@ -22,6 +22,9 @@ static unsigned always_loses(struct device *device, const struct doing *doing, c
     while (!doing->is_done) {
         if (changes(device, kind)) {
             assert_true(++tries < 10 * RACES_MAX);
+            if (device->draft != NULL) { /* its rows would come to hide the one that counts */
+                newest_row("mls changes")->key[0] = '\0';
+            }
             world_pretend(device, (struct answer){.value = &(struct columba_cas_value){0}});
         } else {
             assert_true(world_step(device));
@@ -76,12 +79,14 @@ static void nodes_that_are_busy_for_ever_are_not_asked_for_ever(void **state)
 {
     (void)state;
     struct doing doing;
-    unsigned tries = 0;
+    unsigned tries = 0, all_ms = 0;
     for (change_begin(ann, &doing, members_add, "carl"); !doing.is_done; tries++) {
         assert_int_equal(ann->ask.type, ASK_ADD);
-        assert_true(tries <= RACES_MAX);
+        assert_true(tries <= RACES_MAX && ann->ask.after_ms < (tries == 0 ? 1 : 500));
+        all_ms += ann->ask.after_ms;
         world_refuse(ann, ERR_STALE_MEMBERS);
     }
+    assert_true(all_ms > 100 * RACES_MAX); /* 250 each, by chance */
     assert_int_equal(tries, RACES_MAX + 1);
     assert_int_equal(doing.code, COLUMBA_ERROR_STALE_MEMBERS);
     change_begin(ann, &doing, members_add, "carl");
@@ -186,6 +191,8 @@ static unsigned looks_until_quiet(task_step step, bool is_restless)
     world_pretend(ann, (struct answer){.value = &(struct columba_cas_value){0}});
     world_asked[ASK_CONVERSATION] = 0;
     while (!doing.is_done) {
+        assert_true(ann->ask.type != ASK_CONVERSATION ||
+                    ann->ask.after_ms == (world_asked[ASK_CONVERSATION] > 0 ? 100 : 0));
         assert_true(world_asked[ASK_CONVERSATION] < 100 && world_step(ann));
         members_version += is_restless;
     }
@@ -408,8 +415,9 @@ static void members_come_in_pages_up_to_as_many_as_a_group_has_devices(void **st
     (void)state;
     assert_int_equal(sends_to_pages(2, GROUP_DEVICES_MAX / 2 + 1), COLUMBA_ERROR_TOO_LARGE);
     assert_int_equal(sends_to_pages(2, GROUP_DEVICES_MAX / 2), COLUMBA_ERROR_OK);
-    assert_int_equal(sends_to_pages(20, 2), COLUMBA_ERROR_OK);
-    assert_int_equal(sends_to_pages(20, 2), COLUMBA_ERROR_OK);
+    assert_int_equal(sends_to_pages(32, 2), COLUMBA_ERROR_OK);
+    assert_int_equal(sends_to_pages(32, 2), COLUMBA_ERROR_OK);
+    assert_int_equal(sends_to_pages(33, 2), COLUMBA_ERROR_TOO_LARGE);
     assert_int_equal(sends_to_pages(2, GROUP_DEVICES_MAX / 2 + 1), COLUMBA_ERROR_TOO_LARGE);
 }
 
@@ -459,6 +467,7 @@ static void alerts_go_to_all_pages_of_the_inbox_whatever_one_conversation_does(v
     world_pretend(ann, (struct answer){.inbox = &pages[1]});
     while (ann->ask.type == ASK_SCAN) {
         const uint8_t number = key[7] = *(const uint8_t *)ann->ask.of.range.partition;
+        assert_true(ann->ask.renews_time);
         if (number == 3) {
             world_refuse(ann, ERR_NOT_A_MEMBER);
             continue;
@@ -632,13 +641,9 @@ static void who_was_let_in_again_stays_and_each_setback_has_its_mark(void **stat
     for (unsigned turn = 0; turn < 2; turn++) {
         commit_is_lost(2);
         assert_string_equal(hear(carl, say(bob, "still")), "still");
-        for (size_t i = 0; i < entry_count; i++) {
-            if (strncmp(entries[i].key, "mls setbacks", 12) == 0) {
-                memcpy(marks[turn], entries[i].columns[0].value, ID_BYTES);
-            }
-        }
+        memcpy(marks[turn], newest_row("mls setbacks")->columns[0].value, ID_BYTES);
     }
-    assert_memory_not_equal(marks[0], marks[1], ID_BYTES);
+    assert_differ_throughout(marks[0], marks[1], ID_BYTES);
 }
 
 /* Its welcome is written just behind its first look. */
@@ -651,6 +656,68 @@ static void who_is_let_in_just_now_takes_the_welcome_and_reads_what_was_sent_sin
     world_pretend(bob, (struct answer){.rows = &(struct columba_row_page){0}});
     assert_string_equal(offers(bob, &doing), "");
     assert_string_equal(hear(bob, first), "first");
+}
+
+/* Bob has not seen Ann's, and his own wins while she gives hers back. */
+static void who_is_too_late_to_give_a_commit_back_joins_the_others(void **state)
+{
+    (void)state;
+    struct doing doing = say_begin(ann, "third");
+    trio_talks();
+    assert_string_equal(change(ann, members_remove, "carl"), "");
+    commit_is_lost(1);
+    doing_begin(ann, &doing, message_send);
+    go_to_the_register(ann);
+    say(bob, "second");
+    assert_string_equal(offers(ann, &doing), "cC");
+    assert_string_equal(hear(bob, sent_count - 1), "third");
+}
+
+/* Bob finds no way back, however often he looks. */
+static void who_stays_astray_alarms_the_others_once(void **state)
+{
+    (void)state;
+    uint8_t mark[ID_BYTES];
+    trio_talks();
+    assert_string_equal(change(bob, members_remove, "carl"), "");
+    commit_is_lost(1);
+    member_set("carl", true);
+    assert_string_equal(change(ann, members_remove, "bob"), "");
+    assert_string_equal(say_try(bob).said, NOT_IN_TEXT);
+    memcpy(mark, newest_row("mls setbacks")->columns[0].value, ID_BYTES);
+    assert_string_equal(say_try(bob).said, NOT_IN_TEXT);
+    assert_memory_equal(newest_row("mls setbacks")->columns[0].value, mark, ID_BYTES);
+}
+
+static void who_was_removed_by_a_commit_that_is_lost_waits_for_the_others(void **state)
+{
+    (void)state;
+    trio_talks();
+    assert_string_equal(change(ann, members_remove, "bob"), "");
+    hear(bob, say(ann, "without bob"));
+    commit_is_lost(1);
+    assert_string_equal(say_try(bob).said, NOT_IN_TEXT);
+    assert_null(epoch_register(1)->value);
+}
+
+/* Her program has ended before she heard that her commit had won, or before she had offered it. */
+static void a_commit_that_was_left_staged_is_taken_or_given_up(void **state)
+{
+    (void)state;
+    struct doing doing;
+    trio_talks();
+    for (unsigned has_won = 0; has_won < 2; has_won++) {
+        change_begin(ann, &doing, members_remove, "carl");
+        go_to_the_register(ann);
+        if (has_won) {
+            world_do(ann);
+        }
+        world_refuse(ann, ERR_TIMEOUT);
+        member_set("carl", !has_won);
+        assert_string_equal(hear(bob, say(ann, "goes on")), "goes on");
+        assert_false(mls_group_has_staged(ann->group->mls, MLS_STAGED_OWN));
+        assert_int_equal(mls_group_epoch(ann->group->mls), 1 + has_won);
+    }
 }
 
 int test_secure_turns(void)
@@ -686,6 +753,10 @@ int test_secure_turns(void)
         TEST(two_who_give_the_same_commit_back_both_stay_in),
         TEST(who_was_let_in_again_stays_and_each_setback_has_its_mark),
         TEST(who_is_let_in_just_now_takes_the_welcome_and_reads_what_was_sent_since),
+        TEST(who_is_too_late_to_give_a_commit_back_joins_the_others),
+        TEST(who_stays_astray_alarms_the_others_once),
+        TEST(who_was_removed_by_a_commit_that_is_lost_waits_for_the_others),
+        TEST(a_commit_that_was_left_staged_is_taken_or_given_up),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,224 @@
+/* Of test_secure_file: disks and memory that fail, and what is written where. */
+#include "secure_file_world.h"
+
+#include "client/secure/attachment.h"
+#include "tests/unit/call_faults.h"
+
+#define FILE_CALLS "open pwrite ftruncate fsync renameat2"
+
+static void errands_end(void)
+{
+    for (unsigned i = 0; i < 2; i++) {
+        assert_int_equal(finish(columba_secure_person(ann, NULL, NULL)), COLUMBA_ERROR_OK);
+    }
+}
+
+static void whatever_fails_a_file_has_its_name_only_when_it_is_whole(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *calls;
+        int error;
+        enum columba_error_code code;
+    } faults[] = {{FILE_CALLS, ENOSPC, COLUMBA_ERROR_DISK_FULL},
+                  {"fsync", EIO, COLUMBA_ERROR_IO},
+                  {"pwrite", EINTR, COLUMBA_ERROR_OK},
+                  {"calloc", ENOMEM, COLUMBA_ERROR_NO_MEMORY}};
+    const struct columba_secure_upload file = {.path = plain, .directory = folder};
+    file_make(65001);
+    errands_end();
+    for (size_t i = 0; i < sizeof(faults) / sizeof(faults[0]); i++) {
+        for (unsigned k = 1; fault_is_due(faults[i].calls, k, faults[i].error); k++) {
+            struct columba_future *put = columba_secure_attach(ann, &file, NULL);
+            const enum columba_error_code sent = columba_future_wait(put);
+            const enum columba_error_code code =
+                sent != COLUMBA_ERROR_OK ? sent
+                                         : save(columba_future_secure_file(put)->url, folder);
+            assert_int_equal(code, fault_end() != NULL ? faults[i].code : COLUMBA_ERROR_OK);
+            if (code != COLUMBA_ERROR_OK) {
+                assert_int_not_equal(access(saved, F_OK), 0);
+                assert_int_equal(save(sent == COLUMBA_ERROR_OK
+                                          ? columba_future_secure_file(put)->url
+                                          : attach(folder),
+                                      folder),
+                                 COLUMBA_ERROR_OK);
+            }
+            assert_true(is_as_it_was() && part_path() == NULL && unlink(saved) == 0);
+            columba_future_destroy(put);
+        }
+    }
+}
+
+static void what_is_in_a_directory_already_is_not_written_again(void **state)
+{
+    (void)state;
+    file_make(FILE_BYTES);
+    errands_end();
+    fault_set("pwrite", 3, EIO);
+    assert_int_equal(
+        ended(columba_secure_attach(
+            ann,
+            &(struct columba_secure_upload){.path = plain, .directory = folder, .lifetime_s = 60},
+            NULL)),
+        COLUMBA_ERROR_IO);
+    assert_non_null(strstr(said, ".part: "));
+    fault_set(FILE_CALLS, 0, 0);
+    const char *url = attach(folder);
+    fault_end();
+    assert_string_equal(fault_calls_made(), "open open pwrite fsync renameat2 ");
+    assert_int_equal(save(url, folder), COLUMBA_ERROR_OK);
+}
+
+/* Until it is all there; and it is the same file to the same place. */
+static void a_file_keeps_its_id_and_its_key_for_one_upload(void **state)
+{
+    (void)state;
+    struct attachment files[5] = {{.about.hash = {1}},
+                                  {.about.hash = {1}},
+                                  {.about.hash = {1, [31] = 1}},
+                                  {.about.hash = {1}},
+                                  {.about.hash = {1}}};
+    for (size_t i = 0; i < 5; i++) {
+        bool is_new;
+        assert_int_equal(file_upload(ann->device, &files[i], i == 1 ? "elsewhere" : NULL, &is_new),
+                         COLUMBA_OK);
+        assert_int_equal(is_new, i != 3);
+        for (size_t at = 0; i > 0 && at < sizeof(files[i].key); at += 8) {
+            assert_int_equal(memcmp(files[i].key + at, files[0].key + at, 8) != 0, is_new);
+            assert_int_equal(
+                memcmp(files[i].id.bytes + at % 16, files[0].id.bytes + at % 16, 8) != 0, is_new);
+        }
+        if (i >= 2) {
+            assert_int_equal(file_upload_done(ann->device, &files[i].id), COLUMBA_OK);
+        }
+    }
+}
+
+static void a_saved_file_is_its_owners_alone_and_takes_the_place_of_none(void **state)
+{
+    (void)state;
+    struct stat about;
+    char before[PATH_MAX];
+    file_make(10);
+    struct columba_secure_download file = {.url = attach(NULL), .path = saved, .directory = folder};
+    refused_as_invalid(columba_secure_save(ann, &file, NULL));
+    file.directory = NULL;
+    const mode_t mask = umask(0);
+    struct columba_future *late = columba_secure_save(ann, &file, NULL);
+    umask(mask);
+    assert_true(stat(part_path(), &about) == 0 && (about.st_mode & 0777) == 0600);
+    assert_int_equal(symlink("nowhere", saved), 0);
+    assert_int_equal(finish(late), COLUMBA_ERROR_IO);
+    assert_int_equal(ended(columba_secure_save(ann, &file, NULL)), COLUMBA_ERROR_INVALID);
+    assert_non_null(strstr(said, "heron.jpg is there already"));
+    assert_int_equal(unlink(saved), 0);
+    const char *part = part_path();
+    assert_true(unlink(part) == 0 && symlink(plain, part) == 0);
+    assert_int_equal(finish(columba_secure_save(ann, &file, NULL)), COLUMBA_ERROR_IO);
+    assert_true(unlink(part) == 0 && getcwd(before, sizeof(before)) != NULL && chdir(folder) == 0);
+    assert_int_equal(rename(plain, "other"), 0);
+    file.path = NULL;
+    struct columba_future *here = columba_secure_save(ann, &file, NULL);
+    columba_future_wait(here);
+    assert_int_equal(chdir(before), 0);
+    assert_string_equal(columba_future_secure_file(here)->path, "./heron.jpg");
+    assert_int_equal(columba_future_secure_file(here)->about.bytes, 10);
+    assert_int_equal(access(plain, F_OK), 0);
+    columba_future_destroy(here);
+}
+
+static _Atomic uint64_t chunk_lifetime_ms;
+
+static bool lifetime_noted(struct fake_node *whose, const struct message *request,
+                           struct message *answer)
+{
+    if (request->type == MESSAGE_WIDE_WRITE && request->wide_write.key.size == CHUNK_KEY_BYTES) {
+        struct reader reader = reader_of(request->wide_write.columns);
+        struct wide_column column;
+        chunk_lifetime_ms = wide_column_next(&reader, &column) ? column.expires_ms : 0;
+    }
+    return group_answer(whose, request, answer);
+}
+
+static void the_nodes_keep_a_file_for_as_long_as_it_was_said(void **state)
+{
+    (void)state;
+    struct columba_attachment about;
+    pthread_mutex_lock(&node->lock);
+    node->script = lifetime_noted;
+    pthread_mutex_unlock(&node->lock);
+    file_make(10);
+    struct columba_future *put = columba_secure_attach(
+        ann, &(struct columba_secure_upload){.path = plain, .lifetime_s = 60}, NULL);
+    assert_int_equal(columba_future_wait(put), COLUMBA_ERROR_OK);
+    assert_int_equal(chunk_lifetime_ms, 60000);
+    assert_int_equal(columba_attachment_of(columba_future_secure_file(put)->url, &about), 0);
+    assert_string_equal(about.type, "application/octet-stream");
+    columba_future_destroy(put);
+}
+
+/* Devices of other versions read it. */
+static void a_url_has_all_its_parts_and_nothing_else(void **state)
+{
+    (void)state;
+    static const char *const parts[] = {
+        "columba-file:",
+        "endpoint/",
+        "09af00000000000000000000000000ff",
+        "?key=",
+        "01000000000000000000000000000000000000000000000000000000000000fe",
+        "&hash=",
+        "02000000000000000000000000000000000000000000000000000000000000fd",
+        "&bytes=",
+        "90",
+        "&owner=",
+        "ann",
+        "&name=",
+        "azAZ09-_.~%60%7B%40%5B%2F%3A%25%C3%A4",
+        "&type="};
+    enum { PARTS = sizeof(parts) / sizeof(parts[0]) };
+    const struct attachment file = {.id = {{0x09, 0xaf, [15] = 0xff}},
+                                    .key = {1, [31] = 0xfe},
+                                    .owner = "ann",
+                                    .about = {.place = COLUMBA_ATTACHMENT_ENDPOINT,
+                                              .hash = {2, [31] = 0xfd},
+                                              .bytes = 90,
+                                              .name = "azAZ09-_.~`{@[/:%ä"}};
+    char url[COLUMBA_MEDIA_URL_MAX_BYTES + 1], written[sizeof(url)];
+    struct attachment read;
+    for (size_t left_out = 0; left_out <= PARTS; left_out++) {
+        url[0] = '\0';
+        for (size_t i = 0; i < PARTS; i++) {
+            strcat(url, i == left_out ? "" : parts[i]);
+        }
+        assert_int_equal(attachment_read(url, &read) == NULL, left_out == PARTS || left_out == 12);
+    }
+    assert_true(attachment_write(&file, written));
+    assert_string_equal(written, url);
+    assert_true(attachment_write(&read, written));
+    assert_string_equal(written, url);
+    for (const char *sign = "/:@G`g"; *sign != '\0'; sign++) {
+        const char *const places[] = {"ff?", "f?", "e&hash", "&type=", "0&owner"};
+        for (size_t i = 0; i < sizeof(places) / sizeof(places[0]); i++) {
+            char *at = strstr(strcpy(url, written), places[i]);
+            *at = *sign;
+            assert_non_null(attachment_read(url, &read));
+        }
+    }
+    assert_non_null(attachment_read(strcat(written, "&more=1"), &read));
+    strcpy(strrchr(written, '&'), "%0");
+    assert_non_null(attachment_read(written, &read));
+}
+
+int test_secure_file_faults(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(whatever_fails_a_file_has_its_name_only_when_it_is_whole),
+        TEST(what_is_in_a_directory_already_is_not_written_again),
+        TEST(a_file_keeps_its_id_and_its_key_for_one_upload),
+        TEST(a_saved_file_is_its_owners_alone_and_takes_the_place_of_none),
+        TEST(the_nodes_keep_a_file_for_as_long_as_it_was_said),
+        TEST(a_url_has_all_its_parts_and_nothing_else),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
