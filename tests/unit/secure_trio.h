@@ -31,6 +31,43 @@ static inline int end(void **state)
     return 0;
 }
 
+static inline struct entry *claims_of(const struct device *device)
+{
+    char name[80] = "mls claims ";
+    const struct id id =
+        id_of_name(ID_DEVICE, slice_of(device->credential, device->credential_size));
+    id_to_text(&id, name + strlen(name));
+    return register_of(name, true);
+}
+
+/* The one that was made last; NULL: there is none. */
+static inline struct entry *newest_row(const char *table)
+{
+    size_t i = entry_count;
+    while (i > 0 && strncmp(entries[i - 1].key, table, strlen(table)) != 0) {
+        i--;
+    }
+    return i > 0 ? &entries[i - 1] : NULL;
+}
+
+/* Of two that are drawn by chance, no part is. */
+static inline void assert_differ_throughout(const uint8_t *one, const uint8_t *other, size_t size)
+{
+    for (size_t at = 0; at + 6 <= size; at++) {
+        assert_memory_not_equal(one + at, other + at, 6);
+    }
+}
+
+/* What comes of a text that may be refused. */
+static inline struct doing say_try(struct device *device)
+{
+    struct doing doing = say_begin(device, "hello");
+    all_read(device);
+    doing_begin(device, &doing, message_send);
+    doing_end(device, &doing);
+    return doing;
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 /* The other files of the program: each runs its tests, and says how many have failed. */

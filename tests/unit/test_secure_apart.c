@@ -284,6 +284,22 @@ static void each_start_and_each_text_is_counted(void **state)
     assert_int_equal(row->columns[0].value[7], 4);
 }
 
+/* The digits are those of what stands before the rubbish. */
+static void true_digits_confirm_no_rubbish_behind_a_roster(void **state)
+{
+    (void)state;
+    char number[ROSTER_NUMBER_BYTES];
+    struct known anns, bobs;
+    struct entry *roster = register_of(roster_name("bob"), false);
+    say(ann, "first");
+    assert_true(known_read(ann, slice_of_text("ann"), &anns) &&
+                known_read(ann, slice_of_text("bob"), &bobs));
+    roster_number(&anns.roster, &bobs.roster, number);
+    register_set(roster, roster->value, roster->size + 1);
+    assert_string_equal(person_do(ann, people_verify, "bob", number).said, "");
+    assert_string_equal(change(ann, people_tell, "bob"), "");
+}
+
 int test_secure_apart(void)
 {
     const struct CMUnitTest tests[] = {
@@ -300,6 +316,7 @@ int test_secure_apart(void)
         TEST(no_digits_confirm_a_user_without_devices),
         TEST(a_message_that_is_there_already_is_sent_and_a_change_is_not),
         TEST(each_start_and_each_text_is_counted),
+        TEST(true_digits_confirm_no_rubbish_behind_a_roster),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -674,6 +674,19 @@ static void each_user_of_an_alert_is_looked_at_and_no_other(void **state)
     assert_string_equal(refusals_of(ann), "00000000");
 }
 
+static void who_is_stranded_by_the_commit_that_wins_is_told_to_try_again(void **state)
+{
+    (void)state;
+    struct doing doing;
+    all_three_talk();
+    change_begin(ann, &doing, members_remove, "carl");
+    go_to_the_register(ann);
+    carl_strands(ann, NULL);
+    doing_end(ann, &doing);
+    assert_int_equal(doing.code, COLUMBA_ERROR_STALE_MEMBERS);
+    the_two_go_on();
+}
+
 int test_secure_commits(void)
 {
     const struct CMUnitTest tests[] = {
@@ -705,6 +718,7 @@ int test_secure_commits(void)
         TEST(a_deletion_holds_for_its_message_and_with_its_whole_signature),
         TEST(an_alert_names_up_to_sixteen_users_the_newest_first_and_each_once),
         TEST(each_user_of_an_alert_is_looked_at_and_no_other),
+        TEST(who_is_stranded_by_the_commit_that_wins_is_told_to_try_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -34,7 +34,10 @@ static void whatever_fails_a_file_has_its_name_only_when_it_is_whole(void **stat
             const enum columba_error_code code =
                 sent != COLUMBA_ERROR_OK ? sent
                                          : save(columba_future_secure_file(put)->url, folder);
-            assert_int_equal(code, fault_end() != NULL ? faults[i].code : COLUMBA_ERROR_OK);
+            const enum columba_error_code due =
+                fault_end() != NULL ? faults[i].code : COLUMBA_ERROR_OK;
+            /* Memory may have been missed by an errand of the client's. */
+            assert_true(code == due || (code == COLUMBA_ERROR_OK && faults[i].error == ENOMEM));
             if (code != COLUMBA_ERROR_OK) {
                 assert_int_not_equal(access(saved, F_OK), 0);
                 assert_int_equal(save(sent == COLUMBA_ERROR_OK

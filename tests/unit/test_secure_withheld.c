@@ -204,6 +204,26 @@ static void what_is_deleted_or_over_leaves_the_senders_file(void **state)
     assert_true(has_own_text(ann, kept));
 }
 
+/* The nodes make a device up, that signs in Ann's name. */
+static void a_strangers_signature_excuses_nothing(void **state)
+{
+    (void)state;
+    struct entry *roster = register_of(roster_name("ann"), false);
+    const size_t size = roster->size;
+    uint8_t *hers = copy_of(roster->value, size);
+    bob_reads("one");
+    const size_t two = say(ann, "two");
+    bob_reads("three");
+    register_set(roster, "", 0);
+    struct device *ghost = published("ann", "ghost");
+    deed(ghost, message_delete, two);
+    register_set(roster, hers, size);
+    deed(bob, deletion_read, two);
+    assert_int_equal(missed_later(bob), 1);
+    device_close(ghost);
+    free(hers);
+}
+
 int test_secure_withheld(void)
 {
     const struct CMUnitTest tests[] = {
@@ -216,6 +236,7 @@ int test_secure_withheld(void)
         TEST(what_has_had_its_time_is_not_missed),
         TEST(a_newcomer_does_not_miss_what_an_old_id_names),
         TEST(what_is_deleted_or_over_leaves_the_senders_file),
+        TEST(a_strangers_signature_excuses_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
