@@ -118,11 +118,13 @@ uint32_t kept_of(struct slice row)
     return has_one ? seconds_of(&kept) : 0;
 }
 
-/* Without a body: it was forgotten, whatever was written to it since. */
+/* Without a body: it was forgotten, whatever was written to it since. The row's last bytes may be
+ * a value of a member's choice, so the cell itself has to be there. */
 static bool is_without_body(struct slice row)
 {
     struct cell cell;
-    return may_have_kept(row) && !row_find(row, COLUMN_MESSAGE_CONTENT, &cell);
+    return may_have_kept(row) && !row_find(row, COLUMN_MESSAGE_CONTENT, &cell) &&
+           row_find(row, COLUMN_MESSAGE_KEPT, &cell);
 }
 
 enum message_end message_end_of(const struct id *message, struct slice row, uint64_t unix_ms)

@@ -226,6 +226,16 @@ static void what_is_left_of_a_message_tells_of_so_many_bodies_as_they_were(void 
                        row_build(&arena, cells, LEFT_BODIES_MAX));
 }
 
+/* Whoever reacts chooses the last bytes of the row, and a replica may have missed the body. */
+static void no_value_passes_for_what_is_left_of_a_message(void **state)
+{
+    (void)state;
+    const struct slice left = message_of('o');
+    const struct cell cells[] = {{COLUMN_MESSAGE_EDITED, .timestamp = 1},
+                                 {COLUMN_MESSAGE_REACTION, {left.data, ID_BYTES}, .value = left}};
+    assert_false(stored_row_is_over(message_key(1), row_build(&arena, cells, 2), UINT64_MAX));
+}
+
 /* ---- summaries ---- */
 
 static struct summary summary;
@@ -554,6 +564,7 @@ int main(void)
         TEST(the_newest_message_of_a_conversation_is_never_garbage),
         TEST(a_row_is_garbage_by_the_time_of_its_own_kind_only),
         TEST(what_is_left_of_a_message_tells_of_so_many_bodies_as_they_were),
+        TEST(no_value_passes_for_what_is_left_of_a_message),
         TEST(a_row_has_this_fingerprint),
         TEST(however_it_is_split_a_summary_is_the_sum_of_its_rows),
         TEST(rows_of_tables_that_are_not_asked_for_count_for_the_limit_and_are_jumped_over),
