@@ -93,7 +93,8 @@ static char *operands_merge(struct slice key, const struct operands *operands,
     if (versions != NULL) {
         size_t count = versions_fill(operands, versions);
         if (row_merge(row_key_table(key), versions, count, &arena, &row) == COLUMBA_OK) {
-            if (stored_row_is_over(key, row, operands->forget_ms)) {
+            /* Some of a row's versions may lack the body, and would seem over at any time. */
+            if (operands->forget_ms != 0 && stored_row_is_over(key, row, operands->forget_ms)) {
                 row = message_left(row, left);
             }
             result = result_give(row, versions, count);

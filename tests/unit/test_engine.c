@@ -259,6 +259,23 @@ static void a_deletion_outlasts_a_merge_of_some_versions(void **state)
     assert_bytes_equal(got(fixture, SPACE_ROWS, key_slice(&key)), deletion);
 }
 
+/* The body lies in an older table, so the versions that are flushed together have none. */
+static void a_message_that_lasts_loses_nothing_where_some_versions_merge(void **state)
+{
+    struct fixture *fixture = *state;
+    struct kept room;
+    const struct cell cells[] = {{COLUMN_MESSAGE_CONTENT, .value = slice_of_text("text")},
+                                 {COLUMN_MESSAGE_EDITED, .timestamp = 6},
+                                 kept_cell(slice_of_text("another body"), KEPT_LOST, &room)};
+    const struct key_bytes key = message_key(1, 1);
+    for (size_t i = 0; i < COUNT_OF(cells); i++) {
+        merge_row(fixture, &key, row_build(&fixture->arena, &cells[i], 1));
+        assert_true(i == 1 || fixture->engine->table->flush(fixture->engine) == COLUMBA_OK);
+    }
+    assert_bytes_equal(got(fixture, SPACE_ROWS, key_slice(&key)),
+                       row_build(&fixture->arena, cells, COUNT_OF(cells)));
+}
+
 /* A message of a minute, or for ever. */
 static struct slice kept_row(struct fixture *fixture, uint64_t timestamp, bool is_for_ever)
 {
@@ -650,6 +667,7 @@ static void a_long_random_history_is_remembered(void **state)
     TEST(rows_merge_and_their_order_does_not_matter, open),                                        \
     TEST(a_row_written_many_times_holds_every_write, open),                                        \
     TEST(a_deletion_outlasts_a_merge_of_some_versions, open),                                      \
+    TEST(a_message_that_lasts_loses_nothing_where_some_versions_merge, open),                      \
     TEST(a_compaction_forgets_what_is_over_for_good, open),                                        \
     TEST(one_batch_may_touch_both_spaces_and_a_key_twice, open),                                   \
     TEST(a_row_that_was_dropped_is_gone_and_may_come_again, open),                                 \
