@@ -89,10 +89,14 @@ static enum columba_error mark_make(struct durable_mark *mark, const char *direc
     return data_directory_sync(directory, out_text);
 }
 
-static enum columba_error mark_read(struct durable_mark *mark, const char *path, bool has_database,
-                                    char *out_text)
+static enum columba_error mark_read(struct durable_mark *mark, const char *directory,
+                                    const char *path, bool has_database, char *out_text)
 {
-    if (!slots_read(mark) && has_database) {
+    if (!slots_read(mark)) {
+        if (!has_database) { /* an earlier start has not come to write it */
+            close(mark->fd);
+            return mark_make(mark, directory, path, out_text);
+        }
         snprintf(out_text, ENGINE_TEXT_MAX_BYTES,
                  "%.250s is damaged: without it nobody can tell whether the write-ahead log is "
                  "whole. " DATA_LOSS_ADVICE,
@@ -117,7 +121,7 @@ static enum columba_error mark_open(struct durable_mark *mark, const char *direc
     }
     mark->fd = open(path, access | O_CLOEXEC);
     if (mark->fd >= 0) {
-        return mark_read(mark, path, has_database, out_text);
+        return mark_read(mark, directory, path, has_database, out_text);
     }
     if (errno == ENOENT && !has_database) {
         return mark_make(mark, directory, path, out_text);

@@ -43,10 +43,23 @@ static void what_is_synced_is_not_written_over(void **state)
     assert_int_equal(after_a_torn_write(), 3);
 }
 
+/* The disk was full at the first start, say. */
+static void a_mark_that_was_begun_and_not_written_is_made_anew(void **state)
+{
+    (void)state;
+    uint64_t sequence;
+    assert_int_equal(ftruncate(mark.fd, 0), 0);
+    durable_mark_close(&mark);
+    assert_int_equal(durable_mark_open(&mark, directory, false, text), COLUMBA_OK);
+    assert_int_equal(durable_mark_read(directory, &sequence, text), COLUMBA_OK);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(what_is_synced_is_not_written_over, make, destroy),
+        cmocka_unit_test_setup_teardown(a_mark_that_was_begun_and_not_written_is_made_anew, make,
+                                        destroy),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
