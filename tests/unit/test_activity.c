@@ -327,6 +327,25 @@ static void a_list_has_what_belongs_to_it(void **state)
     assert_false(belongs_to(ACTIVITY_PINNED, cells, 3));
 }
 
+static void what_is_archived_is_in_no_list_that_it_was_taken_from(void **state)
+{
+    (void)state;
+    static const uint8_t choices[] = {COLUMN_INBOX_FLAGS, COLUMN_INBOX_PINNED,
+                                      COLUMN_INBOX_REQUEST};
+    for (size_t i = 0; i < COUNT_OF(choices); i++) {
+        const struct cell archived = {COLUMN_INBOX_ARCHIVED, .value = slice_of("\1", 1)};
+        const struct cell choice = {choices[i], .value = archived.value};
+        const struct cell cells[] = {{COLUMN_INBOX_LAST, .value = id_bytes(9)},
+                                     i == 0 ? choice : archived,
+                                     i == 0 ? archived : choice};
+        for (enum activity_list list = ACTIVITY_ALL; list < ACTIVITY_LISTS; list++) {
+            assert_int_equal(belongs_to(list, cells, 3),
+                             list == ACTIVITY_ALL || list == ACTIVITY_ARCHIVED ||
+                                 (list == ACTIVITY_UNREAD && choices[i] != COLUMN_INBOX_REQUEST));
+        }
+    }
+}
+
 static void a_request_is_among_the_requests_alone_until_it_is_accepted_or_left(void **state)
 {
     (void)state;
@@ -398,6 +417,13 @@ static void rows_of_the_newest_merge_to_the_highest_place_of_each_conversation(v
     assert_int_equal(row_merge(TABLE_NEWEST, versions, 2, &arena, &merged), COLUMBA_OK);
     assert_bytes_equal(merged, newest_row_of(both, 3));
     assert_int_equal(row_check(TABLE_NEWEST, newest_row_of(twice, 2)), ERR_CORRUPT);
+    static const uint64_t tied[][2] = {{9, 2}, {9, 1}};
+    for (size_t first = 0; first < 2; first++) {
+        const struct slice apart[] = {newest_row_of(tied + first, 1),
+                                      newest_row_of(tied + 1 - first, 1)};
+        assert_int_equal(row_merge(TABLE_NEWEST, apart, 2, &arena, &merged), COLUMBA_OK);
+        assert_bytes_equal(merged, newest_row_of(tied, 2));
+    }
     assert_int_equal(row_check(TABLE_NEWEST, slice_of(merged.data, merged.size - 1)), ERR_CORRUPT);
 
     uint64_t many[NEWEST_PLACES_MAX + 1][2];
@@ -434,6 +460,7 @@ int main(void)
         cmocka_unit_test(damage_and_want_of_memory_are_told),
         cmocka_unit_test(the_newest_are_those_that_come_first),
         cmocka_unit_test(a_list_has_what_belongs_to_it),
+        cmocka_unit_test(what_is_archived_is_in_no_list_that_it_was_taken_from),
         cmocka_unit_test(a_request_is_among_the_requests_alone_until_it_is_accepted_or_left),
         cmocka_unit_test(a_page_that_was_cut_ends_with_the_last_row_that_it_kept),
         cmocka_unit_test(a_short_inbox_takes_little_memory_and_a_long_one_no_more_with_each_scan),

@@ -454,6 +454,23 @@ static void a_range_of_one_key_holds_that_key(void **state)
     }
 }
 
+static void a_range_that_only_looks_like_one_of_a_single_key_holds_all_of_its_keys(void **state)
+{
+    struct fixture *fixture = *state;
+    const struct slice ends[] = {slice_of("ac", 3), slice_of("ab\0z", 4), slice_of("abb", 3)};
+    struct engine_batch *batch = batch_of(fixture);
+    fixture->engine->table->batch_put(batch, slice_of("ab", 3), slice_of_text("2"));
+    assert_int_equal(commit(fixture, batch, true), COLUMBA_OK);
+    put(fixture, "ab", "1");
+    for (size_t i = 0; i < COUNT_OF(ends); i++) {
+        struct visited visited = {.left = 9};
+        const struct engine_scan scan = {SPACE_LOCAL, TIER_ALL,   .begin = slice_of_text("ab"),
+                                         ends[i],     visit_text, .context = &visited};
+        assert_int_equal(fixture->engine->table->scan(fixture->engine, &scan), COLUMBA_OK);
+        assert_string_equal(visited.text, "ab=1|ab=2|");
+    }
+}
+
 static bool visit_first(void *context, struct slice key, struct slice value)
 {
     (void)value;
@@ -675,6 +692,7 @@ static void a_long_random_history_is_remembered(void **state)
     TEST(an_empty_batch_is_committed, open),                                                       \
     TEST(scans_run_both_ways_within_their_bounds, open),                                           \
     TEST(a_range_of_one_key_holds_that_key, open),                                                 \
+    TEST(a_range_that_only_looks_like_one_of_a_single_key_holds_all_of_its_keys, open),            \
     TEST(rows_are_met_newest_message_first, open),                                                 \
     TEST(what_is_in_memory_is_read_from_memory, open),                                             \
     TEST(large_values_come_back, open),                                                            \

@@ -6,6 +6,7 @@
 
 #include "base/memory.h"
 #include "node/store/engine.h"
+#include "node/store/id_bound.h"
 #include "node/store/key.h"
 
 /* A heap that counts what is out and fails the n-th allocation from now (0: never). */
@@ -312,6 +313,7 @@ static void behind_a_lock_it_tells_of_its_state_as_it_does_by_itself(void **stat
     assert_string_equal(text, "");
     locked->table->damage(locked, &damage);
     assert_string_equal(damage.text, "");
+    assert_int_equal(locked->table->snapshot(locked, "copy", text), ERR_NOT_SUPPORTED);
 
     assert_int_equal(put(locked, "a", "1", false), COLUMBA_OK);
     assert_int_equal(locked->table->sync(locked), COLUMBA_OK);
@@ -328,6 +330,32 @@ static void behind_a_lock_it_tells_of_its_state_as_it_does_by_itself(void **stat
     assert_int_equal(put(locked, "a", "2", true), ERR_IO);
     locked->table->failure(locked, text);
     assert_string_equal(text, "a commit failed");
+}
+
+/* Taken for none, it would let a node whose clock was set back give ids anew. */
+static void a_bound_of_ids_that_is_not_as_it_was_written_is_damage(void **state)
+{
+    struct engine *engine = *state;
+    const struct key_bytes key = id_bound_key();
+    uint8_t row[ID_BOUND_BYTES + 1] = {0};
+    uint64_t unix_ms = 1;
+    assert_int_equal(id_bound_get(engine, &heap.memory, &unix_ms), COLUMBA_OK);
+    assert_int_equal(unix_ms, 0);
+    id_bound_encode(UINT64_C(0x0102030405060708), row);
+    assert_memory_equal(row, "\1\1\2\3\4\5\6\7\10", ID_BOUND_BYTES);
+    for (; row[0] <= 2; row[0]++) {
+        for (size_t size = 1; size <= sizeof row; size++) {
+            const bool is_whole = row[0] == 1 && size == ID_BOUND_BYTES;
+            struct engine_batch *batch = engine->table->batch_create(engine);
+            engine->table->batch_put(batch, key_slice(&key), slice_of(row, size));
+            assert_int_equal(engine->table->commit(engine, batch, true), COLUMBA_OK);
+            engine->table->batch_destroy(batch);
+            unix_ms = 0;
+            assert_int_equal(id_bound_get(engine, &heap.memory, &unix_ms),
+                             is_whole ? COLUMBA_OK : ERR_CORRUPT);
+            assert_int_equal(unix_ms, is_whole ? UINT64_C(0x0102030405060708) : 0);
+        }
+    }
 }
 
 /* Without them every search would walk all entries. */
@@ -364,6 +392,7 @@ int main(void)
         TEST(a_restart_forgets_a_failure_that_was_to_come),
         TEST(a_batch_that_ran_out_of_memory_serves_again_once_it_is_cleared),
         TEST(behind_a_lock_it_tells_of_its_state_as_it_does_by_itself),
+        TEST(a_bound_of_ids_that_is_not_as_it_was_written_is_damage),
         cmocka_unit_test(
             a_quarter_of_a_maps_entries_are_short_cuts_and_it_serves_again_when_cleared),
     };

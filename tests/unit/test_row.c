@@ -1,5 +1,6 @@
 #include "base/limits.h"
 #include "node/store/cell.h"
+#include "node/store/key.h"
 #include "rows.h"
 
 #include "base/memory.h"
@@ -52,6 +53,52 @@ static void rows_have_these_bytes(void **state)
     assert_bytes_equal(row_like_the_golden_one(), slice_of(golden_row, sizeof(golden_row)));
     assert_int_equal(row_check(TABLE_MESSAGE, slice_of(golden_row, sizeof(golden_row))),
                      COLUMBA_OK);
+}
+
+#define INBOX_COLUMNS                                                                              \
+    " 1M16-16 2M16-16 3M16-16 4S16-160000 5L1-1 6S16-160000 7L1-1 8L8-8 9L1-1 10L1-1 11L1-1"       \
+    " 12S16-3200 13S16-160000 14L1-1 16L0-4161\n"
+
+/* Table/bytes of clustering: number, rule, least and most bytes, and sub-key of each column. What
+ * is stored, and what other releases send, relies on each. */
+static void tables_have_these_columns(void **state)
+{
+    (void)state;
+    static const char golden[] =
+        "1/0: 1L1-1 2F0-512 3F8-8 4M8-8 5M8-8 6L4-4 7F8-8 8L0-512 9L1-1 10L1-1 11L1-1\n"
+        "2/16: 1F0-512 2L1-1 3L8-8 4L8-8 5M16-16 6M16-16 7L16-256 8L1-1\n"
+        "3/16: 1F1-69632 2L0-69632 3D1-512 4L0-385i 5L0-4161n 7L0-0i 8L0-16 9M4-4b\n"
+        "4/8: 1F0-69632\n"
+        "5/16: 1F0-640 2F0-16528\n"
+        "6/16: 1L0-16\n"
+        "16/0: 1F0-512 2L0-16384\n"
+        "17/16: 1L0-16384 2L0-2064\n"
+        "18/32: 1F0-16384\n"
+        "19/16:" INBOX_COLUMNS "20/16: 1M1-4096 2M17-17 3F0-512 4M8-8 5M8-8\n"
+        "24/0: 1H32-4096\n"
+        "25/32: 1L1-1 2M1-1024\n"
+        "26/0:" INBOX_COLUMNS "27/0: 1M8-8 2L1-395264\n"
+        "28/200: 1L0-0 2D0-0 3L1-65537n 4F0-65536n 5M0-65536n 6L1-1e\n"
+        "29/16: 1F0-512 2L1-1\n";
+    char text[2 * sizeof golden], *at = text;
+    for (uint8_t table = 0; table < UINT8_MAX; table++) {
+        const bool is_known = schema_table_is_known(table);
+        at += is_known ? sprintf(at, "%u/%d:", table, table_clustering_bytes(table)) : 0;
+        for (uint8_t column = 0; column < UINT8_MAX; column++) {
+            const struct column_spec *spec = schema_column(table, column);
+            assert_int_equal(schema_rule(table, column), spec == NULL ? RULE_NONE : spec->rule);
+            if (spec != NULL) {
+                at += sprintf(at, " %u%c%u-%u%.*s", column, " LFMSDH"[spec->rule],
+                              spec -> value_min_bytes, spec -> value_max_bytes, spec -> subkey != 0,
+                              &" inbe"[spec->subkey]);
+            }
+        }
+        at += is_known ? sprintf(at, "\n") : 0;
+        assert_int_equal(row_check(table, slice_of(golden_row, 1)) == COLUMBA_OK, is_known);
+    }
+    assert_string_equal(text, golden);
+    assert_true(table_clustering_fits(TABLE_WIDE, 1) && !table_clustering_fits(TABLE_WIDE, 0));
+    assert_false(table_clustering_fits(TABLE_WIDE, WIDE_KEY_MAX_BYTES + 1));
 }
 
 static void rows_read_as_they_were_written(void **state)
@@ -268,7 +315,9 @@ static void a_cell_is_taken_at_each_limit_of_its_column_and_not_beyond(void **st
 {
     (void)state;
     static const uint8_t name[SUBKEY_ELEMENT_MAX_BYTES + 1] = {1}, twice[2 * ID_BYTES];
-    const struct slice one = slice_of(name, 1);
+    static const uint8_t set_64[66] = {64}, set_65[66] = {65}, odd[32] = {[16] = 1};
+    static const uint8_t rising[96] = {[31] = 1, [63] = 3, [95] = 2}; /* of one newest message */
+    const struct slice one = slice_of(name, 1), id = slice_of(name, ID_BYTES);
     const struct {
         uint8_t table;
         struct cell cell;
@@ -279,6 +328,26 @@ static void a_cell_is_taken_at_each_limit_of_its_column_and_not_beyond(void **st
         {TABLE_WIDE, {.column = COLUMN_WIDE_FIRST}, false},
         {TABLE_WIDE, {COLUMN_WIDE_ELEMENT, {name, sizeof name - 1}, .value = one}, true},
         {TABLE_WIDE, {COLUMN_WIDE_ELEMENT, {name, sizeof name}, .value = one}, false},
+        {TABLE_WIDE, {COLUMN_WIDE_ELEMENT, {name, 2}, .value = one}, true},
+        {TABLE_WIDE, {COLUMN_WIDE_ELEMENT, {twice, 2}, .value = one}, false},
+        {TABLE_WIDE, {COLUMN_WIDE_ELEMENT, .value = one}, false},
+        {TABLE_WIDE, {COLUMN_WIDE_ELEMENT, {set_64, 65}, .value = one}, true},
+        {TABLE_WIDE, {COLUMN_WIDE_ELEMENT, {set_64, 64}, .value = one}, false},
+        {TABLE_WIDE, {COLUMN_WIDE_ELEMENT, {set_65, 66}, .value = one}, false},
+        {TABLE_WIDE, {COLUMN_WIDE_GONE, .expires_at_ms = 1}, false},
+        {TABLE_MESSAGE, {COLUMN_MESSAGE_HIDDEN, .subkey = {name, ID_BYTES - 1}}, false},
+        {TABLE_MESSAGE, {COLUMN_MESSAGE_HIDDEN, .subkey = {name, ID_BYTES + 1}}, false},
+        {TABLE_MESSAGE, {COLUMN_MESSAGE_KEPT, {name, 7}, .value = {name, 4}}, false},
+        {TABLE_MESSAGE, {COLUMN_MESSAGE_KEPT, {name, 9}, .value = {name, 4}}, false},
+        {TABLE_INBOX, {COLUMN_INBOX_LAST, .expires_at_ms = 1, .value = id}, false},
+        {TABLE_INBOX, {COLUMN_INBOX_UNREAD, .expires_at_ms = 1, .value = id}, false},
+        {TABLE_INBOX, {COLUMN_INBOX_UNREAD, .timestamp = 1, .value = id}, false},
+        {TABLE_INBOX, {COLUMN_INBOX_UNREAD, .value = {odd, ID_BYTES + 1}}, false},
+        {TABLE_NEWEST, {COLUMN_NEWEST_PLACES, .value = {name, 2 * ID_BYTES}}, true},
+        {TABLE_NEWEST, {COLUMN_NEWEST_PLACES, .value = {name, 3 * ID_BYTES}}, false},
+        {TABLE_NEWEST, {COLUMN_NEWEST_PLACES, .timestamp = 1, .value = {name, 32}}, false},
+        {TABLE_NEWEST, {COLUMN_NEWEST_PLACES, .value = {rising, 4 * ID_BYTES}}, false},
+        {TABLE_NEWEST, {COLUMN_NEWEST_PLACES, .value = {rising + 32, 4 * ID_BYTES}}, true},
         {TABLE_WIDE, {COLUMN_WIDE_DELETED, .timestamp = 1}, true},
         {TABLE_WIDE, {COLUMN_WIDE_DELETED, .timestamp = 0}, false},
         {TABLE_WIDE, {COLUMN_WIDE_DELETED, .timestamp = 1, .expires_at_ms = 1}, false},
@@ -329,6 +398,7 @@ static void a_reader_fails_on_what_no_writer_writes(void **state)
         size_t size;
     } rows[] = {
         {{ROW_FORMAT + 1, 1}, 12},
+        {{ROW_FORMAT, 1}, 11},           /* a head alone */
         {{ROW_FORMAT, 1, 1}, 13},        /* an empty sub-key */
         {{ROW_FORMAT, 1, [11] = 1}, 12}, /* a value that lacks its last byte */
     };
@@ -338,6 +408,7 @@ static void a_reader_fails_on_what_no_writer_writes(void **state)
         row_reader_init(&reader, slice_of(rows[i].bytes, rows[i].size));
         assert_false(row_reader_next(&reader, &cell));
         assert_true(row_reader_failed(&reader));
+        assert_false(row_find(slice_of(rows[i].bytes, rows[i].size), 1, &cell));
     }
     static const uint8_t without_clustering[] = {TABLE_MESSAGE, 0, 1, ROW_FORMAT};
     struct packed_reader packed;
@@ -372,6 +443,48 @@ static void a_row_may_be_and_grow_as_large_as_its_limit_and_no_larger(void **sta
     assert_int_equal(row_check(TABLE_WIDE, wide_row_of(ROW_MAX_BYTES + 1)), ERR_CORRUPT);
     assert_int_equal(row_growth_judge(TABLE_WIDE, none, small, 100, &arena), COLUMBA_OK);
     assert_int_equal(row_growth_judge(TABLE_WIDE, none, small, 99, &arena), ERR_TOO_LARGE);
+    assert_int_equal(row_growth_judge(TABLE_WIDE, slice_of_text("no row"), small, 100, &arena),
+                     ERR_CORRUPT);
+    const struct cell deletion = {COLUMN_WIDE_DELETED, .timestamp = 1}; /* it takes no room */
+    assert_int_equal(
+        row_growth_judge(TABLE_WIDE, small, row_build(&arena, &deletion, 1), 99, &arena),
+        COLUMBA_OK);
+}
+
+static void what_all_replicas_and_a_coordinator_may_add_to_a_wide_row_fits_it(void **state)
+{
+    (void)state;
+    for (unsigned replicas = 1; replicas <= REPLICAS_MAX; replicas++) {
+        const size_t most = row_growth_max(TABLE_WIDE, replicas);
+        assert_true((replicas + 1) * most + KIB <= ROW_MAX_BYTES && most <= WIDE_ROW_MAX_BYTES);
+        assert_true((replicas + 1) * (most + 1) + KIB > ROW_MAX_BYTES ||
+                    most == WIDE_ROW_MAX_BYTES);
+        assert_int_equal(row_growth_max(TABLE_MESSAGE, replicas), ROW_GROWTH_MAX_BYTES);
+    }
+}
+
+static void a_channel_keeps_fewer_ids_in_each_set_than_an_inbox(void **state)
+{
+    (void)state;
+    static const uint8_t sets[] = {COLUMN_INBOX_UNREAD, COLUMN_INBOX_DELETED, COLUMN_INBOX_LIVES};
+    static struct id ids[RECENT_IDS_MAX + 1];
+    for (size_t i = 0; i < COUNT_OF(ids); i++) {
+        ids[i] = id_of_number(1 + i);
+    }
+    for (size_t i = 0; i < COUNT_OF(sets); i++) {
+        const struct cell all = {sets[i], .value = slice_of(ids, sizeof ids)};
+        const struct cell lowest = {sets[i], .value = slice_of(ids, ID_BYTES)};
+        const struct cell kept[] = {{COLUMN_INBOX_FLOOR, .value = lowest.value},
+                                    {sets[i], .value = slice_of(ids + 1, sizeof ids - ID_BYTES)}};
+        const struct slice apart[] = {row_build(&arena, &lowest, 1),
+                                      row_build(&arena, kept + 1, 1)};
+        struct slice merged;
+        assert_int_equal(row_check(TABLE_RECENT, row_build(&arena, &all, 1)), ERR_CORRUPT);
+        assert_int_equal(row_merge(TABLE_RECENT, apart, 2, &arena, &merged), COLUMBA_OK);
+        assert_bytes_equal(merged, row_build(&arena, kept, 2));
+        assert_int_equal(row_merge(TABLE_INBOX, apart, 2, &arena, &merged), COLUMBA_OK);
+        assert_bytes_equal(merged, row_build(&arena, &all, 1));
+    }
 }
 
 static void a_floor_that_one_set_of_an_inbox_raises_holds_for_the_others(void **state)
@@ -413,6 +526,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(rows_have_these_bytes),
+        cmocka_unit_test(tables_have_these_columns),
         cmocka_unit_test(rows_read_as_they_were_written),
         cmocka_unit_test(a_column_is_found_or_not),
         cmocka_unit_test(a_row_cut_short_or_lengthened_is_corrupt),
@@ -427,6 +541,8 @@ int main(void)
         cmocka_unit_test(without_a_deletion_a_wide_row_keeps_cells_of_the_lowest_stamp),
         cmocka_unit_test(a_reader_fails_on_what_no_writer_writes),
         cmocka_unit_test(a_row_may_be_and_grow_as_large_as_its_limit_and_no_larger),
+        cmocka_unit_test(what_all_replicas_and_a_coordinator_may_add_to_a_wide_row_fits_it),
+        cmocka_unit_test(a_channel_keeps_fewer_ids_in_each_set_than_an_inbox),
         cmocka_unit_test(a_floor_that_one_set_of_an_inbox_raises_holds_for_the_others),
         cmocka_unit_test(an_inbox_keeps_the_highest_mentions),
     };

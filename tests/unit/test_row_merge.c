@@ -1,4 +1,6 @@
 /* The laws every path of data relies on, on seeded random rows of every table. */
+#include <xxhash.h>
+
 #include "rounds.h"
 #include "rows.h"
 
@@ -7,7 +9,7 @@
 #include "node/store/cell.h"
 
 #define ROUNDS ROUNDS_OF(3000u)
-#define CELLS_MAX 12u
+#define CELLS_MAX 16u
 
 static struct arena arena;
 
@@ -110,8 +112,11 @@ static struct slice random_plain_row(struct random *random, uint8_t table)
 {
     struct cell cells[CELLS_MAX];
     size_t count = 0;
-    for (uint8_t column = 1; schema_column(table, column) != NULL; column++) {
+    for (uint8_t column = 1; column <= COLUMN_CONVERSATION_MAY_ADD; column++) {
         const struct column_spec *spec = schema_column(table, column);
+        if (spec == NULL) {
+            continue;
+        }
         if (spec->rule == RULE_DEAD && random_below(random, 4) == 0) {
             return random_dead_row(random, table, column);
         }
@@ -421,6 +426,71 @@ static void the_first_body_under_an_id_stays(void **state)
     assert_true(slice_equal(winner, a) || slice_equal(winner, b));
 }
 
+static void assert_wins(uint8_t table, struct cell winner, struct cell loser)
+{
+    const struct slice won = row_build(&arena, &winner, 1), lost = row_build(&arena, &loser, 1);
+    assert_bytes_equal(merged(table, won, lost), won);
+    assert_bytes_equal(merged(table, lost, won), won);
+}
+
+/* Any order would obey the laws; replicas of different releases need the same one. */
+static void each_rule_has_its_winner_down_to_the_last_tie(void **state)
+{
+    (void)state;
+    static const struct {
+        uint8_t table, column;
+        struct {
+            uint64_t stamp;
+            const char *value;
+            uint64_t expiry;
+        } of[2]; /* the winner first */
+    } cases[] = {
+        {TABLE_USER, COLUMN_USER_PROFILE, {{UINT64_C(1) << 63, "a", 0}, {1, "b", 9}}},
+        {TABLE_USER, COLUMN_USER_PROFILE, {{1, "b", 0}, {1, "ab", 9}}},
+        {TABLE_USER, COLUMN_USER_PROFILE, {{1, "ab", 0}, {1, "a", 9}}},
+        {TABLE_USER, COLUMN_USER_PROFILE, {{1, "a", UINT64_C(1) << 32}, {1, "a", 9}}},
+        {TABLE_USER, COLUMN_USER_NAME, {{1, "a", 0}, {UINT64_C(1) << 63, "a", 9}}},
+        {TABLE_USER, COLUMN_USER_NAME, {{1, "a", 9}, {1, "a", 8}}},
+        {TABLE_POSITION, COLUMN_POSITION_CONFIRMED, {{0, "\x80", 0}, {0, "ab", 0}}},
+        {TABLE_POSITION, COLUMN_POSITION_CONFIRMED, {{0, "ab", 0}, {0, "a", 0}}},
+        {TABLE_MESSAGE, COLUMN_MESSAGE_DELETED, {{1, "b", 0}, {UINT64_C(1) << 63, "a", 0}}},
+        {TABLE_MESSAGE, COLUMN_MESSAGE_DELETED, {{1, "ab", 0}, {1, "b", 0}}},
+        {TABLE_WIDE, COLUMN_WIDE_GONE, {{1, "", 0}, {2, "", 0}}},
+        {TABLE_WIDE, COLUMN_WIDE_DELETED, {{2, "", 0}, {1, "", 0}}},
+        {TABLE_INBOX, COLUMN_INBOX_DRAFT, {{2, "", 0}, {1, "b", 0}}},
+    };
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        struct cell cells[2];
+        for (size_t at = 0; at < 2; at++) {
+            cells[at] = (struct cell){cases[i].column, .timestamp = cases[i].of[at].stamp,
+                                      .expires_at_ms = cases[i].of[at].expiry,
+                                      .value = slice_of_text(cases[i].of[at].value)};
+        }
+        assert_wins(cases[i].table, cells[0], cells[1]);
+    }
+    assert_wins(TABLE_WIDE, (struct cell){COLUMN_WIDE_GONE, .timestamp = 1},
+                (struct cell){COLUMN_WIDE_FIRST, slice_of_text("n"), .timestamp = 2});
+}
+
+static void of_two_that_came_first_the_lower_hash_wins_and_then_the_lesser_value(void **state)
+{
+    (void)state;
+    static const char letters[] = "abcdefghijklmnopqrstuvwxyz";
+    struct cell a = {COLUMN_USER_NAME, .timestamp = 1}, b = a;
+    for (size_t i = 1; i < sizeof letters / 2; i++) {
+        a.value = slice_of(letters + i, i);
+        b.value = slice_of(letters, sizeof letters - i);
+        const bool is_a = XXH3_64bits(letters + i, i) < XXH3_64bits(letters, sizeof letters - i);
+        assert_wins(TABLE_USER, is_a ? a : b, is_a ? b : a);
+    }
+    static const uint8_t alike[2][32] = {{0xb8, 0xfe, 0x6c, 0x39, 0x23, 0xa4, 0x4b, 0xbe, 'n'},
+                                         {0xb8, 0xfe, 0x6c, 0x39, 0x23, 0xa4, 0x4b, 0xbe, 'y'}};
+    assert_int_equal(XXH3_64bits(alike[0], 32), XXH3_64bits(alike[1], 32));
+    a.value = slice_of(alike[0], 32);
+    b.value = slice_of(alike[1], 32);
+    assert_wins(TABLE_USER, a, b);
+}
+
 static struct slice message_cell(uint8_t column, uint64_t timestamp, const char *value)
 {
     struct cell cell = {.column = column, .timestamp = timestamp, .value = slice_of_text(value)};
@@ -559,51 +629,43 @@ static void a_corrupt_version_spoils_the_merge_and_leaves_the_result_alone(void 
     }
 }
 
-/* A source that gives `left` more blocks. */
-struct scarce_memory {
-    struct memory memory;
-    unsigned left;
-};
-
-static void *scarce_allocate(struct memory *memory, size_t size)
+static void assert_short_of_memory(uint8_t table, const struct slice *versions, size_t count)
 {
-    struct scarce_memory *scarce = (struct scarce_memory *)memory;
-    return scarce->left == 0 ? NULL : (scarce->left--, memory_system()->allocate(memory, size));
-}
-
-static void scarce_release(struct memory *memory, void *block)
-{
-    memory_system()->release(memory, block);
-}
-
-static void every_allocation_may_fail(void **state)
-{
-    (void)state;
-    struct random random = {.state = 3};
-    struct slice versions[40];
-    for (size_t i = 0; i < COUNT_OF(versions); i++) {
-        versions[i] = random_row(&random, TABLE_INBOX);
-    }
     enum columba_error error = ERR_NO_MEMORY;
     for (size_t cap_bytes = 0; error != COLUMBA_OK; cap_bytes += 64) {
         struct arena small;
-        struct slice row = slice_of("untouched", 9);
+        struct slice whole, row = slice_of_text("untouched");
         arena_init(&small, memory_system(), cap_bytes);
-        error = row_merge(TABLE_INBOX, versions, COUNT_OF(versions), &small, &row);
-        if (error != COLUMBA_OK) {
-            assert_int_equal(error, ERR_NO_MEMORY);
-            assert_bytes_equal(row, slice_of_text("untouched"));
-        }
+        error = row_merge(table, versions, count, &small, &row);
+        assert_true(error == COLUMBA_OK || error == ERR_NO_MEMORY);
+        whole = slice_of_text("untouched");
+        assert_true(error != COLUMBA_OK || row_merge(table, versions, count, &arena, &whole) == 0);
+        assert_bytes_equal(row, whole);
         arena_clear(&small);
     }
-    struct scarce_memory scarce = {.memory = {scarce_allocate, scarce_release}};
-    struct arena small;
-    struct slice row;
-    arena_init(&small, &scarce.memory, MIB);
-    assert_int_equal(row_merge(TABLE_INBOX, versions, 2, &small, &row), ERR_NO_MEMORY);
-    scarce.left = 1;
-    assert_int_equal(row_merge(TABLE_INBOX, versions, 2, &small, &row), COLUMBA_OK);
-    arena_clear(&small);
+}
+
+static void a_merge_of_any_table_says_that_memory_is_short_or_a_version_no_row(void **state)
+{
+    (void)state;
+    static const uint8_t strangers[][2] = {{ROW_FORMAT + 1}, {ROW_FORMAT, 1}};
+    struct random random = {.state = 3};
+    struct slice versions[40], row;
+    for (size_t i = 0; i < COUNT_OF(tables); i++) {
+        for (size_t at = 0; at < COUNT_OF(versions); at++) {
+            versions[at] = random_row(&random, tables[i]);
+        }
+        assert_short_of_memory(tables[i], versions, 2);
+        assert_short_of_memory(tables[i], versions, COUNT_OF(versions));
+        for (size_t at = 0; at < COUNT_OF(versions); at++) {
+            const struct slice was = versions[at];
+            versions[at] = slice_of(strangers[at % 2], 1 + at % 2);
+            assert_int_equal(row_check(tables[i], versions[at]), ERR_CORRUPT);
+            assert_int_equal(row_merge(tables[i], versions, COUNT_OF(versions), &arena, &row),
+                             ERR_CORRUPT);
+            versions[at] = was;
+        }
+    }
 }
 
 int main(void)
@@ -617,13 +679,15 @@ int main(void)
         cmocka_unit_test(the_highest_mentions_above_the_marker_are_kept),
         cmocka_unit_test(ten_thousand_unread_are_the_most),
         cmocka_unit_test(the_first_body_under_an_id_stays),
+        cmocka_unit_test(each_rule_has_its_winner_down_to_the_last_tie),
+        cmocka_unit_test(of_two_that_came_first_the_lower_hash_wins_and_then_the_lesser_value),
         cmocka_unit_test(the_last_edit_wins_and_nothing_outlives_a_deletion),
         cmocka_unit_test(a_deletion_is_alone_in_its_row),
         cmocka_unit_test(what_is_deleted_is_not_unread),
         cmocka_unit_test(what_is_over_is_not_unread),
         cmocka_unit_test(one_version_costs_no_memory),
         cmocka_unit_test(a_corrupt_version_spoils_the_merge_and_leaves_the_result_alone),
-        cmocka_unit_test(every_allocation_may_fail),
+        cmocka_unit_test(a_merge_of_any_table_says_that_memory_is_short_or_a_version_no_row),
     };
     return cmocka_run_group_tests(tests, arena_open, arena_close);
 }

@@ -166,6 +166,103 @@ static void keys_are_asked_for_whole_and_no_longer_than_the_longest(void **state
     assert_int_equal(run((struct read_query){.keys = slice_of(keys, 5)}).error, ERR_INVALID);
 }
 
+/* Of the first id there is, kept for a second. */
+static struct slice mortal_row(void)
+{
+    struct kept room;
+    const struct slice text = slice_of_text("text");
+    const struct cell cells[] = {{COLUMN_MESSAGE_CONTENT, .value = text},
+                                 kept_cell(text, 1, &room)};
+    return row_build(&arena, cells, 2);
+}
+
+static struct slice first_row_of(struct scan_result result)
+{
+    struct packed_reader reader;
+    struct packed_row row;
+    packed_reader_init(&reader, result.packed);
+    assert_true(packed_reader_next(&reader, &row));
+    return row.row;
+}
+
+/* Replicas forget at different times, and must not seem to differ for that. */
+static void a_message_that_is_over_is_read_and_summed_up_as_what_is_left_of_it(void **state)
+{
+    (void)state;
+    const struct id id = clustering_to_id(TABLE_MESSAGE, message_key(1).data + KEY_PREFIX_BYTES);
+    const uint64_t end_ms = message_id_unix_ms(&id) + 1000;
+    put(SPACE_ROWS, message_key(1), mortal_row());
+    assert_bytes_equal(first_row_of(run((struct read_query){.unix_ms = end_ms - 1})), mortal_row());
+    assert_bytes_equal(first_row_of(run((struct read_query){.unix_ms = end_ms})), message_of('o'));
+    const struct slice over = run((struct read_query){.summary_key = 7, .unix_ms = end_ms}).packed;
+    assert_false(slice_equal(run((struct read_query){.summary_key = 7}).packed, over));
+    assert_true(stored_row_is_mortal(message_key(1), mortal_row()));
+    assert_false(stored_row_is_mortal(message_key(1), message_of('o')));
+    engine->table->forget(engine, end_ms);
+    assert_int_equal(engine->table->compact(engine, NULL), COLUMBA_OK);
+    assert_bytes_equal(run((struct read_query){.summary_key = 7}).packed, over);
+
+    struct kept room;
+    const struct cell cells[] = {{.column = COLUMN_MESSAGE_EDITED},
+                                 kept_cell(slice_of_text("text"), 1, &room)};
+    put(SPACE_ROWS, message_key(1), row_build(&arena, cells, 1)); /* it comes late */
+    assert_bytes_equal(first_row_of(run((struct read_query){.unix_ms = 1})), message_of('o'));
+    assert_bytes_equal(first_row_of(run((struct read_query){0})), row_build(&arena, cells, 2));
+}
+
+static void only_its_first_row_takes_a_scan_of_any_kind_past_its_bytes(void **state)
+{
+    (void)state;
+    const struct read_query kinds[] = {
+        {.is_chunk = false}, {.passes = PASSES_DEAD, .run_min = 2}, {.summary_key = 7}};
+    const uint32_t bytes = (uint32_t)(message_key(0).size + message_of('m').size);
+    messages_put('m', 1, 3);
+    for (size_t i = 0; i < COUNT_OF(kinds); i++) {
+        struct read_query query = kinds[i];
+        const uint32_t slack = query.summary_key != 0 ? 0 : 16; /* for a row's envelope */
+        const uint32_t first = query.summary_key != 0 ? bytes : bytes - KEY_PREFIX_BYTES + 3;
+        const uint32_t limits[] = {1, first + bytes + slack - 1, first + bytes + slack, MIB};
+        for (uint32_t at = 0; at < COUNT_OF(limits); at++) {
+            query.limit_bytes = limits[at];
+            const struct scan_result result = run(query);
+            assert_int_equal(result.row_count, at == 0 ? 1 : at);
+            assert_int_equal(result.more, at < 3);
+        }
+    }
+}
+
+static struct engine_scan last_scan;
+static unsigned scans;
+
+static enum columba_error failing_scan(struct engine *of, const struct engine_scan *scan)
+{
+    (void)of;
+    last_scan = *scan;
+    scan->visit(scan->context, message_key(1), message_of('o'));
+    return scans++ == 0 ? ERR_OVERLOADED : COLUMBA_OK;
+}
+
+static void a_scan_of_any_kind_looks_where_it_may_and_gives_nothing_if_it_fails(void **state)
+{
+    (void)state;
+    struct engine failing = {.table = &(struct engine_table){.scan = failing_scan}};
+    const struct read_query kinds[] = {{.is_chunk = true},
+                                       {.keys = slice_of_text("\1a\1b")},
+                                       {.summary_key = 7},
+                                       {.finds_garbage = true, .finds_all = true}};
+    for (unsigned i = 0; i < 2 * COUNT_OF(kinds); i++) {
+        struct read_query query = kinds[i / 2];
+        const enum engine_tier tier = i % 2 == 0 ? TIER_MEMORY : TIER_ALL;
+        query.space = i % 2 == 0 ? SPACE_ROWS : SPACE_LOCAL;
+        query.limit_rows = query.limit_bytes = KIB;
+        scans = 0;
+        const struct scan_result result =
+            scan_run(&failing, &query, tier, arena_allocate(&arena, scan_buffer_bytes(&query)));
+        assert_true(result.error == ERR_OVERLOADED && result.packed.size == 0);
+        assert_true(last_scan.tier == tier && last_scan.space == query.space);
+    }
+}
+
 /* ---- garbage ---- */
 
 static void the_newest_message_of_a_conversation_is_never_garbage(void **state)
@@ -182,6 +279,27 @@ static void the_newest_message_of_a_conversation_is_never_garbage(void **state)
     assert_true(reader_is_done(&keys));
 }
 
+static void a_search_for_garbage_that_a_limit_ends_says_where_to_go_on(void **state)
+{
+    (void)state;
+    enum { MOST = SCAN_GARBAGE_MAX };
+    static const uint32_t cases[][3] = {{5, 5, 4}, {0, MOST + 2, MOST}}; /* limit, looked, found */
+    messages_put('o', 1, MOST + 1);
+    messages_put('m', MOST + 2, 1);
+    messages_put('o', MOST + 3, 1);
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        const struct scan_result found = run((struct read_query){
+            .finds_garbage = true, .garbage = {1, 0}, .limit_rows = cases[i][0]});
+        struct reader keys = reader_of(found.packed);
+        assert_true(found.more && found.looked == cases[i][1] && found.row_count == cases[i][2]);
+        for (uint32_t at = 0; at < found.row_count; at++) {
+            assert_bytes_equal(reader_sized(&keys), message_key(2 + at));
+        }
+        assert_bytes_equal(reader_sized(&keys), message_key(found.looked + 1));
+        assert_true(reader_is_done(&keys));
+    }
+}
+
 static void a_row_is_garbage_by_the_time_of_its_own_kind_only(void **state)
 {
     (void)state;
@@ -189,6 +307,11 @@ static void a_row_is_garbage_by_the_time_of_its_own_kind_only(void **state)
     const struct cell change[] = {{COLUMN_CHANGE_RECORD, .timestamp = stamp},
                                   {.column = COLUMN_CHANGE_ACT}};
     const struct slice removed = row_of((struct cell){COLUMN_WIDE_DELETED, .timestamp = stamp});
+    const struct slice name = slice_of_text("\1n"), gone = slice_of("\1", 1), set = slice_of("", 1);
+    const struct cell wide[] = {{COLUMN_WIDE_LAST, name, stamp, .value = gone},
+                                {COLUMN_WIDE_ELEMENT, name, stamp, 7, set},
+                                {COLUMN_WIDE_LAST, name, stamp, .value = set},
+                                {COLUMN_WIDE_FIRST, name, stamp, 1, gone}};
     const struct {
         uint8_t table;
         struct slice row;
@@ -201,6 +324,19 @@ static void a_row_is_garbage_by_the_time_of_its_own_kind_only(void **state)
         {TABLE_CHANGE, row_build(&arena, change, 1), {0, 5}, true},
         {TABLE_CHANGE, row_build(&arena, change, 1), {5, 4}, false},
         {TABLE_CHANGE, row_build(&arena, change, 2), {5, 5}, false},
+        {TABLE_MESSAGE, message_of('d'), {5, 5}, false},
+        {TABLE_MESSAGE, mortal_row(), {1, UINT64_MAX}, false},
+        {TABLE_CHANGE, row_build(&arena, NULL, 0), {5, 5}, false},
+        {TABLE_CHANGE, row_of((struct cell){.column = COLUMN_CHANGE_RECORD}), {5, 0}, false},
+        {TABLE_PIN, removed, {5, 5}, false},
+        {TABLE_WIDE, row_of(wide[0]), {0, 5}, true},
+        {TABLE_WIDE, row_of(wide[0]), {0, 4}, false},
+        {TABLE_WIDE, row_build(&arena, wide, 2), {0, 7}, true},
+        {TABLE_WIDE, row_build(&arena, wide, 2), {0, 6}, false},
+        {TABLE_WIDE, row_of(wide[2]), {0, 9}, false},
+        {TABLE_WIDE, row_of(wide[3]), {0, 9}, false},
+        {TABLE_WIDE, row_of((struct cell){.column = COLUMN_WIDE_GONE}), {0, 9}, false},
+        {TABLE_WIDE, row_of((struct cell){COLUMN_WIDE_DELETED, .timestamp = 1}), {5, 0}, false},
         {TABLE_WIDE, removed, {0, 5}, true},
         {TABLE_WIDE, removed, {5, 4}, false},
         {TABLE_WIDE, slice_of(removed.data, removed.size - 1), {5, 5}, false},
@@ -263,6 +399,7 @@ static void a_row_has_this_fingerprint(void **state)
     (void)state;
     summary_of(1, 1);
     assert_int_equal(summary.parts[0].sum.high, UINT64_C(0x76f53b432a37baa3));
+    assert_int_equal(summary.parts[0].sum.low, UINT64_C(0x2338cdf11837698b));
 }
 
 static void however_it_is_split_a_summary_is_the_sum_of_its_rows(void **state)
@@ -277,6 +414,11 @@ static void however_it_is_split_a_summary_is_the_sum_of_its_rows(void **state)
         if (count % SUMMARY_PARTS_MAX <= 6) {
             summary_of(1, count);
             const struct summary_part whole = summary_whole(&summary);
+            assert_true(count <= SUMMARY_PARTS_MAX ? summary.count == count
+                                                   : summary.count <= SUMMARY_PARTS_MAX / 2);
+            for (uint32_t i = 1; i + 1 < summary.count; i++) {
+                assert_int_equal(summary.parts[i].rows, summary.parts[0].rows);
+            }
             assert_true(summary_parts_equal(&whole, &sum));
         }
     }
@@ -326,6 +468,29 @@ static void a_summary_out_of_order_or_out_of_the_range_is_no_answer(void **state
     }
 }
 
+static void a_summary_has_no_more_parts_than_the_most_whatever_is_asked_or_told(void **state)
+{
+    (void)state;
+    static uint8_t bytes[SUMMARY_MAX_BYTES];
+    struct writer bounds = writer_of(bytes, sizeof bytes);
+    for (uint64_t i = 1; i <= SUMMARY_PARTS_MAX; i++) {
+        writer_sized(&bounds, message_key(i));
+    }
+    const struct read_query query = {
+        .summary_key = 7, .has_bounds = true, .keys = writer_done(&bounds)};
+    struct summary_question question = {ALL_KEYS, true, SUMMARY_PARTS_MAX - 1, false};
+    assert_true(summary_read(run(query).packed, &question, &summary));
+    messages_put('m', SUMMARY_PARTS_MAX, 1);
+    assert_true(summary_read(run(query).packed, &question, &summary));
+    assert_int_equal(summary.parts[SUMMARY_PARTS_MAX - 1].rows, 1);
+    memset(bytes, 0, sizeof bytes); /* empty parts, of 21 bytes each */
+    assert_false(
+        summary_read(slice_of(bytes, 5 + 21 * SUMMARY_PARTS_MAX - 1), &question, &summary));
+    question.bounds++;
+    assert_false(
+        summary_read(slice_of(bytes, 5 + 21 * (SUMMARY_PARTS_MAX + 1)), &question, &summary));
+}
+
 /* ---- a whole store ---- */
 
 static struct {
@@ -373,15 +538,20 @@ static void a_check_counts_rows_then_files_and_tells_how_far_it_is(void **state)
     with_files.files_check = files_check;
     engine->table = &with_files;
     messages_put('m', 1, ROWS);
+    put(SPACE_LOCAL, slice_of_text("key"), slice_of_text("value"));
     memset(&told, 0, sizeof told);
     assert_int_equal(check_store(engine, &watch, &result), COLUMBA_OK);
     assert_string_equal(told.progress, "0 750 999 999 1000 ");
-    assert_int_equal(result.rows, ROWS);
-    assert_int_equal(result.bytes, ROWS * (message_key(0).size + message_of('m').size));
+    assert_int_equal(result.rows, ROWS + 1);
+    assert_int_equal(result.bytes, ROWS * (message_key(0).size + message_of('m').size) + 8);
     assert_int_equal(result.file_bytes, 1500);
     told.stops = true;
     assert_int_equal(check_store(engine, &watch, &result), ERR_CANCELLED);
     assert_true(result.rows < ROWS);
+    told.stops = false;
+    engine_memory_damage(engine, SPACE_ROWS, message_key(1));
+    assert_int_equal(check_store(engine, &watch, &result), COLUMBA_OK);
+    assert_true(result.rows == ROWS && result.damaged == 1 && result.file_bytes == 0);
 }
 
 static struct slice odd_key;
@@ -436,7 +606,7 @@ static void a_salvage_copies_what_can_be_read_in_a_few_batches(void **state)
     struct engine_stats stats;
     struct slice value;
     long_rows_put();
-    put(SPACE_LOCAL, name, name);
+    put(SPACE_LOCAL, name, slice_of_text("value"));
     engine_memory_damage(engine, SPACE_ROWS, message_key(2));
 
     engine_memory_set_full(fresh, true);
@@ -451,6 +621,9 @@ static void a_salvage_copies_what_can_be_read_in_a_few_batches(void **state)
     assert_int_equal(stats.keys_estimate, LONG_ROWS);
     assert_in_range(stats.commits, 2, 5);
     assert_int_equal(fresh->table->get(fresh, SPACE_LOCAL, TIER_ALL, name, &arena, &value),
+                     COLUMBA_OK);
+    assert_bytes_equal(value, slice_of_text("value"));
+    assert_int_equal(fresh->table->get(fresh, SPACE_ROWS, TIER_ALL, message_key(1), &arena, &value),
                      COLUMBA_OK);
     fresh->table->close(fresh);
 }
@@ -561,7 +734,11 @@ int main(void)
         TEST(a_scan_that_has_looked_at_enough_says_where_to_go_on),
         TEST(among_messages_a_row_of_another_table_is_damage),
         TEST(keys_are_asked_for_whole_and_no_longer_than_the_longest),
+        TEST(a_message_that_is_over_is_read_and_summed_up_as_what_is_left_of_it),
+        TEST(only_its_first_row_takes_a_scan_of_any_kind_past_its_bytes),
+        TEST(a_scan_of_any_kind_looks_where_it_may_and_gives_nothing_if_it_fails),
         TEST(the_newest_message_of_a_conversation_is_never_garbage),
+        TEST(a_search_for_garbage_that_a_limit_ends_says_where_to_go_on),
         TEST(a_row_is_garbage_by_the_time_of_its_own_kind_only),
         TEST(what_is_left_of_a_message_tells_of_so_many_bodies_as_they_were),
         TEST(no_value_passes_for_what_is_left_of_a_message),
@@ -569,6 +746,7 @@ int main(void)
         TEST(however_it_is_split_a_summary_is_the_sum_of_its_rows),
         TEST(rows_of_tables_that_are_not_asked_for_count_for_the_limit_and_are_jumped_over),
         TEST(a_summary_out_of_order_or_out_of_the_range_is_no_answer),
+        TEST(a_summary_has_no_more_parts_than_the_most_whatever_is_asked_or_told),
         TEST(a_check_counts_rows_then_files_and_tells_how_far_it_is),
         TEST(a_row_that_is_not_of_its_table_is_damage_whose_key_an_encrypted_store_keeps),
         TEST(a_salvage_copies_what_can_be_read_in_a_few_batches),

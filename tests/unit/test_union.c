@@ -125,6 +125,29 @@ static void a_row_that_cannot_be_read_ends_it(void **state)
     assert_int_equal(union_run(memory_system(), &scan), ERR_CORRUPT);
 }
 
+static bool see_one(void *context, struct slice key, struct slice row)
+{
+    return !see(context, key, row);
+}
+
+static void it_ends_where_it_is_told_to_or_memory_is_short_and_keeps_nothing(void **state)
+{
+    (void)state;
+    const struct key_bytes begin = key_of(2), end = key_of(ROWS);
+    enum columba_error error = ERR_NO_MEMORY;
+    for (unsigned blocks = 0; error == ERR_NO_MEMORY; blocks++) {
+        struct scarce_memory memory = scarce_memory(blocks);
+        struct seen seen = {0};
+        const struct union_scan scan = {stores,          STORES,  key_slice(&begin),
+                                        key_slice(&end), see_one, &seen};
+        error = union_run(&memory.memory, &scan);
+        assert_int_equal(memory.out, 0);
+        assert_int_equal(seen.both, error == COLUMBA_OK);
+        assert_int_equal(seen.rows, error == COLUMBA_OK);
+    }
+    assert_int_equal(error, COLUMBA_OK);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, make, destroy)
 
 int main(void)
@@ -132,6 +155,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(every_row_comes_once_and_merged),
         TEST(a_row_that_cannot_be_read_ends_it),
+        TEST(it_ends_where_it_is_told_to_or_memory_is_short_and_keeps_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
