@@ -4,10 +4,14 @@
 #include <fcntl.h>
 #include <sodium.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
+#include <xxhash.h>
 
+#include "base/bytes.h"
 #include "engine_disk.h"
 #include "node/store/check.h"
 #include "node/store/file_cipher.h"
+#include "node/store/log_frames.h"
 #include "node/store/store_files.h"
 
 #define WORD "heron"
@@ -191,9 +195,64 @@ static void without_its_key_a_store_is_refused_and_left_alone(void **state)
         assert_int_equal(
             engine_rocksdb_open_to_read(directory, wrong[i], READING_TO_SALVAGE, &engine, text),
             ERR_WRONG_KEY);
+        assert_non_null(strstr(text, i == 0 ? "the key aa00000000000000, and no key was given"
+                                            : "the key aa00000000000000, which is not among"));
     }
-    assert_non_null(strstr(text, "under the key aa00000000000000, which is not among"));
     assert_int_equal(files_look(), before);
+}
+
+/* Taken for damage it would be salvaged, and what the newer version wrote be lost. */
+static void a_file_of_a_newer_version_has_the_store_refused_and_left_alone(void **state)
+{
+    (void)state;
+    enum { FORMAT_AT = 8, CHECKSUM_AT = 41 };
+    uint8_t header[CHECKSUM_AT + 8];
+    struct file_cipher cipher;
+    struct engine *engine;
+    store_make(&old_key);
+    const char *log = path_of("*.log");
+    bits_flip(log, FORMAT_AT, 3);
+    assert_int_equal(file_cipher_open(&cipher, &old_key, log, text), ERR_CORRUPT);
+    assert_non_null(strstr(text, ".log fails its check"));
+    const int fd = open(log, O_RDWR);
+    assert_int_equal(pread(fd, header, sizeof header, 0), sizeof header);
+    bytes_put_u64_be(header + CHECKSUM_AT,
+                     XXH3_64bits(header + FORMAT_AT, CHECKSUM_AT - FORMAT_AT));
+    assert_int_equal(pwrite(fd, header, sizeof header, 0), sizeof header);
+    close(fd);
+    const uint64_t before = files_look();
+    assert_int_equal(open_engine(&engine), ERR_NEWER_FORMAT);
+    assert_non_null(strstr(text, ".log was encrypted by a newer version"));
+    assert_int_equal(files_look(), before);
+}
+
+/* RocksDB takes a record of this type for a torn end, and goes on with the next log. */
+static void a_log_that_breaks_off_is_noticed_before_it_is_let_go_of(void **state)
+{
+    (void)state;
+    const off_t type_at = FILE_HEADER_BYTES + 2 * LOG_BLOCK_BYTES + LOG_HEAD_BYTES - 1;
+    struct engine *engine;
+    store_make(&old_key);
+    bits_flip(path_of("*.log"), type_at, 4);
+    const uint64_t before = files_look();
+    assert_int_equal(open_engine(&engine), ERR_CORRUPT);
+    assert_non_null(strstr(text, "had been synced"));
+    assert_int_equal(files_look(), before);
+}
+
+static void a_table_that_is_checked_in_several_pieces_is_whole(void **state)
+{
+    (void)state;
+    static const uint8_t value[5 * MIB / 2];
+    struct engine *engine = opened_with(&old_key);
+    struct engine_batch *batch = engine->table->batch_create(engine);
+    engine->table->batch_put(batch, slice_of_text(WORD), slice_of(value, sizeof value));
+    assert_int_equal(engine->table->commit(engine, batch, false), COLUMBA_OK);
+    engine->table->batch_destroy(batch);
+    assert_int_equal(engine->table->flush(engine), COLUMBA_OK);
+    engine->table->close(engine);
+    assert_false(flip_is_noticed(path_of("*.sst"), 0, 0));
+    assert_string_equal(text, "");
 }
 
 static void rot_is_damage_in_a_header_as_behind_it(void **state)
@@ -282,6 +341,28 @@ static void a_file_that_was_there_is_not_written_to(void **state)
     assert_false(file_cipher_encrypt(&cipher, UINT32_MAX, slice_of_text("more"), bytes));
 }
 
+static _Atomic unsigned headers_synced;
+
+/* In front of the C library's. */
+__attribute__((visibility("default"))) int fdatasync(int fd)
+{
+    struct stat status;
+    headers_synced += fstat(fd, &status) == 0 && status.st_size == FILE_HEADER_BYTES;
+    return (int)syscall(SYS_fdatasync, fd);
+}
+
+/* Else power loss could leave a torn header with something behind it, which is damage. */
+static void a_header_is_on_the_disk_before_anything_behind_it(void **state)
+{
+    (void)state;
+    struct engine *engine = opened_with(&old_key);
+    put_rows(engine, 0);
+    headers_synced = 0;
+    assert_int_equal(engine->table->flush(engine), COLUMBA_OK);
+    assert_true(headers_synced >= 2); /* of the next log, and of the table */
+    engine->table->close(engine);
+}
+
 struct stream {
     uint8_t nonce[FILE_NONCE_BYTES];
     size_t size;
@@ -345,11 +426,15 @@ int main(void)
         TEST(tables_that_cannot_be_linked_are_copied_as_they_are),
         TEST(a_plain_store_comes_under_a_key_and_then_under_the_next),
         TEST(without_its_key_a_store_is_refused_and_left_alone),
+        TEST(a_file_of_a_newer_version_has_the_store_refused_and_left_alone),
+        TEST(a_log_that_breaks_off_is_noticed_before_it_is_let_go_of),
+        TEST(a_table_that_is_checked_in_several_pieces_is_whole),
         TEST(rot_is_damage_in_a_header_as_behind_it),
         TEST(a_check_notices_rot_in_bytes_that_no_read_needs),
         TEST(damage_is_told_without_the_keys_of_rows),
         TEST(what_power_loss_leaves_of_logs_is_no_damage),
         TEST(a_file_that_was_there_is_not_written_to),
+        TEST(a_header_is_on_the_disk_before_anything_behind_it),
         TEST(no_stream_is_used_twice_where_logs_are_torn_and_stores_opened_again),
     };
     return sodium_init() < 0 ? 1 : cmocka_run_group_tests(tests, NULL, NULL);

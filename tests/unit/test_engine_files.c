@@ -19,7 +19,8 @@
 #include "node/store/store_files.h"
 
 static unsigned data_syncs;
-static bool next_sync_fails;
+static bool data_sync_fails;
+static unsigned failing_sync; /* from now; 0: none */
 static int read_errno;
 static bool has_no_memory;
 
@@ -27,8 +28,7 @@ int __real_fsync(int fd);
 int __wrap_fsync(int fd);
 int __wrap_fsync(int fd)
 {
-    if (next_sync_fails) {
-        next_sync_fails = false;
+    if (failing_sync > 0 && --failing_sync == 0) {
         errno = EIO;
         return -1;
     }
@@ -40,7 +40,7 @@ int __wrap_fdatasync(int fd);
 int __wrap_fdatasync(int fd)
 {
     data_syncs++;
-    return __real_fdatasync(fd);
+    return data_sync_fails ? -1 : __real_fdatasync(fd);
 }
 
 ssize_t __real_pread(int fd, void *bytes, size_t size, off_t at);
@@ -136,6 +136,10 @@ static void rocksdb_works_by_the_configuration_and_by_what_was_decided(void **st
         {" write_buffer_size=2097152\n", IN_EACH_SPACE},
         {" max_write_buffer_number=3\n", IN_EACH_SPACE},
         {" target_file_size_base=2097152\n", IN_EACH_SPACE},
+        {" max_bytes_for_level_base=8388608\n", IN_EACH_SPACE},
+        {" max_total_wal_size=8388608\n", ONCE},
+        {" WAL_ttl_seconds=99\n", ONCE},
+        {" compression=kNoCompression\n", IN_EACH_SPACE},
         {" max_background_jobs=3\n", ONCE},
         {" max_open_files=77\n", ONCE},
         {" max_log_file_size=4194304\n", ONCE},
@@ -143,6 +147,11 @@ static void rocksdb_works_by_the_configuration_and_by_what_was_decided(void **st
         {" level_compaction_dynamic_level_bytes=true\n", IN_EACH_SPACE},
         /* Damage is noticed. */
         {" track_and_verify_wals_in_manifest=true\n", ONCE},
+        {" paranoid_checks=true\n", ONCE},
+        {" wal_recovery_mode=kTolerateCorruptedTailRecords\n", ONCE},
+        /* Other releases read it. */
+        {" format_version=5\n", IN_EACH_SPACE},
+        {"columba.row.1", ONCE},
         /* Neither a commit nor a read waits for upkeep. */
         {" bytes_per_sync=1048576\n", ONCE},
         {" writable_file_max_buffer_size=131072\n", ONCE},
@@ -160,6 +169,7 @@ static void rocksdb_works_by_the_configuration_and_by_what_was_decided(void **st
                                                    .memtable_bytes = 2 * MIB,
                                                    .block_cache_bytes = 8 * MIB,
                                                    .background_bytes_per_s = 64 * MIB,
+                                                   .log_kept_s = 99,
                                                    .background_threads = 3,
                                                    .open_files_max = 77};
     static char written[64 * KIB];
@@ -177,7 +187,6 @@ static void rocksdb_works_by_the_configuration_and_by_what_was_decided(void **st
             fail_msg("not in force:%s", settings[i].line);
         }
     }
-    assert_int_equal(times_in(written, " max_total_wal_size=0\n"), 0);
     assert_int_equal(access(path_in("direct-io.probe"), F_OK), -1);
 }
 
@@ -195,6 +204,8 @@ static void what_was_read_of_a_table_lies_in_the_cache_that_is_counted(void **st
         COLUMBA_OK);
     engine->table->stats(engine, &stats);
     assert_true(stats.block_cache_bytes >= 10000);
+    assert_in_range(stats.bytes_on_disk, 10000, 20000);
+    assert_true(stats.disk_free_bytes > 0);
     arena_clear(&arena);
     engine->table->close(engine);
 }
@@ -257,14 +268,27 @@ static void a_file_that_cannot_be_synced_or_named_is_not_taken_for_written(void 
 {
     (void)state;
     struct durable_mark mark;
-    next_sync_fails = true;
-    assert_int_equal(durable_mark_open(&mark, directory, false, text), ERR_IO);
-    assert_said(DURABLE_MARK_FILE ": Input/output error");
-    next_sync_fails = true;
-    assert_int_equal(data_format_write(directory, text), ERR_IO);
+    for (unsigned k = 1; k <= 2; k++) { /* the file, then its name */
+        failing_sync = k;
+        assert_int_equal(durable_mark_open(&mark, directory, false, text), ERR_IO);
+        assert_said(k == 1 ? DURABLE_MARK_FILE ": Input/output error" : "cannot sync");
+        assert_int_equal(unlink(path_in(DURABLE_MARK_FILE)), 0);
+        failing_sync = k;
+        assert_int_equal(data_format_write(directory, text), ERR_IO);
+        assert_said(k == 1 ? "cannot write" : "cannot sync");
+        assert_int_equal(unlink(path_in(DATA_FORMAT_FILE)), k == 1 ? -1 : 0);
+    }
     assert_int_equal(mkdir(path_in(DATA_FORMAT_FILE), 0700), 0);
     assert_int_equal(data_format_write(directory, text), ERR_IO);
     assert_said("cannot create");
+    assert_int_equal(data_format_check(directory, text), ERR_IO);
+    assert_said("cannot read");
+    assert_true(rmdir(path_in(DATA_FORMAT_FILE)) == 0 &&
+                symlink(DATA_FORMAT_FILE, path_in(DATA_FORMAT_FILE)) == 0);
+    assert_int_equal(data_format_check(directory, text), ERR_IO); /* and it is not replaced */
+    assert_said("cannot open");
+    assert_int_equal(data_directory_sync("/nonexistent", text), ERR_IO);
+    assert_said("cannot open /nonexistent: No such file");
 }
 
 static void a_path_that_is_too_long_is_refused_and_not_cut(void **state)
@@ -272,6 +296,8 @@ static void a_path_that_is_too_long_is_refused_and_not_cut(void **state)
     (void)state;
     struct durable_mark mark;
     assert_int_equal(data_format_write(too_long_with("/" DATA_FORMAT_FILE ".new"), text), ERR_IO);
+    assert_int_equal(data_format_read(too_long_with("/" DATA_FORMAT_FILE), text), ERR_IO);
+    assert_said("cannot use");
     assert_int_equal(durable_mark_open(&mark, too_long_with("/" DURABLE_MARK_FILE), false, text),
                      ERR_IO);
     assert_said("is too long");
@@ -312,6 +338,22 @@ static void a_mark_is_synced_once_a_second_and_at_the_end_if_it_has_moved(void *
     assert_int_equal(sequence, SETS);
     assert_int_equal(stat(path_in(DURABLE_MARK_FILE), &status), 0);
     assert_true(status.st_size < 2 * 4096);
+}
+
+static void after_a_sync_that_fails_the_slot_that_was_synced_before_is_left_alone(void **state)
+{
+    (void)state;
+    struct durable_mark mark;
+    assert_int_equal(durable_mark_open(&mark, directory, false, text), COLUMBA_OK);
+    const unsigned slot = mark.slot;
+    mark.synced_ns -= UINT64_C(1000000000); /* a sync is due */
+    data_syncs = 0;
+    data_sync_fails = true;
+    durable_mark_set(&mark, 1);
+    data_sync_fails = false;
+    assert_int_equal(mark.slot, slot);
+    durable_mark_close(&mark);
+    assert_int_equal(data_syncs, 2);
 }
 
 static void a_store_of_which_nothing_was_synced_may_be_made_anew(void **state)
@@ -448,8 +490,41 @@ static void the_log_is_read_from_one_end_to_the_other_and_no_further(void **stat
     static const uint8_t of_nothing[12];
     struct engine_commit commit = {.first = 3, .bytes = slice_of(of_nothing, sizeof of_nothing)};
     assert_int_equal(engine->table->log->apply(engine, &commit), COLUMBA_OK);
+    commit.first++;
+    assert_int_equal(engine->table->log->apply(engine, &commit), ERR_CORRUPT);
+    commit.first--;
     commit.bytes.size--;
     assert_int_equal(engine->table->log->apply(engine, &commit), ERR_CORRUPT);
+    engine->table->close(engine);
+}
+
+static enum columba_error commit_refuse(void *context, const struct engine_commit *commit)
+{
+    commit_count(context, commit);
+    return ERR_DISK_FULL;
+}
+
+static void a_log_that_cannot_be_told_whole_is_not_taken_for_told(void **state)
+{
+    (void)state;
+    unsigned count = 0;
+    struct engine *engine = opened();
+    local_put(engine, "no date", slice_of_text("\3\14dat_and time"));
+    assert_int_equal(
+        engine->table->log->read(engine, &(struct engine_log_scan){0, 1, commit_count, &count}),
+        ERR_NOT_FOUND);
+    engine->table->close(engine);
+    engine_log_kept_s = 100;
+    engine = opened();
+    local_put(engine, "a", slice_of_text("1"));
+    local_put(engine, "b", slice_of_text("2"));
+    struct engine_log_scan scan = {1, 3, commit_refuse, &count};
+    assert_int_equal(engine->table->log->read(engine, &scan), ERR_DISK_FULL);
+    assert_int_equal(count, 1);
+    scan = (struct engine_log_scan){1, 4, commit_count, &count};
+    assert_int_equal(engine->table->log->read(engine, &scan), ERR_NOT_FOUND);
+    scan.after = 5;
+    assert_int_equal(engine->table->log->read(engine, &scan), ERR_NOT_FOUND);
     engine->table->close(engine);
 }
 
@@ -572,11 +647,13 @@ int main(void)
         TEST(a_file_that_cannot_be_synced_or_named_is_not_taken_for_written),
         TEST(a_path_that_is_too_long_is_refused_and_not_cut),
         TEST(a_mark_is_synced_once_a_second_and_at_the_end_if_it_has_moved),
+        TEST(after_a_sync_that_fails_the_slot_that_was_synced_before_is_left_alone),
         TEST(a_store_of_which_nothing_was_synced_may_be_made_anew),
         TEST(a_store_that_is_looked_at_takes_no_writes_and_closes_nothing_of_others),
         TEST(a_snapshot_does_not_take_the_place_of_what_is_there),
         TEST(every_table_is_read_to_its_end_and_what_stops_that_is_told),
         TEST(the_log_is_read_from_one_end_to_the_other_and_no_further),
+        TEST(a_log_that_cannot_be_told_whole_is_not_taken_for_told),
         TEST(a_scan_that_may_pass_over_damage_does_so_for_a_single_key_too),
         TEST(a_gap_ends_at_the_least_key_that_can_be_read_before_the_end),
         TEST(deep_rows_that_are_worth_writing_anew_are_noted_once_and_only_so_many),

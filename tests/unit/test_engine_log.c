@@ -154,7 +154,7 @@ static void a_log_that_was_cut_is_noticed_wherever(void **state)
     const off_t cuts[] = {end - 1, edge + VALUE_BYTES / 2, edge, edge - 1, 0};
     for (unsigned i = 0; i < sizeof cuts / sizeof *cuts; i++) {
         assert_int_equal(truncate(log_path(true), cuts[i]), 0);
-        refused("write-ahead log");
+        refused(i < 3 ? "ends at write 5, but write 6 had been synced" : "write-ahead log");
     }
 }
 

@@ -9,6 +9,7 @@
 #include "engine_disk.h"
 #include "node/store/data_format.h"
 #include "node/store/deep_rows.h"
+#include "node/store/disk_space.h"
 #include "node/store/key.h"
 
 /* In front of the C library's: the disk of these tests, if its size is not 0. In MiB. */
@@ -17,10 +18,12 @@ static unsigned disk_free;
 
 __attribute__((visibility("default"))) int statvfs(const char *path, struct statvfs *out_space)
 {
-    (void)path;
-    *out_space = (struct statvfs){
-        .f_frsize = MIB, .f_bsize = MIB, .f_blocks = disk_total, .f_bavail = disk_free};
-    return 0;
+    *out_space = (struct statvfs){.f_frsize = MIB,
+                                  .f_bsize = 4 * KIB,
+                                  .f_blocks = disk_total,
+                                  .f_bfree = disk_total,
+                                  .f_bavail = disk_free};
+    return access(path, F_OK);
 }
 
 static char *file_path(const char *name)
@@ -63,9 +66,9 @@ static void a_newer_format_is_refused_and_the_writer_named(void **state)
 {
     (void)state;
     struct engine *engine = NULL;
-    file_write("FORMAT", "columba data directory\nformat 1000\nwritten by columba 9.8.7\n");
+    file_write("FORMAT", "columba data directory\nformat 18\nwritten by columba 9.8.7\n");
     assert_int_equal(open_engine(&engine), ERR_NEWER_FORMAT);
-    assert_non_null(strstr(text, "columba 9.8.7"));
+    assert_non_null(strstr(text, "by columba 9.8.7 in format 18;"));
     assert_non_null(strstr(text, directory));
     assert_int_not_equal(access(file_path("CURRENT"), F_OK), 0);
 }
@@ -74,9 +77,9 @@ static void an_older_format_is_refused_and_the_writer_named(void **state)
 {
     (void)state;
     struct engine *engine = NULL;
-    file_write("FORMAT", "columba data directory\nformat 1\nwritten by columba 0.0.1\n");
+    file_write("FORMAT", "columba data directory\nformat 16\nwritten by columba 0.0.1\n");
     assert_int_equal(open_engine(&engine), ERR_OLDER_FORMAT);
-    assert_non_null(strstr(text, "columba 0.0.1"));
+    assert_non_null(strstr(text, "by columba 0.0.1 in format 16;"));
 }
 
 static void a_damaged_format_file_is_refused(void **state)
@@ -90,6 +93,8 @@ static void a_damaged_format_file_is_refused(void **state)
         "columba data directory\nformat 1\n",
         "columba data directory\nformat 1\nwritten by \n",
         "columba data directory\nformat 1\nwritten by half a li",
+        "columba data directory\nformal 17\nwritten by x\n",
+        "columba data directory\nformat 17\nwritten at x\n",
         "something else\n",
     };
     for (size_t i = 0; i < COUNT_OF(damaged); i++) {
@@ -135,6 +140,7 @@ static void a_directory_in_use_is_refused(void **state)
     struct engine *second = NULL;
     assert_int_equal(open_engine(&second), ERR_IN_USE);
     assert_non_null(strstr(text, directory));
+    assert_non_null(strstr(text, "another node uses"));
     first->table->close(first);
 }
 
@@ -530,6 +536,22 @@ static void a_disk_is_full_below_its_reserve_and_has_room_well_above(void **stat
     engine->table->close(engine);
 }
 
+static void a_reserve_is_the_operators_unless_the_store_could_not_open_with_it(void **state)
+{
+    (void)state;
+    struct disk_space disk = disk_space_of(directory, 100 * MIB, 25 * MIB - 1);
+    disk_total = 1000;
+    disk_free = 110;
+    assert_int_equal(disk_space_free(&disk), 110 * MIB);
+    assert_int_equal(disk_space_room(&disk, false), 10 * MIB);
+    assert_int_equal(disk_space_room(&disk, true), -15 * (int64_t)MIB);
+    disk = disk_space_of(directory, 100 * MIB, 26 * MIB);
+    assert_int_equal(disk_space_room(&disk, false), 6 * MIB);
+    disk = disk_space_of("/nonexistent", 100 * MIB, MIB);
+    assert_int_equal(disk_space_room(&disk, true), INT64_MAX);
+    assert_int_equal(disk_space_free(&disk), 0);
+}
+
 /* Else a store that has to write it to tables when it opens could not. */
 static void what_is_in_the_log_alone_needs_its_room_once_more(void **state)
 {
@@ -550,6 +572,23 @@ static void what_is_in_the_log_alone_needs_its_room_once_more(void **state)
     assert_false(engine->table->is_full(engine, 512 * KIB));
     disk_free = 51;
     assert_false(engine->table->is_full(engine, 512 * KIB));
+    engine->table->close(engine);
+}
+
+static void on_a_full_disk_no_row_is_written_anew(void **state)
+{
+    (void)state;
+    struct engine *engine = opened();
+    for (uint64_t time = 1; time <= DEEP_VERSIONS; time++) {
+        conversation_write(engine, 1, COLUMN_CONVERSATION_KIND, time, "2");
+    }
+    assert_cell(engine, 1, COLUMN_CONVERSATION_KIND, "2");
+    disk_total = 1000;
+    for (unsigned has_room = 0; has_room < 2; has_room++) {
+        assert_int_equal(is_full_with(engine, has_room * 1000), !has_room);
+        assert_int_equal(put(engine, "key", 1), COLUMBA_OK);
+        assert_int_equal(stats_of(engine).rows_flattened, has_room);
+    }
     engine->table->close(engine);
 }
 
@@ -576,7 +615,9 @@ int main(void)
         TEST(a_row_that_was_compacted_keeps_its_cells_at_the_next_write),
         TEST(a_range_of_partitions_is_read_whole_wherever_it_begins),
         TEST(a_disk_is_full_below_its_reserve_and_has_room_well_above),
+        TEST(a_reserve_is_the_operators_unless_the_store_could_not_open_with_it),
         TEST(what_is_in_the_log_alone_needs_its_room_once_more),
+        TEST(on_a_full_disk_no_row_is_written_anew),
         TEST(partitions_spread_over_many_files_are_found),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -97,7 +97,7 @@ static void one_that_is_asked_for_says_that_there_is_no_room(void **state)
     tables_write(engine, TABLES - 1, 6);
     assert_int_equal(engine->table->compact(engine, NULL), ERR_DISK_FULL);
     assert_false(is_full_with(engine, 6));
-    assert_false(is_full_with(engine, DISK_MIB));
+    assert_false(is_full_with(engine, 7)); /* the tables fit between that and the reserve */
     assert_int_equal(engine->table->compact(engine, NULL), COLUMBA_OK);
     engine->table->close(engine);
 }
@@ -137,6 +137,9 @@ static void one_that_is_asked_for_says_how_far_it_is_and_can_be_stopped(void **s
     assert_int_equal(engine->table->compact(engine, &watch), COLUMBA_OK);
     assert_in_range(watched.bytes, 2 * MIB, 5 * MIB);
     assert_int_equal(watched.bytes, watched.all_bytes);
+    watched = (struct watched){.calls_max = 1}; /* the next one begins at nothing */
+    assert_int_equal(engine->table->compact(engine, &watch), ERR_CANCELLED);
+    assert_true(watched.bytes == 0 && watched.all_bytes >= 2 * MIB);
     engine->table->close(engine);
 }
 

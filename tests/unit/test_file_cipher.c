@@ -98,6 +98,34 @@ static void no_stream_is_used_twice(void **state)
     assert_true(file_cipher_encrypt(&one, 14, slice_of_text("more"), bytes));
 }
 
+static void a_file_has_what_is_behind_its_header_and_less_than_nothing_never(void **state)
+{
+    (void)state;
+    const struct file_header plain = {.kind = FILE_PLAIN}, torn = {.kind = FILE_EMPTY};
+    const struct file_cipher cipher = begun();
+    assert_int_equal(file_content_bytes(&plain, 5000), 5000);
+    assert_int_equal(file_content_bytes(&cipher.header, 4097), 1);
+    assert_int_equal(file_content_bytes(&torn, 512), 0);
+    file[7] ^= 1; /* the last of the magic, in a file too short for a checksum */
+    assert_int_equal(kind_at(7), FILE_EMPTY);
+    assert_int_equal(kind_at(8), FILE_PLAIN);
+}
+
+/* Block numbers of 32 bits would use a stream again behind 256 GiB, offsets behind 4 GiB. */
+static void the_stream_goes_on_however_long_a_file_is(void **state)
+{
+    (void)state;
+    static const uint8_t zeros[100];
+    uint8_t expected[sizeof zeros], bytes[sizeof zeros - 1];
+    struct file_cipher cipher = begun();
+    const uint64_t block = UINT64_C(1) << 33;
+    crypto_stream_xchacha20_xor_ic(expected, zeros, sizeof zeros, cipher.header.nonce, block,
+                                   keys.of[0].secret);
+    assert_true(file_cipher_encrypt(&cipher, 64 * block + 1, slice_of(zeros, sizeof bytes), bytes));
+    assert_memory_equal(bytes, expected + 1, sizeof bytes);
+    assert_false(file_cipher_encrypt(&cipher, 64 * block, slice_of(zeros, 1), bytes));
+}
+
 static void every_bit_of_a_nonce_is_drawn(void **state)
 {
     (void)state;
@@ -133,6 +161,8 @@ static void a_header_is_padded_with_zeros_whatever_was_in_its_place(void **state
     memset(file, 0xff, sizeof file);
     begun();
     assert_false(file_header_decode(slice_of(file, sizeof file)).has_bad_padding);
+    file[GOLDEN_BYTES] = 1;
+    assert_true(file_header_decode(slice_of(file, sizeof file)).has_bad_padding);
 }
 
 static void a_file_that_cannot_be_read_says_why(void **state)
@@ -197,6 +227,8 @@ static void zeros_behind_a_logs_last_record_stay_if_they_could_be_a_head(void **
     assert_memory_not_equal(read + END, zeros, LOG_HEAD_BYTES - 1);
     file_cipher_decrypt_log(&cipher, 0, slice_of(zeros, sizeof zeros), read);
     assert_memory_equal(read, zeros, sizeof zeros);
+    file_cipher_decrypt_log(&cipher, 1, slice_of(zeros, sizeof zeros), read); /* not at a head */
+    assert_memory_not_equal(read, zeros, sizeof zeros);
 }
 
 int main(void)
@@ -207,6 +239,8 @@ int main(void)
         cmocka_unit_test(a_torn_header_is_an_empty_file),
         cmocka_unit_test(pieces_of_any_size_make_the_one_stream_of_xchacha20),
         cmocka_unit_test(no_stream_is_used_twice),
+        cmocka_unit_test(a_file_has_what_is_behind_its_header_and_less_than_nothing_never),
+        cmocka_unit_test(the_stream_goes_on_however_long_a_file_is),
         cmocka_unit_test(every_bit_of_a_nonce_is_drawn),
         cmocka_unit_test(zeros_behind_a_log_stay_but_not_those_that_end_its_last_record),
         cmocka_unit_test(a_header_is_padded_with_zeros_whatever_was_in_its_place),
