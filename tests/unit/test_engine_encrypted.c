@@ -287,6 +287,7 @@ static void a_check_notices_rot_in_bytes_that_no_read_needs(void **state)
     }
     assert_true(flip_is_noticed(path_of("*.sst"), FILE_HEADER_BYTES - 1, 1));
     assert_true(flip_is_noticed(path_of("*.log"), FILE_HEADER_BYTES - 1, 1));
+    assert_non_null(strstr(text, ".log has a header that is not as it was written"));
 }
 
 static void told_without_keys(void *context, const char *said)

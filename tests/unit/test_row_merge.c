@@ -632,15 +632,14 @@ static void a_corrupt_version_spoils_the_merge_and_leaves_the_result_alone(void 
 static void assert_short_of_memory(uint8_t table, const struct slice *versions, size_t count)
 {
     enum columba_error error = ERR_NO_MEMORY;
-    for (size_t cap_bytes = 0; error != COLUMBA_OK; cap_bytes += 64) {
+    struct slice whole;
+    assert_int_equal(row_merge(table, versions, count, &arena, &whole), COLUMBA_OK);
+    for (size_t cap_bytes = 0; error == ERR_NO_MEMORY; cap_bytes += 64) {
         struct arena small;
-        struct slice whole, row = slice_of_text("untouched");
+        struct slice row = slice_of_text("untouched");
         arena_init(&small, memory_system(), cap_bytes);
         error = row_merge(table, versions, count, &small, &row);
-        assert_true(error == COLUMBA_OK || error == ERR_NO_MEMORY);
-        whole = slice_of_text("untouched");
-        assert_true(error != COLUMBA_OK || row_merge(table, versions, count, &arena, &whole) == 0);
-        assert_bytes_equal(row, whole);
+        assert_bytes_equal(row, error == ERR_NO_MEMORY ? slice_of_text("untouched") : whole);
         arena_clear(&small);
     }
 }
@@ -655,6 +654,8 @@ static void a_merge_of_any_table_says_that_memory_is_short_or_a_version_no_row(v
         for (size_t at = 0; at < COUNT_OF(versions); at++) {
             versions[at] = random_row(&random, tables[i]);
         }
+        const struct slice empty = row_build(&arena, NULL, 0);
+        assert_bytes_equal(merged(tables[i], empty, versions[0]), versions[0]);
         assert_short_of_memory(tables[i], versions, 2);
         assert_short_of_memory(tables[i], versions, COUNT_OF(versions));
         for (size_t at = 0; at < COUNT_OF(versions); at++) {

@@ -372,6 +372,25 @@ static void no_value_passes_for_what_is_left_of_a_message(void **state)
     assert_false(stored_row_is_over(message_key(1), row_build(&arena, cells, 2), UINT64_MAX));
 }
 
+static void only_a_body_that_was_settled_and_has_not_lost_tells_the_others_that_they_have(
+    void **state)
+{
+    (void)state;
+    const struct slice own = slice_of_text("own"), other = slice_of_text("other");
+    for (unsigned way = 0; way < 4; way++) { /* settled; not; lost; to be kept for ever */
+        struct kept rooms[2];
+        uint8_t left[LEFT_BYTES];
+        struct slice row,
+            versions[] = {message_row(&arena, way == 1 ? 1 : CONTENT_SETTLED, own),
+                          row_of(kept_cell(other, 9, &rooms[0])),
+                          row_of(kept_cell(own, way == 2 ? KEPT_LOST : 9, &rooms[1]))};
+        assert_int_equal(row_merge(TABLE_MESSAGE, versions, way < 3 ? 3 : 2, &arena, &row), 0);
+        assert_false(message_left_had(row, other));
+        assert_int_equal(message_left_had(message_left(row, left), own), way < 2);
+        assert_int_equal(message_left_had(message_left(row, left), other), way > 0);
+    }
+}
+
 /* ---- summaries ---- */
 
 static struct summary summary;
@@ -434,6 +453,9 @@ static void rows_of_tables_that_are_not_asked_for_count_for_the_limit_and_are_ju
     assert_true(summary_read(result.packed, &(struct summary_question){ALL_KEYS}, &summary));
     assert_in_range(result.looked, 1, 50);
     assert_int_equal(summary.bytes, result.looked * (message_key(0).size + message_of('m').size));
+    put(SPACE_ROWS, key_of(TABLE_HANDSHAKE, 0), row_build(&arena, NULL, 0)); /* the next table */
+    const struct read_query next = {.summary_key = 7, .tables = table_bit(TABLE_HANDSHAKE)};
+    assert_int_equal(run(next).row_count, 1);
 }
 
 static void a_summary_out_of_order_or_out_of_the_range_is_no_answer(void **state)
@@ -523,7 +545,7 @@ static enum columba_error files_check(struct engine *of, const struct engine_fil
 {
     (void)of;
     for (unsigned i = 0; i < 3; i++) {
-        files->read(files->context, 500, 999);
+        assert_true(files->read(files->context, 500, 999) && files->damaged != NULL);
     }
     return COLUMBA_OK;
 }
@@ -537,6 +559,7 @@ static void a_check_counts_rows_then_files_and_tells_how_far_it_is(void **state)
     with_files = *engine->table;
     with_files.files_check = files_check;
     engine->table = &with_files;
+    engine->is_encrypted = true;
     messages_put('m', 1, ROWS);
     put(SPACE_LOCAL, slice_of_text("key"), slice_of_text("value"));
     memset(&told, 0, sizeof told);
@@ -561,6 +584,7 @@ static enum columba_error odd_error;
 static enum columba_error odd_scan(struct engine *of, const struct engine_scan *scan)
 {
     (void)of;
+    assert_int_equal(scan->tier, TIER_ALL);
     if (scan->space == SPACE_ROWS) {
         scan->visit(scan->context, odd_key, message_of('d'));
     }
@@ -577,6 +601,9 @@ static void a_row_that_is_not_of_its_table_is_damage_whose_key_an_encrypted_stor
     odd_key = slice_of_text("\x01\xab");
     assert_int_equal(check_store(&odd, &watch, &result), COLUMBA_OK);
     assert_string_equal(told.text, "a row is not what its table's rows are (keys 01ab to 01ab)");
+    const struct read_query query = {.limit_rows = 1};
+    uint8_t *buffer = arena_allocate(&arena, scan_buffer_bytes(&query));
+    assert_int_equal(scan_run(&odd, &query, TIER_ALL, buffer).error, ERR_CORRUPT);
     odd_key = key_of(TABLE_PIN, 1);
     odd.is_encrypted = true;
     assert_int_equal(check_store(&odd, &watch, &result), COLUMBA_OK);
@@ -742,6 +769,7 @@ int main(void)
         TEST(a_row_is_garbage_by_the_time_of_its_own_kind_only),
         TEST(what_is_left_of_a_message_tells_of_so_many_bodies_as_they_were),
         TEST(no_value_passes_for_what_is_left_of_a_message),
+        TEST(only_a_body_that_was_settled_and_has_not_lost_tells_the_others_that_they_have),
         TEST(a_row_has_this_fingerprint),
         TEST(however_it_is_split_a_summary_is_the_sum_of_its_rows),
         TEST(rows_of_tables_that_are_not_asked_for_count_for_the_limit_and_are_jumped_over),
