@@ -89,17 +89,14 @@ static const char schema[] =
 
 /* ---- open ---- */
 
-/* SQLite would make it readable for everybody. The lock is a file of its own: those that SQLite has
- * end with any descriptor of its file. */
+/* The lock is a file of its own: those that SQLite has end with any descriptor of its file. */
 static bool file_take(struct device *device, struct columba_error_info *out_error)
 {
     char *path = NULL;
-    int file = open(device->path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
-    if (file < 0 || asprintf(&path, "%s-lock", device->path) < 0) {
+    if (!database_file_ready(device->path, true) || asprintf(&path, "%s-lock", device->path) < 0) {
         error_fill(out_error, ERR_IO, "%s: %s", device->path, strerror(errno));
         return false;
     }
-    close(file);
     device->lock = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
     free(path);
     if (device->lock < 0 || flock(device->lock, LOCK_EX | LOCK_NB) != 0) {

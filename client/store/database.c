@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/assert.h"
@@ -13,6 +14,7 @@
 /* A reader beside us may hold the file for a moment. */
 #define BUSY_MS 2000
 #define SEALED_MIN_BYTES (FILE_HEADER_BYTES + FILE_PAGE_BYTES + FILE_SEAL_BYTES)
+#define OPEN_FLAGS (SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX)
 #define BAD_PAGE_TEXT "a page is not what was written"
 
 static enum columba_error error_of(int result)
@@ -105,11 +107,23 @@ static bool is_well(struct database *database, int result)
 
 /* ---- open ---- */
 
+bool database_file_ready(const char *path, bool makes)
+{
+    struct stat about;
+    if (lstat(path, &about) != 0) {
+        return errno == ENOENT && makes && (mknod(path, S_IFREG | 0600, 0) == 0 || errno == EEXIST);
+    }
+    if (S_ISLNK(about.st_mode) || S_ISDIR(about.st_mode)) {
+        errno = S_ISLNK(about.st_mode) ? ELOOP : EISDIR;
+        return false;
+    }
+    return faccessat(AT_FDCWD, path, R_OK | W_OK, AT_EACCESS) == 0;
+}
+
 static bool handle_open(struct database *database, const char *path)
 {
     const char *vfs = database->vault != NULL ? database->vault->name : NULL;
-    return is_well(database, sqlite3_open_v2(path, &database->handle,
-                                             SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, vfs));
+    return is_well(database, sqlite3_open_v2(path, &database->handle, OPEN_FLAGS, vfs));
 }
 
 /* The first page is the one that SQLite writes without its log: it comes whole, with the header. */
@@ -152,21 +166,40 @@ static void vault_begin(struct database *database, const struct file_secret *sec
     }
 }
 
+/* Into `bytes`, of SEALED_MIN_BYTES. By a connection that does nothing else: SQLite puts off
+ * closing a descriptor for as long as this process has locks on its file. */
+static struct slice begin_read(struct database *database, uint8_t *bytes)
+{
+    struct stat about;
+    sqlite3_file *file = NULL;
+    if (stat(database->path, &about) != 0) {
+        database_fail_errno(database);
+        return slice_of(bytes, 0);
+    }
+    const int size = about.st_size < SEALED_MIN_BYTES ? (int)about.st_size : (int)SEALED_MIN_BYTES;
+    if (is_well(database, sqlite3_open_v2(database->path, &database->handle, OPEN_FLAGS, "unix")) &&
+        is_well(database,
+                sqlite3_file_control(database->handle, "main", SQLITE_FCNTL_FILE_POINTER, &file)) &&
+        file->pMethods->xRead(file, bytes, size, 0) != SQLITE_OK) {
+        database_fail(database, ERR_IO, "its beginning cannot be read");
+    }
+    sqlite3_close(database->handle);
+    database->handle = NULL;
+    return slice_of(bytes, (size_t)size);
+}
+
 static bool seal_check(struct database *database, bool is_read_only,
                        const struct file_secret *secret)
 {
-    uint8_t begin[SEALED_MIN_BYTES];
-    int file = open(database->path, O_RDONLY | O_CLOEXEC);
-    ssize_t size = file < 0 ? -1 : read(file, begin, sizeof(begin));
-    if (size < 0) {
-        database_fail_errno(database);
-    } else if (size == 0 && is_read_only) {
-        database_fail(database, ERR_NOT_FOUND, "there is nothing in it to be read yet");
-    } else if (file_secret_is_given(secret) || file_is_sealed(slice_of(begin, (size_t)size))) {
-        vault_begin(database, secret, slice_of(begin, (size_t)size));
+    uint8_t bytes[SEALED_MIN_BYTES];
+    const struct slice begin = begin_read(database, bytes);
+    if (database->error != COLUMBA_OK) {
+        return false;
     }
-    if (file >= 0) {
-        close(file);
+    if (begin.size == 0 && is_read_only) {
+        database_fail(database, ERR_NOT_FOUND, "there is nothing in it to be read yet");
+    } else if (file_secret_is_given(secret) || file_is_sealed(begin)) {
+        vault_begin(database, secret, begin);
     }
     return database->error == COLUMBA_OK;
 }

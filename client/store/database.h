@@ -4,6 +4,9 @@
  * Everything happens between database_begin and database_end. A step that fails fails the whole:
  * the steps after it do nothing, database_end takes back what was done and says what went wrong.
  * So either all of it is in the file, or nothing.
+ *
+ * Nobody but SQLite opens the file: a process that closes any descriptor of it loses all its locks
+ * on it, also those of another connection (https://sqlite.org/howtocorrupt.html, 2.2).
  */
 #ifndef COLUMBA_CLIENT_STORE_DATABASE_H
 #define COLUMBA_CLIENT_STORE_DATABASE_H
@@ -42,6 +45,9 @@ struct database {
     const char *path;
 };
 
+/* It is no link, and can be read and written. `makes`: where there is none an empty one is made,
+ * for its owner only; SQLite would make it readable for everybody. False: errno says why. */
+bool database_file_ready(const char *path, bool makes);
 /* `path` is the caller's and outlives it. `secret` may be NULL; an empty file is sealed with it.
  * False: database->error says why. To be closed either way. */
 bool database_open(struct database *database, const char *path, bool is_read_only,

@@ -27,16 +27,12 @@ static enum columba_error error_of_errno(void)
     return error_is_full_disk(errno) ? ERR_DISK_FULL : errno == ENOENT ? ERR_NOT_FOUND : ERR_IO;
 }
 
-/* SQLite would make it readable for everybody. */
 static bool file_make(const struct columba_store *store, struct columba_error_info *out_error)
 {
-    int how = store->is_read_only ? O_RDWR : O_RDWR | O_CREAT;
-    int file = open(store->path, how | O_CLOEXEC | O_NOFOLLOW, 0600);
-    if (file < 0) {
+    if (!database_file_ready(store->path, !store->is_read_only)) {
         error_fill(out_error, error_of_errno(), "%s: %s", store->path, strerror(errno));
         return false;
     }
-    close(file);
     return true;
 }
 

@@ -1,6 +1,7 @@
 /* The device's store: whose a file is, and that one that cannot be opened says why. */
 #include "store_world.h"
 
+#include <fcntl.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 
@@ -46,6 +47,76 @@ static void a_file_is_for_one_process_and_one_device(void **state)
     refused(&open, COLUMBA_ERROR_NOT_FOUND, "/nowhere/at/all");
     store = opened(client);
     store_end();
+}
+
+/* As another process finds it. Without a lock that one would take itself for the last to have the
+ * file open, and remove the log. */
+static bool is_locked(void)
+{
+    int status;
+    const pid_t child = fork();
+    if (child == 0) {
+        struct flock lock = {.l_type = F_WRLCK};
+        _exit(fcntl(open(path, O_RDWR), F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK ? 0 : 1);
+    }
+    assert_int_equal(waitpid(child, &status, 0), child);
+    return status == 0;
+}
+
+static void a_store_keeps_its_locks_when_its_process_opens_the_file_again(void **state)
+{
+    (void)state;
+    static const uint8_t key[32] = {1};
+    begin(FAKE_WELL, NULL);
+    for (unsigned is_sealed = 0; is_sealed < 2; is_sealed++) {
+        file_begin();
+        struct columba_store_new open = alices();
+        open.store_key = is_sealed ? key : NULL;
+        store = columba_store_open(client, &open, NULL);
+        assert_true(is_locked());
+        refused(&open, COLUMBA_ERROR_IN_USE, "another process");
+        assert_true(is_locked());
+        open.is_read_only = true;
+        struct columba_store *reader = columba_store_open(client, &open, NULL);
+        assert_non_null(reader);
+        columba_store_close(reader);
+        assert_true(is_locked());
+        columba_store_close(store);
+        assert_false(is_locked());
+        file_end();
+    }
+    end();
+}
+
+static void keys_keep_their_locks_when_their_process_opens_the_file_again(void **state)
+{
+    (void)state;
+    struct columba_error_info error;
+    file_begin();
+    begin(FAKE_WELL, NULL);
+    const struct columba_secure_new keys = {.path = path, .user = "alice", .device = "phone"};
+    struct columba_secure *first = columba_secure_open(client, &keys, NULL);
+    assert_true(is_locked());
+    assert_null(columba_secure_open(client, &keys, &error));
+    assert_int_equal(error.code, COLUMBA_ERROR_IN_USE);
+    assert_true(is_locked());
+    columba_secure_close(first);
+    end();
+    file_end();
+}
+
+static void a_folder_or_a_link_is_no_file_of_a_store(void **state)
+{
+    (void)state;
+    file_begin();
+    begin(FAKE_WELL, NULL);
+    struct columba_store_new open = alices();
+    assert_int_equal(symlink("elsewhere", path), 0);
+    refused(&open, COLUMBA_ERROR_IO, strerror(ELOOP));
+    open.path = folder;
+    refused(&open, COLUMBA_ERROR_IO, strerror(EISDIR));
+    end();
+    file_end();
 }
 
 /* Of a cluster whose key is one digit, again and again. It reaches no node. */
@@ -254,6 +325,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_file_is_for_one_process_and_one_device),
+        cmocka_unit_test(a_store_keeps_its_locks_when_its_process_opens_the_file_again),
+        cmocka_unit_test(keys_keep_their_locks_when_their_process_opens_the_file_again),
+        cmocka_unit_test(a_folder_or_a_link_is_no_file_of_a_store),
         cmocka_unit_test(a_file_is_for_one_cluster),
         cmocka_unit_test(after_a_fork_the_store_is_the_parents),
         cmocka_unit_test(a_file_that_is_no_store_is_left_alone),
