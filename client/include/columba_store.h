@@ -49,8 +49,10 @@
  * was accepted or confirmed outlives a power failure). docs/MESSAGING.md has figures.
  *
  * What goes. A message whose lifetime is over leaves the file at that time, or as soon as the store
- * is opened again. Texts that were deleted or edited are overwritten, in the index for the search
- * within a minute.
+ * is opened again; also one that has failed. One that is SENDING then is no longer shown, and
+ * leaves when the nodes have answered.
+ *
+ * Texts that were deleted or edited are overwritten, in the index for the search within a minute.
  *
  * Secrets. The file can be read by its owner only (mode 0600). With a store key or a passphrase all
  * of it is encrypted and authenticated, its index and its log too. Without, bodies that came sealed
@@ -234,9 +236,10 @@ COLUMBA_API enum columba_error_code columba_store_react(struct columba_store *st
  * NOT_QUEUED: everything has left, or there is no such message. */
 COLUMBA_API enum columba_error_code columba_store_cancel(struct columba_store *store,
                                                          uint64_t number);
-/* Sends what has failed once more: a message at its old place (as a new one if it failed with
- * MESSAGE_EXPIRED, or was plain where the conversation is_encrypted now), and changes of one.
- * NOT_QUEUED: nothing has failed. */
+/* Sends what has failed once more: a message at its old place (as a new one if the
+ * conversation's retention made it fail with MESSAGE_EXPIRED, or it was plain where the
+ * conversation is_encrypted now), and changes of one.
+ * NOT_QUEUED: nothing has failed, or the message's own lifetime is over, and it is gone. */
 COLUMBA_API enum columba_error_code columba_store_retry(struct columba_store *store,
                                                         uint64_t number);
 

@@ -157,6 +157,7 @@ struct trim {
     uint64_t bounded_ms; /* monotonic, of the last look at the bounds; 0: there is more to do */
     uint64_t merged_ms;  /* … and of the last merge of the words */
     uint64_t merging;    /* texts whose words are being taken out now */
+    uint64_t hidden_ms;  /* by the nodes' clock: lists were told of lifetimes that end up to here */
     /* As the application says; 0: no bound. */
     uint32_t keep_messages;
     uint64_t keep_ms;

@@ -51,6 +51,23 @@ static unsigned expired_remove(struct columba_store *store)
     return count;
 }
 
+/* What is on its way stays until it is answered, but lists leave it out from its time on. Of those
+ * whose time has come since the last look, up to `until_ms`. */
+static unsigned expired_hide(struct columba_store *store, uint64_t until_ms)
+{
+    unsigned count = 0;
+    sqlite3_stmt *next =
+        database_ask(&store->database,
+                     "SELECT conversation FROM message WHERE gone_ms > 0"
+                     " AND gone_ms > ?1 AND gone_ms <= ?2 AND state IN (1, 2)",
+                     VALUES(of_number(store->trim.hidden_ms), of_number(until_ms)));
+    for (; database_row(&store->database, next); count++) {
+        const struct id conversation = column_id(next, 0);
+        conversation_touch(&store->database, &conversation);
+    }
+    return count;
+}
+
 /* ---- more than is to be kept ---- */
 
 static bool removable_take(struct columba_store *store, const struct id *conversation,
@@ -199,14 +216,14 @@ static void words_merge(struct columba_store *store)
 
 /* ---- when ---- */
 
-static uint64_t next_expiry_ms(struct columba_store *store)
+static uint64_t next_expiry_ms(struct columba_store *store, uint64_t hidden_ms)
 {
     uint64_t left_ms = EXPIRY_MAX_MS;
     sqlite3_stmt *next = database_ask(
         &store->database,
-        "SELECT gone_ms FROM message WHERE gone_ms > 0 AND state NOT IN (1, 2) ORDER BY gone_ms"
-        " LIMIT 1",
-        NO_VALUES);
+        "SELECT gone_ms FROM message WHERE gone_ms > 0 AND (gone_ms > ?1 OR state NOT IN (1, 2))"
+        " ORDER BY gone_ms LIMIT 1",
+        VALUES(of_number(hidden_ms)));
     if (database_row(&store->database, next)) {
         uint64_t at_ms = column_number(next, 0), now = now_ms(store);
         left_ms = at_ms > now ? at_ms - now : 0;
@@ -227,7 +244,8 @@ static uint64_t messages_trim(struct columba_store *store)
 {
     struct trim *trim = &store->trim;
     database_begin(&store->database, DATABASE_WRITE);
-    unsigned count = expired_remove(store);
+    const uint64_t hidden_ms = now_ms(store);
+    unsigned count = expired_remove(store) + expired_hide(store, hidden_ms);
     uint64_t bounds_ms = due_in_ms(store, trim->bounded_ms, BOUNDS_MS);
     uint64_t merge_ms = trim->merging > 0 ? 0 : due_in_ms(store, trim->merged_ms, MERGE_MS);
     if (bounds_ms == 0) {
@@ -235,7 +253,7 @@ static uint64_t messages_trim(struct columba_store *store)
         trim->bounded_ms = above > 0 ? 0 : library_now(store->client);
         count += above;
     }
-    uint64_t after_ms = count > 0 ? STEP_MS : next_expiry_ms(store);
+    uint64_t after_ms = count > 0 ? STEP_MS : next_expiry_ms(store, hidden_ms);
     if (bounds_ms > 0 && after_ms > bounds_ms) {
         after_ms = bounds_ms; /* this change may have been the last one */
     }
@@ -243,6 +261,7 @@ static uint64_t messages_trim(struct columba_store *store)
     if (database_end(&store->database) != COLUMBA_OK) {
         return BOUNDS_MS;
     }
+    trim->hidden_ms = hidden_ms;
     if (count > 0) {
         store_changed(store);
     } else if (has_words && merge_ms == 0) {

@@ -58,20 +58,40 @@ static void what_waits_has_all_its_lifetime_before_it(void **state)
     SHOWS("briefq ");
 }
 
-static void what_is_on_its_way_stays_beyond_its_lifetime(void **state)
+static uint64_t alice_says_for_a_second(struct message_status refusal)
+{
+    const struct columba_envelope envelope = {.lifetime_s = 1};
+    world.refusals[MESSAGE_SEND] = refusal;
+    return sent(&(struct columba_message_send){
+        .to = "garden", .body = "brief", .body_bytes = 5, .envelope = &envelope});
+}
+
+static void what_is_on_its_way_stays_beyond_its_lifetime_unseen(void **state)
 {
     (void)state;
-    const struct columba_envelope envelope = {.lifetime_s = 1};
     device_opens();
-    world.refusals[MESSAGE_SEND] =
-        (struct message_status){.error = ERR_TIMEOUT, .outcome_unknown = true};
-    sent(&(struct columba_message_send){
-        .to = "garden", .body = "brief", .body_bytes = 5, .envelope = &envelope});
+    alice_says_for_a_second((struct message_status){.error = ERR_TIMEOUT, .outcome_unknown = true});
+    goes_offline();
     pass(SECOND - 1);
-    ground.now_ms += SECOND; /* lists leave it out with the next change, whenever that is */
-    says("bob", "anything");
+    assert_int_equal(world.messages.count, 2);
+    world.rings = 0;
+    pass(1);
+    assert_int_equal(world.messages.count, 1);
     pass(SECOND);
+    assert_in_range(world.rings, 1, 5); /* not with each look at the file */
     assert_int_equal(status_now().queued, 1);
+}
+
+static void what_has_failed_goes_with_its_own_lifetime(void **state)
+{
+    (void)state;
+    device_opens();
+    const uint64_t number =
+        alice_says_for_a_second((struct message_status){.error = ERR_NOT_A_MEMBER});
+    SHOWS("hello< brief! ");
+    pass(SECOND);
+    SHOWS("hello< ");
+    assert_int_equal(columba_store_retry(store, number), COLUMBA_ERROR_NOT_QUEUED);
 }
 
 static void what_is_being_hidden_stays_so_when_its_sender_is_unblocked(void **state)
@@ -722,7 +742,8 @@ int test_store_timed_calls(void)
     const struct CMUnitTest tests[] = {
         TIMED_TEST(what_waits_is_shown_with_the_time_at_which_it_was_accepted),
         TIMED_TEST(what_waits_has_all_its_lifetime_before_it),
-        TIMED_TEST(what_is_on_its_way_stays_beyond_its_lifetime),
+        TIMED_TEST(what_is_on_its_way_stays_beyond_its_lifetime_unseen),
+        TIMED_TEST(what_has_failed_goes_with_its_own_lifetime),
         TIMED_TEST(what_is_being_hidden_stays_so_when_its_sender_is_unblocked),
         TIMED_TEST(only_what_was_accepted_or_leaves_waits_for_the_disk),
         TIMED_TEST(what_may_have_arrived_is_repeated_under_its_id),
