@@ -52,7 +52,9 @@
  * is opened again; also one that has failed. One that is SENDING then is no longer shown, and
  * leaves when the nodes have answered.
  *
- * Texts that were deleted or edited are overwritten, in the index for the search within a minute.
+ * Texts that were deleted are overwritten, in the index for the search within a minute. An edit
+ * takes a text out of the index, but the message keeps the one that it was sent with beside the
+ * newest, until it is deleted or its lifetime is over: who wants a text gone deletes it.
  *
  * Secrets. The file can be read by its owner only (mode 0600). With a store key or a passphrase all
  * of it is encrypted and authenticated, its index and its log too. Without, bodies that came sealed

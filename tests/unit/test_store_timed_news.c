@@ -629,6 +629,24 @@ static void words_that_are_gone_are_overwritten_once_a_minute(void **state)
     assert_false(files_have("zeppelin"));
 }
 
+static void an_edited_message_keeps_its_first_text_and_its_newest_until_it_is_deleted(void **state)
+{
+    (void)state;
+    says("alice", "xylophone");
+    device_is_at_rest();
+    const uint64_t number = message_at(0)->number;
+    OK(columba_store_edit(store, number, "quagmire", 8));
+    settle();
+    OK(columba_store_edit(store, number, "jukebox", 7));
+    pass(MINUTE + SECOND);
+    assert_int_equal(found("xylophone"), 0);
+    assert_true(files_have("xylophone") && files_have("jukebox"));
+    assert_false(files_have("quagmire"));
+    OK(columba_store_delete(store, number, false));
+    pass(MINUTE + SECOND);
+    assert_false(files_have("xylophone") || files_have("jukebox"));
+}
+
 /* With a day between each two, and the last one today. */
 static void bob_has_written(const char *conversation, unsigned count, const char *text)
 {
@@ -728,6 +746,7 @@ int test_store_timed_news(void)
         TIMED_TEST(a_message_whose_time_is_over_is_found_and_counted_no_more),
         TIMED_TEST(what_is_over_leaves_as_the_store_opens_a_hundred_at_a_time),
         TIMED_TEST(words_that_are_gone_are_overwritten_once_a_minute),
+        TIMED_TEST(an_edited_message_keeps_its_first_text_and_its_newest_until_it_is_deleted),
         TIMED_TEST(the_oldest_go_where_there_are_too_many_and_stay_unread),
         TIMED_TEST(the_oldest_go_also_when_nothing_follows_a_burst),
         TIMED_TEST(the_oldest_go_where_they_are_too_old_or_the_file_too_large),
