@@ -188,21 +188,27 @@ static struct columba_future *value_put(struct archive *archive, struct slice ro
     return columba_row_put(archive->store->client, &write, &archive->run.call);
 }
 
-static struct slice value_of(const struct columba_row *row, struct arena *arena)
+/* ERR_CORRUPT: more than two columns take. No row can use up the arena, and so stop a load. */
+static enum columba_error value_take(const struct columba_row *row, struct arena *arena,
+                                     struct slice *out_value)
 {
     size_t size = 0;
     for (size_t i = 0; i < row->column_count; i++) {
         size += row->columns[i].value_bytes;
     }
+    if (size > 2 * COLUMBA_ROW_VALUE_MAX_BYTES) {
+        return ERR_CORRUPT;
+    }
     uint8_t *bytes = arena_allocate(arena, size + 1);
     if (bytes == NULL) {
-        return slice_of(NULL, 0);
+        return ERR_NO_MEMORY;
     }
     struct writer writer = writer_of(bytes, size);
     for (size_t i = 0; i < row->column_count; i++) {
         writer_bytes(&writer, slice_of(row->columns[i].value, row->columns[i].value_bytes));
     }
-    return writer_done(&writer);
+    *out_value = writer_done(&writer);
+    return COLUMBA_OK;
 }
 
 /* ---- steps: the key ---- */
@@ -350,9 +356,12 @@ static void head_put(struct archive *archive)
 static void head_told(struct archive *archive, const struct columba_future *answer)
 {
     const struct columba_row_page *page = columba_future_rows(answer);
+    struct slice format = {NULL, 0};
     if (page->row_count == 0 || page->rows[0].row_bytes != sizeof(HEAD)) {
         run_fail(archive, ERR_WRONG_KEY, NO_ARCHIVE_TEXT);
-    } else if (!slice_equal(value_of(page->rows, &archive->arena), slice_of_text(FORMAT))) {
+    } else if (value_take(page->rows, &archive->arena, &format) == ERR_NO_MEMORY) {
+        run_fail(archive, ERR_NO_MEMORY, error_text(ERR_NO_MEMORY));
+    } else if (!slice_equal(format, slice_of_text(FORMAT))) {
         run_fail(archive, ERR_NEWER_FORMAT,
                  "a newer version of this library made the archive: use that one");
     } else {
@@ -399,20 +408,34 @@ static void rows_delete(struct archive *archive)
 
 static void load(struct archive *archive);
 
+/* Into the archive's arena, in the place of the one before. */
+static enum columba_error entry_take(struct archive *archive, const struct columba_row *row,
+                                     struct archive_entry *out_entry)
+{
+    struct slice value;
+    arena_reset(&archive->arena);
+    enum columba_error error = value_take(row, &archive->arena, &value);
+    if (error != COLUMBA_OK) {
+        return error;
+    }
+    return archive_entry_open(&archive->run.key, slice_of(row->row, row->row_bytes), value,
+                              &archive->arena, out_entry);
+}
+
 static void page_told(struct archive *archive, const struct columba_future *answer)
 {
     const struct columba_row_page *page = columba_future_rows(answer);
     struct database *database = file_begin(archive, DATABASE_WRITE);
-    struct arena *arena = &archive->arena;
     struct archive_entry entry;
     uint64_t loaded = 0, refused = 0;
     for (size_t i = 0; i < page->row_count; i++) {
         const struct columba_row *row = &page->rows[i];
-        arena_reset(arena);
-        if (archive_entry_open(&archive->run.key, slice_of(row->row, row->row_bytes),
-                               value_of(row, arena), arena, &entry)) {
-            archive_file_load(archive->store, &entry, arena);
+        const enum columba_error error = entry_take(archive, row, &entry);
+        if (error == COLUMBA_OK) {
+            archive_file_load(archive->store, &entry, &archive->arena);
             loaded++;
+        } else if (error == ERR_NO_MEMORY) {
+            database_fail(database, error, error_text(error)); /* the page is asked for again */
         } else {
             refused += row->row_bytes != sizeof(HEAD);
         }

@@ -94,15 +94,19 @@ struct slice archive_entry_seal(const struct recovery_key *key, const struct arc
     return slice_of(sealed, SEAL_BYTES + size);
 }
 
-bool archive_entry_decode(struct slice plain, struct arena *arena, struct archive_entry *out)
+enum columba_error archive_entry_decode(struct slice plain, struct arena *arena,
+                                        struct archive_entry *out)
 {
     struct reader reader = reader_of(plain);
     struct archive_entry entry = {.conversation = reader_id(&reader)};
     const struct slice name = reader_sized(&reader);
     const struct slice row = reader_sized(&reader);
-    if (reader.failed || name.size > COLUMBA_NAME_MAX_BYTES ||
-        !row_decode(row, arena, &entry.row)) {
-        return false;
+    if (reader.failed || name.size > COLUMBA_NAME_MAX_BYTES) {
+        return ERR_CORRUPT;
+    }
+    enum columba_error error = row_parse(row, arena, &entry.row);
+    if (error != COLUMBA_OK) {
+        return error;
     }
     /* A store seals its user's texts for the conversation of that name. */
     const struct id named = id_of_name(ID_CONVERSATION, name);
@@ -110,19 +114,23 @@ bool archive_entry_decode(struct slice plain, struct arena *arena, struct archiv
         memcpy(entry.name, name.data, name.size);
     }
     *out = entry;
-    return true;
+    return COLUMBA_OK;
 }
 
-bool archive_entry_open(const struct recovery_key *key, struct slice place, struct slice sealed,
-                        struct arena *arena, struct archive_entry *out)
+enum columba_error archive_entry_open(const struct recovery_key *key, struct slice place,
+                                      struct slice sealed, struct arena *arena,
+                                      struct archive_entry *out)
 {
     uint8_t secret[crypto_aead_xchacha20poly1305_ietf_KEYBYTES];
     uint8_t *text = sealed.size <= SEAL_BYTES ? NULL : arena_allocate(arena, sealed.size);
+    if (text == NULL) {
+        return sealed.size > SEAL_BYTES ? ERR_NO_MEMORY : ERR_CORRUPT;
+    }
     derive(key, FOR_VALUES, secret, sizeof(secret));
-    bool is_open =
-        text != NULL && crypto_aead_xchacha20poly1305_ietf_decrypt(
-                            text, NULL, NULL, sealed.data + NONCE_BYTES, sealed.size - NONCE_BYTES,
-                            place.data, place.size, sealed.data, secret) == 0;
+    bool is_open = crypto_aead_xchacha20poly1305_ietf_decrypt(
+                       text, NULL, NULL, sealed.data + NONCE_BYTES, sealed.size - NONCE_BYTES,
+                       place.data, place.size, sealed.data, secret) == 0;
     sodium_memzero(secret, sizeof(secret));
-    return is_open && archive_entry_decode(slice_of(text, sealed.size - SEAL_BYTES), arena, out);
+    return is_open ? archive_entry_decode(slice_of(text, sealed.size - SEAL_BYTES), arena, out)
+                   : ERR_CORRUPT;
 }

@@ -36,10 +36,12 @@ struct id archive_entry_place(const struct recovery_key *key, const struct archi
 /* In the arena; empty: no memory. */
 struct slice archive_entry_seal(const struct recovery_key *key, const struct archive_entry *entry,
                                 struct arena *arena);
-/* Views into the arena. False: it is none, or of another place. */
-bool archive_entry_open(const struct recovery_key *key, struct slice place, struct slice sealed,
-                        struct arena *arena, struct archive_entry *out);
+/* Views into the arena. ERR_NO_MEMORY; ERR_CORRUPT: it is none, or of another place. */
+enum columba_error archive_entry_open(const struct recovery_key *key, struct slice place,
+                                      struct slice sealed, struct arena *arena,
+                                      struct archive_entry *out);
 /* The part of that behind the cipher. */
-bool archive_entry_decode(struct slice plain, struct arena *arena, struct archive_entry *out);
+enum columba_error archive_entry_decode(struct slice plain, struct arena *arena,
+                                        struct archive_entry *out);
 
 #endif

@@ -37,11 +37,6 @@ enum columba_error row_parse(struct slice bytes, struct arena *arena,
     return COLUMBA_OK;
 }
 
-bool row_decode(struct slice bytes, struct arena *arena, struct message_history_row *out_row)
-{
-    return row_parse(bytes, arena, out_row) == COLUMBA_OK;
-}
-
 static bool is_empty(const struct message_history_row *row)
 {
     return row->content.size == 0 && !row->is_deleted;

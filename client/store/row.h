@@ -16,8 +16,6 @@ struct slice row_encode(const struct message_history_row *row, struct arena *are
 /* Views into the arena. ERR_NO_MEMORY; any other error: it is no row. */
 enum columba_error row_parse(struct slice bytes, struct arena *arena,
                              struct message_history_row *out_row);
-/* The same, where the reason makes no difference. */
-bool row_decode(struct slice bytes, struct arena *arena, struct message_history_row *out_row);
 
 /* Two versions of one message, whichever came first: a deletion beats everything, a later edit an
  * earlier one, and what is known what is not. `newer` is the one that came later. */

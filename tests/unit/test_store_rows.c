@@ -179,10 +179,10 @@ static void an_entry_tells_the_nodes_nothing_and_opens_in_its_place_alone(void *
     const struct id id = archive_entry_place(&key, &entry);
     const struct slice place = slice_of(id.bytes, ID_BYTES),
                        sealed = archive_entry_seal(&key, &entry, &arena);
-    assert_true(archive_entry_open(&key, place, sealed, &arena, &opened));
+    assert_int_equal(archive_entry_open(&key, place, sealed, &arena, &opened), COLUMBA_OK);
     assert_string_equal(opened.name, entry.name);
-    assert_false(archive_entry_open(&other, place, sealed, &arena, &opened));
-    assert_false(archive_entry_open(&key, place, first, &arena, &opened));
+    assert_int_equal(archive_entry_open(&other, place, sealed, &arena, &opened), ERR_CORRUPT);
+    assert_int_equal(archive_entry_open(&key, place, first, &arena, &opened), ERR_CORRUPT);
 }
 
 static void of_the_nodes_word_only_columns_outlast_an_opening(void **state)
@@ -237,8 +237,9 @@ static void what_was_saved_once_is_found_and_opened_for_ever(void **state)
                              ID_BYTES, sealed.data, secret),
                          0);
         assert_memory_equal(plain + ID_BYTES, "\7another", 8);
-        assert_true(
-            archive_entry_open(&key, slice_of(place.bytes, ID_BYTES), sealed, &arena, &opened));
+        assert_int_equal(
+            archive_entry_open(&key, slice_of(place.bytes, ID_BYTES), sealed, &arena, &opened),
+            COLUMBA_OK);
         expect_row(opened.row, (struct version){.text = text});
         assert_string_equal(opened.name, ""); /* it is not that conversation's */
         arena_reset(&arena);
@@ -273,7 +274,7 @@ static void an_entry_with_more_than_a_name_is_none(void **state)
     writer_id(&writer, &entry.conversation);
     writer_sized(&writer, slice_of(name, sizeof(name)));
     writer_sized(&writer, row_encode(&entry.row, &arena));
-    assert_false(archive_entry_decode(writer_done(&writer), &arena, &entry));
+    assert_int_equal(archive_entry_decode(writer_done(&writer), &arena, &entry), ERR_CORRUPT);
 }
 
 static void a_recovery_key_is_written_in_eight_groups(void **state)

@@ -602,6 +602,24 @@ static void a_call_without_memory_says_so_and_can_be_repeated(void **state)
     ground.allocations_left = 0;
 }
 
+static void no_memory_for_an_entry_is_not_taken_for_damage(void **state)
+{
+    (void)state;
+    archive_begins();
+    laptop_saves("yard", "one");
+    for (unsigned nth = 1; ground.allocations_left == 0; nth++) {
+        ground.allocations_left = nth;
+        const enum columba_error_code code = end_of(columba_archive_join(store, key, NULL));
+        assert_int_not_equal(code, COLUMBA_ERROR_NEWER_FORMAT);
+        assert_int_not_equal(code, COLUMBA_ERROR_CORRUPT);
+        ground.is_spared = true;
+        assert_int_equal(archive_now().refused, 0);
+        assert_true(code != COLUMBA_ERROR_OK || archive_now().loaded == 1);
+        ground.is_spared = false;
+    }
+    ground.allocations_left = 0;
+}
+
 int test_store_timed_archive(void)
 {
     const struct CMUnitTest tests[] = {
@@ -627,6 +645,7 @@ int test_store_timed_archive(void)
         ARCHIVE_TEST(an_archive_is_deleted_by_its_key_also_where_its_head_is_gone),
         ARCHIVE_TEST(calls_go_one_at_a_time_and_say_what_is_wrong),
         ARCHIVE_TEST(a_call_without_memory_says_so_and_can_be_repeated),
+        ARCHIVE_TEST(no_memory_for_an_entry_is_not_taken_for_damage),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
