@@ -27,3 +27,20 @@ void answer_usage(const struct call *call)
     snprintf(text, sizeof text, "usage: %s", call->usage);
     request_refuse(call->node, call->request, ERR_INVALID, text);
 }
+
+bool call_number(const struct call *call, uint32_t place, uint32_t *out_number)
+{
+    const struct slice text = call->arguments[place];
+    uint64_t number = 0;
+    for (size_t i = 0; i < text.size && number <= UINT32_MAX; i++) {
+        if (text.data[i] < '0' || text.data[i] > '9') {
+            return false;
+        }
+        number = number * 10 + (uint64_t)(text.data[i] - '0');
+    }
+    if (text.size == 0 || number > UINT32_MAX) {
+        return false;
+    }
+    *out_number = (uint32_t)number;
+    return true;
+}

@@ -32,6 +32,9 @@ static inline bool call_says(const struct call *call, uint32_t place, const char
     return call->argument_count > place && slice_equal(call->arguments[place], slice_of_text(word));
 }
 
+/* The argument at that place, which is there. False: it is not only digits, or beyond 32 bits. */
+bool call_number(const struct call *call, uint32_t place, uint32_t *out_number);
+
 /* Who is in the ring: admin_ring.c. */
 void topology_run(const struct call *call);
 void decommission_run(const struct call *call);

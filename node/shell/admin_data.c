@@ -1,5 +1,4 @@
 #include <stdio.h>
-#include <stdlib.h>
 
 #include "node/shell/admin_call.h"
 #include "node/shell/copying.h"
@@ -143,14 +142,11 @@ static void backup_result_answer(const struct call *call)
 void backup_run(const struct call *call)
 {
     struct copying copying = {0};
-    bool makes = call->argument_count == 4 && call_says(call, 0, "make");
+    bool makes = call->argument_count == 4 && call_says(call, 0, "make") &&
+                 call_number(call, 3, &copying.keep);
     if (call->argument_count == 1 && call_says(call, 0, "result")) {
         backup_result_answer(call);
     } else if (makes) {
-        char keep[16];
-        snprintf(keep, sizeof keep, "%.*s", (int)call->arguments[3].size,
-                 (const char *)call->arguments[3].data);
-        copying.keep = (uint32_t)strtoul(keep, NULL, 10);
         if (root_take(call, &copying) && name_take(call, 2, &copying) &&
             !refused_beside(call, TASK_BACKUP)) {
             answer_task(call, copying_backup(call->node, &copying));

@@ -1,5 +1,4 @@
 /* `topology`: how the ring is, and changes of it (ring_watch.h, ring_proposal.h). */
-#include <stdlib.h>
 
 #include "node/shell/admin_call.h"
 #include "node/shell/node.h"
@@ -128,14 +127,6 @@ void ring_note_run(const struct call *call, const struct ring_change *change)
 
 /* ---- joining ---- */
 
-static uint32_t number_of(struct slice text)
-{
-    char digits[12];
-    snprintf(digits, sizeof digits, "%.*s", (int)(text.size < 11 ? text.size : 11),
-             (const char *)text.data);
-    return (uint32_t)strtoul(digits, NULL, 10);
-}
-
 static bool is_at(const struct topology_node *known, const struct topology_node_spec *joining)
 {
     return known->port == joining->port && slice_equal(known->address, joining->address);
@@ -220,7 +211,9 @@ static void join_run(const struct call *call)
 {
     const uint32_t count = call_given_count(call);
     const bool accepts_loss = count == 9 && call_says(call, 8, "--accept-data-loss");
-    if (count != 7 && count != 8 && !accepts_loss) {
+    uint32_t port, token_count;
+    if ((count != 7 && count != 8 && !accepts_loss) || !call_number(call, 3, &port) ||
+        !call_number(call, 6, &token_count)) {
         answer_usage(call);
         return;
     }
@@ -228,10 +221,10 @@ static void join_run(const struct call *call)
     const struct topology_node_spec joining = {.host_id = id_of_name(ID_HOST, given[1]),
                                                .name = given[1],
                                                .address = given[2],
-                                               .port = number_of(given[3]),
+                                               .port = port,
                                                .datacenter = given[4],
                                                .rack = given[5],
-                                               .token_count = number_of(given[6])};
+                                               .token_count = token_count};
     if (count > 7) {
         replace(call, &joining, given[7], accepts_loss);
     } else {
@@ -286,24 +279,15 @@ void removenode_run(const struct call *call)
 /* ---- moving ---- */
 
 /* That there may not be so many tokens the ring says itself. */
-static bool is_number(struct slice text)
-{
-    bool is = text.size > 0 && text.size <= 9;
-    for (size_t i = 0; i < text.size && is; i++) {
-        is = text.data[i] >= '0' && text.data[i] <= '9';
-    }
-    return is;
-}
-
 void move_run(const struct call *call)
 {
-    if (call_given_count(call) != 2 || !is_number(call->arguments[1])) {
+    uint32_t token_count;
+    if (call_given_count(call) != 2 || !call_number(call, 1, &token_count)) {
         answer_usage(call);
         return;
     }
-    const struct ring_change change = {.kind = RING_MOVE,
-                                       .name = call->arguments[0],
-                                       .token_count = number_of(call->arguments[1])};
+    const struct ring_change change = {
+        .kind = RING_MOVE, .name = call->arguments[0], .token_count = token_count};
     ring_change_run(call, &change);
 }
 
