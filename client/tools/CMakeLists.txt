@@ -1,6 +1,6 @@
 # The programs of the command line, on top of the shared library as any other program.
 columba_library(columba_tool
-    SOURCES tool.c tool_manual.c tool_message.c tool_option.c printable.c progress.c flight.c clients.c name_index.c byte_source.c line_reader.c
+    SOURCES tool.c tool_manual.c tool_message.c tool_option.c printable.c progress.c flight.c folder.c clients.c name_index.c byte_source.c line_reader.c
             chat_reading.c chat_log.c chat_jsonl.c chat_irc.c chat_slack.c chat_telegram.c
             chat_whatsapp.c chat_names.c json_walk.c chat_alignment.c chat_places.c chat_options.c envelope.c
     LIBS libcolumba columba_base PkgConfig::POPT PkgConfig::JANSSON PkgConfig::ZLIB PkgConfig::XXHASH)

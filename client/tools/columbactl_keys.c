@@ -20,6 +20,7 @@
 #include "client/tools/columbactl_data_keys.h"
 #include "client/tools/columbactl_identities.h"
 #include "client/tools/columbactl_rotate.h"
+#include "client/tools/folder.h"
 #include "client/tools/identity_file.h"
 #include "trust/certify.h"
 #include "trust/revoked.h"
@@ -200,10 +201,12 @@ static enum tool_exit somebody_revoke(struct tool *tool, const struct keys *keys
                                               certificate_kind_name(kind), tool->arguments[2],
                                               (unsigned long long)wall_clock_ms(),
                                               has_key ? ":" : "", has_key ? keys->key : "") > 0;
+    is_written = is_written && fflush(file) == 0 && fsync(fileno(file)) == 0;
     if (file == NULL || fclose(file) != 0 || !is_written) {
         tool_say(tool, "%s: %s", path, strerror(errno));
         return TOOL_FAILED;
     }
+    folder_sync_for(tool, path);
     stranger_warn(tool, keys, kind);
     return path_print(tool, path);
 }

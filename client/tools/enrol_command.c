@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "client/tools/columba_commands.h"
+#include "client/tools/folder.h"
 
 /* A day: who gets a token is there. */
 #define MINUTES_MAX 1440u
@@ -38,6 +39,16 @@ static bool text_write(struct tool *tool, const char *path, const char *text)
     }
     if (file >= 0 && !is_written) {
         unlink(path);
+    }
+    return is_written;
+}
+
+/* A new file that is to stay. */
+static bool text_keep(struct tool *tool, const char *path, const char *text)
+{
+    bool is_written = text_write(tool, path, text);
+    if (is_written) {
+        folder_sync_for(tool, path);
     }
     return is_written;
 }
@@ -69,7 +80,7 @@ static bool key_make(struct tool *tool, const char *path)
         tool_say(tool, "no key could be made: there is no randomness");
         return false;
     }
-    bool is_written = text_write(tool, path, secret);
+    bool is_written = text_keep(tool, path, secret);
     explicit_bzero(secret, sizeof(secret));
     if (is_written && tool->is_json) {
         tool_print_json(tool, json_pack("{s:s, s:s}", "file", path, "public_key", public));
@@ -129,7 +140,9 @@ static bool identity_finish(struct tool *tool, const char *path, const char *cer
         tool_say(tool, "%s: %s", path, strerror(errno));
         is_finished = false;
     }
-    if (is_whole && !is_finished) {
+    if (is_finished) {
+        folder_sync_for(tool, path);
+    } else if (is_whole) {
         unlink(next); /* the key is in it */
     }
     explicit_bzero(text, sizeof(text));
@@ -196,7 +209,7 @@ static enum tool_exit token_use(struct tool *tool, const char *path, const char 
         return TOOL_FAILED;
     }
     unlink(path);
-    bool is_done = identity_take(tool, user, text) && text_write(tool, path, text);
+    bool is_done = identity_take(tool, user, text) && text_keep(tool, path, text);
     explicit_bzero(text, sizeof(text));
     if (is_done && tool->is_json) {
         tool_print_json(tool, json_pack("{s:s}", "file", path));

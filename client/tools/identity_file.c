@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "client/tools/folder.h"
 #include "trust/certify.h"
 
 bool identity_file_path(struct tool *tool, const char *folder, const char *name, const char *kind,
@@ -115,8 +116,10 @@ bool identity_file_write_text(struct tool *tool, const char *path, const char *t
                  errno == EEXIST ? ": it may be in use; move it away to have a new one, or have "
                                    "`keys rotate` replace it"
                                  : "");
+        return false;
     }
-    return is_written;
+    folder_sync_for(tool, path);
+    return true;
 }
 
 bool identity_file_write(struct tool *tool, const char *path, const char *comment,

@@ -9,6 +9,7 @@ It is begun with a key, whose public half is certified, and finished with the ce
   $ traced columba enrol ada.user; public=$(cat out); steady <out; holds ada.user
   32 random bytes
   sync ada.user
+  sync enrol.t
   <key1>
   600 ada.user: key
   $ briefly columba enrol ada.user
@@ -17,8 +18,11 @@ It is begun with a key, whose public half is certified, and finished with the ce
   $ touch ada.user.new; traced columba enrol ada.user keys/ada.user; cat out; holds ada.user
   sync ada.user.new
   rename to ada.user
+  sync enrol.t
   ada.user
   600 ada.user: cluster certificate key
+  $ briefly columba inbox bob --identity ada.user | grep -o '; name this user.*--user'
+  ; name this user with --by, --from or --user
   $ who ada.user ada; who ada.user bob
   [0] 
   [2] columba: reading the inbox of bob: FORBIDDEN: the identi
@@ -95,6 +99,9 @@ For programs, with a time for the token and one for the identity, whose key is n
 
 An identity that could not be kept is a failure.
 
+  $ traced columba enrol gus.user --token $(command columba token gus --issuer keys/web.issuer) | grep sync | tail -n 2
+  sync gus.user
+  sync enrol.t
   $ failing fsync 2 columba enrol fay.user --token $(command columba token fay --issuer keys/web.issuer)
   [2] columba: fay.user: Input/output error
 

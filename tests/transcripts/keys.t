@@ -87,16 +87,19 @@ An identity that is there may be in use: only `keys rotate` replaces it, in one 
   32 random bytes
   sync n1.node.new
   rename to ./n1.node
+  sync k
   ./n1.node
   600 n1.node: cluster certificate key gossip
   $ grep -Fxf ../before n1.node | cut -d' ' -f1 | xargs
   # cluster gossip
   $ briefly columbactl keys rotate node n2
   [2] columbactl: ./n2.node: No such file or directory: `keys node n2` makes a first one
-  $ traced columbactl keys init --in "$(mktemp -d ../XXXX)"
+  $ mkdir -m 700 ../fresh; traced columbactl keys init --in ../fresh
   32 random bytes
   sync cluster.identity
+  sync fresh
   sync cluster.key
+  sync fresh
 
 The new file is whose the old one was: root changes the keys of a node that is not root.
 

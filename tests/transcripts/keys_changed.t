@@ -24,6 +24,10 @@ Nodes take 10000 lines. What is not in the list is not said to be revoked.
   $ briefly columbactl keys revoke user ada | cut -c-60; grep -c '' cluster.revoked; rm cluster.revoked
   [2] columbactl: ./cluster.revoked has 10000 lines, and nodes
   10000
+  $ traced columbactl keys revoke user ada; failing fsync 1 columbactl keys revoke user ada; rm cluster.revoked
+  sync cluster.revoked
+  sync keys
+  [2] columbactl: ./cluster.revoked: Input/output error
   $ failing write 1 columbactl keys revoke user ada
   [2] columbactl: ./cluster.revoked: Input/output error
   $ briefly columbactl keys revoke user ada --in nowhere
@@ -85,12 +89,16 @@ While the key before counts there is no next one, unless it was stolen: then non
   32 random bytes
   sync local.operator.new
   rename to ../keys/local.operator
+  sync keys
   sync web.issuer.new
   rename to ../keys/web.issuer
+  sync keys
   sync cluster.identity.new
   rename to ../keys/cluster.identity
+  sync keys
   sync cluster.key.new
   rename to ../keys/cluster.key
+  sync keys
   $ gojq -c '.both_until_ms |= ((. / 1000 - now) / 3600 | round)' ../out
   {"both_until_ms":48,"files":["../keys/local.operator","../keys/web.issuer","../keys/cluster.identity"]}
 
@@ -101,6 +109,7 @@ While the key before counts there is no next one, unless it was stolen: then non
   $ traced columbactl keys data; cat ../out; briefly columbactl keys data
   32 random bytes
   sync data.keys
+  sync keys
   ./data.keys
   [2] columbactl: ./data.keys: File exists: it may be in use; move it away to have a new one, or have `keys rotate` replace it
   $ quietly columbactl keys rotate data --format json; id=$(gojq -r .key ../out)

@@ -19,7 +19,7 @@ The cluster's two files stay a pair, also where one of them is kept somewhere el
 
 Who is interrupted at any file of a change of the key gives the command again.
 
-  $ cp cluster.key ..; for n in 1 2 3; do failing fsync $n columbactl keys rotate; done; cmp cluster.key ../cluster.key
+  $ cp cluster.key ..; for n in 1 3 5; do failing fsync $n columbactl keys rotate; done; cmp cluster.key ../cluster.key
   [2] columbactl: ./local.operator: Input/output error
   columbactl: the key is not changed yet: give the command again
   [2] ./local.operator
@@ -30,6 +30,12 @@ Who is interrupted at any file of a change of the key gives the command again.
   columbactl: the key is not changed yet: give the command again
   $ quietly columbactl keys rotate; command columbactl keys list --format json | gojq -c '.identities[] | [.name, .signed_by]'
   ["local","cluster"]
+
+A file whose folder cannot be synced is in its place all the same, and that is said.
+
+  $ failing fsync 2 columbactl keys rotate operator local | head -n 2
+  [0] ./local.operator
+  columbactl: ./local.operator is written, but may not outlast a crash: its folder: Input/output error
 
 A certificate whose key is on a device is no damaged file.
 
