@@ -115,7 +115,7 @@ static void status_of_datacenter(const json_t *nodes, const char *datacenter)
     size_t i;
     const json_t *node;
     print_underlined("Datacenter: ", datacenter);
-    puts("Status=Up/Down\n|/ State=Normal/Leaving/Joining/Moving/Aside (wrong clock)/Full (disk)/"
+    puts("Status=Up/Down\n|/ State=Normal/Leaving/Joining/Aside (wrong clock)/Full (disk)/"
          "Rebuilding");
     scols_table_new_column(table, "--", 0, 0);
     scols_table_new_column(table, "Address", 0, 0);

@@ -8,7 +8,7 @@ form of an answer is in scripted/.)
   Datacenter: dc1
   ===============
   Status=Up/Down
-  |/ State=Normal/Leaving/Joining/Moving/Aside (wrong clock)/Full (disk)/Rebuilding
+  |/ State=Normal/Leaving/Joining/Aside (wrong clock)/Full (disk)/Rebuilding
   -- Address Load Tokens Owns (effective) Host ID Rack
   UN 127.xxx.xxx.1:7411 <size> 4 100.0% <id1> rack1
   UN 127.xxx.xxx.2:7411 <size> 4 100.0% <id2> rack2

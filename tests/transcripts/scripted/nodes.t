@@ -18,7 +18,7 @@ What columbactl shows of nodes. `?` is before what it asks; node/shell/admin.h h
   Datacenter: dc1
   ===============
   Status=Up/Down
-  |/ State=Normal/Leaving/Joining/Moving/Aside (wrong clock)/Full (disk)/Rebuilding
+  |/ State=Normal/Leaving/Joining/Aside (wrong clock)/Full (disk)/Rebuilding
   -- Address Load       Tokens Owns (effective) Host ID Rack
   UN a:7411  1023 bytes 16     66.7%            id-a    r-a
   UJ b:7411  1.0 KiB    32     100.0%           id-b    r-b
@@ -27,7 +27,7 @@ What columbactl shows of nodes. `?` is before what it asks; node/shell/admin.h h
   Datacenter: dc2
   ===============
   Status=Up/Down
-  |/ State=Normal/Leaving/Joining/Moving/Aside (wrong clock)/Full (disk)/Rebuilding
+  |/ State=Normal/Leaving/Joining/Aside (wrong clock)/Full (disk)/Rebuilding
   -- Address Load       Tokens Owns (effective) Host ID Rack
   UA d:7411  1.5 GiB    ?      ?                id-d    r-d
   UF e:7411  2.0 TiB    ?      ?                id-e    r-e
