@@ -95,8 +95,11 @@ static const char *advice(const struct columba_error_info *error)
     case COLUMBA_ERROR_NO_NODE:
         return "; name nodes that run with --contact or COLUMBA_CONTACT";
     case COLUMBA_ERROR_FORBIDDEN:
-        return "; name this user with --by, --from or --user. Rows, values and imports need a "
-               "service's identity";
+        /* Endpoints forbid too, and nodes for other reasons: only the words tell them apart. */
+        return strstr(error->text, "speaks for this user") == NULL
+                   ? ""
+                   : "; name this user with --by, --from or --user. Rows, values and imports need "
+                     "a service's identity";
     case COLUMBA_ERROR_NOT_A_MEMBER:
         return "; add members with: columba members add CONVERSATION USER …";
     default:

@@ -1,11 +1,12 @@
 /*
- * verify FILE: {"messages", "missing", "extra", "different", "conversations", "bad_lines"}
+ * verify FILE: {"messages", "missing", "extra", "different", "conversations", "bad_lines",
+ *               "unsealed", "unchecked"}
  *
  * Reads every conversation of the file from its first message to its last, page by page, several
  * at a time, and walks through page and file together: by id it is known whether a message of the
  * file is missing or one was added, then sender, text and time are compared. Pages must come in
  * ascending order. Exit 0 only if nothing is missing, extra, different or, with a key, unsealed,
- * and every line of the file was good.
+ * and every line of the file was good. What could not be read is unchecked, not missing.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -31,8 +32,8 @@ struct verify {
     uint64_t different;
     uint64_t unsealed; /* stored in plain text although a key is set */
     uint64_t problems;
-    uint64_t progress;
-    bool has_failed; /* a conversation could not be read to its end */
+    uint64_t checked; /* messages of the file that were found, or found missing */
+    bool has_failed;  /* a conversation could not be read to its end */
     bool is_aborted;
 };
 
@@ -69,6 +70,7 @@ static void skip_missing(struct walk *walk, const struct columba_id *id)
         walk->verify->missing++;
         point_out(walk, &conversation->messages[walk->next].id, "missing");
         walk->next++;
+        walk->verify->checked++;
     }
 }
 
@@ -102,6 +104,7 @@ static void compare(struct walk *walk, const struct columba_message *got)
         point_out(walk, &got->id, "not sealed");
     }
     walk->next++;
+    verify->checked++;
 }
 
 /* --- reading -----------------------------------------------------------------------------------
@@ -127,7 +130,9 @@ static void read_page(struct walk *walk)
 static void page_failed(struct walk *walk, const struct columba_error_info *error)
 {
     struct verify *verify = walk->verify;
-    if (error->code != COLUMBA_ERROR_UNKNOWN_CONVERSATION) {
+    if (error->code == COLUMBA_ERROR_UNKNOWN_CONVERSATION) {
+        skip_missing(walk, NULL);
+    } else {
         verify->has_failed = true;
         if (!verify->is_aborted) {
             char doing[COLUMBA_NAME_MAX_BYTES + 32];
@@ -136,7 +141,6 @@ static void page_failed(struct walk *walk, const struct columba_error_info *erro
         }
         verify->is_aborted |= error->retryable || error->code >= COLUMBA_ERROR_MALFORMED;
     }
-    skip_missing(walk, NULL);
     free(walk);
 }
 
@@ -149,12 +153,10 @@ static void page_landed(struct flight *flight, struct columba_future *future, vo
         return;
     }
     const struct columba_history_page *page = columba_future_history(future);
-    size_t before = walk->next;
     for (size_t i = 0; i < page->count; i++) {
         compare(walk, &page->messages[i]);
     }
-    walk->verify->progress += walk->next - before;
-    progress_set(walk->verify->progress);
+    progress_set(walk->verify->checked);
     if (page->more) {
         walk->after = page->next;
         walk->has_after = true;
@@ -168,7 +170,7 @@ static void page_landed(struct flight *flight, struct columba_future *future, vo
 static void read_conversations(struct verify *verify)
 {
     progress_begin("verify", verify->log.message_count);
-    for (size_t i = 0; i < verify->log.conversation_count; i++) {
+    for (size_t i = 0; i < verify->log.conversation_count && !verify->is_aborted; i++) {
         struct walk *walk = calloc(1, sizeof(*walk));
         if (!walk) {
             tool_say(verify->tool, "out of memory");
@@ -177,11 +179,6 @@ static void read_conversations(struct verify *verify)
         }
         walk->verify = verify;
         walk->conversation = &verify->log.conversations[i];
-        if (verify->is_aborted) {
-            skip_missing(walk, NULL);
-            free(walk);
-            continue;
-        }
         read_page(walk);
         flight_wait_for_room(&verify->flight);
     }
@@ -195,6 +192,7 @@ static void read_conversations(struct verify *verify)
 static enum tool_exit finish(struct verify *verify)
 {
     struct tool *tool = verify->tool;
+    const uint64_t unchecked = verify->log.message_count - verify->checked;
     if (verify->problems > CHAT_PROBLEMS_SHOWN) {
         tool_say(tool, "… %" PRIu64 " more differences", verify->problems - CHAT_PROBLEMS_SHOWN);
     }
@@ -205,17 +203,21 @@ static enum tool_exit finish(struct verify *verify)
                  verify->unsealed);
     }
     if (tool->is_json) {
-        tool_print_json(tool,
-                        json_pack("{s:I, s:I, s:I, s:I, s:I, s:I, s:I}", "messages",
-                                  (json_int_t)verify->log.message_count, "missing",
-                                  (json_int_t)verify->missing, "extra", (json_int_t)verify->extra,
-                                  "different", (json_int_t)verify->different, "conversations",
-                                  (json_int_t)verify->log.conversation_count, "bad_lines",
-                                  (json_int_t)verify->log.bad_lines, "unsealed",
-                                  (json_int_t)verify->unsealed));
+        tool_print_json(
+            tool, json_pack("{s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I}", "messages",
+                            (json_int_t)verify->log.message_count, "missing",
+                            (json_int_t)verify->missing, "extra", (json_int_t)verify->extra,
+                            "different", (json_int_t)verify->different, "conversations",
+                            (json_int_t)verify->log.conversation_count, "bad_lines",
+                            (json_int_t)verify->log.bad_lines, "unsealed",
+                            (json_int_t)verify->unsealed, "unchecked", (json_int_t)unchecked));
     } else {
-        printf("%zu messages, %" PRIu64 " missing, %" PRIu64 " extra, %" PRIu64 " different\n",
+        printf("%zu messages, %" PRIu64 " missing, %" PRIu64 " extra, %" PRIu64 " different",
                verify->log.message_count, verify->missing, verify->extra, verify->different);
+        if (unchecked > 0) {
+            printf(", %" PRIu64 " unchecked", unchecked);
+        }
+        putchar('\n');
     }
     bool is_good = !verify->has_failed && verify->missing == 0 && verify->extra == 0 &&
                    verify->different == 0 && verify->unsealed == 0 && verify->log.bad_lines == 0;

@@ -73,7 +73,7 @@ It may be run again. Whatever is stored under an id stays, and that fails it.
   ! columba: other: line 12: "conversation" is missing
   8 messages, 3 missing, 1 extra, 2 different
   $ columba verify other --sort --format json | head -n 1
-  {"messages":8,"missing":3,"extra":1,"different":2,"conversations":4,"bad_lines":1,"unsealed":0}
+  {"messages":8,"missing":3,"extra":1,"different":2,"conversations":4,"bad_lines":1,"unsealed":0,"unchecked":0}
   $ sed '/"two"/d' log | grep garden | columba verify -
   2 messages, 0 missing, 1 extra, 0 different
   ! columba: garden: message <id3>: not in the file
@@ -168,7 +168,7 @@ and what is not sealed is named when a key is given.
   ! columba: 2 messages differ from what is stored under their ids, which was kept: another key, another text, or a file that was changed (verify names them)
   [2]
   $ at zero -1714521600 a b | columba verify - --key-file key --format json
-  {"messages":2,"missing":0,"extra":0,"different":0,"conversations":1,"bad_lines":0,"unsealed":2}
+  {"messages":2,"missing":0,"extra":0,"different":0,"conversations":1,"bad_lines":0,"unsealed":2,"unchecked":0}
   ! {"program":"columba","message":"zero: message <id40>: not sealed"}
   ! {"program":"columba","message":"zero: message <id41>: not sealed"}
   ! {"program":"columba","message":"2 messages are stored unsealed although a key is set: whoever runs the nodes can read them and could have written them"}

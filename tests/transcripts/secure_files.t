@@ -44,7 +44,7 @@ Or at a server, which gets the authorization from the environment.
   >     while (<$asker>) { last if /^\r/; print if s/\r// && /^Auth/ }
   >     print $asker "HTTP/1.1 401 No\r\nContent-Length: 0\r\n\r\n" }' >asked & node_pids[9]=$!
   $ eventually test -s asked; port=$(<asked); export no_proxy='*' COLUMBA_ENDPOINT_AUTHORIZATION='Bearer sesame'
-  $ columba secure send ann garden x --attach copy --endpoint http://127.0.0.1:$port/files | sed "s/$port/PORT/; s/;.*//"
+  $ columba secure send ann garden x --attach copy --endpoint http://127.0.0.1:$port/files | sed "s/$port/PORT/"
   ! columba: putting copy: FORBIDDEN: HTTP 401 for http://127.0.0.1:PORT/files/<id6>.0: it takes another authorization
   $ tail -n +2 asked | steady
   Authorization: Bearer sesame

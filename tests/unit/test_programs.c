@@ -88,9 +88,10 @@ static void what_is_wrong_with_the_cluster_ends_the_work_on_a_log_and_is_said_on
          "the import broke off", MESSAGE_CONVERSATION_GET},
         {"import", MESSAGE_HISTORY_IMPORT, ERR_UNAVAILABLE, "importing c", 1, "it may be run again",
          MESSAGE_INBOX_IMPORT},
-        {"verify", VERIFYING, ERR_INVALID, "reading c", COUNT, "", 0},
-        {"verify", VERIFYING, ERR_MALFORMED, "reading c", 1, "", 0},
-        {"verify", VERIFYING, ERR_UNAVAILABLE, "reading c", 1, "", 0},
+        {"verify", VERIFYING, ERR_INVALID, "reading c", COUNT, "0 different, 40 unchecked", 0},
+        {"verify", VERIFYING, ERR_MALFORMED, "reading c", 1, " 0 missing", 0},
+        {"verify", VERIFYING, ERR_UNAVAILABLE, "reading c", 1,
+         " 0 missing, 0 extra, 0 different, 40 unchecked", 0},
         {"export c0 c1 -o", MESSAGE_HISTORY_READ, ERR_INVALID, "reading c", 1, "left as it was", 0},
         {"export c0 -o", MESSAGE_MEMBERS_READ, ERR_INVALID, "INVALID", 1, "", MESSAGE_HISTORY_READ},
         {"import --live", MESSAGE_CONVERSATION_CREATE, ERR_INVALID, "making a conversation: ", 0,
@@ -481,7 +482,8 @@ static void an_error_is_told_with_the_replicas_that_were_lacking_and_what_helps(
         {ERR_CORRUPT, "no", "CORRUPT: no (3 replicas needed, 2 answered)\n"},
         {ERR_CORRUPT, "3 are needed", "CORRUPT: 3 are needed\n"},
         {ERR_TOO_LARGE, "no", "TOO_LARGE: no\n"},
-        {ERR_FORBIDDEN, "needed", "FORBIDDEN: needed; name this user with --by, --from or --user"},
+        {ERR_FORBIDDEN, "needed", "FORBIDDEN: needed\n"},
+        {ERR_FORBIDDEN, "it speaks for this user", "answered); name this user with --by, --from"},
     };
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         fake_refuse(node, (struct message_status){.error = cases[i].error,
