@@ -41,6 +41,17 @@ void progress_total(uint64_t total)
     bar.total = total;
 }
 
+static void how_far_write(uint64_t done, char *out_text, size_t room)
+{
+    if (bar.total == 0) {
+        snprintf(out_text, room, "%" PRIu64, done);
+        return;
+    }
+    int filled = done < bar.total ? (int)(done * BAR_CELLS / bar.total) : BAR_CELLS;
+    snprintf(out_text, room, "[%.*s%*s] %" PRIu64 "/%" PRIu64, filled,
+             "##############################", BAR_CELLS - filled, "", done, bar.total);
+}
+
 void progress_set(uint64_t done)
 {
     if (!bar.is_active) {
@@ -52,13 +63,11 @@ void progress_set(uint64_t done)
     }
     bar.drawn_ms = now;
     bar.is_visible = true;
-    uint64_t shown = done < bar.total ? done : bar.total;
-    int filled = bar.total ? (int)(shown * BAR_CELLS / bar.total) : BAR_CELLS;
     int64_t elapsed = now - bar.started_ms;
     uint64_t rate = elapsed > 0 ? done * 1000 / (uint64_t)elapsed : 0;
-    fprintf(stderr, "\r%s [%.*s%*s] %" PRIu64 "/%" PRIu64 "  %" PRIu64 "/s\033[K", bar.label,
-            filled, "##############################", BAR_CELLS - filled, "", done, bar.total,
-            rate);
+    char how_far[BAR_CELLS + 48]; /* and two numbers */
+    how_far_write(done, how_far, sizeof(how_far));
+    fprintf(stderr, "\r%s %s  %" PRIu64 "/s\033[K", bar.label, how_far, rate);
     fflush(stderr);
 }
 

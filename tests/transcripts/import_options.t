@@ -113,8 +113,8 @@ On a terminal each step has its bar, which is wiped before anything is said.
   stored already [##############################] 2/2
   verify [##############################] 5/5
   5 messages, 0 missing, 0 extra, 0 different
-  $ bars export a b -o copy | sed 's/ \[.*//'
-  export
+  $ bars export a b -o copy | sed 's/ [1-5]$/ <so far>/'
+  export <so far>
   5 messages in 2 conversations
 
 A node that does not answer is waited for as long as `--timeout` says.

@@ -26,7 +26,7 @@ fewer() {
 bars() {
     script -qec "columba $*" /dev/null </dev/null | perl -0777 -ne '
         my (@labels, %last);
-        while (s/\r([a-z ]+) (\[.{30}\] \d+\/\d+)  \d+\/s\e\[K(?=\r)//) {
+        while (s/\r([a-z ]+) (\[.{30}\] \d+\/\d+|\d+)  \d+\/s\e\[K(?=\r)//) {
             push @labels, $1 unless $last{$1};
             $last{$1} = $2;
         }
