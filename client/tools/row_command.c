@@ -74,7 +74,7 @@ static void found_print(const struct row_tool *row, json_t *found)
         tool_print_json(row->tool, object);
     } else if (json_array_size(json_object_get(found, "columns")) > 0) {
         json_t *rows = json_pack("[O]", found);
-        row_print_table(rows);
+        row_print_table(row->tool, rows);
         json_decref(rows);
     } else {
         tool_say(row->tool, "there is no such row");
@@ -339,7 +339,7 @@ static void scan_print(const struct row_tool *row, const struct scan *scan)
         tool_print_json(row->tool, object);
         return;
     }
-    row_print_table(scan->rows);
+    row_print_table(row->tool, scan->rows);
     if (scan->more) {
         tool_say(row->tool, "there may be more rows: --cursor goes on behind the last one");
     }

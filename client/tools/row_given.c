@@ -9,7 +9,7 @@
 static int digit_of(char text)
 {
     static const char digits[] = "0123456789abcdef";
-    const char *at = text ? strchr(digits, text | 0x20) : NULL;
+    const char *at = text ? strchr(digits, text >= 'A' ? text | 0x20 : text) : NULL;
     return at ? (int)(at - digits) : -1;
 }
 
@@ -70,8 +70,12 @@ static bool column_add(const struct row_given *given, struct row_columns *column
         tool_wrong(given->tool, "'%s' is no column: NAME=VALUE", text);
         return false;
     }
-    if (columns->count == columns->room) {
-        return false; /* row_columns_take counts them */
+    if (equals && !needs_value) {
+        tool_wrong(given->tool,
+                   "'%s': delete takes a column's name, and no value; a condition is --if, an "
+                   "element of a set --set",
+                   text);
+        return false;
     }
     bool is_taken = !equals || (rule == COLUMBA_RULE_GREATEST && !given->is_hex
                                     ? number_take(given, equals + 1, &value)
@@ -128,11 +132,11 @@ bool row_columns_take(const struct row_given *given, size_t first, bool needs_va
     } others[] = {{given->first, COLUMBA_RULE_FIRST},
                   {given->greatest, COLUMBA_RULE_GREATEST},
                   {given->set, COLUMBA_RULE_SET}};
-    columns->room = given->tool->argument_count + 1;
+    size_t room = given->tool->argument_count + 1;
     for (size_t i = 0; i < 3; i++) {
-        columns->room += texts_count(others[i].texts);
+        room += texts_count(others[i].texts);
     }
-    columns->columns = calloc(columns->room, sizeof(columns->columns[0]));
+    columns->columns = calloc(room, sizeof(columns->columns[0]));
     bool is_good = columns->columns != NULL;
     for (size_t i = first; is_good && i < given->tool->argument_count; i++) {
         is_good =
@@ -151,10 +155,10 @@ bool row_conditions_take(const struct row_given *given, char **texts, bool have_
 {
     /* Who asks that there is no such column means none by any rule. */
     const size_t rules = have_values ? 1 : COLUMBA_RULE_GREATEST + 1;
-    columns->room = texts_count(texts) * rules;
-    columns->columns = calloc(columns->room + 1, sizeof(columns->columns[0]));
+    const size_t room = texts_count(texts) * rules;
+    columns->columns = calloc(room + 1, sizeof(columns->columns[0]));
     bool is_good = columns->columns != NULL;
-    for (size_t i = 0; is_good && i < columns->room; i++) {
+    for (size_t i = 0; is_good && i < room; i++) {
         const char *text = texts[i / rules];
         if (!have_values && strchr(text, '=')) {
             tool_wrong(given->tool, "--if-no '%s': it takes a column's name, and no value", text);

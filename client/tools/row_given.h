@@ -30,7 +30,6 @@ bool row_bytes_take(const struct row_given *given, const char *text, struct row_
 struct row_columns {
     struct columba_row_column *columns;
     size_t count;
-    size_t room;
 };
 /* The tool's arguments from `first` on, NAME=VALUE (or a NAME alone), and those for other rules.
  * False: said. Either way row_columns_clear. */

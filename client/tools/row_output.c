@@ -108,7 +108,7 @@ static json_t *names_of(const json_t *rows)
         json_array_foreach(json_object_get(row, "columns"), k, column)
         {
             const char *name = json_string_value(json_object_get(column, "name"));
-            if (!json_object_get(names, name) && json_object_size(names) < TABLE_COLUMNS_MAX) {
+            if (!json_object_get(names, name)) {
                 json_object_set_new(names, name,
                                     json_integer((json_int_t)json_object_size(names) + 1));
             }
@@ -143,14 +143,14 @@ static void row_print(struct libscols_table *table, const json_t *names, const j
         const json_t *at =
             json_object_get(names, json_string_value(json_object_get(column, "name")));
         char *value = value_text(column);
-        if (at) {
+        if (json_integer_value(at) <= TABLE_COLUMNS_MAX) {
             line_add(line, (size_t)json_integer_value(at), value ? value : "?");
         }
         free(value);
     }
 }
 
-void row_print_table(const json_t *rows)
+void row_print_table(struct tool *tool, const json_t *rows)
 {
     struct libscols_table *table = scols_new_table();
     scols_table_enable_noencoding(table, 1); /* all of it is printable */
@@ -162,6 +162,9 @@ void row_print_table(const json_t *rows)
     scols_table_new_column(table, "ROW", 0, 0);
     json_object_foreach(names, name, at)
     {
+        if (json_integer_value(at) > TABLE_COLUMNS_MAX) {
+            break;
+        }
         char *printable = printable_copy(name);
         scols_table_new_column(table, printable ? printable : "?", 0, 0);
         free(printable);
@@ -172,5 +175,10 @@ void row_print_table(const json_t *rows)
     }
     scols_print_table(table);
     scols_unref_table(table);
+    if (json_object_size(names) > TABLE_COLUMNS_MAX) {
+        tool_say(tool,
+                 "%u of %zu columns are shown: name the others, or have all with --format json",
+                 TABLE_COLUMNS_MAX, json_object_size(names));
+    }
     json_decref(names);
 }

@@ -14,13 +14,15 @@
 #include <columba.h>
 #include <jansson.h>
 
+#include "client/tools/tool.h"
+
 /* "last", "first", "greatest", "set". */
 const char *row_rule_name(enum columba_rule rule);
 /* Sets `name`, and where the bytes are no text `name`_hex. */
 void row_add_bytes(json_t *object, const char *name, const void *bytes, size_t count);
 /* NULL: no memory. */
 json_t *row_json(const struct columba_row *row);
-/* Of objects of row_json. */
-void row_print_table(const json_t *rows);
+/* Of objects of row_json. That columns are left out is said. */
+void row_print_table(struct tool *tool, const json_t *rows);
 
 #endif

@@ -106,9 +106,11 @@ A range is from a key up to before another one. `next` is the cursor of the rows
   $ columba row delete files ann --all; columba row scan files ann --format json
   {"table":"files","partition":"ann","rows":[],"more":false,"next":null}
 
-A table shows the first 64 names.
+A table shows the first 64 names, and says so where there are more.
 
   $ quietly columba row put wide one row c{10..74}=x
   $ quietly columba row get wide one row; awk '{ print NF, $NF }' out
   65 c73
   65 x
+  $ cat err; columba row delete wide one row c74; quietly columba row scan wide one; cat err
+  columba: 64 of 65 columns are shown: name the others, or have all with --format json

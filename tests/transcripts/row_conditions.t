@@ -68,6 +68,10 @@ What is misspelt is said.
   ! columba: 'owner' is no column: NAME=VALUE
   $ misused columba row put t p r a=1 --if-no owner=17
   ! columba: --if-no 'owner=17': it takes a column's name, and no value
+  $ misused columba row delete t p r a=1
+  ! columba: 'a=1': delete takes a column's name, and no value; a condition is --if, an element of a set --set
+  $ misused columba row --hex get t 00 $'\x10\x19'
+  ! columba: --hex: '\x10\x19' is not made of pairs of hexadecimal digits
   $ misused columba row put t p r a=1 --if-present --if-absent
   ! columba: --if-present and --if-absent: no row is both
   $ for wrong in 'get t 123 00' 'get t 00 g0' 'put t 00 00 a=0g' 'scan t 00 --'{from,to,cursor}=x 'delete t 00 --'{from,to}=x
