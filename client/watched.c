@@ -8,11 +8,24 @@
 /* Who is watched is asked for so often at most. */
 #define WATCH_MS 15000u
 
+static struct watched_user *watched_find(struct watched *watched, const char *name)
+{
+    for (uint32_t i = 0; i < watched->count; i++) {
+        if (strcmp(watched->users[i].name, name) == 0) {
+            return &watched->users[i];
+        }
+    }
+    return NULL;
+}
+
 enum columba_error_code watched_add(struct watched *watched, const char *name)
 {
     size_t size = strnlen(name, COLUMBA_NAME_MAX_BYTES + 1);
     if (size > COLUMBA_NAME_MAX_BYTES || name_problem(slice_of(name, size)) != NULL) {
         return COLUMBA_ERROR_INVALID;
+    }
+    if (watched_find(watched, name) != NULL) {
+        return COLUMBA_ERROR_OK;
     }
     if (watched->count == COLUMBA_WATCHED_MAX) {
         return COLUMBA_ERROR_TOO_LARGE;
@@ -28,14 +41,13 @@ enum columba_error_code watched_add(struct watched *watched, const char *name)
 
 enum columba_error_code watched_remove(struct watched *watched, const char *name)
 {
-    for (uint32_t i = 0; i < watched->count; i++) {
-        if (strcmp(watched->users[i].name, name) == 0) {
-            free(watched->users[i].name);
-            watched->users[i] = watched->users[--watched->count];
-            return COLUMBA_ERROR_OK;
-        }
+    struct watched_user *user = watched_find(watched, name);
+    if (user == NULL) {
+        return COLUMBA_ERROR_NOT_FOUND;
     }
-    return COLUMBA_ERROR_NOT_FOUND;
+    free(user->name);
+    *user = watched->users[--watched->count];
+    return COLUMBA_ERROR_OK;
 }
 
 void watched_clear(struct watched *watched)

@@ -153,8 +153,8 @@ COLUMBA_API struct columba_future *columba_session_close(struct columba_session 
 COLUMBA_API void columba_session_destroy(struct columba_session *session);
 
 /* From now on the session tells when this user comes or goes, and says first how it is: within half
- * a minute of what columba_presence_get would say. INVALID: no name; TOO_LARGE: more than
- * COLUMBA_WATCHED_MAX; NO_MEMORY. */
+ * a minute of what columba_presence_get would say. For one who is watched already nothing changes.
+ * INVALID: no name; TOO_LARGE: more than COLUMBA_WATCHED_MAX; NO_MEMORY. */
 #define COLUMBA_WATCHED_MAX 32
 COLUMBA_API enum columba_error_code columba_session_watch(struct columba_session *session,
                                                           const char *user);

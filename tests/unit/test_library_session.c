@@ -333,6 +333,7 @@ static void who_is_watched_comes_and_goes(void **state)
     struct columba_future *future;
     open_with(answers, 1);
     assert_int_equal(columba_session_watch(session, "alice"), COLUMBA_ERROR_OK);
+    assert_int_equal(columba_session_watch(session, "alice"), COLUMBA_ERROR_OK); /* still once */
     assert_int_equal(columba_session_watch(session, ""), COLUMBA_ERROR_INVALID);
     const struct columba_session_page *page = page_next(&future);
     assert_int_equal(page->count, 1);
@@ -492,6 +493,7 @@ static void so_many_are_watched_and_none_is_dropped_while_a_page_is_under_way(vo
         assert_int_equal(columba_session_watch(session, letters(i)), COLUMBA_ERROR_OK);
     }
     assert_int_equal(columba_session_watch(session, "bob"), COLUMBA_ERROR_TOO_LARGE);
+    assert_int_equal(columba_session_watch(session, letters(1)), COLUMBA_ERROR_OK);
     struct columba_future *future = columba_session_next(session, NULL);
     assert_int_equal(columba_session_unwatch(session, "a"), COLUMBA_ERROR_INVALID);
     assert_int_equal(columba_future_session(done(future))->count, COLUMBA_WATCHED_MAX);
