@@ -35,8 +35,9 @@ struct nodes_clock {
 /* A node's. */
 struct clock_vote {
     int64_t offset_ms;
+    uint64_t void_since_ms;
     bool is_cast;
-    bool is_void; /* the node says itself that its clock is wrong */
+    bool is_void; /* the node has said itself that its clock is wrong, and served nothing since */
 };
 
 void nodes_clock_init(struct nodes_clock *clock);

@@ -321,7 +321,10 @@ static void status_received(struct client *client, struct connection *connection
     request->error.retry_after_ms = status->retry_after_ms;
     request->may_be_applied =
         request->may_be_applied || status->outcome_unknown || status->error == ERR_OUTCOME_UNKNOWN;
-    connection->node->vote.is_void = status->error == ERR_CLOCK_WRONG;
+    if (status->error == ERR_CLOCK_WRONG) {
+        connection->node->vote.is_void = true;
+        connection->node->vote.void_since_ms = client->now_ms;
+    }
     if (status->error == ERR_SHUTTING_DOWN || status->error == ERR_CLOCK_WRONG) {
         connection->node->avoid_until_ms = client->now_ms + DRAINING_AVOID_MS;
     }
@@ -350,6 +353,12 @@ uint64_t request_asked_ms(const struct client *client, const struct connection *
     return request != NULL ? request->asked_ms : 0;
 }
 
+/* A node whose clock is wrong still answers pings and operators, and ends what it had begun. */
+static bool shows_clock_right(const struct client_request *served, const struct clock_vote *vote)
+{
+    return served->asked_ms > vote->void_since_ms && request_kind_of(served->message.type) != NULL;
+}
+
 bool request_answered(struct client *client, struct connection *connection, uint64_t request_id,
                       const struct message *message, struct text *out_problem)
 {
@@ -367,6 +376,8 @@ bool request_answered(struct client *client, struct connection *connection, uint
         text_add(out_problem, problem);
         return false;
     }
+    struct clock_vote *vote = &connection->node->vote;
+    vote->is_void = vote->is_void && !shows_clock_right(request, vote);
     request_succeed(client, request, message);
     return true;
 }

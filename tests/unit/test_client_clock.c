@@ -325,6 +325,27 @@ static void the_stamp_of_a_node_that_says_its_clock_is_wrong_is_no_vote(void **s
     world_end(&world);
 }
 
+static void a_node_has_its_vote_again_when_it_serves_again(void **state)
+{
+    (void)state;
+    struct client_request request = world_send_request(&conversation);
+    struct client_request ping = {.node = CLIENT_NODE_ANY, .message = {.type = MESSAGE_PING}};
+    world_warm(&world, 1);
+    world.nodes[0].answer = answer_clock_wrong;
+    request.not_idempotent = true;
+    assert_int_equal(world_do(&world, &request), ERR_CLOCK_WRONG);
+    world.nodes[0].answer = world_answers_well;
+    for (unsigned i = 0; i < 2; i++) { /* those it answers whatever its clock says */
+        world_run(&world, 1000);
+        assert_int_equal(world_do(&world, &ping), COLUMBA_OK);
+    }
+    assert_ids_are_right();
+    world.nodes[0].clock_ms = 2000;
+    send_some(40);
+    assert_in_range(id_error_ms(), 1800, 2200);
+    world_end(&world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -343,6 +364,7 @@ int main(void)
         cmocka_unit_test(clients_with_other_seeds_make_other_ids),
         cmocka_unit_test(the_median_counts_and_the_device_breaks_a_tie),
         cmocka_unit_test(the_stamp_of_a_node_that_says_its_clock_is_wrong_is_no_vote),
+        cmocka_unit_test(a_node_has_its_vote_again_when_it_serves_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
