@@ -4,7 +4,7 @@
  */
 #include "client/mls/state.h"
 
-/* A storage that writes all it is given into the blob. */
+/* A storage that writes all it is given into the blob. Storing a whole group only puts. */
 struct blob_storage {
     struct mls_storage storage;
     struct mls_buffer *out;
@@ -25,25 +25,12 @@ static bool blob_put(struct mls_storage *storage, struct slice key, struct slice
     return !blob->out->failed;
 }
 
-static bool blob_erase(struct mls_storage *storage, struct slice key)
-{
-    (void)storage;
-    (void)key;
-    return false;
-}
-
 /* An empty key ends it: a blob that was cut between two records must not pass for a whole one. */
 static bool blob_commit(struct mls_storage *storage)
 {
     struct blob_storage *blob = (struct blob_storage *)storage;
     mls_write_vector(blob->out, slice_of(NULL, 0));
     return !blob->out->failed;
-}
-
-static bool blob_ok(struct mls_storage *storage)
-{
-    (void)storage;
-    return true;
 }
 
 static void blob_abandon(struct mls_storage *storage)
@@ -56,10 +43,8 @@ enum mls_error mls_group_save(const struct mls_group *group, struct mls_buffer *
     struct blob_storage blob = {
         .storage = {.begin = blob_begin,
                     .put = blob_put,
-                    .erase = blob_erase,
                     .commit = blob_commit,
                     .abandon = blob_abandon,
-                    .erase_all = blob_ok,
                     .writer = group->writer},
         .out = out,
     };

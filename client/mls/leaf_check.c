@@ -3,6 +3,7 @@
  * own error. Uniqueness of keys is the tree's affair, signatures are leaf_node.h's.
  */
 #include "base/bytes.h"
+#include "base/assert.h"
 #include "client/mls/extension.h"
 #include "client/mls/group.h"
 
@@ -138,10 +139,11 @@ enum mls_error mls_leaf_check(const struct mls_leaf_rules *rules, const struct m
     return leaf->source == source ? mls_leaf_check_any(rules, leaf) : MLS_ERR_LEAF_SOURCE;
 }
 
-/* The credential types in use: few, however many the members. */
-#define CREDENTIAL_TYPES_MAX 16u
+/* Basic and X.509: mls_read_credential reads no other. */
+#define CREDENTIAL_TYPES_MAX 2u
 
-static enum mls_error collect_types(const struct mls_tree *tree, uint16_t *types, size_t *out_count)
+/* Those in use; how many. */
+static size_t collect_types(const struct mls_tree *tree, uint16_t *types)
 {
     size_t count = 0;
     for (uint32_t i = 0; i < tree->leaf_width; i++) {
@@ -153,14 +155,11 @@ static enum mls_error collect_types(const struct mls_tree *tree, uint16_t *types
         while (at < count && types[at] != leaf->credential.type) {
             at++;
         }
-        if (at == CREDENTIAL_TYPES_MAX) {
-            return MLS_ERR_LIMIT;
-        }
+        COLUMBA_ASSERT(at < CREDENTIAL_TYPES_MAX);
         types[at] = leaf->credential.type;
         count = at == count ? count + 1 : count;
     }
-    *out_count = count;
-    return MLS_OK;
+    return count;
 }
 
 static enum mls_error check_member(const struct mls_leaf_node *leaf, const uint16_t *types,
@@ -185,8 +184,8 @@ enum mls_error mls_tree_check_members(const struct mls_tree *tree, struct slice 
                                       bool extensions_are_new)
 {
     uint16_t types[CREDENTIAL_TYPES_MAX];
-    size_t count = 0;
-    enum mls_error error = collect_types(tree, types, &count);
+    size_t count = collect_types(tree, types);
+    enum mls_error error = MLS_OK;
     for (uint32_t i = 0; error == MLS_OK && i < tree->leaf_width; i++) {
         const struct mls_leaf_node *leaf = mls_tree_leaf(tree, i);
         if (leaf != NULL) {
