@@ -97,14 +97,20 @@ bool mls_environment_accepts_change(const struct mls_environment *environment,
            (!from_outside || slice_equal(leaf->signature_key, old->signature_key));
 }
 
-bool mls_environment_accepts_sender(const struct mls_environment *environment,
-                                    struct slice signature_key,
-                                    const struct mls_credential *credential)
+enum mls_error mls_environment_check_senders(const struct mls_environment *environment,
+                                             struct slice extensions)
 {
-    struct mls_credential_view view = {
-        .type = credential->type,
-        .identity = credential->content,
-        .signature_key = signature_key,
-    };
-    return environment->accepts == NULL || environment->accepts(environment->context, &view, NULL);
+    struct slice data;
+    struct mls_credential_view sender;
+    if (mls_extension_find(extensions, MLS_EXTENSION_EXTERNAL_SENDERS, &data) &&
+        !mls_external_senders_are_valid(data)) {
+        return MLS_ERR_MALFORMED;
+    }
+    for (uint32_t i = 0;
+         environment->accepts != NULL && mls_external_sender_of(extensions, i, &sender); i++) {
+        if (!environment->accepts(environment->context, &sender, NULL)) {
+            return MLS_ERR_LEAF_CREDENTIAL_REFUSED;
+        }
+    }
+    return MLS_OK;
 }

@@ -349,6 +349,9 @@ static enum mls_error found(struct mls_group *group, const struct mls_group_opti
         error = mls_extensions_check(options->extensions);
     }
     if (error == MLS_OK) {
+        error = mls_environment_check_senders(&group->environment, options->extensions);
+    }
+    if (error == MLS_OK) {
         error = mls_leaf_check_any(&rules, mls_tree_leaf(group->current->tree, 0));
     }
     if (error == MLS_OK) {

@@ -158,10 +158,9 @@ bool mls_environment_accepts_change(const struct mls_environment *environment,
                                     const struct mls_leaf_node *leaf,
                                     const struct mls_leaf_node *old, bool from_outside);
 
-/* The same of an external sender (5.3.1). */
-bool mls_environment_accepts_sender(const struct mls_environment *environment,
-                                    struct slice signature_key,
-                                    const struct mls_credential *credential);
+/* The same of all external senders in a group's extensions. MALFORMED, LEAF_CREDENTIAL_REFUSED. */
+enum mls_error mls_environment_check_senders(const struct mls_environment *environment,
+                                             struct slice extensions);
 
 /* -- party.c: somebody and its credential, as it was then -- */
 void mls_party_write(const struct mls_party_view *party, struct mls_buffer *out);

@@ -122,6 +122,9 @@ enum mls_error mls_group_open_info(struct mls_group *group, const struct mls_gro
         error = check_leaves(group, context, epoch->tree);
     }
     if (error == MLS_OK) {
+        error = mls_environment_check_senders(&group->environment, context->extensions);
+    }
+    if (error == MLS_OK) {
         error = mls_epoch_set_context(group, epoch, context->group_id, context->epoch,
                                       context->confirmed_transcript_hash, context->extensions);
     }

@@ -90,7 +90,8 @@ struct mls_environment {
     uint64_t lifetime_max_s;
     struct mls_policy policy;
     /* The authentication service (5.3.1): whether a new credential is what it claims and, where
-     * `old` is not NULL, may follow it. NULL: all are accepted. */
+     * `old` is not NULL, may follow it. External senders are put to it too, also by who founds
+     * or joins a group. NULL: all are accepted. */
     bool (*accepts)(void *context, const struct mls_credential_view *credential,
                     const struct mls_credential_view *old);
 };
@@ -188,7 +189,7 @@ void mls_identity_destroy(struct mls_identity *identity);
 /* Secret: whoever has it signs as this client. */
 struct slice mls_identity_seed(const struct mls_identity *identity);
 struct slice mls_identity_signature_key(const struct mls_identity *identity);
-/* Lists a group extension or proposal type that the application understands (7.2). LIMIT. */
+/* Lists an extension type that the application knows (7.2). ARGUMENT: a default one; LIMIT. */
 enum mls_error MLS_MUST_CHECK mls_identity_support_extension(struct mls_identity *identity,
                                                              uint16_t type);
 
@@ -343,7 +344,7 @@ bool mls_group_next_member(const struct mls_group *group, uint32_t *leaf,
                            struct mls_credential_view *out);
 /* The group context's list of extensions (8.1). */
 struct slice mls_group_extensions(const struct mls_group *group);
-/* Section 8.7; empty once the group is closed. */
+/* Section 8.7; empty once we were removed. */
 struct slice mls_group_authenticator(const struct mls_group *group);
 /* Section 8.5. GROUP_CLOSED, ARGUMENT. */
 enum mls_error MLS_MUST_CHECK mls_group_export(const struct mls_group *group, const char *label,

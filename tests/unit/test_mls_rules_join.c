@@ -439,6 +439,31 @@ static enum mls_error join_eve(struct slice info, const struct mls_join_options 
     return error;
 }
 
+static bool accepts_all_but_dan(void *context, const struct mls_credential_view *credential,
+                                const struct mls_credential_view *old)
+{
+    (void)context;
+    (void)old;
+    return !slice_equal(credential->identity, BYTES("dan"));
+}
+
+static void who_joins_or_founds_is_asked_about_external_senders(void **state)
+{
+    (void)state;
+    struct mls_group *group = NULL;
+    struct mls_buffer out = mls_buffer_of(memory());
+    WELL(mls_extensions_add_sender(dan->identity, &out));
+    const struct mls_group_options options = {.extensions = kept_of(&out)};
+    eve->identity->environment.accepts = accepts_all_but_dan;
+    WELL(join_eve(info_of(ann), NULL));
+    committed_by(ann, COMMIT(.extensions = &options.extensions));
+    FAILS(join_eve(info_of(ann), NULL), LEAF_CREDENTIAL_REFUSED);
+    const struct slice welcome = staged_by(ann, COMMIT(ADDING(eve))).welcome;
+    FAILS(mls_group_join(eve->identity, &eve->package, 1, welcome, NULL, &group),
+          LEAF_CREDENTIAL_REFUSED);
+    FAILS(mls_group_create(eve->identity, &options, &group), LEAF_CREDENTIAL_REFUSED);
+}
+
 static void group_infos(void **state)
 {
     (void)state;
@@ -713,6 +738,7 @@ int main(void)
         T(external_commits),
         T(no_two_joins_from_outside_share_a_key),
         T(trees_of_group_infos),
+        T(who_joins_or_founds_is_asked_about_external_senders),
         T(group_infos),
         T(parameters_of_group_infos),
         T(keys_are_in_a_tree_once),
