@@ -57,6 +57,19 @@ uint8_t row_key_table(struct slice bytes)
     return bytes.size <= TABLE_OFFSET ? 0 : bytes.data[TABLE_OFFSET];
 }
 
+uint32_t clusterings_count(uint8_t table, struct slice sized)
+{
+    struct reader reader = reader_of(sized);
+    uint32_t count = 0;
+    for (; reader_left(&reader) > 0; count++) {
+        const struct slice clustering = reader_sized(&reader);
+        if (reader.failed || !table_clustering_fits(table, clustering.size)) {
+            return 0;
+        }
+    }
+    return count;
+}
+
 void clustering_of_id(enum table table, const struct id *id, uint8_t out_clustering[ID_BYTES])
 {
     const uint8_t flip = table == TABLE_MESSAGE || table == TABLE_PIN ? 0xff : 0;

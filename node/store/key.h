@@ -67,6 +67,8 @@ uint64_t token_before_key(struct slice end);
 int table_clustering_bytes(uint8_t table);
 /* Can a key of the table have so many? */
 bool table_clustering_fits(uint8_t table, size_t bytes);
+/* How many clusterings there are, each behind its size; 0: one of them is none of this table. */
+uint32_t clusterings_count(uint8_t table, struct slice sized);
 
 /* A clustering of one id, as is or inverted (TABLE_MESSAGE). */
 void clustering_of_id(enum table table, const struct id *id, uint8_t out_clustering[ID_BYTES]);

@@ -250,6 +250,11 @@ static void a_read_names_tables_and_keys_that_can_be(void **state)
     };
     const struct message *const refused[] = {
         OF_CLUB(.table = TABLE_MEMBER, .keys = writer_done(&keys)),
+        OF_CLUB(.table = TABLE_MEMBER, .keys = slice_of(keys.begin + 1, 1 + ID_BYTES)),
+        READ(.partition_kind = PARTITION_WIDE, .partition = ROWS, .table = TABLE_WIDE,
+             .keys = slice_of(keys.begin + 1, 1)),
+        READ(.partition_kind = PARTITION_WIDE, .partition = ROWS, .table = TABLE_WIDE,
+             .keys = TEXT("\1a\5b")),
         OF_CLUB(.table = TABLE_MEMBER, .table_last = UINT8_MAX),
         OF_CLUB(.table = TABLE_CONVERSATION, .keys = slice_of(keys.begin + 1, 1)),
         OF_CLUB(.table = TABLE_MEMBER, .passes = PASSES_DEAD),
@@ -263,12 +268,6 @@ static void a_read_names_tables_and_keys_that_can_be(void **state)
     for (size_t i = 0; i < COUNT_OF(refused); i++) {
         assert_peer_asked(refused[i], ERR_INVALID);
     }
-    const unsigned reads = solo.reads;
-    assert_int_not_equal(
-        error_of(peer_asks(READ(.partition_kind = PARTITION_WIDE, .partition = ROWS,
-                                .table = TABLE_WIDE, .keys = slice_of(keys.begin + 1, 1)))),
-        COLUMBA_OK);
-    assert_int_equal(solo.reads, reads);
 }
 
 /* ---- comparisons ---- */
@@ -358,7 +357,7 @@ static void a_collection_names_so_many_rows_by_their_keys(void **state)
     const struct slice none[] = {writer_done(&keys), slice_of(keys.begin + 1, 1), TEXT("\5a")};
     for (size_t i = 0; i < COUNT_OF(none); i++) {
         collect = collection_of(none[i]);
-        assert_int_not_equal(error_of(peer_asks(&collect)), COLUMBA_OK);
+        assert_peer_asked(&collect, ERR_INVALID);
     }
     collect = collection_of(NOTHING);
     assert_peer_asked(&collect, ERR_INVALID);

@@ -61,7 +61,7 @@ static struct key_bytes row_key_of(const struct collecting *collecting, struct s
                           .partition = collecting->conversation,
                           .table = (uint8_t)collecting->table,
                           .clustering_size = (uint8_t)clustering.size};
-    COLUMBA_ASSERT(clustering.size <= sizeof(key.clustering)); /* packed_reader_next, keys_read */
+    COLUMBA_ASSERT(clustering.size <= sizeof(key.clustering)); /* packed_reader_next, rows_named */
     memcpy(key.clustering, clustering.data, clustering.size);
     return row_key_encode(&key);
 }
@@ -108,6 +108,15 @@ static void rows_read(struct core *core, struct op *op, const struct event *even
     }
 }
 
+/* 0: what names them is malformed. */
+static size_t rows_named(const struct message_collect *collect)
+{
+    if (collect->table == TABLE_WIDE) {
+        return clusterings_count(TABLE_WIDE, collect->ids);
+    }
+    return collect->ids.size % ID_BYTES == 0 ? collect->ids.size / ID_BYTES : 0;
+}
+
 static enum columba_error collect_check(const struct core *core,
                                         const struct message_collect *collect,
                                         const struct partition *partition)
@@ -121,24 +130,23 @@ static enum columba_error collect_check(const struct core *core,
     if (!partition_is_here(&core->cluster, partition)) {
         return ERR_NOT_A_REPLICA;
     }
-    bool is_valid = collect->ids.size > 0 && collect->ids.size <= COLLECT_MAX * ID_BYTES &&
-                    collect->unix_ms != 0 && collect_takes(collect->table) &&
-                    (collect->table == TABLE_WIDE || collect->ids.size % ID_BYTES == 0);
+    const size_t rows = rows_named(collect);
+    bool is_valid = rows > 0 && rows <= COLLECT_MAX &&
+                    collect->ids.size <= COLLECT_MAX * ID_BYTES && collect->unix_ms != 0 &&
+                    collect_takes(collect->table);
     return is_valid ? COLUMBA_OK : ERR_INVALID;
 }
 
-/* The next of the rows that are named. False: they are none. */
-static bool clustering_next(const struct collecting *collecting, struct reader *ids,
-                            uint8_t buffer[ID_BYTES], struct slice *out_clustering)
+/* The next of the rows that are named. */
+static struct slice clustering_next(const struct collecting *collecting, struct reader *ids,
+                                    uint8_t buffer[ID_BYTES])
 {
     if (collecting->table == TABLE_WIDE) {
-        *out_clustering = reader_sized(ids);
-        return !ids->failed && table_clustering_fits(TABLE_WIDE, out_clustering->size);
+        return reader_sized(ids);
     }
     struct id id = reader_id(ids);
     clustering_of_id(collecting->table, &id, buffer);
-    *out_clustering = slice_of(buffer, ID_BYTES);
-    return !ids->failed;
+    return slice_of(buffer, ID_BYTES);
 }
 
 static bool rows_ask(struct core *core, struct op *op, const struct collecting *collecting,
@@ -154,11 +162,7 @@ static bool rows_ask(struct core *core, struct op *op, const struct collecting *
     uint32_t count = 0;
     while (reader_left(&reader) > 0) {
         uint8_t id[ID_BYTES];
-        struct slice clustering;
-        if (!clustering_next(collecting, &reader, id, &clustering) || count == COLLECT_MAX) {
-            return false;
-        }
-        struct key_bytes key = row_key_of(collecting, clustering);
+        struct key_bytes key = row_key_of(collecting, clustering_next(collecting, &reader, id));
         writer_sized(&writer, key_slice(&key));
         count++;
     }

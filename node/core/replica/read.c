@@ -96,7 +96,7 @@ static struct key_bytes scan_end(const struct replica_read *read, uint8_t last)
     return row_key_encode(&key);
 }
 
-/* The query's clusterings as keys; empty: no memory, or they are none. */
+/* The query's clusterings as keys; empty: no memory. */
 static struct slice read_keys(struct core *core, const struct replica_read *read)
 {
     const struct message_read *query = &read->query;
@@ -108,11 +108,7 @@ static struct slice read_keys(struct core *core, const struct replica_read *read
     struct reader clusterings = reader_of(query->keys);
     struct writer writer = writer_of(buffer, buffer == NULL ? 0 : room);
     while (reader_left(&clusterings) > 0) {
-        struct slice clustering = reader_sized(&clusterings);
-        if (clusterings.failed || !table_clustering_fits(key.table, clustering.size)) {
-            return slice_of(NULL, 0);
-        }
-        clustering_set(&key, clustering);
+        clustering_set(&key, reader_sized(&clusterings));
         struct key_bytes bytes = row_key_encode(&key);
         writer_sized(&writer, key_slice(&bytes));
     }
@@ -213,8 +209,7 @@ static bool keys_are_valid(const struct message_read *query)
 {
     int size = query->table <= UINT8_MAX ? table_clustering_bytes((uint8_t)query->table) : -1;
     return query->keys.size == 0 || (size > 0 && query->keys.size <= READ_KEYS_MAX_BYTES &&
-                                     (query->table == TABLE_WIDE || /* read_keys looks at each */
-                                      query->keys.size % ((size_t)size + 1) == 0));
+                                     clusterings_count((uint8_t)query->table, query->keys) > 0);
 }
 
 static enum columba_error read_check(const struct core *core, const struct message_read *query,
