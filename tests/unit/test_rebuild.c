@@ -607,7 +607,7 @@ static void of_rows_that_are_to_be_mended_keys_that_are_none_are_counted_apart(v
     assert_true(mend_begin(race_core(world, 1), keys, 2, 0, mended_keep));
     race_wait(world, 1);
     race_settle(world);
-    assert_true(mended.refused == 2 && mended.reads == 0 && mended.failed == 0);
+    assert_true(mended.refused == 2 && mended.failed == 0);
     race_world_destroy(world);
 }
 

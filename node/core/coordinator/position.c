@@ -54,7 +54,7 @@ struct session_position position_told(const struct message_sync *request, const 
     return told;
 }
 
-bool position_confirmed(struct slice confirmed, const struct id *host,
+void position_confirmed(struct slice confirmed, const struct id *host,
                         struct session_position *out_position)
 {
     struct reader reader = reader_of(confirmed);
@@ -66,8 +66,7 @@ bool position_confirmed(struct slice confirmed, const struct id *host,
         position.skip = reader_u32(&reader);
         if (!reader.failed && id_equal(&its, host)) {
             *out_position = position;
-            return true;
+            return;
         }
     }
-    return false;
 }

@@ -24,8 +24,8 @@ bool position_are_quorum(const struct cluster *cluster, const struct session_log
 /* What the device says of this host's log; zero: nothing. The channel is zero for the user's. */
 struct session_position position_told(const struct message_sync *request, const struct id *channel,
                                       const struct id *host);
-/* How far a row says that its device has got in this host's log. False: not a word of it. */
-bool position_confirmed(struct slice confirmed, const struct id *host,
+/* How far a row says that its device has got in this host's log. Untouched: not a word of it. */
+void position_confirmed(struct slice confirmed, const struct id *host,
                         struct session_position *out_position);
 
 #endif

@@ -58,7 +58,6 @@ static void group_read(struct core *core, struct op *op)
         struct mended *mended = &((struct mend *)whole->request)->mended;
         bool is_read = op->status.error == COLUMBA_OK && !read->more;
         uint32_t repaired = read == NULL ? 0 : read->repaired_rows;
-        mended->reads++;
         mended->in_vain += repaired == 0 ? 1 : 0;
         mended->repaired += repaired;
         mended->failed += is_read ? 0 : 1;

@@ -76,8 +76,8 @@ static uint64_t confirmed_by_all(struct core *core, const struct op *op, const s
             continue;
         }
         struct session_position position = {.sequence = 0};
-        bool is_here = position_confirmed(device.confirmed, host, &position) &&
-                       position.incarnation == core->config.log_incarnation;
+        position_confirmed(device.confirmed, host, &position);
+        bool is_here = position.incarnation == core->config.log_incarnation;
         uint64_t its = is_here ? position.sequence : 0;
         up_to = its < up_to ? its : up_to;
     }
