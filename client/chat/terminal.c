@@ -5,6 +5,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <unistd.h>
 #include <wchar.h>
 
@@ -240,10 +241,22 @@ static void take_character(struct screen *screen, wint_t character)
     }
 }
 
+/* ncurses relies on a signal, which is lost where it comes before its handler, or is blocked. */
+static void follow_size(struct screen *screen)
+{
+    struct winsize size;
+    if (ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_row > 0 && size.ws_col > 0 &&
+        is_term_resized(size.ws_row, size.ws_col)) {
+        resizeterm(size.ws_row, size.ws_col);
+    }
+    screen_resize(screen, LINES, COLS);
+}
+
 void terminal_read(struct screen *screen)
 {
     wint_t code;
     int kind;
+    follow_size(screen);
     while (screen_has_room(screen) && (kind = get_wch(&code)) != ERR) {
         if (kind == KEY_CODE_YES) {
             take_named(screen, code);

@@ -16,7 +16,7 @@ void terminal_show(const struct picture *picture);
 void terminal_title(unsigned unread);
 /* Its bell: something has come. */
 void terminal_ring(void);
-/* What has been pressed since, as long as there is room for what it asks for. */
+/* Its size, and what has been pressed since, as long as there is room for what it asks for. */
 void terminal_read(struct screen *screen);
 
 #endif

@@ -83,6 +83,11 @@ With --secure all is encrypted, with --plain nothing. What was begun is kept as 
   <now>  <id4>  ann: [secure] [for the members' devices alone]
   <now>  <id5>  ann: Moles
 
+It follows the terminal's size, also where the signal for that does not come.
+
+  $ terminal resize-window -x 40; terminal respawn-pane -k 'TERM=screen-256color env --block-signal=WINCH columba chat bob --plain'
+  $ shows garden; keys garden Enter; shows 'Esc '; terminal resize-window -x 120; shows '^ bob .*garden.*F1 help'
+
 A device that is not linked is told so, and is refused with --secure. A signal ends a chat as ^C does.
 
   $ chat ann --device third; shows 'this device is not linked, and reads'
