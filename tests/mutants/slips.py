@@ -18,6 +18,7 @@ OWN_TEXT = "".join((ROOT / "tests/mutants" / it).read_text() for it in ("slips.p
 
 ALIKE_MIN = 0.55  # of the names of two numbers or texts that somebody might confuse
 COMPARES = ("==", "!=", "<", "<=", ">", ">=")
+ZEROS = ("0", "NULL", "false", "COLUMBA_OK")
 TAKES_A_LENGTH = r"(sodium_)?memcmp|strncmp|randombytes_buf|crypto_\w+_update"
 # Leaks are for the sanitizers.
 CLEANS_UP = r"\{\s*\w*(free|clear|destroy|release|close)\w*\([^;]*;\s*\}"
@@ -59,7 +60,7 @@ def initialiser(node):
     """A field is not given."""
     if node.parent and node.parent.kind == Kind.INIT_LIST_EXPR and node.text.startswith("."):
         value = node.children[-1]
-        if value.text.startswith(("{", '"', "PTHREAD_")) or value.text in ("0", "NULL", "false"):
+        if value.text.startswith(("{", '"', "PTHREAD_")) or value.text in ZEROS:
             return
         if value.is_integer:
             yield number_for(value, "0")
