@@ -119,8 +119,7 @@ static void a_store_stays_open_only_for_a_node_that_goes_on_with_it_as_it_is(voi
     (void)state;
     static struct node node;
     struct engine engine;
-    bool *const reasons[] = {&node.is_stopped, &node.has_failed, &node.mending.is_due,
-                             &node.directory.is_volatile};
+    bool *const reasons[] = {&node.is_stopped, &node.has_failed, &node.mending.is_due};
     node = (struct node){.mode = NODE_STOPPING, .engine = &engine};
     assert_false(node_goes_on(&node));
     assert_null(node_engine_leave(&node));
@@ -131,6 +130,7 @@ static void a_store_stays_open_only_for_a_node_that_goes_on_with_it_as_it_is(voi
         assert_null(node_engine_leave(&node));
         *reasons[i] = false;
     }
+    node.directory.is_volatile = true; /* opened anew, it would be empty */
     assert_ptr_equal(node_engine_leave(&node), &engine);
     assert_null(node.engine);
 }
