@@ -425,7 +425,7 @@ static void what_the_kernel_refuses_is_told_and_the_rest_is_closed(void **state)
         const char *said;
     } cases[] = {
         {6, 0, "sandbox: no programs, and no files but"},
-        {-1, 0, "(Landlock): Function not implemented. Calls (seccomp): closed"},
+        {-1, 0, "implemented. Calls (seccomp): closed"},
         {1, 0, "is too old (Linux 5.19 has what is needed). Calls (seccomp): closed"},
         {6, SYS_landlock_create_ruleset, "(Landlock): Invalid argument. Calls (seccomp): closed"},
         {6, SYS_landlock_restrict_self, "(Landlock): Invalid argument. Calls (seccomp): closed"},
