@@ -420,12 +420,14 @@ static void the_calls_that_an_attacker_wants_are_refused_and_no_others(void **st
 static void what_the_kernel_refuses_is_told_and_the_rest_is_closed(void **state)
 {
     (void)state;
-    static const struct {
+    char unknown[128];
+    snprintf(unknown, sizeof unknown, "(Landlock): %s. Calls (seccomp): closed", strerror(ENOSYS));
+    const struct {
         long version, refuses;
         const char *said;
     } cases[] = {
         {6, 0, "sandbox: no programs, and no files but"},
-        {-1, 0, "implemented. Calls (seccomp): closed"},
+        {-1, 0, unknown},
         {1, 0, "is too old (Linux 5.19 has what is needed). Calls (seccomp): closed"},
         {6, SYS_landlock_create_ruleset, "(Landlock): Invalid argument. Calls (seccomp): closed"},
         {6, SYS_landlock_restrict_self, "(Landlock): Invalid argument. Calls (seccomp): closed"},
