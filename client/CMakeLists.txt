@@ -126,11 +126,7 @@ columba_unit_test(store_secure LIBS libcolumba columba_proto PkgConfig::SQLITE L
 foreach(noun secrecy authorship keeping)
     columba_unit_test(${noun} LIBS libcolumba columba_proto PkgConfig::SQLITE LABELS threads)
 endforeach()
-# What tests/unit/call_faults.c stands in front of.
-set(faulty_calls calloc fdopen fopen fsync ftruncate malloc mkdir open open_memstream pwrite
-    read realloc remove rename renameat2 scandir statvfs symlink write)
-list(TRANSFORM faulty_calls PREPEND -Wl,--wrap=)
-columba_unit_test(secure_file LIBS columba_client ${faulty_calls} LABELS threads
+columba_unit_test(secure_file LIBS columba_client ${COLUMBA_FAULTY_CALLS} LABELS threads
     SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/call_faults.c
         ${CMAKE_SOURCE_DIR}/tests/unit/test_secure_file_faults.c)
 if(COLUMBA_TESTS)
@@ -142,10 +138,7 @@ endif()
 columba_unit_test(any_answer LIBS libcolumba columba_proto LABELS threads)
 columba_unit_test(archive LIBS columba_client LABELS threads)
 columba_unit_test(seen LIBS columba_client)
-set(vault_calls calloc fdopen fopen fsync ftruncate malloc mkdir open open_memstream pwrite read
-    realloc remove rename renameat2 scandir statvfs symlink write)
-list(TRANSFORM vault_calls PREPEND -Wl,--wrap=)
-columba_unit_test(vault LIBS columba_client ${vault_calls}
+columba_unit_test(vault LIBS columba_client ${COLUMBA_FAULTY_CALLS}
     SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/call_faults.c)
 columba_unit_test(rollback LIBS columba_client)
 columba_unit_test(setback LIBS columba_client)

@@ -35,7 +35,7 @@ static void positions_take(struct core *core, const struct sync *sync, struct se
         const struct session_position first = {.sequence = session->must_store ? UINT64_MAX : 0};
         struct session_position known = first;
         struct session_position told = position_told(&brought, &follow->log.owner, host);
-        (void)position_confirmed(confirmed, host, &known);
+        position_confirmed(confirmed, host, &known);
         /* It has left, and is in again; or that is of a first session that was never answered. */
         if (known.sequence == SESSION_POSITION_DONE ? follow->is_in : is_new(sync, session)) {
             known = first;

@@ -54,8 +54,7 @@ static bool positions_take(struct core *core, struct session *session, const str
     const unsigned all = (1u << session->log.position_count) - 1;
     for (unsigned i = 0; i < session->log.position_count; i++) {
         struct session_position known = {.sequence = confirmed.size == 0 ? UINT64_MAX : 0};
-        (void)position_confirmed(confirmed, position_host(&core->cluster, &session->log, i),
-                                 &known);
+        position_confirmed(confirmed, position_host(&core->cluster, &session->log, i), &known);
         if (!sync->has_cursor) {
             session->positions[i] = known;
         } else if (confirmed.size > 0 && is_behind(&session->positions[i], &known)) {
