@@ -11,16 +11,19 @@
 #include "tests/unit/shell_sealed.h"
 
 #define NS_A_MS UINT64_C(1000000)
+#define START_MS 1000000u
 
 struct stepped stepped;
 
-static _Atomic uint64_t now_ms = 1000000;
+static _Atomic uint64_t now_ms = START_MS;
+static struct random chance;
 static uint64_t wall_base_ms;
 static _Thread_local bool is_stepper;
 static struct stepped_node *acting;   /* whose code runs */
 static struct stepped_node *starting; /* within node_create */
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static sem_t gate;
+static int echo;
 static _Atomic unsigned standing;
 static _Atomic bool is_over;
 
@@ -185,8 +188,40 @@ static void node_ended(struct stepped_node *one)
 
 int __real_uv_run(uv_loop_t *loop, uv_run_mode mode);
 
+/* A kernel that is short of time delivers on loopback after the sender's call has returned, but in
+ * order: when a datagram to oneself is back, so is what was sent before. */
+static void loopback_flush(void)
+{
+    char byte = 0;
+    assert_true(write(echo, &byte, 1) == 1 && read(echo, &byte, 1) == 1);
+}
+
+static void echo_open(void)
+{
+    struct sockaddr_in own = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    socklen_t size = sizeof own;
+    echo = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    assert_true(bind(echo, (struct sockaddr *)&own, size) == 0 &&
+                getsockname(echo, (struct sockaddr *)&own, &size) == 0 &&
+                connect(echo, (struct sockaddr *)&own, size) == 0);
+}
+
+/* A SYN that meets what is left of an earlier connection is sent again by the kernel's clock. */
+static unsigned calls_under_way(const struct node *node)
+{
+    unsigned count = 0;
+    for (unsigned i = 0; node->peers != NULL && i < node->topology->node_count; i++) {
+        for (unsigned k = 0; i != node->self && k < STEPPED_NODES_MAX; k++) {
+            const struct stepped_node *called = &stepped.nodes[k];
+            count += node->peers[i].state == PEER_CONNECTING && called->node != NULL &&
+                     node_address(node, (uint16_t)i)->port == called->port;
+        }
+    }
+    return count;
+}
+
 /* Turns the loops that have something to do. False: none has, nor will before *out_due_ms. */
-static bool turn_all(uint64_t *out_due_ms)
+static bool turn_those_ready(uint64_t *out_due_ms)
 {
     struct pollfd loops[STEPPED_NODES_MAX];
     struct stepped_node *const was_acting = acting;
@@ -218,6 +253,7 @@ static bool turn_all(uint64_t *out_due_ms)
             *out_due_ms = now_ms + (uint64_t)wait_ms;
         }
         at_work += node->mode == NODE_STOPPING ? 0 : node->committer.is_busy + node->intake.reads;
+        at_work += node->mode == NODE_STOPPING ? 0 : calls_under_way(node);
         list_for_each(job, &node->jobs)
         {
             at_work++;
@@ -228,6 +264,15 @@ static bool turn_all(uint64_t *out_due_ms)
         return true;
     }
     return has_turned;
+}
+
+static bool turn_all(uint64_t *out_due_ms)
+{
+    if (turn_those_ready(out_due_ms)) {
+        return true;
+    }
+    loopback_flush();
+    return turn_those_ready(out_due_ms);
 }
 
 /* Until all is done that can be done now; returns when there is more. */
@@ -388,6 +433,16 @@ WRAPPED(int, nanosleep, const struct timespec *time, struct timespec *out_left)
     return 0;
 }
 
+/* The nodes' seeds: whom they probe first, how long they pause, which tokens they get. */
+WRAPPED(ssize_t, getrandom, void *out, size_t size, unsigned flags)
+{
+    if (!is_stepper || size != sizeof(uint64_t)) {
+        return __real_getrandom(out, size, flags);
+    }
+    memcpy(out, &(uint64_t){random_next(&chance)}, size);
+    return (ssize_t)size;
+}
+
 WRAPPED(int, fsync, int file)
 {
     return file < 0 ? -1 : 0;
@@ -500,11 +555,15 @@ int stepped_open(void **state)
     (void)state;
     struct timespec wall;
     struct engine *engine = engine_locked_open(engine_memory_open(memory_system()));
+    const char *seed = getenv("COLUMBA_TEST_SEED");
+    random_init(&chance, seed == NULL ? 0 : strtoull(seed, NULL, 10));
+    now_ms = START_MS;
     syscall(SYS_clock_gettime, CLOCK_REALTIME, &wall);
     wall_base_ms = (uint64_t)wall.tv_sec * 1000 - now_ms;
     is_stepper = true;
     is_over = false;
     sem_init(&gate, 0, 0);
+    echo_open();
     stepped = (struct stepped){.tokens = 4,
                                .probe_ms = STEPPED_PROBE_MS,
                                .directory = directory_create(),
@@ -547,6 +606,7 @@ int stepped_close(void **state)
     directory_destroy(stepped.directory);
     unsetenv("COLUMBA_TEST_SEALED");
     sem_destroy(&gate);
+    close(echo);
     is_stepper = false;
     return errors == 0 ? 0 : -1;
 }

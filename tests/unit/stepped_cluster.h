@@ -3,7 +3,8 @@
  * it moves only when no node has anything to do, so minutes pass in milliseconds, and nothing
  * happens between two lines of a test. Whoever would block (a client of shell_cluster.h, a node
  * that joins) has the nodes go on meanwhile. As in columbad, a node that has ended for a newer ring
- * starts again. Stores are in memory, and outlive their nodes.
+ * starts again. Stores are in memory, and outlive their nodes. What the nodes draw follows from
+ * COLUMBA_TEST_SEED (0).
  */
 #ifndef COLUMBA_TESTS_UNIT_STEPPED_CLUSTER_H
 #define COLUMBA_TESTS_UNIT_STEPPED_CLUSTER_H

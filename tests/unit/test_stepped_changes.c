@@ -657,7 +657,7 @@ static void a_keyspace_is_given_other_factors(void **state)
 {
     (void)state;
     stepped_cluster(2, 1, "");
-    await(0, "keyspace create other consistency read=ONE retention 1s", "{'version': 2}");
+    expect(0, "keyspace create other consistency read=ONE retention 1s", "{'version': 2}");
     await_rest(0, 2);
     expect(0, "keyspace describe other",
            "{'name': 'other', 'replication': {'dc1': 1}, 'own_replication': false,"

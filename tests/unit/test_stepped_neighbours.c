@@ -240,7 +240,7 @@ static void a_node_is_called_as_soon_as_it_greets_or_gossips(void **state)
     assert_int_equal(listen(listening, 1), 0);
     shell_client_open(&client, stepped.nodes[0].port);
     assert_int_equal(shell_client_ask(&client, &hello).type, MESSAGE_WELCOME);
-    assert_int_equal(poll(&(struct pollfd){listening, POLLIN, 0}, 1, 1000), 1);
+    assert_int_equal(poll(&(struct pollfd){listening, POLLIN, 0}, 1, 10000), 1);
     shell_client_close(&client);
     close(listening);
     expect(0, "forgetdirectory node1", "{}");
@@ -250,11 +250,7 @@ static void a_node_is_called_as_soon_as_it_greets_or_gossips(void **state)
     stepped_configure(1, "");
     assert_int_equal(stepped_start(1), COLUMBA_OK);
     STEPPED_UNTIL(logged(0, "node1 is up") > 0)
-    /* The nodes' clock stands meanwhile: only the system may need time, for the connection. */
-    for (unsigned i = 0; i < 2000 && logged(1, "greeting_refused") == 0; i++) {
-        poll(NULL, 0, 1);
-        stepped_pass(0);
-    }
+    stepped_pass(0);
     assert_true(logged(1, "greeting_refused") > 0);
 }
 
