@@ -46,7 +46,7 @@ if(COLUMBA_TESTS)
         target_link_options(test_account PRIVATE -Wl,--wrap=${name})
     endforeach()
     foreach(name uv_hrtime uv_run recv __recv_chk send nanosleep fsync malloc calloc
-            getrandom _exit turn_event core_counters_get core_repaired_through_ms)
+            getrandom _exit turn_event core_create core_counters_get core_repaired_through_ms)
         target_link_options(test_stepped PRIVATE -Wl,--wrap=${name})
     endforeach()
 endif()

@@ -476,6 +476,15 @@ WRAPPED(void, _exit, int code)
 
 /* ---- what stands between shell and core ---- */
 
+/* No option makes these small, and under sanitizers to set them up is most of a test's time. */
+WRAPPED(struct core *, core_create, struct memory *memory, const struct core_config *config,
+        const struct topology *topology)
+{
+    struct core_config small = *config;
+    small.recent_messages = small.versions_cached = small.log_events_max = 4096;
+    return __real_core_create(memory, &small, topology);
+}
+
 WRAPPED(void, turn_event, struct node *node, const struct event *event)
 {
     if (stepped.takes == NULL || !stepped.takes(event)) {
