@@ -268,7 +268,7 @@ struct device {
     task_step followed;
     uint8_t from[ID_BYTES + 8]; /* which welcomes are looked for */
     uint8_t to[ID_BYTES + 8];
-    struct slice cursor;  /* of their next page; empty: there is none */
+    struct slice cursor;  /* of the next page of places; empty: there is none */
     struct slice *places; /* keys of changes that may count */
     size_t place_count;
     size_t place;
@@ -505,6 +505,9 @@ void parts_sweep(struct device *device, uint64_t epoch, answer_step swept);
 /* Finds the group of the task's conversation: here, or by a welcome. device->group is NULL where
  * there is none for us; one that removed us can still read what was sent before. */
 void group_find(struct device *device, task_step found);
+/* Sets `places` and `cursor` by a page whose keys end with those of changes, behind so many bytes.
+ * False: the task has failed. */
+bool places_take(struct device *device, const struct columba_row_page *page, size_t before_bytes);
 /* Takes the commits that there are, up to an epoch. device->group may be another one then, or one
  * that has removed us. */
 void group_follow(struct device *device, uint64_t until, task_step followed);

@@ -4,9 +4,9 @@
 #include "client/secure/file.h"
 #include "client/secure/refusal.h"
 
-/* Changes that are looked at, newest first, to find the one that counts: of those that lost their
- * epoch there may be some. */
-#define CHANGES_MAX 64u
+/* Changes are looked at, newest first, to find the one that counts: of those that lost their epoch
+ * there may be any number. Pages that never end are ended by the task's memory, or its time. */
+#define CHANGE_PAGE_ROWS 64u
 /* More than the members of a full group fill, with the longest names. */
 #define MEMBER_PAGES_MAX 32u
 /* Behind the conversation's id, so that no two groups have one. */
@@ -197,16 +197,20 @@ static void register_ask(struct device *device, uint64_t epoch, answer_step told
 }
 
 static void change_next(struct device *device);
+static void changes_scan(struct device *device);
 
+/* One answer judges all changes of its epoch. */
 static void change_told(struct device *device, const struct answer *answer)
 {
-    struct slice place = device->places[device->place];
-    if (change_is(place, answer->value)) {
-        register_ask(device, change_epoch(place) + 1, successor_told);
-    } else {
-        device->place++;
-        change_next(device);
-    }
+    const uint64_t epoch = change_epoch(device->places[device->place]);
+    do {
+        if (change_is(device->places[device->place], answer->value)) {
+            register_ask(device, epoch + 1, successor_told);
+            return;
+        }
+    } while (++device->place < device->place_count &&
+             change_epoch(device->places[device->place]) == epoch);
+    change_next(device);
 }
 
 /* Without any that counts nobody has made a group: what stands in its first register is none. */
@@ -214,31 +218,22 @@ static void change_next(struct device *device)
 {
     if (device->place < device->place_count) {
         register_ask(device, change_epoch(device->places[device->place]), change_told);
-        return;
+    } else if (device->cursor.size > 0) {
+        changes_scan(device);
+    } else {
+        device->group = NULL;
+        device->returned(device);
     }
-    device->group = NULL;
-    device->returned(device);
 }
 
 static void changes_told(struct device *device, const struct answer *answer)
 {
-    size_t count = answer->rows->row_count;
-    device->places = task_allocate(device, (count + 1) * sizeof(device->places[0]));
-    device->place_count = 0;
-    device->place = 0;
-    for (size_t i = 0; i < count && !device->is_over; i++) {
-        const struct columba_row *row = &answer->rows->rows[i];
-        if (row->row_bytes == CHANGE_KEY_BYTES) {
-            device->places[device->place_count++] =
-                task_copy(device, slice_of(row->row, row->row_bytes));
-        }
-    }
-    if (!device->is_over) {
+    if (places_take(device, answer->rows, 0)) {
         change_next(device);
     }
 }
 
-static void changes_look(struct device *device)
+static void changes_scan(struct device *device)
 {
     static const char *const columns[] = {"by"};
     device_ask(device,
@@ -246,11 +241,19 @@ static void changes_look(struct device *device)
                              .of.range = {.table = "mls changes",
                                           .partition = device->conversation.bytes,
                                           .partition_bytes = ID_BYTES,
+                                          .cursor = device->cursor.data,
+                                          .cursor_bytes = device->cursor.size,
                                           .backwards = true,
-                                          .limit = CHANGES_MAX,
+                                          .limit = CHANGE_PAGE_ROWS,
                                           .columns = columns,
                                           .column_count = 1}},
                changes_told);
+}
+
+static void changes_look(struct device *device)
+{
+    device->cursor = slice_of(NULL, 0);
+    changes_scan(device);
 }
 
 void group_return(struct device *device, task_step returned)

@@ -128,24 +128,28 @@ static void place_next(struct device *device)
     }
 }
 
-static void welcomes_told(struct device *device, const struct answer *answer)
+bool places_take(struct device *device, const struct columba_row_page *page, size_t before_bytes)
 {
-    const struct columba_row_page *page = answer->rows;
     device->places = task_allocate(device, (page->row_count + 1) * sizeof(device->places[0]));
     device->place_count = 0;
     device->place = 0;
     for (size_t i = 0; i < page->row_count && !device->is_over; i++) {
         const struct columba_row *row = &page->rows[i];
-        if (row->row_bytes == ID_BYTES + CHANGE_KEY_BYTES) {
-            device->places[device->place_count++] =
-                task_copy(device, slice_of((const uint8_t *)row->row + ID_BYTES, CHANGE_KEY_BYTES));
+        if (row->row_bytes == before_bytes + CHANGE_KEY_BYTES) {
+            device->places[device->place_count++] = task_copy(
+                device, slice_of((const uint8_t *)row->row + before_bytes, CHANGE_KEY_BYTES));
         }
     }
     device->cursor = slice_of(NULL, 0);
     if (page->next != NULL && !device->is_over) {
         device->cursor = task_copy(device, slice_of(page->next, page->next_bytes));
     }
-    if (!device->is_over) {
+    return !device->is_over;
+}
+
+static void welcomes_told(struct device *device, const struct answer *answer)
+{
+    if (places_take(device, answer->rows, ID_BYTES)) {
         place_next(device);
     }
 }

@@ -201,6 +201,8 @@ static inline bool is_in_range(const struct entry *entry, const struct columba_r
 {
     struct slice row = slice_of(entry->row, entry->row_bytes);
     return strncmp(entry->key, start, strlen(start)) == 0 &&
+           (!range->backwards || range->cursor == NULL ||
+            slice_compare(row, slice_of(range->cursor, range->cursor_bytes)) < 0) &&
            (range->from == NULL ||
             slice_compare(row, slice_of(range->from, range->from_bytes)) >= 0) &&
            (range->to == NULL || slice_compare(row, slice_of(range->to, range->to_bytes)) < 0);
@@ -231,6 +233,9 @@ static inline void rows_scan(const struct columba_row_range *range)
     }
     if (range->backwards && range->limit > 0 && answer_page.row_count > range->limit) {
         answer_page.row_count = range->limit;
+        answer_page.more = true;
+        answer_page.next = answer_rows[range->limit - 1].row;
+        answer_page.next_bytes = answer_rows[range->limit - 1].row_bytes;
     }
 }
 

@@ -22,9 +22,6 @@ static unsigned always_loses(struct device *device, const struct doing *doing, c
     while (!doing->is_done) {
         if (changes(device, kind)) {
             assert_true(++tries < 10 * RACES_MAX);
-            if (device->draft != NULL) { /* its rows would come to hide the one that counts */
-                newest_row("mls changes")->key[0] = '\0';
-            }
             world_pretend(device, (struct answer){.value = &(struct columba_cas_value){0}});
         } else {
             assert_true(world_step(device));
@@ -73,6 +70,11 @@ static void who_never_gets_back_in_gives_up(void **state)
     rows_vanish("mls welcomes");
     doing_begin(bob, &doing, message_send);
     assert_int_equal(always_loses(bob, &doing, "mls epoch "), RACES_MAX + 1);
+    world_asked[ASK_REGISTER] =
+        0; /* the rows of all those commits stay, and cost next to nothing */
+    const size_t sent = say(bob, "at last");
+    assert_in_range(world_asked[ASK_REGISTER], 1, 20);
+    assert_string_equal(hear(ann, sent), "at last");
 }
 
 static void nodes_that_are_busy_for_ever_are_not_asked_for_ever(void **state)
