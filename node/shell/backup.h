@@ -62,7 +62,7 @@ enum columba_error backup_make(const struct backup_order *order, const struct ba
 /*
  * Reads every file of every backup below the root, of all nodes, and compares hashes. What is wrong
  * goes to the watch. The list: [{"label", "taken_ms", "cluster", "nodes": […], "lacks": […],
- * "damaged": n}], the newest last; `lacks`: nodes of the ring without a backup of that label.
+ * "damaged": n}], the newest last; `lacks`: nodes of the ring without a part of that backup.
  * ERR_CANCELLED, ERR_NO_MEMORY, ERR_IO: the root cannot be read.
  */
 enum columba_error backup_check(const char *root, const struct backup_watch *watch,

@@ -14,7 +14,7 @@
 struct check {
     const struct backup_watch *watch;
     const char *root;
-    json_t *backups; /* {label: report} */
+    json_t *backups; /* [report, …] */
     json_t *damaged; /* {hash: true} of the node at hand */
     struct backup_result result;
     uint64_t done;
@@ -55,7 +55,7 @@ static enum columba_error file_check(struct check *check, const char *folder, co
     return error;
 }
 
-/* ---- what there is, by label ---- */
+/* ---- what there is, by backup ---- */
 
 static json_int_t damaged_of(const struct check *check, const json_t *manifest)
 {
@@ -92,20 +92,23 @@ static json_t *ring_names(const json_t *record)
     return names;
 }
 
-/* The label's report, made if this is its first node. */
+/* The backup's report, made if this is its first node. */
 static json_t *report_of(struct check *check, const json_t *manifest)
 {
-    const char *label = json_string_value(json_object_get(manifest, "label"));
     const json_t *record = json_object_get(manifest, "record");
-    json_t *report = json_object_get(check->backups, label);
-    if (report == NULL) {
-        report = json_pack("{s:s, s:O, s:O, s:[], s:o, s:i}", "label", label, "taken_ms",
-                           json_object_get(manifest, "taken_ms"), "cluster",
-                           json_object_get(record, "cluster"), "nodes", "lacks", ring_names(record),
-                           "damaged", 0);
-        json_object_set_new(check->backups, label, report);
+    size_t i;
+    json_t *report;
+    json_array_foreach(check->backups, i, report)
+    {
+        if (manifests_belong_together(report, manifest)) {
+            return report;
+        }
     }
-    return report;
+    report = json_pack(
+        "{s:O, s:O, s:O, s:[], s:o, s:i}", "label", json_object_get(manifest, "label"), "taken_ms",
+        json_object_get(manifest, "taken_ms"), "cluster", json_object_get(record, "cluster"),
+        "nodes", "lacks", ring_names(record), "damaged", 0);
+    return json_array_append_new(check->backups, report) == 0 ? report : NULL;
 }
 
 static void manifest_report(struct check *check, const json_t *manifest)
@@ -166,17 +169,14 @@ static int older_first(const void *a, const void *b)
 /* NULL: no memory. */
 static json_t *backups_in_order(const json_t *backups)
 {
-    size_t count = 0;
-    json_t **reports = calloc(json_object_size(backups) + 1, sizeof *reports);
+    const size_t count = json_array_size(backups);
+    json_t **reports = calloc(count + 1, sizeof *reports);
     if (reports == NULL) {
         return NULL;
     }
     json_t *list = json_array();
-    const char *label;
-    json_t *report;
-    json_object_foreach((json_t *)(uintptr_t)backups, label, report)
-    {
-        reports[count++] = report;
+    for (size_t i = 0; i < count; i++) {
+        reports[i] = json_array_get(backups, i);
     }
     qsort(reports, count, sizeof *reports, older_first);
     for (size_t i = 0; i < count; i++) {
@@ -198,7 +198,7 @@ enum columba_error backup_check(const char *root, const struct backup_watch *wat
         return ERR_IO;
     }
     enum columba_error error = COLUMBA_OK;
-    check.backups = json_object();
+    check.backups = json_array();
     for (int i = 0; i < count; i++) {
         error = error == COLUMBA_OK ? node_check(&check, entries[i]->d_name) : error;
         free(entries[i]);

@@ -36,6 +36,12 @@ static uint64_t taken_of(const json_t *member)
     return number_of(member, "taken_ms");
 }
 
+static bool belong_together(const json_t *one, const json_t *other)
+{
+    return manifests_belong_together(json_object_get(one, "manifest"),
+                                     json_object_get(other, "manifest"));
+}
+
 /* ---- what there is ---- */
 
 static int is_folder(const struct dirent *entry)
@@ -157,14 +163,14 @@ static void lacks_add(struct backup_set *set, const json_t *member)
     }
 }
 
-static struct backup_set set_of(const json_t *members, const char *label)
+static struct backup_set set_of(const json_t *members, const json_t *one)
 {
     struct backup_set set = {.members = json_array(), .lacks = json_array()};
     size_t i;
     json_t *member;
     json_array_foreach(members, i, member)
     {
-        if (strcmp(label_of(member), label) == 0) {
+        if (belong_together(member, one)) {
             json_array_append(set.members, member);
         }
     }
@@ -196,8 +202,18 @@ void backup_set_clear(struct backup_set *set)
     *set = (struct backup_set){0};
 }
 
-/* The newest of which enough nodes have one, for every keyspace. */
-static struct backup_set newest_set(const json_t *members)
+static bool has_label(const json_t *members, const char *label)
+{
+    size_t i = 0;
+    while (i < json_array_size(members) &&
+           strcmp(label_of(json_array_get(members, i)), label) != 0) {
+        i++;
+    }
+    return i < json_array_size(members);
+}
+
+/* The newest with this label that enough nodes have; without one, enough for every keyspace. */
+static struct backup_set newest_set(const json_t *members, const char *label)
 {
     struct backup_set best = {0};
     const json_t *newest = NULL;
@@ -205,20 +221,22 @@ static struct backup_set newest_set(const json_t *members)
     const json_t *member;
     json_array_foreach(members, i, member)
     {
+        if (label != NULL && strcmp(label_of(member), label) != 0) {
+            continue;
+        }
         newest = newest == NULL || taken_of(member) > taken_of(newest) ? member : newest;
         if (best.members != NULL && taken_of(member) <= taken_of(json_array_get(best.members, 0))) {
             continue;
         }
-        struct backup_set set = set_of(members, label_of(member));
-        if (set_is_enough(&set) && set.short_keyspace == NULL) {
+        struct backup_set set = set_of(members, member);
+        if (set_is_enough(&set) && (label != NULL || set.short_keyspace == NULL)) {
             backup_set_clear(&best);
             best = set;
         } else {
             backup_set_clear(&set);
         }
     }
-    if (best.members != NULL &&
-        strcmp(label_of(newest), label_of(json_array_get(best.members, 0))) != 0) {
+    if (best.members != NULL && !is_among(best.members, newest)) {
         best.newer = json_string(label_of(newest));
     }
     return best;
@@ -247,13 +265,13 @@ enum columba_error backup_set_find(const char *root, const char *label, struct b
     if (members == NULL) {
         return ERR_IO;
     }
-    struct backup_set set = label == NULL ? newest_set(members) : set_of(members, label);
+    struct backup_set set = newest_set(members, label);
+    const bool is_there = label != NULL && has_label(members, label);
     json_decref(members);
     if (set_is_enough(&set)) {
         *out_set = set;
         return COLUMBA_OK;
     }
-    bool is_there = json_array_size(set.members) > 0;
     if (!said.is_wrong) {
         nothing_say(root, label, is_there, out_text);
     }

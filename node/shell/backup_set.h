@@ -1,7 +1,7 @@
 /*
- * Which backups make up a cluster of one moment: those of all of its nodes under one label. One
- * that lacks fewer nodes than a quorum can do without has all the same whatever a quorum had
- * acknowledged.
+ * Which backups make up a cluster of one moment: those of all of its nodes under one label and of
+ * one time (manifests_belong_together). One that lacks fewer nodes than a quorum can do without has
+ * all the same whatever a quorum had acknowledged.
  */
 #ifndef COLUMBA_NODE_SHELL_BACKUP_SET_H
 #define COLUMBA_NODE_SHELL_BACKUP_SET_H

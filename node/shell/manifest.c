@@ -206,6 +206,14 @@ uint64_t manifest_number(const json_t *manifest, const char *key)
     return is_count(value) ? (uint64_t)json_integer_value(value) : 0;
 }
 
+bool manifests_belong_together(const json_t *one, const json_t *other)
+{
+    const uint64_t one_ms = manifest_number(one, "taken_ms");
+    const uint64_t other_ms = manifest_number(other, "taken_ms");
+    return json_equal(json_object_get(one, "label"), json_object_get(other, "label")) &&
+           one_ms <= other_ms + BACKUP_SPREAD_MAX_MS && other_ms <= one_ms + BACKUP_SPREAD_MAX_MS;
+}
+
 json_t *manifests_files(const json_t *manifests)
 {
     json_t *named = json_object();

@@ -29,6 +29,9 @@
 
 #define MANIFEST_FORMAT 3u
 #define MANIFEST_TEXT_BYTES 512u
+/* Between the nodes' parts of one backup. They are told one after the other, `columbactl` waits ten
+ * minutes for one that does not answer, and clocks differ. */
+#define BACKUP_SPREAD_MAX_MS (30 * 60 * 1000)
 #define FILE_HASH_BYTES crypto_generichash_BYTES
 /* In hexadecimal, with its final NUL. */
 #define FILE_HASH_TEXT_BYTES (2u * FILE_HASH_BYTES + 1u)
@@ -49,6 +52,11 @@ json_t *manifests_of(const char *folder, void (*wrong)(void *context, const char
 json_t *manifest_file(const json_t *manifest, const char *name);
 /* 0: it has no such number. */
 uint64_t manifest_number(const json_t *manifest, const char *key);
+
+/* Whether they are parts of one backup. The label does not say it alone: it may have been used
+ * again, where a node was down the first time or has let the first one go. Of either only "label"
+ * and "taken_ms" are looked at. */
+bool manifests_belong_together(const json_t *one, const json_t *other);
 
 /* What they name: {hash: bytes, …}. NULL: no memory. */
 json_t *manifests_files(const json_t *manifests);

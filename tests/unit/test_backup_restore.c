@@ -658,6 +658,7 @@ static void it_is_told_which_backup_it_is_and_what_that_lacks(void **state)
         back_up("2");
     }
     manifest_change("a", "1", "taken_ms", UINT64_C(1767323045000));
+    manifest_change("b", "1", "taken_ms", UINT64_C(1767323045000));
     file_put("root/c/1.json", "{}");
     restore("a", ONE);
     assert_int_equal(logged("INFO*the backup 1 of 2026-01-02 03:04:05Z"), 1);

@@ -269,6 +269,25 @@ static const char *checked(const char *root, uint64_t stop_at)
     return shown;
 }
 
+static void a_label_that_was_used_twice_names_two_backups(void **state)
+{
+    (void)state;
+    const int later_ms = 1000 + 24 * 3600000;
+    put("a", "x", 1000, 0);
+    put("b", "x", later_ms, 0);
+    assert_like(found("x"), "NOT_FOUND: the backup x in /* lacks too many nodes: *");
+    assert_like(found(NULL), "NOT_FOUND: *");
+    put("c", "x", 1000 + BACKUP_SPREAD_MAX_MS, 0);
+    assert_string_equal(found("x"), "a:x c:x lacks(b) newer x");
+    assert_string_equal(found(NULL), "a:x c:x lacks(b) newer x");
+    assert_like(checked(place, 0), "OK * ({*label:x,lacks:(b),nodes:(a,c),*},"
+                                   "{*label:x,lacks:(a,c),nodes:(b),*})");
+    put("c", "x", later_ms - BACKUP_SPREAD_MAX_MS, 0);
+    assert_string_equal(found("x"), "b:x c:x lacks(a)");
+    put("c", "x", later_ms - BACKUP_SPREAD_MAX_MS - 1, 0);
+    assert_like(found("x"), "NOT_FOUND: *");
+}
+
 static void a_check_reads_each_file_once_and_tells_of_every_backup(void **state)
 {
     (void)state;
@@ -402,6 +421,7 @@ int test_backup_sets(void)
         TEST(the_newest_is_the_same_whichever_node_lacks_it),
         TEST(a_journal_leads_on_from_the_same_store_of_the_same_node_only),
         TEST(a_moment_lacks_whoever_was_in_the_ring_before_it_or_behind_it),
+        TEST(a_label_that_was_used_twice_names_two_backups),
         TEST(a_check_reads_each_file_once_and_tells_of_every_backup),
         TEST(manifests_are_the_folders_json_files_by_their_time),
         TEST(backups_lie_in_the_configured_folder_or_below_it),
