@@ -69,11 +69,18 @@ static enum columba_error folder_make(struct backup *backup, const char *path)
 static enum columba_error folders_make(struct backup *backup)
 {
     const struct backup_order *order = backup->order;
+    struct stat status;
     path_print(backup->folder, "%s/%s", order->root, order->node);
     path_print(backup->files, "%s/%s/files", order->root, order->node);
     enum columba_error error = folder_make(backup, order->root);
     error = error == COLUMBA_OK ? folder_make(backup, backup->folder) : error;
-    return error == COLUMBA_OK ? folder_make(backup, backup->files) : error;
+    error = error == COLUMBA_OK ? folder_make(backup, backup->files) : error;
+    /* Whatever lies there and is in no manifest gets deleted. */
+    if (error == COLUMBA_OK && lstat(backup->files, &status) == 0 && S_ISLNK(status.st_mode)) {
+        return backup_fail(backup, ERR_IO, "%.350s is a link: it has to be a folder",
+                           backup->files);
+    }
+    return error;
 }
 
 /* -1: another backup of this node is being made there, or it cannot be known. */
@@ -81,7 +88,7 @@ static int folder_lock(struct backup *backup, enum columba_error *out_error)
 {
     char path[PATH_MAX];
     path_print(path, "%s/lock", backup->folder);
-    int lock = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0640);
+    int lock = open(path, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0640);
     if (lock < 0) {
         *out_error = io_fail(backup, "open", path);
     } else if (flock(lock, LOCK_EX | LOCK_NB) != 0) {
@@ -176,7 +183,7 @@ static enum columba_error file_copy(struct backup *backup, const char *from, con
                                     char out_hash[FILE_HASH_TEXT_BYTES])
 {
     int file = open(from, O_RDONLY | O_CLOEXEC);
-    int copy = file < 0 ? -1 : open(beside, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0640);
+    int copy = file < 0 ? -1 : file_make(beside);
     enum columba_error error = copy < 0 ? ERR_IO : COLUMBA_OK;
     if (error == COLUMBA_OK) {
         error = file_hash(file, copy, part_copied, backup, out_hash);
@@ -268,7 +275,7 @@ static enum columba_error journal_write(struct backup *backup, const char *path,
                                         char out_hash[FILE_HASH_TEXT_BYTES])
 {
     struct engine *engine = backup->order->engine;
-    int file = open(path, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0640);
+    int file = file_make(path);
     if (file < 0) {
         return io_fail(backup, "make", path);
     }

@@ -35,9 +35,16 @@ enum columba_error node_file_read(const char *directory, json_t **out_json,
     return COLUMBA_OK;
 }
 
+int file_make(const char *path)
+{
+    return unlink(path) != 0 && errno != ENOENT
+               ? -1
+               : open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0640);
+}
+
 static bool file_write(const char *path, const char *text)
 {
-    int file = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0640);
+    int file = file_make(path);
     if (file < 0) {
         return false;
     }

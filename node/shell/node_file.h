@@ -21,6 +21,9 @@ enum columba_error node_file_write(const char *directory, const json_t *json,
 /* The same for any name. */
 enum columba_error json_file_write(const char *directory, const char *name, const json_t *json,
                                    char out_text[NODE_FILE_TEXT_BYTES]);
+/* A new, empty one in the place of whatever has that name: that may be a link to another file.
+ * Its descriptor, to write and to read. -1: errno. */
+int file_make(const char *path);
 /* The names in a folder are durable afterwards. False: errno. */
 bool folder_sync(const char *directory);
 

@@ -442,6 +442,30 @@ static void one_that_is_stopped_anywhere_goes_on_and_is_of_its_own_moment(void *
     assert_int_equal(gone_on("b"), COLUMBA_OK); /* the node ended just after it was made */
 }
 
+/* Who can write to the folder is not to have the node write or delete elsewhere. */
+static void no_link_in_the_folder_is_written_through(void **state)
+{
+    (void)state;
+    file_put("own/file", "precious");
+    for (unsigned has_journal = 0; has_journal < 2; has_journal++) {
+        second_prepare();
+        order.has_journal = has_journal;
+        assert_int_equal(symlink(at("own/file"), at("root/n1/files/.copy")), 0);
+        assert_int_equal(symlink(at("own/file"), at("root/n1/b.json.new")), 0);
+        make("b");
+        assert_string_equal(file_text("own/file"), "precious");
+        assert_whole("b", 2 * has_journal);
+    }
+    unlink(at("root/n1/lock"));
+    assert_int_equal(symlink(at("own/new"), at("root/n1/lock")), 0);
+    assert_int_equal(made("c"), ERR_IO);
+    unlink(at("root/n1/lock"));
+    assert_true(tree_remove(at("root/n1/files")));
+    assert_int_equal(symlink(at("own"), at("root/n1/files")), 0);
+    assert_int_equal(made("c"), ERR_IO);
+    assert_string_equal(names_in("own"), "file ");
+}
+
 static void a_journal_that_the_disk_takes_a_part_of_fails_the_backup(void **state)
 {
     (void)state;
@@ -769,6 +793,7 @@ int main(void)
         TEST(a_journal_leads_from_the_backup_before_or_the_gap_is_told),
         TEST(a_commit_of_any_size_is_journaled_whole),
         TEST(one_that_is_stopped_anywhere_goes_on_and_is_of_its_own_moment),
+        TEST(no_link_in_the_folder_is_written_through),
         TEST(a_journal_that_the_disk_takes_a_part_of_fails_the_backup),
         TEST(a_drafts_journal_is_made_anew_if_the_backup_before_is_another_one_now),
         TEST(one_goes_on_only_with_what_is_still_there),
