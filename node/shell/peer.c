@@ -149,6 +149,9 @@ static void peer_connect(struct peer *peer)
         return;
     }
     sm_move(&peer->state, moves, PEER_CONNECTING);
+    /* Where packets are dropped the system would try for two minutes, ever more rarely. */
+    stream_handshake_deadline(&peer->stream,
+                              node_now_ms(node) + node->config->handshake_timeout_ms);
     source_bind(peer);
     address_to_socket(node_address(node, peer->index), &socket);
     int failed = uv_tcp_connect(&peer->connect, &peer->stream.tcp, &socket.any, connected);
@@ -161,6 +164,7 @@ static void retry_fired(uv_timer_t *timer)
 {
     struct peer *peer = container_of(timer, struct peer, retry);
     if (peer->state == PEER_WAITING) {
+        turn_begin(peer->node);
         peer_connect(peer);
     }
 }
@@ -257,8 +261,9 @@ static void peer_frame(struct stream *stream, const struct frame *frame, struct 
 
 static void peer_broken(struct stream *stream, enum columba_error error, const char *text)
 {
+    struct peer *peer = peer_of(stream);
     (void)error;
-    peer_lost(peer_of(stream), text);
+    peer_lost(peer, peer->state == PEER_CONNECTING ? uv_strerror(UV_ETIMEDOUT) : text);
 }
 
 static void peer_ended(struct stream *stream, int uv_error)

@@ -4,8 +4,8 @@
  *
  *   WAITING     for the next attempt: after a failure ever longer, with jitter; at once when the
  *               peer greets us or gossip hears from it
- *   CONNECTING
- *   GREETING    HELLO is sent, WELCOME is awaited
+ *   CONNECTING  for handshake_timeout at most
+ *   GREETING    HELLO is sent, WELCOME is awaited for as long
  *   READY       requests go out, answers come in
  *   CLOSING     until the old handle is gone; then WAITING
  *   STOPPED

@@ -193,6 +193,28 @@ static void a_call_that_is_not_welcomed_ends_and_the_log_says_why(void **state)
     assert_true(peer_is_ready(node, peer->index) && node->mode == NODE_NORMAL);
 }
 
+static void a_call_that_nothing_answers_is_given_up_and_made_again(void **state)
+{
+    (void)state;
+    struct shell_client first;
+    node_begin((struct node_options){0});
+    log_forget();
+    listening_begin();
+    call_welcome();
+    hang_up();
+    assert_int_equal(listen(listening, 0), 0); /* one fills its queue: others hear nothing */
+    shell_client_open_plainly(&first, cluster.nodes[1].port);
+    peer_greeted(node, peer->index);
+    held_leap(1999);
+    assert_int_equal(peer->state, PEER_CONNECTING);
+    held_leap(NODE_SWEEP_MAX_MS);
+    held_leap(NODE_SWEEP_MAX_MS);
+    assert_int_not_equal(peer->state, PEER_CONNECTING);
+    close(accept(listening, NULL, NULL));
+    shell_client_close(&first);
+    assert_is_unreachable("connection timed out");
+}
+
 /* ---- what the core hears ---- */
 
 static void the_core_hears_of_a_connection_only_while_gossip_says_that_its_node_lives(void **state)
@@ -339,6 +361,7 @@ int test_shell_node_peers(void)
         PEER_TEST(a_node_greets_with_who_it_is_and_which_data_it_has),
         PEER_TEST(pauses_between_calls_grow_and_differ_until_there_is_a_sign_of_life),
         PEER_TEST(a_call_that_is_not_welcomed_ends_and_the_log_says_why),
+        PEER_TEST(a_call_that_nothing_answers_is_given_up_and_made_again),
         PEER_TEST(the_core_hears_of_a_connection_only_while_gossip_says_that_its_node_lives),
         PEER_TEST(the_core_hears_that_a_node_has_stopped_in_order),
         PEER_TEST(a_request_is_answered_by_its_node_or_at_once_in_its_place),
