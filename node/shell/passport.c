@@ -29,6 +29,14 @@ static const char *identity_problem(const struct node *node, const struct identi
     return NULL;
 }
 
+/* A file that is wrong stays so until it changes. One that could not be read is tried again. */
+static void file_note(enum columba_error error, const struct stat *file, struct stat *seen)
+{
+    if (error != ERR_IO && error != ERR_NO_MEMORY) {
+        *seen = *file;
+    }
+}
+
 /* Writes what is wrong into out_text (CONFIG_PROBLEM_BYTES), and the identity stays as it is. */
 static enum columba_error identity_read(struct node *node, char *out_text)
 {
@@ -36,10 +44,13 @@ static enum columba_error identity_read(struct node *node, char *out_text)
     const char *path = node->config->identity;
     char said[IDENTITY_PROBLEM_BYTES];
     struct identity *next = &passport->identities[!passport->current];
-    if (stat(path, &passport->identity_file) != 0) {
-        passport->identity_file = (struct stat){0};
+    struct stat status;
+    if (stat(path, &status) != 0) {
+        status = (struct stat){0};
     }
-    if (identity_load(path, next, said) != COLUMBA_OK) {
+    const enum columba_error error = identity_load(path, next, said);
+    file_note(error, &status, &passport->identity_file);
+    if (error != COLUMBA_OK) {
         snprintf(out_text, CONFIG_PROBLEM_BYTES, "identity %s", said);
         return ERR_CONFIGURATION;
     }
@@ -129,7 +140,7 @@ static enum columba_error revoked_take(struct node *node, FILE *file, char *out_
     snprintf(out_problem, REVOKED_PROBLEM_BYTES, "%s", error_text(error));
     if (text != NULL && passport->revoked != NULL) {
         size_t size = fread(text, 1, PASSPORT_REVOKED_BYTES + 1, file);
-        error = ERR_INVALID;
+        error = ferror(file) ? ERR_IO : ERR_INVALID;
         snprintf(out_problem, REVOKED_PROBLEM_BYTES, "it cannot be read, or is over 1 MiB");
         if (!ferror(file) && size <= PASSPORT_REVOKED_BYTES) {
             error = revoked_parse(slice_of(text, size), passport->revoked, out_problem);
@@ -141,8 +152,9 @@ static enum columba_error revoked_take(struct node *node, FILE *file, char *out_
 
 static enum columba_error revoked_read(struct node *node, char *out_problem)
 {
+    struct stat status;
     FILE *file = fopen(node->config->revoked, "re");
-    if (file == NULL || fstat(fileno(file), &node->passport.revoked_file) != 0) {
+    if (file == NULL || fstat(fileno(file), &status) != 0) {
         snprintf(out_problem, REVOKED_PROBLEM_BYTES, "%s", strerror(errno));
         if (file != NULL) {
             fclose(file);
@@ -151,6 +163,7 @@ static enum columba_error revoked_read(struct node *node, char *out_problem)
     }
     enum columba_error error = revoked_take(node, file, out_problem);
     fclose(file);
+    file_note(error, &status, &node->passport.revoked_file);
     return error;
 }
 

@@ -95,6 +95,22 @@ static void a_file_is_read_once_after_each_kind_of_change(void **state)
     assert_int_equal(logged("identity: *"), 0);
 }
 
+static void a_file_that_could_not_be_read_is_tried_again_though_it_has_not_changed(void **state)
+{
+    (void)state;
+    node_begin("");
+    file_put("revoked", "user ada 1001\n");
+    fault_set("malloc", 1, ENOMEM);
+    assert_false(passport_look(node));
+    assert_true(passport_look(node));
+    const struct identity renewed = trust_keyed(&signer, CERTIFICATE_NODE, "node0", 0, 1);
+    identity_put(&renewed);
+    fault_set("open", 1, EMFILE);
+    assert_false(passport_look(node));
+    assert_true(passport_look(node));
+    assert_false(passport_look(node));
+}
+
 static void assert_gossip_keys(const uint8_t *sealing, const uint8_t *also_taken)
 {
     const uint8_t *key, *other;
@@ -303,6 +319,7 @@ int test_shell_node_passports(void)
     const struct CMUnitTest tests[] = {
         TEST(a_node_needs_every_part_of_a_nodes_identity),
         TEST(a_file_is_read_once_after_each_kind_of_change),
+        TEST(a_file_that_could_not_be_read_is_tried_again_though_it_has_not_changed),
         TEST(the_key_from_before_counts_to_the_millisecond_and_for_packets_longer),
         TEST(each_kind_of_certificate_is_what_it_is_and_no_more),
         TEST(a_token_takes_what_lies_ready_for_it_as_it_was_laid_and_changes_nothing),
