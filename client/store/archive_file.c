@@ -108,8 +108,9 @@ void archive_file_load(struct columba_store *store, const struct archive_entry *
         return; /* signed, for all that a new device knows; and the nodes could withhold the entry
                  */
     }
-    if (is_here && post.is_sealed) {
-        merged = row_merge_opened(&entry->row, &here, true, arena);
+    if (is_here && post.is_sealed && !row_merge_opened(&entry->row, &here, true, arena, &merged)) {
+        database_fail(database, ERR_NO_MEMORY, error_text(ERR_NO_MEMORY));
+        return;
     }
     conversation_tell(database, &entry->conversation, entry->name);
     post_put(store, &entry->conversation, &merged, ROW_OPENED);

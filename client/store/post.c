@@ -331,13 +331,16 @@ bool post_put(struct columba_store *store, const struct id *conversation,
         if (older.is_deleted && deletion_stands(&post, row, is_opened)) {
             return false;
         }
-        if (is_opened && !post.is_sealed) {
-            older = row_distrust(&older, row, &store->scratch);
-        } else if (is_opened && !opened_fits(store, &post, &older, row)) {
+        if (is_opened && post.is_sealed && !opened_fits(store, &post, &older, row)) {
             return false;
         }
-        merged = is_sealed ? row_merge_opened(&older, row, is_opened, &store->scratch)
-                           : row_merge_told(&older, row);
+        if (!is_sealed) {
+            merged = row_merge_told(&older, row);
+        } else if ((!post.is_sealed && !row_distrust(&older, row, &store->scratch, &older)) ||
+                   !row_merge_opened(&older, row, is_opened, &store->scratch, &merged)) {
+            database_fail(&store->database, ERR_NO_MEMORY, error_text(ERR_NO_MEMORY));
+            return false;
+        }
     }
     if (is_opened && row_is_opened(row) && is_own(store, row)) {
         retention_take(&merged, row->lifetime_s);

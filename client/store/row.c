@@ -131,15 +131,15 @@ static void marks_take(struct slice marks, enum mark_kind kind, struct slice wit
 }
 
 /* Reactions are those that were opened, each user's newest; columns are the nodes' to say, and do
- * not come along with what was opened. Without memory there are none of both. */
-static struct slice marks_merge(struct slice older, struct slice newer, bool is_opened,
-                                struct arena *arena)
+ * not come along with what was opened. False: no memory. */
+static bool marks_merge(struct slice older, struct slice newer, bool is_opened, struct arena *arena,
+                        struct slice *out_marks)
 {
     const struct slice none = {NULL, 0};
     size_t size = older.size + newer.size;
     uint8_t *bytes = arena_allocate(arena, size + 1);
     if (bytes == NULL) {
-        return none;
+        return false;
     }
     struct writer writer = writer_of(bytes, size);
     marks_take(older, MARK_REACTION, is_opened ? newer : none, &writer);
@@ -147,19 +147,21 @@ static struct slice marks_merge(struct slice older, struct slice newer, bool is_
         marks_take(newer, MARK_REACTION, none, &writer);
     }
     marks_take(is_opened ? older : newer, MARK_COLUMN, none, &writer);
-    return writer_done(&writer);
+    *out_marks = writer_done(&writer);
+    return true;
 }
 
-struct message_history_row row_merge_opened(const struct message_history_row *older,
-                                            const struct message_history_row *newer, bool is_opened,
-                                            struct arena *arena)
+bool row_merge_opened(const struct message_history_row *older,
+                      const struct message_history_row *newer, bool is_opened, struct arena *arena,
+                      struct message_history_row *out_row)
 {
-    if (newer->is_deleted || older->is_deleted) {
-        return newer->is_deleted && is_opened ? *newer : *older;
+    if (newer->is_deleted || older->is_deleted || newer->is_undecided) {
+        *out_row = newer->is_deleted && is_opened ? *newer : *older;
+        return true;
     }
     struct message_history_row merged = *newer; /* who has pinned it */
-    if (newer->is_undecided) {
-        return *older;
+    if (!marks_merge(older->marks, newer->marks, is_opened, arena, &merged.marks)) {
+        return false;
     }
     if (!is_opened || !is_open(newer->content) || is_open(older->content)) {
         merged.content = older->content;
@@ -172,17 +174,20 @@ struct message_history_row row_merge_opened(const struct message_history_row *ol
         merged.edited = is_edited ? older->edited : slice_of(NULL, 0);
         merged.edit_number = is_edited ? older->edit_number : 0;
     }
-    merged.marks = marks_merge(older->marks, newer->marks, is_opened, arena);
-    return merged;
+    *out_row = merged;
+    return true;
 }
 
-struct message_history_row row_distrust(const struct message_history_row *told,
-                                        const struct message_history_row *opened,
-                                        struct arena *arena)
+bool row_distrust(const struct message_history_row *told, const struct message_history_row *opened,
+                  struct arena *arena, struct message_history_row *out_row)
 {
-    return (struct message_history_row){
-        .message = told->message,
-        .content = opened->content,
-        .lifetime_s = opened->lifetime_s,
-        .marks = marks_merge(slice_of(NULL, 0), told->marks, false, arena)};
+    struct slice marks;
+    if (!marks_merge(slice_of(NULL, 0), told->marks, false, arena, &marks)) {
+        return false;
+    }
+    *out_row = (struct message_history_row){.message = told->message,
+                                            .content = opened->content,
+                                            .lifetime_s = opened->lifetime_s,
+                                            .marks = marks};
+    return true;
 }

@@ -24,16 +24,16 @@ struct message_history_row row_merge_told(const struct message_history_row *olde
 
 /* The same, of a message that is encrypted for devices: what this one has opened stays, whatever
  * the nodes show of it, or its sender seals under the same id. `is_opened`: this device has opened
- * what `newer` has, which is not all of it. */
-struct message_history_row row_merge_opened(const struct message_history_row *older,
-                                            const struct message_history_row *newer, bool is_opened,
-                                            struct arena *arena);
+ * what `newer` has, which is not all of it. False: no memory. */
+bool row_merge_opened(const struct message_history_row *older,
+                      const struct message_history_row *newer, bool is_opened, struct arena *arena,
+                      struct message_history_row *out_row);
 
 /* What stays of a row that only the nodes vouch for, when this device opens something of that
- * message for the first time: no text, edit or reaction of theirs may pass for opened then. */
-struct message_history_row row_distrust(const struct message_history_row *told,
-                                        const struct message_history_row *opened,
-                                        struct arena *arena);
+ * message for the first time: no text, edit or reaction of theirs may pass for opened then.
+ * False: no memory. */
+bool row_distrust(const struct message_history_row *told, const struct message_history_row *opened,
+                  struct arena *arena, struct message_history_row *out_row);
 
 /* Whether it has its text, or is deleted. */
 bool row_is_opened(const struct message_history_row *row);

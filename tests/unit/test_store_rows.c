@@ -156,7 +156,9 @@ static void what_was_opened_stays_until_something_later_is(void **state)
     for (size_t i = 0; i < COUNT(cases); i++) {
         const struct message_history_row older = row_of(cases[i].older),
                                          newer = row_of(cases[i].newer);
-        expect_row(row_merge_opened(&older, &newer, cases[i].is_opened, &arena), cases[i].merged);
+        struct message_history_row merged;
+        assert_true(row_merge_opened(&older, &newer, cases[i].is_opened, &arena, &merged));
+        expect_row(merged, cases[i].merged);
     }
 }
 
@@ -185,6 +187,18 @@ static void an_entry_tells_the_nodes_nothing_and_opens_in_its_place_alone(void *
     assert_int_equal(archive_entry_open(&key, place, first, &arena, &opened), ERR_CORRUPT);
 }
 
+static void without_memory_there_is_no_merge_rather_than_one_without_reactions(void **state)
+{
+    (void)state;
+    struct arena full;
+    const struct message_history_row row =
+        row_of((struct version){.text = "hi", .marks = "rAxcBy"});
+    struct message_history_row merged;
+    arena_init(&full, memory_system(), 1);
+    assert_false(row_merge_opened(&row, &row, true, &full, &merged));
+    assert_false(row_distrust(&row, &row, &full, &merged));
+}
+
 static void of_the_nodes_word_only_columns_outlast_an_opening(void **state)
 {
     (void)state;
@@ -194,10 +208,11 @@ static void of_the_nodes_word_only_columns_outlast_an_opening(void **state)
                                          (struct version){"hi", "f", 2, "rCzcDz", 60, false}),
                                      sealed = row_of((struct version){.text = "*"}),
                                      undecided = {.is_undecided = true};
-    expect_row(row_distrust(&told, &opened, &arena),
-               (struct version){"hi", NULL, 0, "cBy", 60, false});
-    expect_row(row_merge_opened(&told, &undecided, false, &arena),
-               (struct version){"forged", "e", 1, "rAxcBy", 5, false});
+    struct message_history_row merged;
+    assert_true(row_distrust(&told, &opened, &arena, &merged));
+    expect_row(merged, (struct version){"hi", NULL, 0, "cBy", 60, false});
+    assert_true(row_merge_opened(&told, &undecided, false, &arena, &merged));
+    expect_row(merged, (struct version){"forged", "e", 1, "rAxcBy", 5, false});
     assert_true(row_contradicts(&told, &opened));
     assert_false(row_contradicts(&opened, &opened));
     assert_false(row_contradicts(&sealed, &opened) || row_contradicts(&opened, &sealed));
@@ -295,6 +310,7 @@ int test_store_rows(void)
         TEST(of_what_the_nodes_tell_the_furthest_counts_in_either_order),
         TEST(what_was_opened_stays_until_something_later_is),
         TEST(an_entry_tells_the_nodes_nothing_and_opens_in_its_place_alone),
+        TEST(without_memory_there_is_no_merge_rather_than_one_without_reactions),
         TEST(of_the_nodes_word_only_columns_outlast_an_opening),
         TEST(what_was_saved_once_is_found_and_opened_for_ever),
         TEST(an_entry_is_sealed_whole_or_not_at_all),
