@@ -115,7 +115,10 @@ void archive_file_load(struct columba_store *store, const struct archive_entry *
     conversation_tell(database, &entry->conversation, entry->name);
     post_put(store, &entry->conversation, &merged, ROW_OPENED);
     conversation_touch(database, &entry->conversation);
-    if (slice_equal(row_encode(&merged, arena), row_encode(&entry->row, arena))) {
+    const struct slice ours = row_encode(&merged, arena), saved = row_encode(&entry->row, arena);
+    if (ours.size == 0 || saved.size == 0) {
+        database_fail(database, ERR_NO_MEMORY, error_text(ERR_NO_MEMORY));
+    } else if (slice_equal(ours, saved)) {
         database_do(database, "DELETE FROM unsaved WHERE conversation = ?1 AND id = ?2",
                     VALUES(of_id(&entry->conversation), of_id(&merged.message)));
     } else {

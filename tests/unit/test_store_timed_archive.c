@@ -2,7 +2,10 @@
 #include "store_timed_world.h"
 
 #include "client/store/archive_entry.h"
+#include "client/store/archive_file.h"
+#include "client/store/internal.h"
 #include "columba_secure.h"
+#include "proto/change.h"
 
 #define ENDS(future, code) assert_int_equal(end_of(future), COLUMBA_ERROR_##code)
 #define RETENTION_S 86400u /* of fake_node.h */
@@ -620,6 +623,46 @@ static void no_memory_for_an_entry_is_not_taken_for_damage(void **state)
     ground.allocations_left = 0;
 }
 
+/* A text with a reaction is here, and the archive has the text alone. With whatever memory: the
+ * reaction stays and is still to be saved, or nothing is loaded. */
+static void want_of_memory_costs_no_reaction_its_place_here_or_in_the_archive(void **state)
+{
+    (void)state;
+    struct database *database = &store->database;
+    struct archive_entry entry = {.conversation = conversation_named("garden"), .name = "garden"};
+    struct arena arena;
+    uint8_t marks[64];
+    struct writer writer = writer_of(marks, sizeof(marks));
+    const struct id message = written("nowhere", text_by("bob", "one"));
+    struct message_history_row row = entry.row = fake_history_row(row_at_node(&message)), here;
+    mark_write(&(struct mark){.kind = MARK_REACTION,
+                              .key = slice_of(message.bytes, ID_BYTES),
+                              .value = slice_of_text("x")},
+               &writer);
+    row.marks = writer_done(&writer);
+    archive_begins();
+    database_begin(database, DATABASE_WRITE);
+    conversation_tell(database, &entry.conversation, entry.name);
+    post_put(store, &entry.conversation, &row, ROW_OPENED);
+    assert_int_equal(database_end(database), COLUMBA_OK);
+    enum columba_error error = ERR_NO_MEMORY;
+    for (size_t bytes = 16; error == ERR_NO_MEMORY; bytes += 16) {
+        arena_init(&arena, memory_system(), bytes);
+        database_begin(database, DATABASE_WRITE);
+        archive_file_load(store, &entry, &arena);
+        error = database_end(database);
+        arena_clear(&arena);
+        assert_int_equal(archive_now().unsaved, 1);
+    }
+    assert_int_equal(error, COLUMBA_OK);
+    struct post post;
+    database_begin(database, DATABASE_WRITE);
+    assert_true(post_find(store, &entry.conversation, &message, &post) &&
+                post_row(store, &post, &store->scratch, &here));
+    assert_int_equal(database_end(database), COLUMBA_OK);
+    assert_true(slice_equal(here.marks, row.marks));
+}
+
 int test_store_timed_archive(void)
 {
     const struct CMUnitTest tests[] = {
@@ -646,6 +689,7 @@ int test_store_timed_archive(void)
         ARCHIVE_TEST(calls_go_one_at_a_time_and_say_what_is_wrong),
         ARCHIVE_TEST(a_call_without_memory_says_so_and_can_be_repeated),
         ARCHIVE_TEST(no_memory_for_an_entry_is_not_taken_for_damage),
+        ARCHIVE_TEST(want_of_memory_costs_no_reaction_its_place_here_or_in_the_archive),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
