@@ -383,6 +383,7 @@ static void show_ranges(const json_t *ranges)
     struct libscols_table *table = scols_new_table();
     scols_table_new_column(table, "Repaired through", 0, 0);
     scols_table_new_column(table, "Replicas", 0, 0);
+    scols_table_new_column(table, "Keyspace", 0, 0);
     scols_table_new_column(table, "Range up to", 0, SCOLS_FL_RIGHT);
     json_array_foreach(ranges, i, range)
     {
@@ -403,7 +404,8 @@ static void show_ranges(const json_t *ranges)
         }
         scols_line_set_data(line, 0, through);
         scols_line_set_data(line, 1, names);
-        scols_line_set_data(line, 2, show_text(range, "token"));
+        scols_line_set_data(line, 2, show_text(range, "keyspace"));
+        scols_line_set_data(line, 3, show_text(range, "token"));
     }
     print_and_free(table);
 }

@@ -109,9 +109,10 @@
  *   the ring and up to another one; of all tables (node/store/schema.h), or of those that are
  *   named. `progress` only tells.
  * repair status
- *   {"ranges": [{"token": text, "replicas": [name, …],      as in `ring`; those of the node
- *                "through_ms": n | null}, …]}               Unix time: all replicas have what any
- * of them had by then; null: not known yet
+ *   {"ranges": [{"keyspace": text, "token": text, "replicas": [name, …],
+ *                "through_ms": n | null}, …]}
+ *   Those of the node, by the last of their tokens, ascending: each keyspace has tokens of its own
+ *   (ring/token.h). Unix time: all replicas have what any of them had by then; null: not known yet.
  *
  * tasks list                   {"tasks": [task, …]}, the newest first
  * tasks show|abort ID          task

@@ -5,6 +5,7 @@
 #include "node/shell/node.h"
 #include "node/shell/report.h"
 #include "ring/placement.h"
+#include "ring/token.h"
 
 #define REFUSALS_TOLD_MS 600000u
 
@@ -35,36 +36,41 @@ static json_t *replicas_report(const struct topology *topology, const struct rep
     return names;
 }
 
-/* The first one wraps. */
-static uint64_t range_through_ms(const struct core *core, const struct ring_range *range)
+/* NULL: the token lies in none. */
+static const struct topology_keyspace *keyspace_at(const struct topology *topology, uint64_t token)
 {
-    if (range->after < range->up_to) {
-        return core_repaired_through_ms(core, range->after + 1, range->up_to);
+    for (uint16_t i = 0; i < topology->keyspace_count; i++) {
+        const uint16_t number = topology->keyspaces[i].number;
+        if (token_stretch_of(token) == (number == 0 ? TOKEN_STRETCHES : token_stretch(number))) {
+            return &topology->keyspaces[i];
+        }
     }
-    uint64_t low_ms = core_repaired_through_ms(core, 0, range->up_to);
-    uint64_t high_ms = range->after == UINT64_MAX
-                           ? low_ms
-                           : core_repaired_through_ms(core, range->after + 1, UINT64_MAX);
-    return low_ms < high_ms ? low_ms : high_ms;
+    return NULL;
+}
+
+static json_t *range_report(const struct node *node, const struct topology_keyspace *keyspace,
+                            const struct ring_range *range)
+{
+    char token[24];
+    snprintf(token, sizeof token, "%" PRIu64, range->up_to);
+    uint64_t through_ms = core_repaired_through_ms(node->core, range->after + 1, range->up_to);
+    return json_pack("{s:o, s:s, s:o, s:o}", "keyspace", report_text(keyspace->name), "token",
+                     token, "replicas", replicas_report(node->topology, range->replicas),
+                     "through_ms",
+                     through_ms == 0 ? json_null() : json_integer((json_int_t)through_ms));
 }
 
 json_t *repair_ranges_report(const struct node *node)
 {
-    const struct topology *topology = node->topology;
     json_t *ranges = json_array();
-    for (uint32_t i = 0; i < placement_range_count(topology); i++) {
-        struct ring_range range = placement_range(topology, i);
-        if (replica_set_position(range.replicas, node->self) < 0) {
-            continue;
+    uint64_t last = UINT64_MAX;
+    do {
+        const struct ring_range range = placement_range_at(node->topology, last + 1);
+        const struct topology_keyspace *keyspace = keyspace_at(node->topology, range.up_to);
+        if (keyspace != NULL && replica_set_position(range.replicas, node->self) >= 0) {
+            json_array_append_new(ranges, range_report(node, keyspace, &range));
         }
-        char token[24];
-        snprintf(token, sizeof token, "%" PRIu64, range.up_to);
-        uint64_t through_ms = range_through_ms(node->core, &range);
-        json_array_append_new(
-            ranges,
-            json_pack("{s:s, s:o, s:o}", "token", token, "replicas",
-                      replicas_report(topology, range.replicas), "through_ms",
-                      through_ms == 0 ? json_null() : json_integer((json_int_t)through_ms)));
-    }
+        last = range.up_to;
+    } while (last != UINT64_MAX);
     return json_pack("{s:o}", "ranges", ranges);
 }

@@ -16,7 +16,8 @@ struct repair_watch {
 };
 
 void repair_look(struct node *node);
-/* The ranges of which this node is a replica, and through when each is repaired. */
+/* The ranges of which this node is a replica, in all keyspaces, and through when each is repaired.
+ */
 json_t *repair_ranges_report(const struct node *node);
 
 #endif

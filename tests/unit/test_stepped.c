@@ -321,26 +321,46 @@ static void a_repair_compares_what_it_is_told_to(void **state)
     await(0, "netstats", "{'tasks': [{'kind': 'repair', 'waits_for': 'node2', 'left_s': null}]}");
 }
 
+/* The node's ranges in that keyspace's ring, and no others, are told by their tokens there. */
+static void ranges_are_told(const json_t *told, const struct topology_keyspace *keyspace)
+{
+    char name[16];
+    snprintf(name, sizeof name, "%.*s", (int)keyspace->name.size,
+             (const char *)keyspace->name.data);
+    json_t *ring = report_of(0, text_of("ring %s", name)), *range;
+    json_t *own = json_of("{'replicas': ['among', 'node0']}");
+    size_t i;
+    json_array_foreach(json_object_get(ring, "ranges"), i, range)
+    {
+        uint64_t token = strtoull(json_string_value(json_object_get(range, "token")), NULL, 10);
+        if (keyspace->number != 0) {
+            token = token_stretch_first(token_stretch(keyspace->number)) +
+                    (token >> (64 - TOKEN_STRETCH_BITS));
+        } else if (token >= TOKEN_STRETCHES_BEGIN) {
+            continue;
+        }
+        json_t *among = json_pack("[s, {s:s, s:s, s:O, s:s}]", "among", "keyspace", name, "token",
+                                  text_of("%llu", (unsigned long long)token), "replicas",
+                                  json_object_get(range, "replicas"), "through_ms", "+");
+        assert_int_equal(fits(told, among), fits(range, own));
+        json_decref(among);
+    }
+    json_decref(json_pack("[o, o]", ring, own));
+}
+
 static void the_ranges_of_a_node_are_told_with_when_they_were_repaired(void **state)
 {
     (void)state;
     stepped_cluster(3, 2, "");
+    expect(0, "keyspace create other replication dc1=3", "{'version': 2}");
+    await(0, "topology", "{'version': 2, 'waits_for': null}");
     (void)repair_finds("repair");
-    json_t *ring = report_of(0, "ring"), *status = report_of(0, "repair status"), *range;
-    json_t *own = json_of("{'replicas': ['among', 'node0']}"), *expected = json_array();
-    size_t i;
-    json_array_foreach(json_object_get(ring, "ranges"), i, range)
-    {
-        if (fits(range, own)) {
-            json_object_del(range, "node");
-            json_object_set_new(range, "through_ms", json_string("+"));
-            json_array_append(expected, range);
-        }
+    json_t *status = report_of(0, "repair status");
+    for (unsigned i = 2; i-- > 0;) {
+        ranges_are_told(json_object_get(status, "ranges"),
+                        &stepped.nodes[0].node->topology->keyspaces[i]);
     }
-    const bool fit =
-        json_array_size(expected) > 0 && fits(json_object_get(status, "ranges"), expected);
-    json_decref(json_pack("[o, o, o, o]", ring, status, own, expected));
-    assert_true(fit);
+    json_decref(status);
 }
 
 static void comparisons_that_are_refused_are_told_every_ten_minutes(void **state)

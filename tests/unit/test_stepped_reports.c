@@ -423,10 +423,11 @@ static void only_its_range_is_behind(uint64_t token)
 {
     const struct node *node = stepped.nodes[0].node;
     const char *ranges = "";
-    for (uint32_t i = 0; i < stepped.tokens; i++) {
-        const struct ring_range range = placement_range(node->topology, i);
-        ranges = text_of("%s%s{'through_ms': %d}", ranges, i == 0 ? "" : ", ",
-                         token_range_contains(range.after, range.up_to, token) ? 5 : 9);
+    for (uint64_t first = 0; first < TOKEN_STRETCHES_BEGIN;) {
+        const uint64_t last = placement_range_at(node->topology, first).up_to;
+        ranges = text_of("%s%s{'through_ms': %d}", ranges, first == 0 ? "" : ", ",
+                         first <= token && token <= last ? 5 : 9);
+        first = last + 1;
     }
     behind = &token;
     json_t *report = repair_ranges_report(node);
@@ -440,7 +441,7 @@ static void a_range_is_repaired_no_further_than_any_of_its_tokens(void **state)
     for (stepped.tokens = 1; stepped.tokens <= 3; stepped.tokens += 2) {
         stepped_cluster(1, 1, "");
         only_its_range_is_behind(0);
-        only_its_range_is_behind(UINT64_MAX);
+        only_its_range_is_behind(TOKEN_STRETCHES_BEGIN - 1);
         for (uint32_t i = 0; i < 2 * stepped.tokens; i++) {
             only_its_range_is_behind(stepped.nodes[0].node->topology->nodes->tokens[i / 2] + i % 2);
         }

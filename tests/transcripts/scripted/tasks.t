@@ -86,12 +86,12 @@ A terminal shows how far it is, until it is over.
   ? repair progress
   ! columbactl: repair: NOT_FOUND: gone
   [2]
-  $ answers '{ranges:[{token:"5", replicas:["a", "b", "c"], through_ms:1700000000000}, {token:"70", replicas:["a"], through_ms:null}]}'
+  $ answers '{ranges:[{keyspace:"chat", token:"5", replicas:["a", "b", "c"], through_ms:1700000000000}, {keyspace:"two", token:"70", replicas:["a"], through_ms:null}]}'
   $ ctl repair status
   ? repair status
-  Repaired through     Replicas Range up to
-  2023-11-14 22:13:20Z a b c              5
-  not known yet        a                 70
+  Repaired through     Replicas Keyspace Range up to
+  2023-11-14 22:13:20Z a b c    chat               5
+  not known yet        a        two               70
   $ briefly columbactl repair status --range 5:70; briefly columbactl repair status --table message
   [1] columbactl: status is that of all ranges and tables
   [1] columbactl: status is that of all ranges and tables
