@@ -156,6 +156,11 @@ static int arguments_read(int argc, const char **argv, struct arguments *out_arg
     return code;
 }
 
+static int exit_code_of(enum columba_error error)
+{
+    return error == COLUMBA_OK ? EXIT_DONE : error == ERR_CONFIGURATION ? EXIT_USAGE : EXIT_FAILED;
+}
+
 /* From its start to its end. True: it goes on then, as the options say. */
 static bool node_live(struct node_options *options, struct keeper_absences *out_absences,
                       int *out_code)
@@ -165,7 +170,7 @@ static bool node_live(struct node_options *options, struct keeper_absences *out_
     enum columba_error error = node_create(options, &node, text);
     if (error != COLUMBA_OK) {
         log_error(options->log, "start_failed", "%s", text);
-        *out_code = error == ERR_CONFIGURATION ? EXIT_USAGE : EXIT_FAILED;
+        *out_code = exit_code_of(error);
         return false;
     }
     error = node_run(node);
@@ -252,7 +257,7 @@ static int node_restore(const struct config *config, const struct arguments *arg
     if (error != COLUMBA_OK) {
         log_error(&log, "restore_failed", "%s", text);
     }
-    return error == COLUMBA_OK ? EXIT_DONE : EXIT_FAILED;
+    return exit_code_of(error);
 }
 
 static int data_check(const char *directory, const struct data_keys *keys)

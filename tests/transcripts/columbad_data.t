@@ -52,6 +52,11 @@ a moment.
   ! <now> INFO  restoring: the backup tuesday of <now>
   ! <now> ERROR restore_failed: data directory ~/data1: was in use; a backup is restored into an empty one: empty it, or give another data_directory
   [2]
+  $ sed 's/^engine: .*/engine: memory/; /^data_key_file/d; /^backup_journal/d' node1.yaml >memory.yaml
+  $ columbad -c memory.yaml --restore backups
+  ! <now> INFO  restoring: the backup tuesday of <now>
+  ! <now> ERROR restore_failed: engine: memory keeps nothing that could be restored
+  [1]
   $ rm -r data1; columbad -c node1.yaml --restore backups --until "$moment"
   ! <now> INFO  restoring: the backup monday of <now>, rolled forward by journals
   ! <now> INFO  restored: * rows, * bytes: start this node now (glob)
