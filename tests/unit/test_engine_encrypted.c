@@ -195,7 +195,8 @@ static void without_its_key_a_store_is_refused_and_left_alone(void **state)
         assert_int_equal(
             engine_rocksdb_open_to_read(directory, wrong[i], READING_TO_SALVAGE, &engine, text),
             ERR_WRONG_KEY);
-        assert_non_null(strstr(text, i == 0 ? "the key aa00000000000000, and no key was given"
+        /* Without any, the file that the folder lists first is named: that may be a new one. */
+        assert_non_null(strstr(text, i == 0 ? "00000000000000, and no key was given"
                                             : "the key aa00000000000000, which is not among"));
     }
     assert_int_equal(files_look(), before);
