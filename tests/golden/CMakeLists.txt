@@ -6,7 +6,7 @@ columba_library(columba_stage
     SOURCES stage.c stage_play.c
     LIBS columba_sim_parts columba_core columba_store columba_proto columba_ring columba_base)
 columba_program(columba-golden
-    SOURCES abuse.c main.c scene.c
+    SOURCES abuse.c main.c rows.c scene.c
     LIBS columba_stage)
 columba_unit_test(request_bounds LIBS columba_stage
     SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/test_request_bounds_memory.c
@@ -27,7 +27,7 @@ foreach(scene IN LISTS scenes)
 endforeach()
 
 columba_program(columba-mishaps
-    SOURCES abuse.c mishap.c scene.c sweep.c
+    SOURCES abuse.c mishap.c rows.c scene.c sweep.c
     LIBS columba_stage)
 foreach(name arena_allocate arena_allocate_array arena_allocate_zero arena_copy core_batch_close
         core_create core_step)
