@@ -150,6 +150,7 @@ columba_unit_test(store_timed LIBS columba_client
         ${CMAKE_SOURCE_DIR}/tests/unit/test_store_timed_news.c
         ${CMAKE_SOURCE_DIR}/tests/unit/test_store_timed_calls.c
         ${CMAKE_SOURCE_DIR}/tests/unit/test_store_timed_lists.c
+        ${CMAKE_SOURCE_DIR}/tests/unit/test_store_timed_disk.c
         ${CMAKE_SOURCE_DIR}/tests/unit/test_store_timed_archive.c)
 if(COLUMBA_TESTS)
     foreach(name clock_gettime connect malloc calloc realloc strdup arena_allocate arena_copy

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -27,9 +28,8 @@ static bool runs_out(unsigned *left)
 
 IN_PLACE_OF(int, clock_gettime, clockid_t which, struct timespec *out)
 {
-    (void)which;
-    *out =
-        (struct timespec){(time_t)(ground.now_ms / 1000), (long)(ground.now_ms % 1000) * 1000000};
+    const uint64_t ms = which == CLOCK_MONOTONIC ? 1000 : ground.now_ms;
+    *out = (struct timespec){(time_t)(ms / 1000), (long)(ms % 1000) * 1000000};
     return 0;
 }
 
@@ -96,8 +96,20 @@ IN_PLACE_OF(struct columba_future *, future_create, struct columba_client *clien
 /* SQLite calls one of them. */
 __attribute__((visibility("default"))) int fdatasync(int fd)
 {
+    char link[32], name[256] = "";
+    struct stat about;
+    snprintf(link, sizeof(link), "/proc/self/fd/%d", fd);
+    if (fstat(fd, &about) != 0 || readlink(link, name, sizeof(name) - 1) < 0) {
+        return -1;
+    }
+    const bool is_log = strstr(name, "-wal") != NULL;
+    if (ground.syncs < sizeof(ground.synced) - 1) {
+        strcpy(ground.synced + ground.syncs, is_log ? "L" : S_ISDIR(about.st_mode) ? "D" : "F");
+    }
     ground.syncs++;
-    return fd < 0 ? -1 : 0;
+    ground.log_synced_bytes = is_log ? about.st_size : ground.log_synced_bytes;
+    errno = ground.sync_error;
+    return errno != 0 ? -1 : 0;
 }
 
 __attribute__((visibility("default"))) int fsync(int fd)

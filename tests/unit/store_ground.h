@@ -11,7 +11,7 @@
 #define GROUND_LINKS_MAX 4
 
 struct ground {
-    uint64_t now_ms; /* of every clock */
+    uint64_t now_ms; /* of every clock but that which stands still while a device sleeps */
     bool is_offline;
     int links[GROUND_LINKS_MAX]; /* the far ends of connections; 0: none */
     /* The one that counts it down to 0 fails. */
@@ -20,10 +20,13 @@ struct ground {
     bool is_full;          /* all of those fail */
     bool is_damaged;       /* so does every reading */
     bool is_busy;          /* another process is writing */
+    int sync_error;        /* of every sync */
     bool is_spared;        /* for now nothing fails or is counted: it is the test that acts */
     unsigned statements;
     unsigned commits;
     unsigned syncs;
+    char synced[32];          /* the first of them: L a log, F another file, D a folder */
+    int64_t log_synced_bytes; /* how long a log was at its last one */
     /* The first statement that ran outside of a transaction, wrote in one that was begun to read,
      * or was left running at its end. */
     char stray[120];

@@ -625,6 +625,7 @@ static inline int world_end(void **state)
 int test_store_timed_news(void);
 int test_store_timed_calls(void);
 int test_store_timed_lists(void);
+int test_store_timed_disk(void);
 int test_store_timed_archive(void);
 
 #endif

@@ -171,6 +171,7 @@ static void reconnects_back_off_with_jitter(void **state)
     client_submit(world.client, &request);
     world_run(&world, 30000);
     assert_in_range(world.connect_count, 12, 30);
+    world_run(&world, 100000); /* more failures than a number has bits */
     uint64_t late_ms =
         world.connect_at_ms[world.connect_count - 1] - world.connect_at_ms[world.connect_count - 2];
     uint64_t early_ms = world.connect_at_ms[1] - world.connect_at_ms[0];
@@ -240,17 +241,20 @@ static void another_cluster_is_refused(void **state)
 {
     (void)state;
     const struct client_contact contacts[] = {{world_text("10.0.0.1"), CLIENT_PORT_DEFAULT}};
-    world_init(&world, 1);
-    struct client_config config = world_config(contacts, 1);
-    config.cluster_name = world_text("production");
-    world.client = client_create(memory_system(), &config);
-    world_tell_time(&world);
-    struct client_request request = world_send_request(&conversation);
-    client_submit(world.client, &request);
-    world_run_until(&world, 1);
-    assert_int_equal(request.error.code, ERR_WRONG_CLUSTER);
-    assert_non_null(strstr(request.error.text, "\"test\", not to \"production\""));
-    world_end(&world);
+    const char *const names[] = {"production", "tes", "tests"};
+    for (size_t i = 0; i < 3; i++) {
+        world_init(&world, 1);
+        struct client_config config = world_config(contacts, 1);
+        config.cluster_name = world_text(names[i]);
+        world.client = client_create(memory_system(), &config);
+        world_tell_time(&world);
+        struct client_request request = world_send_request(&conversation);
+        client_submit(world.client, &request);
+        world_run_until(&world, 1);
+        assert_int_equal(request.error.code, ERR_WRONG_CLUSTER);
+        assert_true(i > 0 || strstr(request.error.text, "\"test\", not to \"production\"") != NULL);
+        world_end(&world);
+    }
 }
 
 static void a_senseless_cluster_is_refused(void **state)

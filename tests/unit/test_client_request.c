@@ -518,6 +518,10 @@ static void an_answer_to_a_cancelled_request_is_not_the_next_ones(void **state)
     world_run(&world, 1);
     uint64_t stale_id = world.last_request_id;
     client_cancel(world.client, &cancelled);
+    for (unsigned i = 0; i < UINT16_MAX; i++) { /* however many came between them */
+        client_submit(world.client, &cancelled);
+        client_cancel(world.client, &cancelled);
+    }
     struct client_request next = world_send_request(&conversation);
     client_submit(world.client, &next);
     world_run(&world, 1);

@@ -72,7 +72,7 @@ static void a_keyspace_has_its_own_replicas(void **state)
 {
     (void)state;
     world_start(&world, 5, 1);
-    world.keyspace = 7;
+    world.keyspace = 0x707;
     assert_int_equal(client_keyspace_name(world.client).size, 0);
     reach_all();
     assert_true(slice_equal(client_keyspace_name(world.client), world_text("chat")));
@@ -164,6 +164,34 @@ static void home_is_where_the_first_contact_is_whoever_tells_of_a_newer_ring(voi
             assert_int_equal(send_to(owned_by(i, 4)), i == 3 ? 3 : 2);
         }
     }
+    world_end(&world);
+}
+
+static void an_older_ring_takes_no_newer_ones_place(void **state)
+{
+    (void)state;
+    world_start(&world, 3, 1);
+    world.nodes[1].greeting = world_welcome(&world, 1);
+    world.nodes[1].greeting.welcome.topology_version++;
+    world.nodes[1].greeting.welcome.fanout_members_max = 7;
+    reach_all();
+    assert_int_equal(client_fanout_members_max(world.client), 7);
+    world_end(&world);
+}
+
+static void nodes_at_one_address_are_told_apart_by_their_ports(void **state)
+{
+    (void)state;
+    uint32_t index;
+    world_start(&world, 2, 1);
+    world.nodes[0].greeting = world_welcome(&world, 0);
+    struct message_node listed[2];
+    world.nodes[0].greeting.welcome.nodes =
+        memcpy(listed, world.nodes[0].greeting.welcome.nodes, sizeof(listed));
+    listed[1].address = listed[0].address;
+    listed[1].port += 256;
+    assert_int_equal(world_reach(&world, NULL), COLUMBA_OK);
+    assert_true(client_node_find(world.client, world_text("10.0.0.1:7667"), &index));
     world_end(&world);
 }
 
@@ -392,6 +420,21 @@ static void when_its_only_connected_replica_has_failed_another_node_is_asked(voi
     world_end(&world);
 }
 
+static void when_the_only_node_at_home_has_failed_one_elsewhere_is_asked(void **state)
+{
+    (void)state;
+    world_start(&world, 3, 1);
+    world.has_centres = true;
+    reach_all();
+    world.nodes[1].refuses = true;
+    world_cut(&world, 1);
+    all_refuse(ERR_STARTING, 9);
+    world.nodes[2].answer = world_answers_well;
+    assert_int_equal(send_to(conversation), 2);
+    assert_int_equal(world.asked_count, 2);
+    world_end(&world);
+}
+
 static void a_request_for_one_node_ends_with_it_while_others_wait_on(void **state)
 {
     (void)state;
@@ -414,6 +457,8 @@ int main(void)
         cmocka_unit_test(a_busy_replica_is_left_for_another_at_home_only),
         cmocka_unit_test(where_all_drain_the_first_replica_is_asked),
         cmocka_unit_test(home_is_where_the_first_contact_is_whoever_tells_of_a_newer_ring),
+        cmocka_unit_test(an_older_ring_takes_no_newer_ones_place),
+        cmocka_unit_test(nodes_at_one_address_are_told_apart_by_their_ports),
         cmocka_unit_test(of_a_large_cluster_that_is_gone_some_are_tried_at_a_time),
         cmocka_unit_test(a_node_that_is_named_is_the_only_one_asked_and_blamed),
         cmocka_unit_test(what_had_not_left_yet_goes_elsewhere_even_if_it_may_be_sent_once_only),
@@ -425,6 +470,7 @@ int main(void)
 
         cmocka_unit_test(an_answer_counts_only_from_where_the_request_went_and_once_it_has_left),
         cmocka_unit_test(when_its_only_connected_replica_has_failed_another_node_is_asked),
+        cmocka_unit_test(when_the_only_node_at_home_has_failed_one_elsewhere_is_asked),
         cmocka_unit_test(a_request_for_one_node_ends_with_it_while_others_wait_on),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

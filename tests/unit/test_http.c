@@ -1,9 +1,25 @@
 /* Requests to an endpoint: what is sent, and what each answer of the server means. */
+#include <fcntl.h>
 #include <sys/resource.h>
+#include <sys/syscall.h>
 
 #include "client/http.h"
 
+#include "client/library.h"
 #include "library_canned.h"
+
+/* In front of the C library's. Where it is not 0, libcurl's time; it hardly moves by itself. */
+static _Atomic uint64_t curl_us;
+
+__attribute__((visibility("default"))) int clock_gettime(clockid_t which, struct timespec *out)
+{
+    if (curl_us == 0 || (which != CLOCK_MONOTONIC && which != CLOCK_MONOTONIC_RAW)) {
+        return (int)syscall(SYS_clock_gettime, which, out);
+    }
+    const uint64_t us = curl_us++;
+    *out = (struct timespec){(time_t)(us / 1000000), (long)(us % 1000000) * 1000};
+    return 0;
+}
 
 /* --- a server that says one thing to each request --------------------------------------------- */
 
@@ -188,7 +204,10 @@ static void an_endpoint_is_a_host_a_path_and_a_line(void **state)
     }
     const int input = dup(STDIN_FILENO);
     close(STDIN_FILENO); /* as in a daemon: its descriptor is 0 */
-    assert_int_equal(made_for("https://a", NULL), COLUMBA_ERROR_OK);
+    struct http *made =
+        http_create(client, &(struct columba_endpoint){.url = "https://a"}, NULL, &told);
+    assert_int_equal(fcntl(STDIN_FILENO, F_GETFD), FD_CLOEXEC);
+    http_destroy(made);
     assert_int_equal(dup(input), STDIN_FILENO);
     close(input);
     getrlimit(RLIMIT_NOFILE, &limit);
@@ -218,6 +237,46 @@ static void a_body_may_come_in_pieces_and_without_authorization_none_is_sent(voi
     server_end();
 }
 
+static uint64_t ms_until_timeout(void)
+{
+    uint64_t ms = 0;
+    for (; !is_told && ms < 20000; ms += 100) {
+        curl_us += 100000;
+        alarms_hasten(client);
+        columba_dispatch(client, 0);
+    }
+    assert_true(is_told && told.code == COLUMBA_ERROR_TIMEOUT);
+    return ms;
+}
+
+static void a_server_that_stalls_or_does_not_connect_is_given_up_after_the_time_of_a_call(
+    void **state)
+{
+    (void)state;
+    struct sockaddr_storage address;
+    socklen_t size = sizeof(address);
+    curl_us = 1000000;
+    server_begin();
+    for (uint32_t timeout_ms = 500; timeout_ms < 10000; timeout_ms += 9000) {
+        client->timeout_ms = timeout_ms;
+        http_destroy(http);
+        http = http_create(client, &(struct columba_endpoint){.url = url}, &told, &told);
+        const int fd = asked(HTTP_GET);
+        assert_in_range(ms_until_timeout(), timeout_ms, timeout_ms + 3000);
+        close(fd);
+    }
+    const int first = socket(AF_INET, SOCK_STREAM, 0); /* takes the only place in its queue */
+    listen(listening->listener, 0);
+    getsockname(listening->listener, (struct sockaddr *)&address, &size);
+    assert_int_equal(connect(first, (struct sockaddr *)&address, size), 0);
+    is_told = false;
+    http_ask(http, HTTP_GET, "piece.0", body, sizeof(body), tell);
+    assert_in_range(ms_until_timeout(), 9000, 12500);
+    close(first);
+    server_end();
+    curl_us = 0;
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -226,6 +285,8 @@ int main(void)
         cmocka_unit_test(an_endpoint_is_a_host_a_path_and_a_line),
 
         cmocka_unit_test(a_body_may_come_in_pieces_and_without_authorization_none_is_sent),
+        cmocka_unit_test(
+            a_server_that_stalls_or_does_not_connect_is_given_up_after_the_time_of_a_call),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

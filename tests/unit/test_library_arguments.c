@@ -105,8 +105,8 @@ static void key_file_with(const char *bytes, size_t size, enum columba_error_cod
 static void a_key_file_holds_digits_or_bytes(void **state)
 {
     (void)state;
-    const char *digits = "000102030405060708090a0b0c0d0e0f101112131415161718191A1B1C1D1E1F\n";
-    key_file_with(digits, 65, COLUMBA_ERROR_OK);
+    const char *digits = "000102030405060708090a0b0c0d0e0f101112131415161718191A1B1C1D1E1F\r\n";
+    key_file_with(digits, 66, COLUMBA_ERROR_OK);
     key_file_with(digits, 64, COLUMBA_ERROR_OK);
     key_file_with(digits, 63, COLUMBA_ERROR_INVALID);
     key_file_with(digits, 62, COLUMBA_ERROR_INVALID);
@@ -129,11 +129,13 @@ static void assert_reads_with_key_file(const void *bytes, size_t size)
     char path[] = "/tmp/columba-key-XXXXXX", contact[32];
     int fd = mkstemp(path);
     struct columba_options *options = columba_options_create();
+    char link[32]; /* as secrets are handed to containers */
+    snprintf(link, sizeof(link), "/proc/self/fd/%d", fd);
     assert_int_equal(write(fd, bytes, size), (ssize_t)size);
-    close(fd);
     snprintf(contact, sizeof(contact), "127.0.0.1:%u", node->port);
     assert_int_equal(columba_options_set_contacts(options, contact), COLUMBA_ERROR_OK);
-    assert_int_equal(columba_options_set_key_file(options, path), COLUMBA_ERROR_OK);
+    assert_int_equal(columba_options_set_key_file(options, link), COLUMBA_ERROR_OK);
+    close(fd);
     columba_client_destroy(client);
     client = columba_client_create(options, NULL);
     struct columba_future *read = read_garden();

@@ -344,14 +344,22 @@ static void every_reaction_has_its_place(void **state)
 static void a_message_is_over_at_the_earlier_of_its_own_time_and_the_nodes(void **state)
 {
     (void)state;
-    static const uint32_t cases[][3] = {
-        {0, 0, 0}, {0, 4, 9000}, {9, 4, 9000}, {4, 9, 9000}, {9, 0, 14000}};
+    static const struct {
+        uint32_t own_s, nodes_s;
+        uint64_t over_ms;
+    } cases[] = {{0, 0, 0},
+                 {0, 4, 9000},
+                 {9, 4, 9000},
+                 {4, 9, 9000},
+                 {9, 0, 14000},
+                 {300000000, 0, 300000005000},
+                 {0, 300000000, 300000005000}};
     struct columba_future *future;
     begin(FAKE_WELL, NULL);
-    for (size_t i = 0; i < 5; i++) {
-        store((struct content){.lifetime_s = cases[i][0]});
-        stored.lifetime_s = cases[i][1];
-        assert_int_equal(shown(&future)->expires_at_ms, cases[i][2]);
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        store((struct content){.lifetime_s = cases[i].own_s});
+        stored.lifetime_s = cases[i].nodes_s;
+        assert_int_equal(shown(&future)->expires_at_ms, cases[i].over_ms);
         columba_future_destroy(future);
     }
     end();

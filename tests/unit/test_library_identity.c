@@ -99,14 +99,14 @@ static void each_key_is_new_and_is_certified_for_its_days(void **state)
         struct certificate shown;
         assert_int_equal(columba_identity_key(secret, public[days]), COLUMBA_ERROR_OK);
         const struct columba_identity_wish wish = {
-            .issuer = issuer, .user = "ada", .public_key = public[days], .days = days};
+            .issuer = issuer, .user = "ada", .public_key = public[days], .days = 400 * days};
         assert_int_equal(columba_identity_certify(&wish, text), COLUMBA_ERROR_OK);
         assert_int_equal(identity_parse(slice_of_text(strcat(text, secret)), &ada, problem),
                          COLUMBA_OK);
         assert_true(certificate_view(ada.credentials, &shown));
         assert_int_equal(shown.expires_ms == 0, days == 0);
         assert_int_equal(shown.expires_ms == 0 ? 0 : (shown.expires_ms - shown.issued_ms) / 3600000,
-                         24 * days);
+                         24 * wish.days);
     }
     assert_string_not_equal(public[0], public[1]);
 }

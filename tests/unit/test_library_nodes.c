@@ -110,6 +110,7 @@ struct name_server {
     pthread_t thread;
     bool is_mute;
     _Atomic unsigned asked;
+    _Atomic unsigned asked_for_v6;
     _Atomic unsigned lost; /* so many of the first questions */
     _Atomic bool refuses;
 };
@@ -149,6 +150,7 @@ static void *name_serve(void *argument)
             return NULL;
         }
         server->asked++;
+        server->asked_for_v6 += memmem(bytes + 12, (size_t)got - 12, "\0\0\x1c\0\1", 5) != NULL;
         if (!server->is_mute && server->asked > server->lost) {
             size_t size = name_answer(bytes, (size_t)got);
             if (server->refuses) {
@@ -223,9 +225,9 @@ static void every_address_of_a_name_is_tried(void **state)
     columba_future_wait(sent);
     assert_string_equal(columba_future_error(sent)->text, "");
     columba_future_destroy(sent);
-    assert_true(server.asked > 0);
     end();
     names_end(&server, at);
+    assert_true(server.asked_for_v6 > 0);
 }
 
 static void a_name_server_that_is_silent_blocks_nothing(void **state)

@@ -127,7 +127,7 @@ static void a_token_gives_its_users_identity_once(void **state)
 {
     (void)state;
     char token[IDENTITY_FILE_MAX_BYTES], identity[IDENTITY_FILE_MAX_BYTES];
-    struct columba_token_wish wish = {.issuer = issuer, .user = "ada", .days = 2};
+    struct columba_token_wish wish = {.issuer = issuer, .user = "ada", .days = 400};
     identity_take(columba_token(service, &wish, &patient), token);
     assert_int_equal(valid_minutes(token), 15);
     ends(columba_token_use(service, NULL, &patient), COLUMBA_ERROR_INVALID, "has no token");
@@ -139,7 +139,7 @@ static void a_token_gives_its_users_identity_once(void **state)
     columba_future_wait(used);
     assert_null(columba_future_public_key(used));
     identity_take(used, identity);
-    assert_int_equal(valid_minutes(identity), 2 * 24 * 60);
+    assert_int_equal(valid_minutes(identity), 400 * 24 * 60);
     ends(columba_token_use(device, NULL, &patient), COLUMBA_ERROR_NOT_FOUND, "used before");
     columba_client_destroy(device);
     device = client_with(identity);

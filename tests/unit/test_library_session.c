@@ -350,6 +350,8 @@ static void who_is_watched_comes_and_goes(void **state)
     page = page_next(&future); /* not asked again so soon */
     assert_int_equal(page->count, 0);
     columba_future_destroy(future);
+    assert_int_equal(columba_session_unwatch(session, "alic"), COLUMBA_ERROR_NOT_FOUND);
+    assert_int_equal(columba_session_unwatch(session, "alice2"), COLUMBA_ERROR_NOT_FOUND);
     assert_int_equal(columba_session_unwatch(session, "alice"), COLUMBA_ERROR_OK);
     assert_int_equal(columba_session_unwatch(session, "alice"), COLUMBA_ERROR_NOT_FOUND);
     close_all();

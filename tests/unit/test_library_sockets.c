@@ -1,5 +1,6 @@
 /* What the library makes of its options, and of sockets that are slow, broken or lied to. */
 #include <fcntl.h>
+#include <signal.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
@@ -317,6 +318,16 @@ static void a_connection_sends_at_once_and_notices_a_peer_that_is_gone(void **st
     getsockopt(client->sockets[0]->fd, IPPROTO_TCP, TCP_NODELAY, &is_prompt, &size);
     getsockopt(client->sockets[0]->fd, SOL_SOCKET, SO_KEEPALIVE, &is_kept, &size);
     assert_true(is_prompt && is_kept);
+
+    /* No program that is started gets it, and no signal ends this one. */
+    const int own[] = {client->sockets[0]->fd, client->epoll_fd, client->timer_fd, client->wake_fd};
+    for (size_t i = 0; i < sizeof(own) / sizeof(own[0]); i++) {
+        assert_int_equal(fcntl(own[i], F_GETFD), FD_CLOEXEC);
+    }
+    signal(SIGPIPE, SIG_DFL);
+    shutdown(own[0], SHUT_WR);
+    assert_int_equal(finish(columba_ping(client, NULL, NULL)), COLUMBA_ERROR_OK);
+    assert_string_equal(down_for(), strerror(EPIPE));
     end();
 }
 

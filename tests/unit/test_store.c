@@ -416,6 +416,8 @@ static void the_queue_takes_as_much_as_it_says(void **state)
              " SELECT i, zeroblob(16), 0, 1, x'', 0, 1 FROM n",
              COLUMBA_QUEUE_MAX - 1);
     file_do(sql);
+    file_do("INSERT INTO message (conversation, id, state, countable, row)"
+            " VALUES (zeroblob(16), zeroblob(16), 6, 0, x'')"); /* what has failed does not wait */
     store = opened(alone);
     assert_int_equal(queue("the last one", NULL), COLUMBA_ERROR_OK);
     assert_int_equal(queue("one too many", NULL), COLUMBA_ERROR_OVERLOADED);

@@ -37,10 +37,14 @@ static void a_file_is_for_one_process_and_one_device(void **state)
     columba_store_close(reader);
     columba_store_close(store);
 
-    open = (struct columba_store_new){.path = path, .user = "bob", .device = "phone"};
-    refused(&open, COLUMBA_ERROR_WRONG_STORE, "\"alice\"");
-    open = (struct columba_store_new){.path = path, .user = "alice", .device = "tablet"};
-    refused(&open, COLUMBA_ERROR_WRONG_STORE, "\"phone\"");
+    static const char *const others[][2] = {{"alicf", "phone"},  {"alic", "phone"},
+                                            {"alice2", "phone"}, {"alice", "phonf"},
+                                            {"alice", "phon"},   {"alice", "phone2"}};
+    for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++) {
+        open =
+            (struct columba_store_new){.path = path, .user = others[i][0], .device = others[i][1]};
+        refused(&open, COLUMBA_ERROR_WRONG_STORE, "\"phone\" of \"alice\"");
+    }
     open = (struct columba_store_new){.path = path, .user = "", .device = "tablet"};
     refused(&open, COLUMBA_ERROR_INVALID, "user");
     open = (struct columba_store_new){.path = "/nowhere/at/all", .user = "a", .device = "b"};
@@ -153,8 +157,8 @@ static void a_file_is_for_one_cluster(void **state)
 
     file_begin();
     const struct columba_secure_new keys = {.path = path, .user = "alice", .device = "phone"};
-    columba_secure_close(columba_secure_open(old, &keys, NULL));
-    assert_null(columba_secure_open(anew, &keys, &error));
+    columba_secure_close(columba_secure_open(anew, &keys, NULL));
+    assert_null(columba_secure_open(old, &keys, &error));
     assert_int_equal(error.code, COLUMBA_ERROR_WRONG_CLUSTER);
     file_end();
     columba_client_destroy(old);
@@ -195,9 +199,9 @@ static void a_file_that_is_no_store_is_left_alone(void **state)
     store_begin(FAKE_WELL);
     columba_store_close(store);
     const struct columba_store_new open = alices();
-    file_do("PRAGMA user_version = 99");
-    refused(&open, COLUMBA_ERROR_NEWER_FORMAT, "99");
-    file_do("PRAGMA user_version = 2");
+    file_do("PRAGMA user_version = 8");
+    refused(&open, COLUMBA_ERROR_NEWER_FORMAT, "format 8");
+    file_do("PRAGMA user_version = 6");
     refused(&open, COLUMBA_ERROR_OLDER_FORMAT, "an older version");
     file_do("PRAGMA user_version = 5; PRAGMA application_id = 7");
     refused(&open, COLUMBA_ERROR_WRONG_STORE, "another program");

@@ -73,16 +73,18 @@ static bool is_marked(void)
     return id_equal(&node->last_up_to, &subject);
 }
 
+#define MUTED_MS (UINT64_C(1800000000000) + turn)
+
 static void alice_mutes(void)
 {
     const struct columba_inbox_choice choice = {
-        .conversation = "garden", .set = COLUMBA_INBOX_SET_MUTED, .muted_until_ms = turn};
+        .conversation = "garden", .set = COLUMBA_INBOX_SET_MUTED, .muted_until_ms = MUTED_MS};
     INSIST(columba_store_choose(store, &choice));
 }
 
 static bool is_muted_there(void)
 {
-    return node->last_choice.muted_until_ms == turn;
+    return node->last_choice.muted_until_ms == MUTED_MS;
 }
 
 static void alice_blocks(void)
@@ -120,13 +122,13 @@ static bool is_bob_as_listed(void)
 
 static void laptop_mutes(void)
 {
-    node->inbox[0].muted_until_ms = turn;
+    node->inbox[0].muted_until_ms = MUTED_MS;
     happens(HAPPENED_CHOICE, "alice", NULL);
 }
 
 static bool is_muted_here(void)
 {
-    return garden()->muted_until_ms == turn;
+    return garden()->muted_until_ms == MUTED_MS;
 }
 
 static void bob_renames(void)
@@ -374,5 +376,5 @@ int main(void)
     }
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
     return failed + test_store_timed_news() + test_store_timed_calls() + test_store_timed_lists() +
-           test_store_timed_archive();
+           test_store_timed_disk() + test_store_timed_archive();
 }

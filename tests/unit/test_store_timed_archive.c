@@ -82,8 +82,10 @@ static struct columba_archive_status archive_now(void)
 
 static void archive_begins(void)
 {
+    ground.syncs = 0;
     ENDS(columba_archive_create(store, NULL), OK);
     OK(columba_archive_key(store, key));
+    assert_int_equal(ground.syncs, 1); /* the user is shown the key now */
 }
 
 /* ---- messages ---- */
@@ -250,6 +252,7 @@ static struct message_wide_write write_seen;
 static struct wide_column column_seen;
 static unsigned columns_seen;
 static uint32_t limits_seen[2];
+static unsigned reads_left; /* the one that counts it down to 0 is refused */
 
 static bool gives_a_row_a_page(struct fake_node *whose, const struct message *request,
                                struct message *answer)
@@ -269,6 +272,9 @@ static bool gives_a_row_a_page(struct fake_node *whose, const struct message *re
     limits_seen[limits_seen[0] != 0] = read.limit;
     read.limit = 1;
     *answer = group_rows(&read);
+    if (reads_left > 0 && --reads_left == 0) {
+        *answer = (struct message){.type = MESSAGE_STATUS, .status.error = ERR_FORBIDDEN};
+    }
     return true;
 }
 
@@ -363,36 +369,45 @@ static void a_long_text_and_its_edit_take_two_columns(void **state)
 
 /* ---- loading ---- */
 
-/* As another device would, where archive_entry.h says. Returns the message. */
-static struct id laptop_saves(const char *name, const char *text)
+/* As another device would, where archive_entry.h says. */
+static void row_saves(const struct recovery_key *whose, struct slice row, struct slice value)
 {
-    struct recovery_key parsed;
-    struct arena arena;
     uint8_t partition[sizeof("alice") + ID_BYTES] = "alice";
-    const struct id message = written("nowhere", text_by("bob", text));
-    struct archive_entry entry = {.conversation = conversation_named(name),
-                                  .row = fake_history_row(row_at_node(&message))};
-    strcpy(entry.name, name);
-    assert_true(recovery_key_from_text(key, &parsed));
-    const struct id own = recovery_key_partition(&parsed),
-                    place = archive_entry_place(&parsed, &entry);
+    const struct id own = recovery_key_partition(whose);
     memcpy(partition + sizeof("alice"), own.bytes, ID_BYTES);
-    arena_init(&arena, memory_system(), MIB);
-    const struct slice sealed = archive_entry_seal(&parsed, &entry, &arena);
     const struct columba_row_column column = {
-        .name = "1", .value = sealed.data, .value_bytes = sealed.size};
+        .name = "1", .value = value.data, .value_bytes = value.size};
     ENDS(columba_row_put(client,
                          &(struct columba_row_write){.table = "mls history",
                                                      .partition = partition,
                                                      .partition_bytes = sizeof(partition),
-                                                     .row = place.bytes,
-                                                     .row_bytes = ID_BYTES,
+                                                     .row = row.data,
+                                                     .row_bytes = row.size,
                                                      .columns = &column,
                                                      .column_count = 1},
                          NULL),
          OK);
+}
+
+static struct id entry_saves(const char *name, struct id message)
+{
+    struct recovery_key parsed;
+    struct arena arena;
+    struct archive_entry entry = {.conversation = conversation_named(name),
+                                  .row = fake_history_row(row_at_node(&message))};
+    strcpy(entry.name, name);
+    assert_true(recovery_key_from_text(key, &parsed));
+    const struct id place = archive_entry_place(&parsed, &entry);
+    arena_init(&arena, memory_system(), MIB);
+    row_saves(&parsed, slice_of(place.bytes, ID_BYTES),
+              archive_entry_seal(&parsed, &entry, &arena));
     arena_clear(&arena);
     return message;
+}
+
+static struct id laptop_saves(const char *name, const char *text)
+{
+    return entry_saves(name, written("nowhere", text_by("bob", text)));
 }
 
 static void what_is_loaded_is_counted_and_listed_and_saved_with_its_name(void **state)
@@ -403,6 +418,8 @@ static void what_is_loaded_is_counted_and_listed_and_saved_with_its_name(void **
     laptop_saves("yard", "two");
     world.script = gives_a_row_a_page;
     limits_seen[0] = 0;
+    reads_left = 4; /* of the second entry */
+    ENDS(columba_archive_join(store, key, NULL), FORBIDDEN);
     ENDS(columba_archive_join(store, key, NULL), OK);
     assert_int_equal(limits_seen[0], 1); /* the head */
     assert_in_range(limits_seen[1], 2, PAGE_MAX_ROWS - 1);
@@ -418,6 +435,21 @@ static void what_is_loaded_is_counted_and_listed_and_saved_with_its_name(void **
         columba_list_conversation(world.conversations.list, 0);
     assert_string_equal(yard->name, "yard");
     assert_string_equal(yard->newest->message.body, "two");
+}
+
+static void an_entry_lives_no_shorter_than_its_message_however_long_that_is(void **state)
+{
+    (void)state;
+    struct content lasting = text_by("bob", "lasting");
+    lasting.lifetime_s = COLUMBA_LIFETIME_MAX_S;
+    archive_begins();
+    entry_saves("yard", written("nowhere", lasting));
+    ENDS(columba_archive_join(store, key, NULL), OK);
+    pass(SECOND / 2);
+    archive_begins();
+    world.script = gives_a_row_a_page;
+    ENDS(columba_archive_sync(store, NULL), OK);
+    assert_int_equal(column_seen.expires_ms, COLUMBA_LIFETIME_MAX_S * UINT64_C(1000));
 }
 
 static bool takes_no_entry_and_says_it_has(struct fake_node *whose, const struct message *request,
@@ -488,6 +520,24 @@ static void another_archive_of_the_same_devices_takes_no_archives_place(void **s
     ENDS(columba_archive_share(NULL, "laptop", NULL), INVALID);
 }
 
+static void a_key_counts_as_a_whole_and_none_is_saved_to_that_claims_to_be_later(void **state)
+{
+    (void)state;
+    char text[sizeof(key)];
+    struct recovery_key forged;
+    archive_begins();
+    assert_true(recovery_key_from_text(key, &forged));
+    forged.bytes[23] ^= 1; /* the last before its generation */
+    for (unsigned is_later = 0; is_later < 2; is_later++) {
+        memset(forged.bytes + 24, 0xff, 8 * is_later);
+        recovery_key_to_text(&forged, text);
+        row_saves(&forged, slice_of("", 1), slice_of_text("1"));
+        assert_int_equal(end_of(columba_archive_join(store, text, NULL)),
+                         is_later ? COLUMBA_ERROR_OK : COLUMBA_ERROR_IN_USE);
+    }
+    ENDS(columba_archive_sync(store, NULL), NOT_ALLOWED);
+}
+
 static void an_entry_brings_back_no_text_whose_deletion_the_device_has_seen(void **state)
 {
     (void)state;
@@ -503,6 +553,25 @@ static void an_entry_brings_back_no_text_whose_deletion_the_device_has_seen(void
     ENDS(columba_archive_join(store, key, NULL), OK);
     SHOWS("hello< < true< ");
     assert_true(message_at(0)->message.is_encrypted);
+}
+
+static void each_message_that_is_hidden_stays_so_and_its_twin_elsewhere_is_loaded(void **state)
+{
+    (void)state;
+    alice_says("first");
+    archive_begins();
+    const struct id twin = laptop_saves("garden", "twin");
+    laptop_saves("garden", "other");
+    ENDS(columba_archive_join(store, key, NULL), OK);
+    for (unsigned i = 0; i < 2; i++) {
+        OK(columba_store_delete(store, message_at(0)->number, true));
+        settle();
+    }
+    entry_saves("yard", twin);
+    ENDS(columba_archive_join(store, key, NULL), OK);
+    SHOWS("hello< firstv ");
+    assert_string_equal(shown(filed("yard")), "twin< ");
+    assert_int_equal(archive_now().unsaved, 3);
 }
 
 static void what_changes_while_it_is_saved_is_saved_again(void **state)
@@ -542,6 +611,15 @@ static void a_place_in_the_archive_is_as_long_as_a_cursor_may_be(void **state)
 
 /* ---- calls ---- */
 
+static bool has_only_removed_rows_at_first(struct fake_node *whose, const struct message *request,
+                                           struct message *answer)
+{
+    (void)whose;
+    *answer = (struct message){.type = MESSAGE_WIDE_PAGE,
+                               .wide_page = {.more = true, .next = slice_of("", 1)}};
+    return request->type == MESSAGE_WIDE_READ;
+}
+
 static void an_archive_is_deleted_by_its_key_also_where_its_head_is_gone(void **state)
 {
     (void)state;
@@ -552,6 +630,9 @@ static void an_archive_is_deleted_by_its_key_also_where_its_head_is_gone(void **
     ENDS(columba_archive_sync(store, NULL), WRONG_KEY);
     ENDS(columba_archive_delete(store, key, NULL), OK);
     assert_false(archive_now().has_archive);
+    world.script = has_only_removed_rows_at_first;
+    ENDS(columba_archive_delete(store, key, NULL), OK);
+    world.script = NULL;
     ENDS(columba_archive_delete(store, key, NULL), WRONG_KEY);
     ENDS(columba_archive_join(store, key, NULL), WRONG_KEY);
 }
@@ -637,10 +718,13 @@ int test_store_timed_archive(void)
         ARCHIVE_TEST(what_changes_while_it_is_saved_is_saved_again),
         ARCHIVE_TEST(a_long_text_and_its_edit_take_two_columns),
         ARCHIVE_TEST(what_is_loaded_is_counted_and_listed_and_saved_with_its_name),
+        ARCHIVE_TEST(an_entry_lives_no_shorter_than_its_message_however_long_that_is),
         ARCHIVE_TEST(an_entry_that_is_older_than_the_message_is_saved_anew),
         ARCHIVE_TEST(what_was_altered_is_counted_over_all_pages_and_anew_with_each_join),
         ARCHIVE_TEST(another_archive_of_the_same_devices_takes_no_archives_place),
+        ARCHIVE_TEST(a_key_counts_as_a_whole_and_none_is_saved_to_that_claims_to_be_later),
         ARCHIVE_TEST(an_entry_brings_back_no_text_whose_deletion_the_device_has_seen),
+        ARCHIVE_TEST(each_message_that_is_hidden_stays_so_and_its_twin_elsewhere_is_loaded),
         ARCHIVE_TEST(a_place_in_the_archive_is_as_long_as_a_cursor_may_be),
         ARCHIVE_TEST(an_archive_is_deleted_by_its_key_also_where_its_head_is_gone),
         ARCHIVE_TEST(calls_go_one_at_a_time_and_say_what_is_wrong),

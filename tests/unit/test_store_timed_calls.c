@@ -383,6 +383,7 @@ static void changes_leave_in_their_conversations_line_unless_they_gave_way(void 
     OK(columba_store_react(store, stuck, "x"));
     OK(columba_store_edit(store, one, "a", 1));
     OK(columba_store_react(store, one, "x"));
+    assert_int_equal(found("a"), 1);
     OK(columba_store_edit(store, two, "b", 1));
     OK(queue("4", NULL));
     OK(columba_store_edit(store, one, "c", 1));
@@ -422,6 +423,14 @@ static void a_message_that_is_taken_back_takes_its_changes_along(void **state)
         REFUSED(columba_store_cancel(store, number), NOT_QUEUED, "");
         REFUSED(columba_store_retry(store, number), NOT_QUEUED, "");
     }
+    world.refusals[MESSAGE_SEND].error = ERR_NOT_A_MEMBER;
+    const uint64_t failing = alice_says("fails");
+    OK(columba_store_react(store, failing, "x"));
+    ground.is_offline = false;
+    pass(2 * SECOND);
+    assert_int_equal(status_now().failed, 2);
+    OK(columba_store_cancel(store, failing));
+    assert_int_equal(status_now().failed, 0);
 }
 
 static void changes_that_failed_count_for_nothing_until_they_are_sent_anew(void **state)
@@ -584,14 +593,17 @@ static void a_call_that_is_refused_says_why(void **state)
     all.set = 0;
     REFUSED(columba_store_choose(store, &all), INVALID, "something that is known");
     all.set = 2 * COLUMBA_INBOX_SET_ACCEPTED - 1;
-    all.user = "bob";
+    all.user = "alice2";
     REFUSED(columba_store_choose(store, &all), INVALID, "its own user");
     all.user = "alice";
     OK(columba_store_choose(store, &all));
     assert_string_equal(columba_store_error(store), "");
     REFUSED(columba_store_block(store, NULL, true), INVALID, "no other user's name");
+    OK(columba_store_block(store, "alice2", true) | columba_store_block(store, "alic", true));
     REFUSED(columba_store_mark_read(store, "", NULL), INVALID, "conversation");
     const struct columba_message_send sends[] = {{.to = "garden", .message = &garden()->id},
+                                                 {.to = "garden", .from = "alice2"},
+                                                 {.to = "garden", .from = "alic"},
                                                  {.to = "garden", .created_at_ms = 1}};
     for (size_t i = 0; i < COUNT(sends); i++) {
         REFUSED(columba_store_send(store, &sends[i], NULL), INVALID, "ids and times itself");
@@ -642,7 +654,9 @@ static void a_store_that_does_not_open_says_why(void **state)
     snprintf(lock, sizeof(lock), "%s-lock", path);
     assert_int_equal(mkdir(lock, 0700), 0);
     open_fails(world.open, COLUMBA_ERROR_IO, lock);
-    assert_int_equal(rmdir(lock), 0);
+    assert_int_equal(rmdir(lock) + symlink(path, lock), 0);
+    open_fails(world.open, COLUMBA_ERROR_IO, "symbolic links");
+    assert_int_equal(unlink(lock), 0);
     struct columba_store_new with_key = along;
     with_key.store_key = key_one;
     open_fails(with_key, COLUMBA_ERROR_NOT_FOUND, "nothing in it");

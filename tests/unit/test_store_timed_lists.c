@@ -1,8 +1,6 @@
 /* What a store shows of each conversation, where there are several, and what it keeps of them. */
 #include "store_timed_world.h"
 
-#include <sys/stat.h>
-
 #define UNREAD(in_garden, in_yard)                                                                 \
     do {                                                                                           \
         settle();                                                                                  \
@@ -102,9 +100,42 @@ static void all_is_read_up_to_the_newest_that_the_nodes_have_there(void **state)
     pass(1);
     world.refusals[MESSAGE_SEND].error = ERR_NOT_A_MEMBER;
     writes_to("garden", "fails");
+    world.refusals[MESSAGE_SEND].error = ERR_UNAVAILABLE;
+    writes_to("garden", "is on its way");
     OK(columba_store_mark_read(store, "garden", NULL));
     UNREAD(0, 1);
     assert_memory_equal(&node->last_up_to, &own, ID_BYTES);
+}
+
+static void what_is_read_while_a_marker_is_on_its_way_is_told_too(void **state)
+{
+    (void)state;
+    const struct id later = says("bob", "later");
+    device_opens();
+    world.held_type = MESSAGE_MARK_READ;
+    reads(&node->rows[0].message);
+    settle();
+    reads(&later);
+    arrive();
+    assert_memory_equal(&node->last_up_to, &later, ID_BYTES);
+}
+
+static void the_nodes_are_not_asked_what_is_unread_where_that_cannot_have_changed(void **state)
+{
+    (void)state;
+    struct content late = text_by("bob", "late");
+    late.created_at_ms = ground.now_ms - MINUTE;
+    node->inbox[0].marker = node->inbox[0].last;
+    node->inbox[0].last = has_written("bob", "garden", "unread");
+    device_opens();
+    asked(MESSAGE_INBOX_READ);
+    said_in("garden", late);
+    happens(HAPPENED_MARKER, "alice", &node->inbox[0].last);
+    says("alice2", "is somebody else");
+    settle();
+    assert_int_equal(garden()->unread, 1);
+    assert_int_equal(message_at(0)->state, COLUMBA_MESSAGE_RECEIVED);
+    assert_int_equal(asked(MESSAGE_INBOX_READ), 0);
 }
 
 static void who_is_blocked_is_hidden_in_groups_whatever_happens_to_their_messages(void **state)
@@ -162,19 +193,22 @@ static void who_is_blocked_is_hidden_in_groups_whatever_happens_to_their_message
 static void who_is_unblocked_while_the_blocking_is_on_its_way_is_not_blocked(void **state)
 {
     (void)state;
+    const struct id gone = has_written("bob", "garden", "gone");
+    bob_changes(&gone, CHANGE_DELETION, slice_of(NULL, 0));
     device_opens();
     world.held_type = MESSAGE_CONTACT_SET;
     OK(columba_store_block(store, "bob", true));
     settle();
+    SHOWS("");
     OK(columba_store_block(store, "bob", false));
     happens(HAPPENED_TYPING, "bob", NULL);
     settle();
     assert_string_equal(garden()->typing, "bob");
-    SHOWS("hello< ");
+    SHOWS("hello< < ");
     says("bob", "again");
     bob_changes(&node->rows[0].message, CHANGE_REACTION, slice_of("\0x", 2));
     settle();
-    SHOWS("hello< again< ");
+    SHOWS("hello< < again< ");
     arrive();
     assert_int_equal(node->contact.rule, CONTACT_UNSET);
 }
@@ -260,6 +294,20 @@ static void a_draft_is_told_after_a_second_and_a_half_or_with_another_choice(voi
     assert_int_equal(node->last_choice.choices, COLUMBA_INBOX_SET_DRAFT | COLUMBA_INBOX_SET_PINNED);
 }
 
+static void a_choice_is_told_once_whatever_else_is_chosen_meanwhile(void **state)
+{
+    (void)state;
+    device_opens();
+    world.held_type = MESSAGE_INBOX_SET;
+    chooses("garden", COLUMBA_INBOX_SET_PINNED, true);
+    settle();
+    chooses("yard", COLUMBA_INBOX_SET_ACCEPTED, true);
+    chooses("yard", COLUMBA_INBOX_SET_ACCEPTED, true);
+    arrive();
+    assert_int_equal(asked(MESSAGE_INBOX_SET), 2);
+    assert_int_equal(node->last_choice.choices, COLUMBA_INBOX_SET_ACCEPTED);
+}
+
 /* ---- the conversations ---- */
 
 /* Their names, each with "*" if its newest message is here; then "+" if there are more. */
@@ -291,6 +339,7 @@ static void the_latest_conversations_are_shown_and_only_those_are_fetched(void *
     listed("shed", has_written("bob", "shed", "tools"), 1);
     listed("empty", (struct id){{0}}, 0);
     device_opens_unseen();
+    assert_int_equal(asked(MESSAGE_CONVERSATION_GET), 2 * node->inbox_count); /* name and title */
     const struct message_conversation_get *title =
         &world.last[MESSAGE_CONVERSATION_GET].conversation_get;
     assert_memory_equal(&title->conversation, &node->inbox[5].conversation, ID_BYTES);
@@ -347,6 +396,43 @@ static void joining_and_leaving_make_one_conversation_be_read_anew(void **state)
     assert_true(garden()->has_left && talk_of("yard")->is_pinned);
 }
 
+static void conversations_whose_names_begin_alike_are_each_read_anew(void **state)
+{
+    (void)state;
+    listed("gardens", has_written("bob", "gardens", "weeds"), 1);
+    device_opens();
+    for (unsigned i = 0; i < 4; i++) {
+        node->inbox[i % 2].muted_until_ms = 1 + i;
+        happens(HAPPENED_CHOICE, "alice", NULL);
+        group_events[group_event_count - 1].conversation =
+            node->inbox[(i + i / 2) % 2].conversation;
+        if (i % 2 == 1) {
+            settle();
+            assert_int_equal(garden()->muted_until_ms, i);
+            assert_int_equal(talk_of("gardens")->muted_until_ms, 1 + i);
+        }
+    }
+}
+
+static void a_name_that_the_nodes_did_not_tell_is_shown_once_it_is_used(void **state)
+{
+    (void)state;
+    device_opens();
+    world.refusals[MESSAGE_CONVERSATION_GET].error = ERR_NOT_ALLOWED;
+    said_in("shed", text_by("alice", "tools"));
+    const struct id weeds = said_in("yard", text_by("alice", "weeds"));
+    happens(HAPPENED_MARKER, "alice", &weeds);
+    group_events[group_event_count - 1].conversation = conversation_named("yard");
+    settle();
+    for (unsigned is_used = 0; is_used < 2; is_used++) {
+        assert_string_equal(columba_list_conversation(world.conversations.list, 0)->title,
+                            is_used ? "yard" : "");
+        assert_string_equal(columba_list_conversation(world.conversations.list, 1)->title, "");
+        OK(columba_store_mark_read(store, "yard", NULL));
+        settle();
+    }
+}
+
 /* ---- their messages ---- */
 
 static void expect_page(struct columba_list *list, const struct id *before, uint32_t limit)
@@ -389,13 +475,35 @@ static void who_scrolls_fetches_what_is_behind_the_last_message(void **state)
     columba_list_destroy(shed);
 }
 
+/* As where the newest messages are not for this reader. */
+static bool begins_with_an_empty_page(struct fake_node *whose, const struct message *request,
+                                      struct message *answer)
+{
+    *answer = (struct message){
+        .type = MESSAGE_HISTORY,
+        .history = {.more = true, .next = call_id_beside(whose->rows[0].message, 1)}};
+    return request->type == MESSAGE_HISTORY_READ && id_is_zero(&request->history_read.before);
+}
+
+static void an_empty_page_that_leads_on_is_not_the_conversations_beginning(void **state)
+{
+    (void)state;
+    world.script = begins_with_an_empty_page;
+    device_opens();
+    SHOWS("hello< ");
+}
+
 static void one_id_in_two_conversations_is_of_two_messages(void **state)
 {
     (void)state;
     struct content twin = text_by("bob", "twin");
     twin.created_at_ms = ground.now_ms;
     listed("yard", written("yard", twin), 1);
-    device_opens();
+    device_opens_unseen();
+    struct columba_list *one = columba_store_conversations(store, 1);
+    assert_non_null(strstr(names_in(one), "* +")); /* whichever is shown is the one fetched */
+    columba_list_destroy(one);
+    device_shows();
     SHOWS("hello< ");
     assert_string_equal(shown(filed("yard")), "twin< ");
 }
@@ -596,41 +704,19 @@ static void what_has_not_left_stays_where_there_are_too_many(void **state)
     UNREAD(2, 10);
 }
 
-static void the_newest_message_stays_however_old_it_is(void **state)
+static void what_is_found_first_and_kept_is_the_newest_whenever_it_came(void **state)
 {
     (void)state;
-    world.open.keep_days = 1;
-    said_in("yard", text_by("alice", "older"));
-    said_in("yard", text_by("bob", "old"));
-    device_opens_unseen();
-    device_closes();
-    ground.now_ms += 2 * DAY;
-    ground.is_offline = true;
-    device_opens();
-    assert_string_equal(shown(filed("yard")), "old< ");
-}
-
-static void where_the_file_is_too_large_the_oldest_conversation_gives_way(void **state)
-{
-    (void)state;
-    static const char *const names[] = {"yard", "shed"};
-    const struct id yard = conversation_named(names[0]), shed = conversation_named(names[1]);
-    const unsigned older = id_compare(&yard, &shed) < 0; /* not the first by id */
-    static char text[3900];
-    struct stat about;
-    memset(text, ' ', sizeof(text) - 1);
-    for (unsigned i = 0; i < 20; i++) {
-        said_in(names[i < 10 ? older : !older], text_by("bob", text));
-    }
-    device_opens_unseen();
-    device_closes();
-    assert_int_equal(stat(path, &about), 0);
-    world.open.keep_bytes = (uint64_t)about.st_size - 4 * sizeof(text);
-    ground.is_offline = true;
-    device_opens();
-    pass(SECOND);
-    assert_int_equal(columba_list_count(filed(names[older])), 1);
-    assert_int_equal(columba_list_count(filed(names[!older])), 10);
+    world.open.keep_messages = 1;
+    has_written("bob", "yard", "x1");
+    has_written("bob", "yard", "x2");
+    listed("yard", has_written("bob", "yard", "x3"), 3);
+    device_opens(); /* history comes from the newest on */
+    struct columba_list *list = columba_store_search(store, "x", NULL, 0);
+    assert_string_equal(shown(list), "x1< x2< x3< ");
+    pass(11 * SECOND);
+    assert_string_equal(shown(list), "x3< ");
+    columba_list_destroy(list);
 }
 
 static void what_waits_beyond_the_bound_leaves_its_conversation_as_it_is(void **state)
@@ -654,18 +740,40 @@ static void what_waits_beyond_the_bound_leaves_its_conversation_as_it_is(void **
     assert_int_equal(talk_of(direct)->active_ms, ground.now_ms);
 }
 
+static void what_has_failed_leaves_again_in_the_order_in_which_it_was_written(void **state)
+{
+    (void)state;
+    device_opens();
+    world.refusals[MESSAGE_SEND].error = ERR_NOT_A_MEMBER;
+    const uint64_t one = writes_to("garden", "1"), two = writes_to("garden", "2");
+    goes_offline();
+    OK(columba_store_retry(store, two));
+    OK(columba_store_edit(store, one, "uno", 3));
+    world.refusals[MESSAGE_SEND].error = COLUMBA_OK;
+    world.held_type = MESSAGE_SEND;
+    ground.is_offline = false;
+    until_asked(MESSAGE_SEND);
+    assert_non_null(memmem(node->rows[1].content, node->rows[1].size, "uno", 3));
+}
+
 int test_store_timed_lists(void)
 {
     const struct CMUnitTest tests[] = {
         TIMED_TEST(the_unread_are_the_others_messages_between_marker_and_newest),
         TIMED_TEST(all_is_read_up_to_the_newest_that_the_nodes_have_there),
+        TIMED_TEST(what_is_read_while_a_marker_is_on_its_way_is_told_too),
+        TIMED_TEST(the_nodes_are_not_asked_what_is_unread_where_that_cannot_have_changed),
         TIMED_TEST(who_is_blocked_is_hidden_in_groups_whatever_happens_to_their_messages),
         TIMED_TEST(who_is_unblocked_while_the_blocking_is_on_its_way_is_not_blocked),
         TIMED_TEST(each_choice_is_shown_told_and_heard_by_itself),
         TIMED_TEST(a_draft_is_told_after_a_second_and_a_half_or_with_another_choice),
+        TIMED_TEST(a_choice_is_told_once_whatever_else_is_chosen_meanwhile),
         TIMED_TEST(the_latest_conversations_are_shown_and_only_those_are_fetched),
         TIMED_TEST(joining_and_leaving_make_one_conversation_be_read_anew),
+        TIMED_TEST(conversations_whose_names_begin_alike_are_each_read_anew),
+        TIMED_TEST(a_name_that_the_nodes_did_not_tell_is_shown_once_it_is_used),
         TIMED_TEST(who_scrolls_fetches_what_is_behind_the_last_message),
+        TIMED_TEST(an_empty_page_that_leads_on_is_not_the_conversations_beginning),
         TIMED_TEST(one_id_in_two_conversations_is_of_two_messages),
         TIMED_TEST(a_hole_is_shown_where_it_is_and_asked_for_with_pauses),
         TIMED_TEST(a_search_shows_the_newest_that_have_all_words),
@@ -673,9 +781,9 @@ int test_store_timed_lists(void)
         TIMED_TEST(marks_follow_the_slowest_member_and_never_fall),
         TIMED_TEST(writing_is_shown_where_it_happens_of_sixteen_at_most),
         TIMED_TEST(what_has_not_left_stays_where_there_are_too_many),
-        TIMED_TEST(the_newest_message_stays_however_old_it_is),
-        TIMED_TEST(where_the_file_is_too_large_the_oldest_conversation_gives_way),
+        TIMED_TEST(what_is_found_first_and_kept_is_the_newest_whenever_it_came),
         TIMED_TEST(what_waits_beyond_the_bound_leaves_its_conversation_as_it_is),
+        TIMED_TEST(what_has_failed_leaves_again_in_the_order_in_which_it_was_written),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -50,10 +50,14 @@ static void a_device_goes_on_where_it_was_in_the_cluster_that_it_was_in(void **s
     assert_int_equal(world.begun_at, 2);
     assert_int_equal(status_now().state, COLUMBA_STORE_LIVE);
     device_closes();
-    file_do("UPDATE owner SET cluster = 'other' WHERE cluster = 'test'");
-    device_opens_unseen();
-    assert_int_equal(status_now().state, COLUMBA_STORE_STOPPED);
-    assert_int_equal(status_now().error.code, COLUMBA_ERROR_WRONG_CLUSTER);
+    for (unsigned is_longer = 0; is_longer < 2; is_longer++) {
+        file_do(is_longer ? "UPDATE owner SET cluster = 'tests'"
+                          : "UPDATE owner SET cluster = 'tes' WHERE cluster = 'test'");
+        device_opens_unseen();
+        assert_int_equal(status_now().state, COLUMBA_STORE_STOPPED);
+        assert_int_equal(status_now().error.code, COLUMBA_ERROR_WRONG_CLUSTER);
+        device_closes();
+    }
 }
 
 static void a_device_that_was_displaced_or_unlinked_asks_no_more(void **state)
@@ -237,6 +241,7 @@ static void a_direct_conversation_is_called_by_the_other_user_however_long_that_
     device_opens();
     said_in(direct, text_by("alice", "from her laptop"));
     said_in(direct, text_by(name, "from him"));
+    said_in(direct, text_by("eve", "does not make it hers"));
     says("bob", "in a group");
     settle();
     assert_string_equal(columba_list_conversation(world.conversations.list, 0)->title, "garden");
@@ -280,6 +285,9 @@ static void each_who_writes_is_shown_for_ten_seconds_or_until_their_message(void
     assert_string_equal(garden()->typing, "");
     writes("carol", 0);
     assert_string_equal(garden()->typing, "carol");
+    writes("car", 0);
+    writes("carola", 0);
+    assert_int_equal(strlen(garden()->typing), strlen("carol, car, carola"));
 }
 
 static struct message_member_row members[3];
@@ -345,7 +353,8 @@ static bool blocked_by_rows(struct fake_node *whose, const struct message *reque
     row = (struct message_contact_row){slice_of_text(blocked_there[!is_first]), CONTACT_BLOCKED};
     *answer = (struct message){
         .type = MESSAGE_CONTACTS,
-        .contacts = {.rows = &row, .row_count = 1, .more = is_first, .next = {{1}}}};
+        .contacts = {
+            .rows = &row, .row_count = row.name.size > 0, .more = is_first, .next = {{1}}}};
     return true;
 }
 
@@ -361,7 +370,7 @@ static void who_is_blocked_elsewhere_is_found_out_every_five_minutes(void **stat
     assert_int_equal(asked(MESSAGE_CONTACTS_READ), 2);
     writes("bob", 0);
     assert_string_equal(garden()->typing, "");
-    blocked_there[0] = "bob";
+    blocked_there[0] = ""; /* an empty page */
     pass(5 * MINUTE - 1);
     SHOWS("");
     world.held_type = MESSAGE_CONTACTS_READ;
@@ -502,6 +511,21 @@ static void stretches_without_holes_grow_together_and_are_cut(void **state)
     OK(database_end(file));
 }
 
+static void a_stretch_of_old_messages_does_not_pass_for_the_newest(void **state)
+{
+    (void)state;
+    const struct id low = point(1), high = point(2);
+    device_opens_unseen();
+    database_begin(&store->database, DATABASE_WRITE);
+    span_add(&store->database, &world.garden, &low, &high);
+    OK(database_end(&store->database));
+    struct columba_list *talks = columba_store_conversations(store, 0);
+    columba_list_update(talks, NULL);
+    settle();
+    columba_list_destroy(talks);
+    assert_int_equal(found("hello"), 1);
+}
+
 static void channels_that_are_too_many_are_read_anew_each_half_minute_while_they_are(void **state)
 {
     (void)state;
@@ -520,6 +544,9 @@ static void channels_that_are_too_many_are_read_anew_each_half_minute_while_they
     asked(MESSAGE_HISTORY_READ);
     pass(MINUTE + 5 * SECOND);
     assert_int_equal(asked(MESSAGE_HISTORY_READ), 4); /* twice, by each of the two lists */
+    said_in("yard", text_by("bob", "no mention"));
+    settle();
+    assert_int_equal(asked(MESSAGE_HISTORY_READ), 0);
     static const enum happening others[] = {HAPPENED_JOINED, HAPPENED_CHANNEL};
     for (size_t i = 0; i < COUNT(others); i++) { /* may be too many now */
         world.sessions = 0;
@@ -627,6 +654,15 @@ static void words_that_are_gone_are_overwritten_once_a_minute(void **state)
     OK(columba_store_edit(store, message_at(0)->number, "plane", 5));
     pass(MINUTE + SECOND);
     assert_false(files_have("zeppelin"));
+
+    static char pages[50000];
+    uint64_t number;
+    memset(pages, '~', sizeof(pages) - 1);
+    goes_offline();
+    OK(queue(pages, &number));
+    OK(columba_store_cancel(store, number));
+    pass(MINUTE + SECOND);
+    assert_false(files_have("~~~~~~~~"));
 }
 
 static void an_edited_message_keeps_its_first_text_and_its_newest_until_it_is_deleted(void **state)
@@ -705,7 +741,9 @@ static void the_oldest_go_where_they_are_too_old_or_the_file_too_large(void **st
         uint32_t days;
         uint64_t bytes;
         size_t kept;
-    } bounds[] = {{0, 100 * MIB, 6}, {UINT32_MAX, 0, 6}, {3, 0, 3}, {0, 1, 1}};
+    } bounds[] = {{0, 100 * MIB, 6},  {0, UINT64_C(1) << 32 | 1, 6},
+                  {UINT32_MAX, 0, 6}, {50, 0, 6},
+                  {3, 0, 3},          {0, 1, 1}};
     listed("yard", (struct id){{0}}, 0);
     bob_has_written("yard", 6, "weeds");
     for (size_t i = 0; i < COUNT(bounds); i++) {
@@ -742,6 +780,7 @@ int test_store_timed_news(void)
         TIMED_TEST(messages_without_a_body_are_asked_for_in_turn_once_all_has_come),
         TIMED_TEST(a_list_that_lacks_many_asks_for_them_at_once),
         TIMED_TEST(stretches_without_holes_grow_together_and_are_cut),
+        TIMED_TEST(a_stretch_of_old_messages_does_not_pass_for_the_newest),
         TIMED_TEST(channels_that_are_too_many_are_read_anew_each_half_minute_while_they_are),
         TIMED_TEST(a_message_whose_time_is_over_is_found_and_counted_no_more),
         TIMED_TEST(what_is_over_leaves_as_the_store_opens_a_hundred_at_a_time),

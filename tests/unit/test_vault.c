@@ -251,6 +251,31 @@ static void a_reader_reads_along_and_keeps_the_key_from_changing(void **state)
     database_close(&reader);
 }
 
+static int slept_us;
+
+static int sleep_count(sqlite3_vfs *vfs, int microseconds)
+{
+    (void)vfs;
+    slept_us += microseconds;
+    return microseconds;
+}
+
+static void a_second_writer_waits_for_seconds_and_is_not_let_in(void **state)
+{
+    (void)state;
+    struct database other;
+    file_make(&key);
+    reopen(&key);
+    assert_true(database_open(&other, path, false, &key));
+    other.vault->vfs.xSleep = sleep_count;
+    database_begin(&database, DATABASE_WRITE);
+    database_begin(&other, DATABASE_WRITE);
+    assert_int_equal(database_end(&other), ERR_IN_USE);
+    assert_in_range(slept_us, 1000000, 5000000);
+    assert_int_equal(database_end(&database), COLUMBA_OK);
+    database_close(&other);
+}
+
 static void no_two_files_share_a_key_and_no_two_blocks_a_nonce(void **state)
 {
     (void)state;
@@ -355,6 +380,8 @@ static void a_file_that_is_not_sealed_anew_says_why(void **state)
 
     snprintf(lock, sizeof(lock), "%s-lock", path);
     int file = open(lock, O_RDWR);
+    struct stat about;
+    assert_true(fstat(file, &about) == 0 && (about.st_mode & 0777) == 0600);
     assert_int_equal(flock(file, LOCK_EX), 0);
     const int input = dup(0);
     close(0); /* whichever descriptor its lock gets */
@@ -364,7 +391,9 @@ static void a_file_that_is_not_sealed_anew_says_why(void **state)
     close(file);
     assert_int_equal(unlink(lock) + mkdir(lock, 0700), 0);
     reseal_fails(given, COLUMBA_ERROR_IO, lock);
-    assert_int_equal(rmdir(lock), 0);
+    assert_int_equal(rmdir(lock) + symlink(path, lock), 0);
+    reseal_fails(given, COLUMBA_ERROR_IO, strerror(ELOOP));
+    assert_int_equal(unlink(lock), 0);
 
     file = open(path, O_WRONLY);
     assert_int_equal(pwrite(file, "altered", 7, lseek(file, 0, SEEK_END) - 7), 7);
@@ -502,6 +531,7 @@ int main(void)
         TEST(a_write_torn_anywhere_loses_nothing_acknowledged),
         TEST(a_file_is_sealed_later_and_gets_another_key),
         TEST(a_reader_reads_along_and_keeps_the_key_from_changing),
+        TEST(a_second_writer_waits_for_seconds_and_is_not_let_in),
         TEST(no_two_files_share_a_key_and_no_two_blocks_a_nonce),
         TEST(two_files_are_open_at_once_and_read_from_any_byte),
         TEST(what_is_temporary_stays_in_memory_and_a_reader_writes_nothing),
