@@ -89,7 +89,8 @@ columba_unit_test(replica_write LIBS columba_core
 set(solo_sources solo.c ring_cluster.c test_solo_logs.c test_solo_mishaps.c test_solo_outbox.c
     test_solo_pages.c test_solo_pushes.c test_solo_repair.c test_solo_replica.c test_solo_rows.c
     test_solo_runs.c test_solo_sessions.c test_solo_trim.c test_solo_hints.c test_solo_tasks.c
-    test_solo_answers.c test_solo_peers.c test_solo_requests.c test_solo_told.c)
+    test_solo_answers.c test_solo_peers.c test_solo_requests.c test_solo_told.c
+    test_solo_mending.c)
 list(TRANSFORM solo_sources PREPEND ${CMAKE_SOURCE_DIR}/tests/unit/)
 columba_unit_test(solo LIBS columba_core
     SOURCES ${solo_sources} ${CMAKE_SOURCE_DIR}/tests/sim/found.c)

@@ -364,6 +364,13 @@ unsigned solo_sent_count(enum message_type type)
     return count;
 }
 
+void levels_set(uint16_t keyspace, enum consistency reads, enum consistency writes)
+{
+    struct topology_keyspace *all = (void *)(uintptr_t)solo.topology->keyspaces;
+    all[keyspace].read_consistency = reads;
+    all[keyspace].write_consistency = writes;
+}
+
 struct core_counters solo_counters(void)
 {
     struct core_counters counters;

@@ -89,6 +89,8 @@ void solo_peer_is(uint16_t node, bool is_up);
 /* The last request of this type that went to a peer, and how many did. */
 const struct said *solo_sent(enum message_type type);
 unsigned solo_sent_count(enum message_type type);
+/* Where there is one replica nothing can be done at TWO. */
+void levels_set(uint16_t keyspace, enum consistency reads, enum consistency writes);
 struct core_counters solo_counters(void);
 /* Commits are held, and as many wait for them as may. */
 void solo_batch_fill(void);
@@ -159,6 +161,7 @@ int test_solo_outbox(void);
 int test_solo_runs(void);
 int test_solo_pushes(void);
 int test_solo_repair(void);
+int test_solo_mending(void);
 int test_solo_trim(void);
 int test_solo_hints(void);
 int test_solo_tasks(void);

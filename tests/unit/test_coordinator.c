@@ -177,6 +177,18 @@ static void the_heir_is_the_admin_of_longest_standing_or_else_such_a_member(void
     }
 }
 
+static void an_owner_can_step_down_for_any_other_member(void **state)
+{
+    (void)state;
+    static const char *const names[] = {"u0", "u1", "u2", "u3"};
+    world_begin();
+    done(N1, creating("club", "", crowd(4)));
+    for (unsigned i = 1; i < COUNT_OF(names); i++) {
+        done(N1, giving(MEMBER_OWNER, "club", names[i]));
+        assert_done(N1, giving(MEMBER_PLAIN, "club", names[i - 1]));
+    }
+}
+
 static void members_count_on_whichever_page_they_are(void **state)
 {
     (void)state;
@@ -412,6 +424,12 @@ static void members_are_remembered_unless_replicas_differ_in_their_acts(void **s
     counts_reset();
     assert_int_equal(reads_for_a_message(N2), 1);
     assert_int_equal(world.writes_to[PARTITION_CONVERSATION], 2); /* none by the old members */
+    isolate(N2, true); /* they differ on the first of several pages */
+    done(N1, setting("club", "", (struct message_conversation_set){.may_add = ADMINS_MAY}));
+    isolate(N2, false);
+    world.page_rows = 2;
+    done(N2, get);
+    assert_true(reads_for_a_message(N2) > 0);
 }
 
 /* A replica that missed the act has no more. */
@@ -540,6 +558,7 @@ int main(void)
         WORLD_TEST(of_all_rules_only_a_block_silences_the_other_one_of_a_pair),
         WORLD_TEST(the_audit_log_gets_each_change_of_members_and_who_made_it),
         WORLD_TEST(the_heir_is_the_admin_of_longest_standing_or_else_such_a_member),
+        WORLD_TEST(an_owner_can_step_down_for_any_other_member),
         WORLD_TEST(members_count_on_whichever_page_they_are),
         WORLD_TEST(who_is_always_overtaken_by_other_acts_gives_up),
         WORLD_TEST(many_acts_at_once_are_all_carried_out),

@@ -659,9 +659,12 @@ static void a_new_device_is_placed_only_where_all_its_places_are_known_and_kept(
     (void)state;
     struct device cid = {.user = "cid", .node = N2};
     ben_listens();
-    unheard = conversation("news");
-    world.meddle = loses_log_reads;
-    assert_answered(ERR_UNAVAILABLE, N2, asking(&cid));
+    done(N1, creating("more", "ann", "ann ben cid"));
+    for (cid.session = 0; cid.session < 2; cid.session++) {
+        unheard = conversation(cid.session == 0 ? "news" : "more");
+        world.meddle = loses_log_reads;
+        assert_answered(ERR_UNAVAILABLE, N2, asking(&cid));
+    }
     world.meddle = refuses_writes;
     assert_answered(ERR_OUTCOME_UNKNOWN, N2, asking(&cid));
 }

@@ -410,25 +410,28 @@ static void what_is_wrong_with_a_change_of_a_row_is_said(void **state)
 static void a_row_shows_the_columns_that_are_asked_for_while_they_last(void **state)
 {
     (void)state;
-    const uint64_t stamp = hlc_of_unix_ms(5000);
+    const uint64_t stamp = hlc_of_unix_ms(5000), life_ms = UINT32_MAX * SECOND;
     struct wide_column columns[] = {column_of(WIDE_LAST, "a", "b"), column_of(WIDE_LAST, "b", ""),
                                     column_of(WIDE_FIRST, "c", "\1"),
                                     column_of(WIDE_GREATEST, "d", "9")};
     columns[1].is_removed = true;
-    columns[0].expires_ms = 10;
+    columns[0].expires_ms = life_ms;
     const struct message_wide_write write = {.key = filler(1), .columns = columns_of(columns, 4)};
     const struct slice row = wide_row_make(&write, stamp, &world.arena);
     assert_int_equal(wide_row_newest(row), stamp);
     assert_true(
         wide_row_meets(row, 0, &(struct message_wide_change){.lacks = columns_of(columns + 1, 1)}));
     columns[1] = columns[0];
-    columns[1].expires_ms = 5010;
+    columns[1].expires_ms = 5000 + life_ms;
     columns[1].stamp = columns[2].stamp = stamp;
     const struct {
         uint64_t unix_ms;
         const char *names;
         size_t first, count;
-    } cases[] = {{5009, "", 1, 3}, {5010, "", 2, 2}, {0, "\1c\1b\1a", 1, 2}, {0, "\1b", 0, 0}};
+    } cases[] = {{4999 + life_ms, "", 1, 3},
+                 {5000 + life_ms, "", 2, 2},
+                 {0, "\1c\1b\1a", 1, 2},
+                 {0, "\1b", 0, 0}};
     for (size_t i = 0; i < COUNT_OF(cases); i++) {
         struct writer shown = writer_of(arena_allocate(&world.arena, KIB), KIB);
         wide_row_show(row, cases[i].unix_ms, slice_of_text(cases[i].names), &shown);

@@ -72,6 +72,24 @@ static void where_another_device_is_in_a_channel_is_not_where_this_one_is(void *
     assert_non_null(device_heard(&ben, HAPPENED_MESSAGE, &send.send.message));
 }
 
+static void an_answer_of_a_channel_that_is_lost_comes_again_on_any_node(void **state)
+{
+    (void)state;
+    ben_pauses_in("news", "ann ben cid dan");
+    for (uint16_t node = N1; node <= N3; node++) {
+        ben = (struct device){.user = "ben", .node = node, .session = 1u + node};
+        device_listen(&ben);
+        done(N1, sending("news", "ann", "first"));
+        assert_true(device_step(&ben));
+        const struct device before = ben;
+        const struct message lost = done(N1, sending("news", "ann", "second"));
+        assert_true(device_step(&ben));
+        ben = before;
+        device_listen(&ben);
+        assert_non_null(device_heard(&ben, HAPPENED_MESSAGE, &lost.send.message));
+    }
+}
+
 static void the_way_through_a_channels_backlog_is_written_down_every_second(void **state)
 {
     (void)state;
@@ -207,6 +225,7 @@ int test_coordinator_sessions(void)
     const struct CMUnitTest tests[] = {
         WORLD_TEST(a_device_has_been_elsewhere_if_it_is_further_in_any_log),
         WORLD_TEST(where_another_device_is_in_a_channel_is_not_where_this_one_is),
+        WORLD_TEST(an_answer_of_a_channel_that_is_lost_comes_again_on_any_node),
         WORLD_TEST(the_way_through_a_channels_backlog_is_written_down_every_second),
         WORLD_TEST(a_channel_is_followed_though_the_joining_is_read_in_a_backlog),
         WORLD_TEST(signals_take_the_room_that_events_leave_in_an_answer),

@@ -179,9 +179,9 @@ static void writes_that_fail_for_a_change_end_it_after_a_minute(void **state)
 {
     (void)state;
     keeper_of(0, NODES, 2, 3);
-    assert_int_equal(look(3, 0, 100 * SECOND), KEEPER_REST);
-    assert_int_equal(look(3, 0, 159 * SECOND), KEEPER_REST);
-    assert_int_equal(look(3, 0, 160 * SECOND), KEEPER_TAKE_BACK);
+    assert_int_equal(look(2, 0, 100 * SECOND), KEEPER_REST);
+    assert_int_equal(look(2, 0, 159 * SECOND), KEEPER_REST);
+    assert_int_equal(look(2, 0, 160 * SECOND), KEEPER_TAKE_BACK);
     assert_int_equal(keeper_change(&keeper, KEEPER_TAKE_BACK).name.size, 0);
     assert_int_equal(keeper_change(&keeper, KEEPER_TAKE_BACK).kind, RING_ABORT);
 }

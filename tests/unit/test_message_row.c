@@ -83,6 +83,9 @@ static void it_is_shown_until_then(void **state)
     assert_true(is_shown(sent(1, 10, 0), 9999));
     assert_false(is_shown(sent(1, 10, 0), 10000));
     assert_false(is_shown(sent(1, 10, 20), 10000));
+    const uint64_t longest_ms = CONTENT_LIFETIME_MAX_S * UINT64_C(1000);
+    assert_true(is_shown(sent(1, CONTENT_LIFETIME_MAX_S, 0), longest_ms - 1));
+    assert_false(is_shown(sent(1, 0, CONTENT_LIFETIME_MAX_S), longest_ms));
 }
 
 /* The conversation's retention was another one at a later attempt to send it. */

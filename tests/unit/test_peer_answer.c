@@ -261,7 +261,9 @@ static void a_digest_is_whole_and_comes_alone(void **state)
     query.flags |= READ_DIGEST;
     answer.rows.digest = slice_of(packed, 15);
     assert_int_equal(checked(), ERR_BAD_ANSWER);
-    answer.rows.digest.size++;
+    answer.rows.digest.size = 17;
+    assert_int_equal(checked(), ERR_BAD_ANSWER);
+    answer.rows.digest.size = 16;
     assert_int_equal(checked(), COLUMBA_OK);
     row_add(9, 1);
     assert_int_equal(checked(), ERR_BAD_ANSWER);

@@ -8,7 +8,8 @@
 
 #define PER_S 5u
 #define BURST (PER_S * QUOTA_BURST_MS / 1000u)
-#define START_MS 1000000u
+/* A node is up for longer than 32 bits count. */
+#define START_MS ((UINT64_C(1) << 32) - 1000)
 
 static struct quota quota;
 

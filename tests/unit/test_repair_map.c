@@ -108,6 +108,11 @@ static void what_came_late_has_to_be_shown_to_all(void **state)
     compare_with(OTHER, 17000);
     compare_with(THIRD, 18000);
     assert_int_equal(through_ms(PIECE), 16000);
+    changes_set(&written, PIECE); /* a round that proves nothing takes nothing back */
+    change(PIECE, 18000);
+    compare_with(OTHER, 19000);
+    compare_with(THIRD, 20000);
+    assert_int_equal(through_ms(PIECE), 16000);
 }
 
 static void what_could_not_be_compared_holds_it_up(void **state)
@@ -262,6 +267,28 @@ static void an_order_that_is_dropped_leaves_what_was_due_anyway_and_nothing_else
     assert_false(stretch.is_ordered);
 }
 
+static void orders_add_up_and_a_stretch_is_ordered_if_any_of_its_pieces_is(void **state)
+{
+    (void)state;
+    struct changes pieces = {0}, busy;
+    struct repair_stretch stretch;
+    changes_set(&pieces, PIECE);
+    repair_map_order_tables(&map, &pieces, 2);
+    repair_map_order_tables(&map, &pieces, 4);
+    assert_true(repair_map_take(&map, &cluster, OTHER, 0, &stretch));
+    assert_int_equal(stretch.tables, 6);
+    repair_map_order(&map, &pieces, 5000);
+    repair_map_under_way(&map, &cluster, &busy);
+    assert_memory_equal(&busy, &pieces, sizeof busy);
+    change(PIECE + 1, 5000);
+    assert_true(repair_map_take(&map, &cluster, OTHER, 0, &stretch) && stretch.is_ordered);
+    change(PIECE + 1, 6000);
+    assert_true(repair_map_take(&map, &cluster, OTHER, 0, &stretch) && !stretch.is_ordered);
+    cluster_peer_set(&cluster, THIRD, true, false); /* no round goes on with it */
+    repair_map_under_way(&map, &cluster, &busy);
+    assert_false(changes_has(&busy, PIECE));
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, map_make, map_destroy)
@@ -278,6 +305,7 @@ int main(void)
         TEST(a_piece_of_which_one_side_was_put_back_is_not_compared),
         TEST(what_was_given_counts_as_compared_but_ends_no_round),
         TEST(an_order_that_is_dropped_leaves_what_was_due_anyway_and_nothing_else),
+        TEST(orders_add_up_and_a_stretch_is_ordered_if_any_of_its_pieces_is),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,6 +6,7 @@
 
 #include "node/core/coordinator/register_state.h"
 #include "node/core/coordinator/shared_read.h"
+#include "node/core/coordinator/write.h"
 #include "node/core/state.h"
 #include "proto/wide.h"
 #include "ring/consistency.h"
@@ -67,7 +68,8 @@ static struct message written_make(char letter, const struct message *asked)
                                                    ['d'] = ERR_DISCONNECTED,
                                                    ['b'] = ERR_BAD_ANSWER};
     assert_int_equal(asked->type, MESSAGE_WRITE);
-    return *MESSAGE(WRITTEN, .written.error = errors[(uint8_t)letter]);
+    return *MESSAGE(WRITTEN, .written = {.error = errors[(uint8_t)letter],
+                                         .membership_version = letter == 'N' ? 9 : 8});
 }
 
 static void a_failed_write_says_whether_it_may_be_there_and_only_then_leaves_hints(void **state)
@@ -125,6 +127,28 @@ static void a_failed_write_says_whether_it_may_be_there_and_only_then_leaves_hin
         solo_wait(2 * solo.config.write_timeout_ms);
         assert_int_equal(solo_counters().hints_kept - before.hints_kept, cases[i].hints);
         assert_int_equal(solo_counters().timeouts - before.timeouts, cases[i].error == ERR_TIMEOUT);
+    }
+}
+
+static void newest_is_known(struct core *core, struct op *op)
+{
+    assert_int_equal(write_membership_version(core, op), 9);
+    op_end(core, op);
+}
+
+static void the_newest_members_that_any_replica_knows_count(void **state)
+{
+    (void)state;
+    static const char *const scripts[] = {"N+.", "+N."};
+    elsewhere_begin(PARTITION_CONVERSATION, written_make);
+    const struct partition of = partition_conversation(&solo.core->cluster, &partition);
+    for (size_t i = 0; i < COUNT_OF(scripts); i++) {
+        script = scripts[i];
+        write_start(solo.core, op_begin_coordinated(solo.core), &of,
+                    &message_write_of(partition, partition, "hi")->write, CONSISTENCY_QUORUM,
+                    newest_is_known);
+        solo_play();
+        assert_string_equal(script, "");
     }
 }
 
@@ -342,6 +366,10 @@ static void who_takes_a_change_of_the_ring_back_proposes_nothing_else(void **sta
     promised_far = 0;
     assert_int_equal(taking_back_ends("gg.gg."), COLUMBA_OK);
     assert_int_equal(taking_back_ends("gv."), ERR_UNAVAILABLE);
+    /* And no ballot is numbered by a clock that is wrong. */
+    solo_step(&(struct event){.type = EVENT_CLOCK});
+    assert_int_equal(taking_back_ends("gg.gg."), COLUMBA_OK);
+    assert_int_equal(solo_sent(MESSAGE_BALLOT)->message.ballot.number, 1);
 }
 
 static void a_ballot_that_is_granted_after_its_taking_back_was_given_up_just_ends(void **state)
@@ -362,6 +390,7 @@ int test_solo_answers(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(a_failed_write_says_whether_it_may_be_there_and_only_then_leaves_hints),
+        TEST(the_newest_members_that_any_replica_knows_count),
         TEST(a_read_asks_whom_it_must_and_answers_when_a_quorum_has_the_newest),
         TEST(a_read_serves_only_those_who_ask_for_just_the_same),
         TEST(a_register_is_told_as_a_quorum_has_it_for_good),

@@ -130,13 +130,67 @@ static void who_has_lost_its_data_again_waits_for_another_fold(void **state)
     }
 }
 
+static const struct message *loss(uint64_t lost)
+{
+    return message_kept(MESSAGE(LOGS_READ, .logs_read = {.first = 1, .last = 2, .lost = lost}));
+}
+
+static void it_is_lost_once_more(void)
+{
+    solo.holds_commits = true;
+    solo_post(PEER, loss(3));
+}
+
+static void each_loss_has_a_fold_of_its_own_and_of_all_users(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < 300; i++) {
+        event_comes(user_at(i));
+    }
+    assert_peer_asked(loss(1), COLUMBA_OK);
+    assert_int_equal(core_unfolded(solo.core), 0);
+    solo.while_committing = it_is_lost_once_more;
+    assert_peer_asked(loss(2), COLUMBA_OK);
+    const uint64_t asked = solo_post(PEER, loss(3));
+    solo_play();
+    assert_null(solo_answer(asked));
+}
+
 static void events_of_another_replica_are_read_as_its_own(void **state)
 {
     (void)state;
     const struct id ann = ANN;
     assert_true(user_log_take(solo.core, &ann, letters(2 * LOG_EVENT_BYTES)));
-    solo_play();
     assert_int_equal(events_in(LOG(.user = ann)), 2);
+    /* No time passes over a row in which any event has none. */
+    for (unsigned timeless = 0; timeless <= 2; timeless++) {
+        const struct id user = user_at(timeless);
+        uint8_t events[3][LOG_EVENT_BYTES] = {{0}};
+        events[timeless][1] = EVENT_IS_TIMELESS;
+        assert_true(user_log_take(solo.core, &user, slice_of(events, 2 * LOG_EVENT_BYTES)));
+        assert_int_equal(events_in(LOG(.user = user, .since_ms = solo.unix_ms + DAY_MS)),
+                         timeless < 2 ? 2 : 0);
+    }
+}
+
+static void events_of_one_batch_with_one_id_are_each_their_own_after_a_start(void **state)
+{
+    (void)state;
+    const struct id hello = id_at(solo.unix_ms, "ben"), other = conversation_of("other");
+    for (unsigned i = 0; i < 3; i++) {
+        struct message *fanout =
+            fanout_of(user_at(i), HAPPENED_MESSAGE, i == 2 ? other : CLUB, hello);
+        fanout->fanout.lifetime_s = i == 0;
+        solo_post(PEER, fanout);
+    }
+    solo_wait(SECOND_MS);
+    solo_start();
+    for (unsigned i = 0; i < 3; i++) {
+        const struct message_inbox_row *row =
+            ask(MESSAGE(INBOX_READ, .inbox_read.user = user_at(i)))->inbox.rows;
+        assert_int_equal(id_equal(&row->conversation, &other), i == 2);
+        assert_int_equal(row->unread, i > 0);
+    }
 }
 
 /* ---- rows as they travel ---- */
@@ -224,6 +278,7 @@ static void a_tail_has_room_for_so_many_rows_and_events_and_knows_its_oldest(voi
     const unsigned events_max = 64, rows_max = events_max / LOG_TAIL_EVENTS_PER_ROW;
     struct log_tail tail;
     assert_int_equal(log_tail_init(&tail, memory_system(), events_max), 0);
+    tail.events_begin = tail.events_end = tail.oldest = UINT32_MAX - 10; /* positions wrap */
     log_tail_fold(&tail, row_append(&tail, 100, events_max - 2), row_is_done, NULL);
     for (unsigned rows = 0; rows < rows_max; rows++) {
         assert_true(log_tail_has_room(&tail, events_max - rows));
@@ -243,9 +298,11 @@ static void no_more_users_are_folded_than_were_asked_for(void **state)
     (void)state;
     uint32_t behind[6];
     bool is_all;
+    struct log_tail *tail = &solo.core->user_log.tail;
+    tail->events_begin = tail->events_end = tail->oldest = UINT32_MAX - 2; /* positions wrap */
     for (unsigned i = 0; i < COUNT_OF(behind); i++) {
         event_comes(user_at(i));
-        behind[i] = solo.core->user_log.tail.events_end;
+        behind[i] = tail->events_end;
     }
     fold_oldest(solo.core, 2);
     assert_int_equal(core_unfolded(solo.core), 4);
@@ -289,20 +346,26 @@ static void more_events_than_a_fragment_holds_are_all_folded(void **state)
     for (unsigned count = FOLD_EVENTS_MAX; count <= FOLD_EVENTS_MAX + 1; count++) {
         solo_reopen(0, 1);
         struct writer row = writer_with(64 * KIB);
+        struct id message;
         writer_u8(&row, USER_LOG_FORMAT);
         for (unsigned i = 0; i < count; i++) {
-            const struct id message = id_at(solo.unix_ms, "ben");
+            message = id_at(solo.unix_ms - count + i, "ben");
             writer_u8(&row, HAPPENED_MESSAGE);
             writer_id(&row, &club);
             writer_id(&row, &message);
             writer_u16(&row, 1);
-            writer_u8(&row, 0);
+            writer_u8(&row, EVENT_MENTIONS);
             writer_id(&row, &ann);
         }
         local_put(local_sequence_key(LOCAL_ARRIVAL, 1), writer_done(&row));
         solo_start();
         assert_int_equal(
             ask(MESSAGE(INBOX_READ, .inbox_read = {.user = ann}))->inbox.rows[0].unread, count);
+        /* Of more mentions than are kept, the newest. */
+        const struct slice kept =
+            stored_cell(PARTITION_USER, ann, TABLE_INBOX, id_bytes(club), COLUMN_INBOX_MENTIONED)
+                .value;
+        assert_memory_equal(kept.data + kept.size - ID_BYTES, message.bytes, ID_BYTES);
     }
 }
 
@@ -369,7 +432,9 @@ int test_solo_logs(void)
         TEST(what_came_since_a_time_is_found_by_halves),
         TEST(all_logs_of_a_range_are_read_page_by_page),
         TEST(who_has_lost_its_data_again_waits_for_another_fold),
+        TEST(each_loss_has_a_fold_of_its_own_and_of_all_users),
         TEST(events_of_another_replica_are_read_as_its_own),
+        TEST(events_of_one_batch_with_one_id_are_each_their_own_after_a_start),
         TEST(rows_ascend_within_what_was_asked_for_and_are_whole),
         TEST(a_tail_is_folded_when_it_is_as_long_as_it_may_be),
         TEST(a_tail_has_room_for_so_many_rows_and_events_and_knows_its_oldest),

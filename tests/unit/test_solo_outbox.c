@@ -129,7 +129,8 @@ static void a_try_that_found_no_room_is_none_and_all_rest_for_a_moment(void **st
 
 static void row_put(uint8_t format, unsigned first, unsigned count, size_t more_bytes)
 {
-    const struct id club = conversation_of("club");
+    struct id club = conversation_of("club");
+    id_keyspace_set(&club, solo.keyspace);
     uint8_t bytes[KIB];
     struct writer row = writer_of(bytes, sizeof bytes);
     writer_u8(&row, format);
@@ -150,6 +151,8 @@ static void what_is_no_row_of_an_outbox_is_passed_over(void **state)
     row_put(OUTBOX_ROW_FORMAT + 1, 1, 1, 0);
     row_put(OUTBOX_ROW_FORMAT, 2, 1, 1);
     row_put(OUTBOX_ROW_FORMAT, 3, 1, 0);
+    solo.keyspace = 2; /* which is not there any more */
+    row_put(OUTBOX_ROW_FORMAT, 4, 1, 0);
     small_start();
     assert_int_equal(entries(), 1);
 }

@@ -192,6 +192,7 @@ static void whatever_allocation_fails_everybody_is_woken_in_the_end(void **state
         solo_reopen(0, 1);
         const struct id club = club_start();
         device_set("cy", TEXT("phone"), "");
+        device_set("ben", TEXT("watch"), "token");
         send_text(club, "ann", "hello");
         solo.failing_allocation = at;
         solo_wait(10);
@@ -203,7 +204,7 @@ static void whatever_allocation_fails_everybody_is_woken_in_the_end(void **state
             solo_wait(SECOND_MS);
             service_answers();
         }
-        assert_true(solo.woken > 0);
+        assert_true(strstr(woken, "ben/phone") != NULL && strstr(woken, "ben/watch") != NULL);
         assert_int_equal(solo_counters().outbox_entries, 0);
         assert_int_equal(solo.core->takeovers.under_way, 0);
     }
@@ -274,6 +275,7 @@ static void entries_are_hurried_when_a_node_is_lost_and_only_then(void **state)
 {
     (void)state;
     const struct id club = conversation_make("club", "ann", NULL);
+    levels_set(0, CONSISTENCY_ONE, CONSISTENCY_TWO); /* a take-over only reads */
     static const bool is_up[] = {true, false, false, true};
     for (size_t i = 0; i < COUNT_OF(is_up); i++) {
         message_is_left_here(club);
@@ -303,6 +305,31 @@ static void a_change_that_is_taken_over_goes_to_the_group_that_it_was_made_in(vo
     const uint64_t events = solo_counters().log_events;
     solo_wait(2 * solo.config.takeover_delay_ms);
     assert_int_equal(solo_counters().log_events - events, 2);
+}
+
+static void a_change_without_a_record_is_done_with_only_if_that_went_for_its_age(void **state)
+{
+    (void)state;
+    for (unsigned is_old = 0; is_old <= 1; is_old++) {
+        solo_reopen(3, 3);
+        solo.config.forget_after_ms = SECOND_MS;
+        solo.peers = peers_alike;
+        solo_start();
+        const struct id club = conversation_make("club", "ann", NULL);
+        const uint64_t made_ms = solo.unix_ms - solo.config.records_kept_ms + (is_old ? 0 : DAY_MS);
+        struct message *write = message_write_of(club, id_at(made_ms, "ann"), "hello");
+        write->write.has_outbox = true;
+        write->write.outbox_kind = HAPPENED_CHANGE;
+        write->write.outbox_message = id_at(made_ms, "ann");
+        assert_peer_asked(write, COLUMBA_OK);
+        solo.failing_read = 1; /* its own */
+        for (uint64_t tries = 1; tries <= 2; tries++) {
+            while (solo_counters().takeovers < tries) {
+                solo_wait(SECOND_MS);
+            }
+            assert_int_equal(solo_counters().outbox_entries, !is_old || tries == 1);
+        }
+    }
 }
 
 /* ---- who wants to be woken ---- */
@@ -382,6 +409,7 @@ int test_solo_pushes(void)
         TEST(a_take_over_that_finds_no_memory_holds_the_others_up_for_a_moment),
         TEST(entries_are_hurried_when_a_node_is_lost_and_only_then),
         TEST(a_change_that_is_taken_over_goes_to_the_group_that_it_was_made_in),
+        TEST(a_change_without_a_record_is_done_with_only_if_that_went_for_its_age),
         TEST(a_push_says_whom_to_wake_for_what_and_is_urgent_between_two),
         TEST(whatever_read_fails_just_those_are_woken_who_want_it),
     };

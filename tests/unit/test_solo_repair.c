@@ -281,8 +281,9 @@ static void a_key_that_is_none_is_counted(void **state)
     ring_open(2);
     row_put(peers.engine, 5, user_of("not of this token"), 1);
     solo_start();
-    all_order();
+    const struct task *task = all_order();
     solo_wait(SECOND_MS);
+    assert_int_equal(task->state, TASK_RUNNING);
     assert_int_equal(solo_counters().comparisons_refused, 1);
 }
 

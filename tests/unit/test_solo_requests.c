@@ -7,6 +7,7 @@
 #include "node/core/replica/session.h"
 #include "proto/act.h"
 #include "proto/change.h"
+#include "proto/happening.h"
 #include "proto/request.h"
 #include "proto/wide.h"
 #include "ring/document.h"
@@ -152,14 +153,6 @@ static void a_user_does_nothing_in_the_name_or_the_conversation_of_another(void 
     }
 }
 
-/* There is one replica: nothing can be done at TWO. */
-static void levels_set(uint16_t keyspace, enum consistency reads, enum consistency writes)
-{
-    struct topology_keyspace *all = (void *)(uintptr_t)solo.topology->keyspaces;
-    all[keyspace].read_consistency = reads;
-    all[keyspace].write_consistency = writes;
-}
-
 /* Of those that have a level. */
 static void samples_ask(bool writing, enum columba_error error)
 {
@@ -207,6 +200,66 @@ static void a_level_that_is_asked_for_counts_but_no_weak_one_in_a_users_act(void
         solo.user = (struct id){{0}};
     }
     samples_ask(true, COLUMBA_OK);
+}
+
+static void what_a_request_is_judged_by_is_read_at_the_keyspaces_level(void **state)
+{
+    (void)state;
+    const struct message_member ann = {TEXT("ann")};
+    const struct id club = conversation_make("club", "ann", "ben", NULL);
+    struct message *deletion =
+        change_of(club, send_text(club, "ann", "hello"), "ann", CHANGE_DELETION, NOTHING);
+    deletion->change.consistency = CONSISTENCY_ONE;
+    levels_set(0, CONSISTENCY_TWO, CONSISTENCY_ONE);
+    assert_asked(deletion, ERR_UNAVAILABLE);
+    assert_asked(MESSAGE(INBOX_SET, .inbox_set = {ANN, club, .choices = INBOX_CHOICE_PINNED,
+                                                  .consistency = CONSISTENCY_ALL}),
+                 ERR_UNAVAILABLE);
+    assert_asked(MESSAGE(WIDE_CLEAR, .wide_clear = {ROWS, .stamp = hlc_of_unix_ms(solo.unix_ms)}),
+                 ERR_UNAVAILABLE);
+    assert_asked(MESSAGE(MEMBERS_CHANGE,
+                         .members_change = {club, .kind = ACT_REMOVE, .members = &ann,
+                                            .member_count = 1, .consistency = CONSISTENCY_ONE}),
+                 ERR_UNAVAILABLE);
+    /* To have claimed a name is not to have made its conversation. */
+    levels_set(0, CONSISTENCY_ONE, CONSISTENCY_TWO);
+    solo.user = ANN;
+    const struct message *refusal =
+        ask(MESSAGE(CONVERSATION_CREATE, .conversation_create = {TEXT("new"), .by = ann.name}));
+    assert_true(error_of(refusal) == ERR_UNAVAILABLE && !refusal->status.outcome_unknown);
+}
+
+static enum columba_error objection;
+static struct slice first_attempt;
+
+/* This node takes the first attempt, and then its disk is full. */
+static const struct message *peers_object(const struct said *asked)
+{
+    const struct message_write *write = &asked->message.write;
+    if (asked->message.type != MESSAGE_WRITE) {
+        return peers_alike(asked);
+    }
+    first_attempt = first_attempt.size > 0 ? first_attempt : write->packed;
+    /* A message keeps its stamp. */
+    assert_true(write->outbox_kind != HAPPENED_MESSAGE ||
+                slice_equal(write->packed, first_attempt));
+    solo_step(&(struct event){.type = EVENT_DISK, .disk.is_full = true});
+    return message_kept(MESSAGE(WRITTEN, .written.error = objection));
+}
+
+static void what_an_earlier_attempt_has_left_on_a_replica_is_not_forgotten(void **state)
+{
+    (void)state;
+    static const unsigned tried[] = {0, 1, 4, 1}; /* a message, a change, an act */
+    for (size_t i = 0; i < COUNT_OF(tried); i++) {
+        solo_reopen(3, 3);
+        solo.peers = peers_alike;
+        samples_make(0);
+        solo.peers = peers_object;
+        objection = i < 3 ? ERR_STALE_MEMBERS : ERR_TOO_LARGE;
+        first_attempt = NOTHING;
+        assert_true(sample_ask(&samples[tried[i]], objection)->status.outcome_unknown);
+    }
 }
 
 /* ---- shares ---- */
@@ -542,6 +595,8 @@ int test_solo_requests(void)
         TEST(a_user_does_nothing_in_the_name_or_the_conversation_of_another),
         TEST(a_request_goes_by_the_levels_of_its_own_keyspace),
         TEST(a_level_that_is_asked_for_counts_but_no_weak_one_in_a_users_act),
+        TEST(what_a_request_is_judged_by_is_read_at_the_keyspaces_level),
+        TEST(what_an_earlier_attempt_has_left_on_a_replica_is_not_forgotten),
         TEST(a_service_has_a_share_for_each_connection_and_a_user_one_for_all),
         TEST(messages_changes_and_contacts_count_against_their_user_by_their_bytes),
         TEST(who_has_sent_too_much_still_takes_something_away),

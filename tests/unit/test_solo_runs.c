@@ -101,7 +101,7 @@ static void runs_are_stored_now_and_then_and_read_back_when_the_disk_works(void 
     (void)state;
     solo_wait(SECOND_MS);
     for (unsigned i = 0; i < DEAD_RUN_WAYS; i++) {
-        run_put(2 * i, 2 * i, 1);
+        run_put(2 * i, 2 * i, solo.unix_ms);
     }
     solo.puts = 0;
     solo_wait(DEAD_RUNS_KEEP_MS / 2);
@@ -113,7 +113,8 @@ static void runs_are_stored_now_and_then_and_read_back_when_the_disk_works(void 
         solo_start();
         solo_wait(2 * SECOND_MS);
         for (unsigned i = 0; i < 2 * DEAD_RUN_WAYS; i++) {
-            assert_int_equal(run_at(i, 1) != NULL, i % 2 == 0);
+            assert_int_equal(run_at(i, solo.unix_ms) != NULL, i % 2 == 0);
+            assert_null(run_at(i, solo.unix_ms - DAY_MS));
         }
     }
 }
@@ -201,7 +202,10 @@ static void a_run_that_was_found_is_jumped_over_either_way_until_a_message_comes
         assert_int_equal(rows_in_the_way, 2);
     }
     solo_wait(2 * DEAD_RUNS_KEEP_MS);
-    living_put(100);
+    struct writer both = writer_with(KIB); /* a message, and a row that is none */
+    writer_bytes(&both, message_write_of(CLUB, message_at(100), "hello")->write.packed);
+    writer_bytes(&both, packed_of(TABLE_MESSAGE, message_key(message_at(50)), left));
+    assert_peer_asked(write_of(PARTITION_CONVERSATION, CLUB, writer_done(&both)), COLUMBA_OK);
     assert_int_equal(page_of(0, NOTHING)->row_count, 3);
     solo_start();
     assert_int_equal(page_of(0, NOTHING)->row_count, 3);

@@ -146,6 +146,10 @@ static void what_comes_into_a_channels_log_is_queued_as_of_the_channel(void **st
     sessions_note_event(solo.core, &club, &(struct session_event){.conversation = club});
     assert_int_equal(session->queue_count, 1);
     assert_ptr_equal(session_log_of(session, &session->queue[0]), &followed->log);
+    /* What may be handed on at once is, whatever comes behind it. */
+    sessions_note_event(solo.core, &club, &(struct session_event){.is_on_quorum = true});
+    sessions_note_event(solo.core, &club, &(struct session_event){.is_on_quorum = false});
+    assert_true(solo.core->sessions.has_news);
     session_end(session);
     assert_true(list_is_empty(&solo.core->sessions.waiting));
 }

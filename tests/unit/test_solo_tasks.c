@@ -190,7 +190,7 @@ static void all_replicas_are_told_what_goes_when_all_can_be_reached(void **state
         garbage_open(2, 2);
         solo_start();
         const struct id partition = rows_are_removed(cases[i].rows, cases[i].key_bytes);
-        solo_peer_is(PEER, false);
+        solo_step(&(struct event){.type = EVENT_PEER, .peer = {.node = PEER, .alive = i == 1}});
         looks.rounds = 0;
         for (unsigned k = 0; k < 100 && looks.rounds == 0; k++) {
             solo_wait(SECOND_MS);
@@ -269,14 +269,23 @@ static void whatever_fails_all_goes_that_is_not_its_own_and_nothing_else(void **
     }
 }
 
-static void all_logs_are_read_back_and_folded_before_a_clearing_is_over(void **state)
+static void many_users_are_told(void)
 {
-    (void)state;
     for (uint64_t i = 0; i < 300; i++) {
         solo_post(PEER, fanout_of(id_of_name(ID_USER, u64_bytes(i)), HAPPENED_MESSAGE,
                                   conversation_of("club"), id_at(solo.unix_ms, "ann")));
     }
     solo_play();
+}
+
+static void all_logs_are_read_back_and_folded_before_a_clearing_is_over(void **state)
+{
+    (void)state;
+    many_users_are_told();
+    core_settle(solo.core);
+    solo_wait(SECOND_MS);
+    assert_true(core_has_settled(solo.core) && core_unfolded(solo.core) == 0);
+    many_users_are_told();
     solo.holds_reads = true;
     solo_start();
     core_settle(solo.core);
@@ -318,6 +327,22 @@ static void who_is_missed_by_one_that_stays_has_not_settled(void **state)
         solo_wait(3 * SECOND_MS);
         solo_peer_is(PEER, cases[i].is_up);
         assert_int_equal(core_has_settled(solo.core), cases[i].has_settled);
+    }
+}
+
+static void who_leaves_has_not_settled_before_it_knows_its_outbox_and_its_hints(void **state)
+{
+    (void)state;
+    for (unsigned at = 1; at <= 3; at += 2) { /* users' logs are read in between */
+        ring_open(3, 1);
+        ring_becomes((struct ring_change){.kind = RING_LEAVE, .name = TEXT("n0")});
+        ring_becomes((struct ring_change){.kind = RING_FINISH});
+        solo.failing_read = at;
+        solo_start();
+        core_settle(solo.core);
+        assert_false(core_has_settled(solo.core));
+        solo_wait(2 * SECOND_MS);
+        assert_true(core_has_settled(solo.core));
     }
 }
 
@@ -374,7 +399,7 @@ static struct id user_nth(unsigned nth)
 {
     for (uint64_t number = 0;; number++) {
         const struct id user = id_of_name(ID_USER, u64_bytes(number));
-        if (token_of_partition(PARTITION_USER, &user) < UINT64_MAX / 3 && nth-- == 0) {
+        if (token_of_partition(PARTITION_USER, &user) < UINT64_MAX / 6 && nth-- == 0) {
             return user;
         }
     }
@@ -480,6 +505,29 @@ static void who_gives_no_logs_is_asked_again_unless_it_has_none_to_give(void **s
     }
 }
 
+/* … and another says with its first page that it has lost its data, too. */
+static const struct message *one_fails_half_way(const struct said *asked)
+{
+    struct message *answer = message_kept(two_pages(asked));
+    const bool is_first = answer->logs.more;
+    answer->logs.is_rebuilding = asked->to == 4 && is_first;
+    answer->logs.error =
+        asked->to == PEER && asked->message.logs_read.after.size > 0 ? ERR_IO : COLUMBA_OK;
+    return answer;
+}
+
+static void who_fails_half_way_or_is_rebuilt_itself_leaves_the_logs_to_the_others(void **state)
+{
+    (void)state;
+    ring_open(6, 6);
+    logs_given = one_fails_half_way;
+    solo.config.is_rebuilding = true;
+    solo_start();
+    solo_wait(5 * SECOND_MS);
+    assert_true(logs_take_is_done(&solo.core->logs_take));
+    assert_int_equal(givers_of(solo.core, placement_replicas(solo.topology, 0)).whole, 0x2e);
+}
+
 static void a_rebuild_is_not_over_while_others_may_work_by_an_older_ring(void **state)
 {
     (void)state;
@@ -535,9 +583,11 @@ int test_solo_tasks(void)
         TEST(all_logs_are_read_back_and_folded_before_a_clearing_is_over),
         TEST(who_stays_where_replicas_get_fewer_gains_what_the_others_had),
         TEST(who_is_missed_by_one_that_stays_has_not_settled),
+        TEST(who_leaves_has_not_settled_before_it_knows_its_outbox_and_its_hints),
         TEST(a_gain_is_over_when_the_logs_have_come_too_and_is_quick_whatever_the_rate),
         TEST(whatever_allocation_fails_each_event_of_the_others_logs_comes_once),
         TEST(who_gives_no_logs_is_asked_again_unless_it_has_none_to_give),
+        TEST(who_fails_half_way_or_is_rebuilt_itself_leaves_the_logs_to_the_others),
         TEST(a_rebuild_is_not_over_while_others_may_work_by_an_older_ring),
         TEST(orders_add_up_and_can_be_stopped_also_while_nothing_is_compared),
     };

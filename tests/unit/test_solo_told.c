@@ -200,6 +200,28 @@ static void what_a_user_sets_is_stamped_now_or_above_what_a_faster_clock_has_set
     }
 }
 
+static void what_is_over_by_a_clock_that_was_heard_is_over_for_every_request(void **state)
+{
+    (void)state;
+    const struct id club = conversation_make("club", "ann", "ben", NULL);
+    const struct id hello =
+        send_content(club, (struct content){.sender = TEXT("ann"), .lifetime_s = 1});
+    assert_asked(
+        MESSAGE(WIDE_WRITE,
+                .wide_write = {club, TEXT("a"), .columns = column_of("n", TEXT("v"), SECOND_MS)}),
+        COLUMBA_OK);
+    solo_wait(SECOND_MS / 2);
+    for (unsigned over = 0; over <= 1; over++) {
+        solo.clock = hlc_of_unix_ms(solo.unix_ms + SECOND_MS / 2 - 1 + over);
+        assert_int_equal(HISTORY(.conversation = club)->row_count, !over);
+        assert_int_equal(INBOX(.user = BEN)->rows->unread, !over);
+        assert_int_equal(ask(MESSAGE(WIDE_READ, .wide_read.partition = club))->wide_page.row_count,
+                         !over);
+        assert_asked(change_of(club, hello, "ben", CHANGE_PIN, NOTHING),
+                     over ? ERR_MESSAGE_EXPIRED : COLUMBA_OK);
+    }
+}
+
 static void an_old_change_is_made_unless_the_same_thing_was_changed_since(void **state)
 {
     (void)state;
@@ -429,6 +451,7 @@ int test_solo_told(void)
         TEST(others_hear_a_members_signals_and_its_own_devices_its_marker_and_choices),
         TEST(a_user_is_there_while_any_device_is_and_was_seen_with_the_last),
         TEST(what_a_user_sets_is_stamped_now_or_above_what_a_faster_clock_has_set),
+        TEST(what_is_over_by_a_clock_that_was_heard_is_over_for_every_request),
         TEST(an_old_change_is_made_unless_the_same_thing_was_changed_since),
         TEST(a_pin_that_is_there_or_was_takes_no_room_and_one_that_is_over_leaves_it),
         TEST(each_history_is_the_same_in_pages_of_any_size_and_either_order),

@@ -144,25 +144,29 @@ static void what_goes_on_after_a_start_counts_anew_and_what_is_over_keeps_its_co
 {
     (void)state;
     struct race_world *world = world_make();
+    const uint64_t large = UINT64_C(1) << 40;
+    task_begin(tasks_of(world), TASK_SNAPSHOT, 1000);
     struct task *running = task_begin(tasks_of(world), TASK_VERIFY, 1000);
     struct task *over = task_begin(tasks_of(world), TASK_VERIFY, 1000);
     struct tasks loaded;
     task_advance(running, 3, 10);
-    task_advance(over, 10, 11);
-    over->found = 7;
-    over->mended = 6;
+    task_advance(over, large + 10, large + 11);
+    over->found = large + 7;
+    over->mended = large + 6;
     over->is_aborted = true;
     task_end(tasks_of(world), over, 2000, ERR_CANCELLED, NULL);
     race_settle(world);
     tasks_init(&loaded, 9);
     assert_int_equal(tasks_load(&loaded, race_engine(world, NODE), 5000), COLUMBA_OK);
+    assert_true(loaded.is_changed); /* that the snapshot has ended is to be written */
     assert_int_equal(task_find(&loaded, running->id)->done, 0);
     assert_int_equal(task_find(&loaded, running->id)->resumed_ms, 5000);
     assert_ptr_equal(task_running(&loaded, TASK_VERIFY), task_find(&loaded, running->id));
     over = task_find(&loaded, over->id);
     const uint64_t told[] = {over->state, over->begun_ms, over->ended_ms, over->done,
                              over->total, over->found,    over->mended};
-    const uint64_t expected[] = {TASK_ABORTED, 1000, 2000, 10, 11, 7, 6};
+    const uint64_t expected[] = {TASK_ABORTED, 1000,      2000,     large + 10,
+                                 large + 11,   large + 7, large + 6};
     assert_memory_equal(told, expected, sizeof told);
     race_world_destroy(world);
 }
