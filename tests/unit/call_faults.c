@@ -102,8 +102,6 @@ WRAP(void *, realloc, NULL, (void *old, size_t size), (old, size))
 WRAP(FILE *, fopen, NULL, (const char *path, const char *mode), (path, mode))
 WRAP(FILE *, fdopen, NULL, (int file, const char *mode), (file, mode))
 WRAP(ssize_t, read, -1, (int file, void *bytes, size_t size), (file, bytes, size))
-WRAP(ssize_t, pwrite, -1, (int file, const void *bytes, size_t size, off_t at),
-     (file, bytes, size, at))
 WRAP(int, ftruncate, -1, (int file, off_t size), (file, size))
 WRAP(int, fsync, -1, (int file), (file))
 WRAP(int, rename, -1, (const char *from, const char *to), (from, to))
@@ -128,6 +126,16 @@ ssize_t __wrap_write(int file, const void *bytes, size_t size)
         return __real_write(file, bytes, (size + 1) / 2);
     }
     return fault.error == FAULT_NOTHING ? 0 : -1;
+}
+
+ssize_t __real_pwrite(int file, const void *bytes, size_t size, off_t at);
+ssize_t __wrap_pwrite(int file, const void *bytes, size_t size, off_t at);
+ssize_t __wrap_pwrite(int file, const void *bytes, size_t size, off_t at)
+{
+    if (!fault_comes("pwrite")) {
+        return __real_pwrite(file, bytes, size, at);
+    }
+    return fault.error == FAULT_SHORT ? __real_pwrite(file, bytes, (size + 1) / 2, at) : -1;
 }
 
 FILE *__real_open_memstream(char **bytes, size_t *size);

@@ -18,7 +18,7 @@
 
 /* In place of an errno. */
 enum {
-    FAULT_SHORT = -1,        /* write takes half of it; a stream in memory has an error */
+    FAULT_SHORT = -1,        /* write, pwrite take half; a stream in memory has an error */
     FAULT_NOTHING = -2,      /* write takes nothing, and gives no reason */
     FAULT_DESCRIPTOR_0 = -3, /* open gives it, as where a daemon has no standard input */
 };

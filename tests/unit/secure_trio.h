@@ -58,6 +58,20 @@ static inline void assert_differ_throughout(const uint8_t *one, const uint8_t *o
     }
 }
 
+static inline void restart(struct device **device, const char *user)
+{
+    device_close(*device);
+    *device = device_of(user, "phone");
+}
+
+static inline size_t say_doing(struct device *device, struct doing doing)
+{
+    doing_begin(device, &doing, message_send);
+    doing_end(device, &doing);
+    assert_string_equal(doing.said, "");
+    return sent_count - 1;
+}
+
 /* What comes of a text that may be refused. */
 static inline struct doing say_try(struct device *device)
 {
@@ -75,6 +89,7 @@ int test_secure_apart(void);
 int test_secure_commits(void);
 int test_secure_keeping(void);
 int test_secure_rosters(void);
+int test_secure_tables(void);
 int test_secure_turns(void);
 int test_secure_withheld(void);
 

@@ -164,7 +164,8 @@ static void secrets_are_wiped_when_given_back(void **state)
     }
     uint8_t *again = mls_secret_take(&pool, 96);
     assert_memory_equal(again, zero, 96);
-    mls_secret_give(&pool, again, 96);
+    memory_release(mls_guarded_memory(), memset(again, 0xaa, 96));
+    assert_memory_equal(again, zero, 96);
 }
 
 static size_t count_maps(void)

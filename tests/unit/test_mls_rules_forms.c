@@ -181,19 +181,31 @@ static void a_sealed_message_is_of_the_member_whose_leaf_it_names(void **state)
     const struct slice message = sealed_by(cleo);
     struct reader reader = reader_of(slice_of(message.data + 4, message.size - 4));
     WELL(mls_read_private_message(&reader, &view));
-    struct mls_private_message flawed[] = {view, view, view, view, view, view};
+    struct mls_private_message flawed[] = {view, view, view, view, view, view, view};
     flawed[0].content_type = (enum mls_content_type)0;
     flawed[1].content_type = (enum mls_content_type)4;
     flawed[2].content_type = MLS_CONTENT_PROPOSAL;
     flawed[3].encrypted_sender_data = lengthened(view.encrypted_sender_data);
     flawed[4].ciphertext.size = 1;
     flawed[5].authenticated_data = nothing();
+    flawed[6].encrypted_sender_data = slice_of((uint8_t[1000]){0}, 1000);
     for (size_t i = 0; i < COUNT(flawed); i++) {
         mls_write_message_head(&out, MLS_WIRE_PRIVATE_MESSAGE);
         mls_write_private_message(&out, &flawed[i]);
         assert_int_equal(judge_by(bob, &out), i < 2 ? MLS_ERR_MALFORMED : MLS_ERR_BAD_CIPHERTEXT);
     }
     WELL(bob_takes(message)); /* the forgery has not used up cleo's key */
+}
+
+static void epochs_and_generations_count_with_all_their_bytes(void **state)
+{
+    (void)state;
+    struct mls_epoch *epoch = ann->group->current;
+    WELL(bob_takes(sealed_by(ann)));
+    epoch->secret_tree->senders[0]->ratchet[MLS_RATCHET_APPLICATION].generation += 1u << 16;
+    FAILS(bob_takes(sealed_by(ann)), TOO_FAR_AHEAD);
+    epoch->context.epoch += UINT64_C(1) << 32;
+    FAILS(bob_takes(sealed_by(ann)), FUTURE_EPOCH);
 }
 
 static enum mls_error judge_commit(const struct mls_commit *commit)
@@ -214,6 +226,7 @@ static void a_path_has_new_keys_and_secrets_that_open(void **state)
     mls_path_node_ciphertext(&nodes[0], 0, &output, &sealed);
     const struct slice flawed[][2] = {{unusable_key(0), sealed},
                                       {lengthened(output), sealed},
+                                      {slice_of((uint8_t[1000]){9}, 1000), sealed},
                                       {output, lengthened(sealed)},
                                       {output, nothing()}};
     for (size_t i = 0; i < COUNT(flawed); i++) {
@@ -222,6 +235,13 @@ static void a_path_has_new_keys_and_secrets_that_open(void **state)
         nodes[0].ciphertexts = kept_of(&out);
         FAILS(judge_commit(commit), PATH_SECRET);
     }
+    mls_write_bytes(&out, nodes[0].ciphertexts);
+    mls_write_bytes(&out, nodes[0].ciphertexts);
+    nodes[0].ciphertexts = kept_of(&out);
+    nodes[0].ciphertext_count++;
+    FAILS(judge_commit(commit), PATH_CIPHERTEXTS);
+    nodes[1].encryption_key = lengthened(nodes[1].encryption_key);
+    FAILS(judge_commit(commit), MALFORMED);
     /* Not even the keys that it replaces (12.4.2): her leaf's, and those of the nodes above. */
     for (uint32_t node = 0; node <= 3; node = 2 * node + 1) {
         nodes[1].encryption_key = mls_node_key(mls_tree_node_at(bob->group->current->tree, node));
@@ -288,6 +308,8 @@ static void a_leaf_has_keys_of_their_sizes_and_all_that_the_group_requires(void 
     leaf.source = (enum mls_leaf_source)4;
     FAILS(judge_leaf(leaf), MALFORMED);
     leaf = fine;
+    leaf.not_after_s += UINT64_C(1) << 32;
+    FAILS(judge_leaf(leaf), LEAF_LIFETIME);
     leaf.not_after_s = leaf.not_before_s + MLS_LIFETIME_MAX_S;
     leaf.capabilities.extensions = types(20, 21);
     leaf.capabilities.proposals = types(30, 0);
@@ -503,6 +525,8 @@ static void a_welcome_is_judged_in_every_part(void **state)
     secrets.path_secret = lengthened(fine.path_secret);
     FAILS(judge_welcome(secrets, signed_info), MALFORMED);
     secrets = fine;
+    secrets.joiner_secret = lengthened(fine.joiner_secret);
+    FAILS(judge_welcome(secrets, signed_info), MALFORMED);
     secrets.joiner_secret = changed(fine.joiner_secret, 31, 1);
     FAILS(judge_welcome(secrets, signed_info), BAD_CONFIRMATION_TAG);
     for (size_t i = 0; i < COUNT(ids); i++) {
@@ -515,6 +539,8 @@ static void a_welcome_is_judged_in_every_part(void **state)
     secrets.psk_count = 2;
     FAILS(judge_welcome(secrets, signed_info), PSK_UNKNOWN);
     ids[1].nonce.size--;
+    FAILS(judge_welcome(secrets, signed_info), PSK_NONCE);
+    ids[1].nonce = lengthened(ids[0].nonce);
     FAILS(judge_welcome(secrets, signed_info), PSK_NONCE);
     ids[1].type = (enum mls_psk_type)3;
     FAILS(judge_welcome(secrets, signed_info), MALFORMED);
@@ -569,6 +595,7 @@ int test_mls_rules_forms(void)
         FIVE_TEST(a_group_info_has_a_tree_and_a_key_with_nothing_behind_them),
         FIVE_TEST(a_welcome_is_judged_in_every_part),
         FIVE_TEST(between_two_leaves_stands_a_parent_or_nothing),
+        FIVE_TEST(epochs_and_generations_count_with_all_their_bytes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -317,6 +317,7 @@ static void refusals_are_counted_once_and_kept(void **state)
 {
     (void)state;
     struct refusals refusals;
+    refusal_count(bob, REFUSED_ROSTER, slice_of_text("ann"), slice_of_text("before"));
     for (unsigned i = 0; i < 600; i++) {
         const unsigned lie = i / 2;
         refusal_count(bob, REFUSED_COMMIT, slice_of_text("garden"), slice_of(&lie, sizeof(lie)));
@@ -325,6 +326,12 @@ static void refusals_are_counted_once_and_kept(void **state)
     assert_int_equal(refusals_read(bob, &refusals), COLUMBA_OK);
     assert_int_equal(refusals.counts[REFUSED_COMMIT], 300);
     assert_true(refusals.last_s > 0);
+    refusal_count(bob, REFUSED_ROSTER, slice_of_text("ann"), slice_of_text("after"));
+    for (unsigned lie = 300 - 256; lie >= 300 - 257; lie--) { /* the last 256 are known again */
+        refusal_count(bob, REFUSED_COMMIT, slice_of_text("garden"), slice_of(&lie, sizeof(lie)));
+    }
+    assert_int_equal(refusals_read(bob, &refusals), COLUMBA_OK);
+    assert_true(refusals.counts[REFUSED_COMMIT] == 301 && refusals.counts[REFUSED_ROSTER] == 2);
 }
 
 static void a_file_of_an_older_version_says_so(void **state)
@@ -732,5 +739,6 @@ int main(void)
     };
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
     return failed + test_secure_apart() + test_secure_commits() + test_secure_keeping() +
-           test_secure_rosters() + test_secure_turns() + test_secure_withheld();
+           test_secure_rosters() + test_secure_tables() + test_secure_turns() +
+           test_secure_withheld();
 }

@@ -253,12 +253,14 @@ static void a_reaction_in_the_clear_to_an_encrypted_message_is_refused_and_count
                                                 .message = alice_sends("first"),
                                                 .reaction = "no"};
     bob_gets(COLUMBA_SESSION_MESSAGE);
-    ENDS(columba_react(alice.client, &react, NULL), OK);
-    const struct columba_message *refused = &bob_gets(COLUMBA_SESSION_REACTION)->message;
-    assert_int_equal(refused->reaction_count, 0);
-    assert_non_null(strstr(refused->problem_text, "this change is not"));
-    assert_int_equal(columba_secure_refused(bob.secure, &refusals), COLUMBA_ERROR_OK);
-    assert_int_equal(refusals.forgeries, 1);
+    for (unsigned count = 1; count <= 2; count++) {
+        ENDS(columba_react(alice.client, &react, NULL), OK);
+        const struct columba_message *refused = &bob_gets(COLUMBA_SESSION_REACTION)->message;
+        assert_int_equal(refused->reaction_count, 0);
+        assert_non_null(strstr(refused->problem_text, "this change is not"));
+        assert_int_equal(columba_secure_refused(bob.secure, &refusals), COLUMBA_ERROR_OK);
+        assert_int_equal(refusals.forgeries, count);
+    }
 }
 
 static bool rows_refused(struct fake_node *whose, const struct message *request,
@@ -284,14 +286,17 @@ static uint64_t later_s(void *context)
     return (uint64_t)time(NULL) + 2 * WITHHELD_AFTER_S;
 }
 
+/* A text in the clear stands in the place of one, and of another only a reaction comes. */
 static void a_session_tells_once_of_the_message_that_was_withheld_and_of_no_other(void **state)
 {
     (void)state;
+    const struct content plain = {.type = COLUMBA_TYPE_TEXT, .sender = slice_of_text("alice")};
     struct columba_secure_refusals refusals;
     alice_sends("zero");
     alice_sends("one");
     alice_sends("two");
-    alice_sends("three");
+    const struct columba_id three = alice_sends("three");
+    fake_alter(node, 1, &plain);
     pthread_mutex_lock(&node->lock);
     group_event_count--;
     pthread_mutex_unlock(&node->lock);
@@ -299,6 +304,8 @@ static void a_session_tells_once_of_the_message_that_was_withheld_and_of_no_othe
     for (unsigned i = 0; i < 4; i++) {
         bob_gets(COLUMBA_SESSION_MESSAGE);
     }
+    alice_reacts(&three, "yes");
+    bob_gets(COLUMBA_SESSION_REACTION);
     bob.secure->device->environment.now_s = later_s;
     alice_sends("five");
     bob_gets(COLUMBA_SESSION_MESSAGE);
@@ -308,7 +315,30 @@ static void a_session_tells_once_of_the_message_that_was_withheld_and_of_no_othe
         bob_gets(COLUMBA_SESSION_MESSAGE);
     }
     assert_int_equal(columba_secure_refused(bob.secure, &refusals), COLUMBA_ERROR_OK);
-    assert_int_equal(refusals.withheld, 1);
+    assert_int_equal(refusals.withheld, 2);
+}
+
+/* The third comes last, on the third page. */
+static void nothing_is_missed_or_taken_as_read_before_the_last_page(void **state)
+{
+    (void)state;
+    struct columba_secure_refusals refusals;
+    for (unsigned i = 0; i < 2 * GROUP_PAGE_EVENTS + 1; i++) {
+        alice_sends("one of seven");
+    }
+    pthread_mutex_lock(&node->lock);
+    const struct group_event late = group_events[2];
+    memmove(&group_events[2], &group_events[3], 4 * sizeof(late));
+    group_events[6] = late;
+    pthread_mutex_unlock(&node->lock);
+    for (unsigned i = 0; i < 7; i++) {
+        assert_true(bob.secure->device->is_behind);
+        bob_gets(COLUMBA_SESSION_MESSAGE);
+        bob.secure->device->environment.now_s = later_s;
+    }
+    assert_false(bob.secure->device->is_behind);
+    assert_int_equal(columba_secure_refused(bob.secure, &refusals), COLUMBA_ERROR_OK);
+    assert_int_equal(refusals.withheld, 0);
 }
 
 /* ---- errands ---- */
@@ -330,6 +360,7 @@ static void a_device_that_cannot_publish_says_so_once_and_tries_again(void **sta
         assert_true(turn < 300);
         columba_dispatch(bob.client, 100);
     }
+    assert_in_range(carl->publishing.due_ms - library_now(bob.client), 10 * 60000, 15 * 60000);
     assert_int_equal(log_count, 1);
     columba_secure_close(carl);
 }
@@ -420,6 +451,19 @@ static void a_row_is_our_own_if_we_have_written_both_its_texts(void **state)
     arena_clear(&arena);
 }
 
+/* Else its store would send in the clear. */
+static void a_file_that_cannot_be_read_is_taken_to_have_the_group(void **state)
+{
+    (void)state;
+    const struct id garden = garden_id();
+    struct database *database = &bob.secure->device->database;
+    assert_false(secure_has_group(bob.secure, &garden));
+    database_begin(database, DATABASE_WRITE);
+    database_do_once(database, "DROP TABLE groups");
+    assert_int_equal(database_end(database), COLUMBA_OK);
+    assert_true(secure_has_group(bob.secure, &garden));
+}
+
 static void a_second_text_is_told_with_its_messages_id(void **state)
 {
     (void)state;
@@ -505,11 +549,13 @@ static void the_generation_changes_when_a_device_is_put_out_and_only_then(void *
     const uint64_t first = generation();
     laptop_is_linked();
     assert_int_equal(generation(), first);
+    assert_in_range(first >> 16, library_wall_ms() - 3600000, library_wall_ms());
+    alice.secure->device->environment.now_s = later_s;
     ENDS(columba_secure_unlink(alice.secure, "laptop", NULL), OK);
     const uint64_t second = generation();
-    assert_true(second > first);
+    assert_int_equal(second, first + 1); /* as devices of other versions count */
     ENDS(columba_secure_reset(alice.secure, NULL), OK);
-    assert_true(generation() > second);
+    assert_true(generation() > second && (generation() & 0xffff) == 0);
 }
 
 /* ---- groups that follow by themselves ---- */
@@ -717,6 +763,8 @@ int main(void)
         TEST(a_call_for_more_than_32_users_has_time_as_long_as_it_gets_on),
         TEST(an_unlink_goes_on_when_nobody_waits_for_it),
         TEST(whether_commits_were_lost_is_asked_of_a_quorum),
+        TEST(nothing_is_missed_or_taken_as_read_before_the_last_page),
+        TEST(a_file_that_cannot_be_read_is_taken_to_have_the_group),
     };
     return cmocka_run_group_tests(tests, NULL, NULL) + test_secure_calls_people();
 }

@@ -145,13 +145,21 @@ static void what_cannot_be_sent_says_why(void **state)
         {.path = plain, .name = ".."},
         {.path = plain, .name = too_long},
         {.path = "/dev/null"},
+        {.path = saved},
     };
+    assert_int_equal(mkfifo(saved, 0600), 0);
     for (size_t i = 0; i < sizeof(refused) / sizeof(refused[0]); i++) {
         refused_as_invalid(columba_secure_attach(ann, &refused[i], NULL));
     }
+    assert_int_equal(unlink(saved), 0);
     assert_int_equal(truncate(plain, COLUMBA_ATTACHMENT_MAX_BYTES + 1), 0);
     const struct columba_secure_upload large = {.path = plain}, none = {.path = saved};
     assert_int_equal(finish(columba_secure_attach(ann, &large, NULL)), COLUMBA_ERROR_TOO_LARGE);
+    assert_int_equal(truncate(plain, COLUMBA_ATTACHMENT_MAX_BYTES), 0);
+    struct columba_future *largest = columba_secure_attach(ann, &large, NULL);
+    assert_false(columba_future_is_done(largest));
+    columba_future_destroy(largest);
+    file_make(10);
     const struct columba_secure_upload elsewhere = {.path = plain, .directory = "/nowhere"};
     assert_int_equal(ended(columba_secure_attach(ann, &elsewhere, NULL)), COLUMBA_ERROR_NOT_FOUND);
     assert_int_equal(ended(columba_secure_attach(ann, &none, NULL)), COLUMBA_ERROR_NOT_FOUND);
@@ -441,6 +449,7 @@ static void a_file_goes_to_an_endpoint_in_pieces_and_each_once(void **state)
     assert_int_equal(finish(columba_secure_attach(ann, &file, NULL)), COLUMBA_ERROR_FORBIDDEN);
     assert_int_equal(piece_server.sizes[0], 16 * 65017);
     piece_server.puts--;
+    attach(NULL); /* which is another upload */
     piece_server.forbidden = PIECES_MAX;
     struct columba_future *put = columba_secure_attach(ann, &file, NULL);
     assert_int_equal(columba_future_wait(put), COLUMBA_ERROR_OK);

@@ -23,6 +23,7 @@ static void whatever_fails_a_file_has_its_name_only_when_it_is_whole(void **stat
     } faults[] = {{FILE_CALLS, ENOSPC, COLUMBA_ERROR_DISK_FULL},
                   {"fsync", EIO, COLUMBA_ERROR_IO},
                   {"pwrite", EINTR, COLUMBA_ERROR_OK},
+                  {"pwrite", FAULT_SHORT, COLUMBA_ERROR_OK},
                   {"calloc", ENOMEM, COLUMBA_ERROR_NO_MEMORY}};
     const struct columba_secure_upload file = {.path = plain, .directory = folder};
     file_make(65001);
@@ -65,11 +66,15 @@ static void what_is_in_a_directory_already_is_not_written_again(void **state)
             NULL)),
         COLUMBA_ERROR_IO);
     assert_non_null(strstr(said, ".part: "));
+    attach(NULL); /* which is another upload */
     fault_set(FILE_CALLS, 0, 0);
     const char *url = attach(folder);
     fault_end();
     assert_string_equal(fault_calls_made(), "open open pwrite fsync renameat2 ");
+    fault_set("fsync renameat2", 0, 0);
     assert_int_equal(save(url, folder), COLUMBA_ERROR_OK);
+    fault_end();
+    assert_string_equal(fault_calls_made(), "fsync renameat2 ");
 }
 
 /* Until it is all there; and it is the same file to the same place. */
@@ -128,6 +133,75 @@ static void a_saved_file_is_its_owners_alone_and_takes_the_place_of_none(void **
     assert_int_equal(columba_future_secure_file(here)->about.bytes, 10);
     assert_int_equal(access(plain, F_OK), 0);
     columba_future_destroy(here);
+}
+
+/* Others may write in the directory, and its first chunk lacks the end of its seal. */
+static void a_part_in_a_directory_is_no_link_and_goes_on_behind_whole_chunks(void **state)
+{
+    (void)state;
+    const struct columba_secure_upload file = {.path = plain, .directory = folder};
+    char part[128];
+    struct stat about;
+    file_make(FILE_BYTES);
+    errands_end();
+    const mode_t mask = umask(0);
+    fault_set("pwrite", 2, EIO);
+    assert_int_equal(ended(columba_secure_attach(ann, &file, NULL)), COLUMBA_ERROR_IO);
+    fault_end();
+    umask(mask);
+    snprintf(part, sizeof(part), "%.*s", (int)strcspn(said, ":"), said);
+    assert_true(stat(part, &about) == 0 && (about.st_mode & 0777) == 0644);
+    assert_true(truncate(part, CHUNK_SEALED_BYTES - 1) == 0 && rename(part, saved) == 0);
+    assert_int_equal(symlink(saved, part), 0);
+    assert_int_equal(ended(columba_secure_attach(ann, &file, NULL)), COLUMBA_ERROR_IO);
+    assert_int_equal(rename(saved, part), 0);
+    assert_int_equal(save(attach(folder), folder), COLUMBA_ERROR_OK);
+}
+
+/* In each turn of the transfer, of all that is open in the folder. */
+static void assert_nothing_is_inherited(struct columba_future *transfer)
+{
+    while (!columba_future_is_done(transfer)) {
+        for (int file = 0; file < 64; file++) {
+            char name[32], path[160] = "";
+            snprintf(name, sizeof(name), "/proc/self/fd/%d", file);
+            if (readlink(name, path, sizeof(path) - 1) > 0 && strstr(path, folder) != NULL) {
+                assert_int_equal(fcntl(file, F_GETFD), FD_CLOEXEC);
+            }
+        }
+        columba_dispatch(client, 10);
+    }
+    assert_int_equal(finish(transfer), COLUMBA_ERROR_OK);
+}
+
+static void programs_that_the_application_starts_get_none_of_the_files(void **state)
+{
+    (void)state;
+    file_make(FILE_BYTES);
+    const struct columba_secure_upload up = {.path = plain, .directory = folder};
+    const struct columba_secure_download down = {
+        .url = attach(folder), .path = saved, .directory = folder};
+    assert_nothing_is_inherited(columba_secure_attach(ann, &up, NULL));
+    assert_nothing_is_inherited(columba_secure_save(ann, &down, NULL));
+}
+
+/* The first is said to have 4 GiB more than it has, and the second loses them at once. */
+static void sizes_beyond_4_gib_count_whole(void **state)
+{
+    (void)state;
+    struct attachment large;
+    char url[COLUMBA_MEDIA_URL_MAX_BYTES + 1];
+    file_make(FILE_BYTES);
+    assert_null(attachment_read(attach(folder), &large));
+    large.about.bytes = (UINT64_C(1) << 32) + 10;
+    assert_true(attachment_write(&large, url));
+    assert_int_equal(save(url, folder), COLUMBA_ERROR_WRONG_KEY);
+    assert_non_null(strstr(said, "part 3 of 66077"));
+    assert_int_equal(truncate(plain, (off_t)large.about.bytes), 0);
+    struct columba_future *put = columba_secure_attach(
+        ann, &(struct columba_secure_upload){.path = plain, .directory = folder}, NULL);
+    assert_int_equal(truncate(plain, 10), 0);
+    assert_int_equal(finish(put), COLUMBA_ERROR_IO);
 }
 
 static _Atomic uint64_t chunk_lifetime_ms;
@@ -222,6 +296,9 @@ int test_secure_file_faults(void)
         TEST(a_saved_file_is_its_owners_alone_and_takes_the_place_of_none),
         TEST(the_nodes_keep_a_file_for_as_long_as_it_was_said),
         TEST(a_url_has_all_its_parts_and_nothing_else),
+        TEST(a_part_in_a_directory_is_no_link_and_goes_on_behind_whole_chunks),
+        TEST(programs_that_the_application_starts_get_none_of_the_files),
+        TEST(sizes_beyond_4_gib_count_whole),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

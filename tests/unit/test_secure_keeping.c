@@ -6,25 +6,11 @@
 
 #include "client/secure/attachment.h"
 
-static void restart(struct device **device, const char *user)
-{
-    device_close(*device);
-    *device = device_of(user, "phone");
-}
-
 static void file_alter(struct device *device, const char *sql)
 {
     database_begin(&device->database, DATABASE_WRITE);
     database_do_once(&device->database, sql);
     assert_int_equal(database_end(&device->database), COLUMBA_OK);
-}
-
-static size_t say_doing(struct device *device, struct doing doing)
-{
-    doing_begin(device, &doing, message_send);
-    doing_end(device, &doing);
-    assert_string_equal(doing.said, "");
-    return sent_count - 1;
 }
 
 /* ---- the file ---- */
@@ -136,14 +122,14 @@ static void a_groups_records_are_kept_as_the_library_of_mls_asks(void **state)
 static void that_a_text_was_read_is_known_for_35_days(void **state)
 {
     (void)state;
-    for (uint64_t days = 34; days <= 36; days += 2) {
+    for (uint64_t hours = 35 * 24 - 1; hours <= 35 * 24 + 1; hours += 2) {
         struct doing doing = say_begin(ann, "long ago");
         doing.task.message =
-            columba_message_id_make(((uint64_t)time(NULL) - days * 86400) * 1000, 1, "ann");
+            columba_message_id_make(((uint64_t)time(NULL) - hours * 3600) * 1000, 1, "ann");
         assert_string_equal(hear(bob, say_doing(ann, doing)), "long ago");
         restart(&bob, "bob");
         bob->conversation = ann->conversation;
-        assert_int_equal(file_has_read(bob, &doing.task), days < 35);
+        assert_int_equal(file_has_read(bob, &doing.task), hours < 35 * 24);
     }
 }
 
@@ -606,10 +592,12 @@ static void a_url_is_written_up_to_its_length(void **state)
 static void the_part_of_a_file_is_named_by_its_url_and_its_name(void **state)
 {
     (void)state;
-    char names[4][PART_NAME_BYTES];
-    for (unsigned i = 0; i < 4; i++) {
-        attachment_part_name(i == 1 ? "url 2" : "url 1", i == 2 ? "name 2" : "name 1", names[i]);
-        assert_int_equal(strcmp(names[i], names[0]) == 0, i == 0 || i == 3);
+    static const char *const cases[][2] = {{"a?b=1", "n1"}, {"a?b=1", "n1"}, {"c?b=1", "n1"},
+                                           {"a?b=2", "n1"}, {"a?b=1", "n2"}, {"a?b=1n", "1"}};
+    char names[6][PART_NAME_BYTES];
+    for (unsigned i = 0; i < 6; i++) {
+        attachment_part_name(cases[i][0], cases[i][1], names[i]);
+        assert_int_equal(strcmp(names[i], names[0]) == 0, i < 2);
     }
 }
 

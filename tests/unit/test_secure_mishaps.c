@@ -326,7 +326,10 @@ static unsigned syncs_to(struct device *device, task_step what, const char *name
 static void the_disk_is_waited_for_where_a_known_roster_changes_and_before_keys_leave(void **state)
 {
     (void)state;
-    struct device *dave = device_of("dave", "phone"), *laptop = published("bob", "laptop");
+    struct device *laptop = published("bob", "laptop");
+    syncs = 0;
+    struct device *dave = device_of("dave", "phone");
+    assert_int_equal(syncs, 1);
     /* The count, the roster, the last resort, a batch, and that this is published. */
     assert_int_equal(syncs_to(dave, packages_publish, "", NULL), 5);
     assert_int_equal(syncs_to(ann, people_tell, "bob", NULL), 0);

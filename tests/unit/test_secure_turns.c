@@ -454,6 +454,8 @@ static void alerts_go_to_all_pages_of_the_inbox_whatever_one_conversation_does(v
                                               {.conversation = {{4}}}};
     const struct columba_inbox_page pages[] = {
         {.entries = all, .count = 2, .more = true, .next = {{7}}},
+        {.entries = all + 1, .count = 1, .more = true},
+        {.more = true},
         {.entries = all + 2, .count = 2}};
     const struct columba_cas_value rubbish = {.revision = 1, .value = "?", .value_bytes = 1};
     unsigned tries[5] = {0};
@@ -464,10 +466,13 @@ static void alerts_go_to_all_pages_of_the_inbox_whatever_one_conversation_does(v
     world_pretend(ann, (struct answer){.inbox = &pages[0]});
     assert_int_equal(ann->ask.type, ASK_INBOX);
     assert_int_equal(ann->ask.of.inbox.cursor->bytes[0], 7);
-    world_pretend(ann, (struct answer){.inbox = &pages[1]});
+    for (size_t i = 1; i < 4; i++) {
+        assert_int_equal(ann->ask.type, ASK_INBOX);
+        world_pretend(ann, (struct answer){.inbox = &pages[i]});
+    }
     while (ann->ask.type == ASK_SCAN) {
         const uint8_t number = key[7] = *(const uint8_t *)ann->ask.of.range.partition;
-        assert_true(ann->ask.renews_time);
+        assert_true(ann->ask.renews_time && ann->ask.of.range.backwards);
         if (number == 3) {
             world_refuse(ann, ERR_NOT_A_MEMBER);
             continue;
