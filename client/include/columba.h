@@ -316,9 +316,9 @@ COLUMBA_API int columba_fd(const struct columba_client *client);
  * one of another process. */
 COLUMBA_API int columba_dispatch(struct columba_client *client, int timeout_ms);
 
-/* Makes a columba_dispatch or columba_future_wait of this client that waits, or waits next, return
- * from waiting. From any thread, and from signal handlers; the one call for which this holds. The
- * client has to live until it has returned. */
+/* Makes a columba_dispatch of this client that waits, or waits next, return; columba_future_wait
+ * goes on until its future is done. From any thread, and from signal handlers; the one call for
+ * which this holds. The client has to live until it has returned. */
 COLUMBA_API void columba_wake(struct columba_client *client);
 
 /* --- future: results, callbacks and events ---------------------------------------------------- */
@@ -569,8 +569,10 @@ struct columba_conversation_new {
 };
 
 /* Creates a conversation. One that exists gets the members it lacks (as columba_members_add);
- * nobody is removed. Done when all members are in; broken off, it may be repeated. INVALID,
- * TOO_LARGE, NOT_A_MEMBER (it exists, and `by` is not in it). */
+ * nobody is removed. With created_at_ms and without `by` it is an import: who has left, or was
+ * removed, stays out. A direct one with a third member is a group. Done when all members are in;
+ * broken off, it may be repeated. INVALID, TOO_LARGE, NOT_A_MEMBER (it exists, and `by` is not in
+ * it). */
 COLUMBA_API struct columba_future *columba_conversation_create(
     struct columba_client *client, const struct columba_conversation_new *create,
     const struct columba_call *call);

@@ -19,6 +19,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include "client/tools/chat_alignment.h"
 #include "client/tools/chat_log.h"
@@ -148,12 +149,14 @@ static void step_end(struct import *import)
 /* --- the four steps ----------------------------------------------------------------------------
  */
 
+/* Never 0: by its date the nodes know an import, which puts nobody back who has gone. */
 static uint64_t created_at(const struct chat_conversation *conversation)
 {
-    if (conversation->created_at_ms > 0 || conversation->message_count == 0) {
-        return conversation->created_at_ms;
+    uint64_t at_ms = conversation->created_at_ms;
+    if (at_ms == 0 && conversation->message_count > 0) {
+        at_ms = conversation->messages[0].ts_ms;
     }
-    return conversation->messages[0].ts_ms;
+    return at_ms != 0 ? at_ms : (uint64_t)time(NULL) * 1000;
 }
 
 static void create_conversation(struct import *import, size_t number, const char **names)

@@ -47,6 +47,13 @@ Importing an export changes nothing, though a message was edited; unless the fil
   ! columba: 1 messages differ from what is stored under their ids, which was kept: another key, another text, or a file that was changed (verify names them)
   [2]
 
+Whoever has gone since is not put back.
+
+  $ quietly columba conversation create shed --member ann --member eve
+  $ quietly columba export shed -o shed; quietly columba conversation leave shed --by eve
+  $ quietly columba import shed; command columba export shed | gojq -r '.members[].name'
+  ann
+
 Another cluster has the same afterwards: ids, times, members and what they have read.
 
   $ node_stop 1; up; columba import all; command columba export hall garden | cmp - all

@@ -145,7 +145,8 @@ static void a_conversations_kind_follows_from_its_members_unless_it_is_said(void
         {0, 2, 2, KIND_DIRECT, false},         {0, 2, 3, KIND_GROUP, false},
         {0, 3, 4, KIND_GROUP, false},          {0, 4, 4, KIND_GROUP, false},
         {0, 4, 5, KIND_GROUP, true},           {0, 5, 5, KIND_BROADCAST, true},
-        {KIND_GROUP, 2, 2, KIND_GROUP, false}, {KIND_BROADCAST, 1, 2, KIND_BROADCAST, true}};
+        {KIND_GROUP, 2, 2, KIND_GROUP, false}, {KIND_BROADCAST, 1, 2, KIND_BROADCAST, true},
+        {KIND_DIRECT, 3, 3, KIND_GROUP, false}};
     settings.fanout_members_max = 4;
     world_begin();
     for (unsigned i = 0; i < COUNT_OF(cases); i++) {
@@ -158,6 +159,22 @@ static void a_conversations_kind_follows_from_its_members_unless_it_is_said(void
         done(N1, sending(name_of(i), "u1", "hello"));
         assert_int_equal(unread_of("u0", name_of(i)), 1);
     }
+}
+
+static void an_import_adds_newcomers_and_puts_nobody_back(void **state)
+{
+    (void)state;
+    struct message import = creating("club", "", crowd(3));
+    import.conversation_create.created_at_ms = 1;
+    world_begin();
+    done(N1, creating("club", "", crowd(2)));
+    done(N1, acting(ACT_REMOVE, "club", "", "u1"));
+    done(N2, import);
+    done(N1, sending("club", "u2", "hello"));
+    assert_int_equal(error_of(ask(N1, sending("club", "u1", "hello"))), ERR_NOT_A_MEMBER);
+    import.conversation_create.by = slice_of_text("u0"); /* in person it is no import */
+    done(N2, import);
+    done(N1, sending("club", "u1", "hello"));
 }
 
 static void where_only_admins_send_the_others_still_read_and_react(void **state)
@@ -437,6 +454,7 @@ int test_coordinator_acts(void)
         WORLD_TEST(an_act_that_is_refused_says_why_and_writes_nothing),
         WORLD_TEST(what_is_so_already_gets_a_new_version_only_while_others_may_have_missed_it),
         WORLD_TEST(a_conversations_kind_follows_from_its_members_unless_it_is_said),
+        WORLD_TEST(an_import_adds_newcomers_and_puts_nobody_back),
         WORLD_TEST(where_only_admins_send_the_others_still_read_and_react),
         WORLD_TEST(who_is_blocked_still_reads_and_the_other_one_still_sends),
         WORLD_TEST(the_latest_senders_of_a_channel_are_not_looked_up_again),

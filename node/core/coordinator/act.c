@@ -371,7 +371,8 @@ static struct act_outcome outcome_of(const struct core *core, const struct act *
     if (outcome.is_new) {
         outcome.kind = act->conversation_kind != 0 ? (uint8_t)act->conversation_kind
                                                    : kind_by_members(core, count);
-    } else if (load->kind == KIND_DIRECT && count > 2) {
+    }
+    if ((outcome.is_new ? outcome.kind : load->kind) == KIND_DIRECT && count > 2) {
         outcome.kind = KIND_GROUP;
     }
     outcome.is_channel = load->is_channel || outcome.kind == KIND_BROADCAST ||

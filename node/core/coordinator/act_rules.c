@@ -17,12 +17,18 @@ struct act_subject *act_subject_find(const struct act *act, const struct id *use
     return NULL;
 }
 
+/* An import says who was there at some time, and so undoes nobody's going. */
+static bool is_of_the_past(const struct act *act)
+{
+    return act->created_at_ms != 0 && act->by.size == 0;
+}
+
 bool act_changes(const struct act *act, const struct act_subject *subject)
 {
     const struct member_row *was = &subject->was;
     switch ((enum act_kind)act->kind) {
     case ACT_ADD:
-        return !was->is_in;
+        return is_of_the_past(act) ? !was->is_known : !was->is_in;
     case ACT_REMOVE:
         return was->is_in;
     case ACT_ROLE:
