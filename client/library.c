@@ -62,7 +62,7 @@ static enum columba_error identity_take(struct columba_client *client,
     } else if (path == NULL || *path == '\0') {
         return COLUMBA_OK;
     } else {
-        char said[IDENTITY_PROBLEM_BYTES];
+        char said[IDENTITY_PROBLEM_BYTES] = "";
         error = identity_load(path, &found, said);
         snprintf(out_problem, IDENTITY_PROBLEM_BYTES, "COLUMBA_IDENTITY: %.480s", said);
     }
@@ -320,6 +320,13 @@ void library_wake(struct columba_client *client)
 
 /* --- effects --------------------------------------------------------------------------------- */
 
+static void node_up_log(const struct columba_client *client, const char *node)
+{
+    char line[COLUMBA_NAME_MAX_BYTES + 32];
+    snprintf(line, sizeof(line), "%s: connected", node);
+    library_log(client, COLUMBA_LOG_INFO, line);
+}
+
 static void node_event_add(struct columba_client *client, enum columba_event_type type,
                            const char *text)
 {
@@ -366,7 +373,7 @@ void library_effects(struct columba_client *client)
             part_complete(effect.complete.request, effect.complete.answer);
             break;
         case CLIENT_EFFECT_NODE_UP:
-            library_log(client, COLUMBA_LOG_INFO, effect.node.text);
+            node_up_log(client, effect.node.text);
             node_event_add(client, COLUMBA_EVENT_NODE_UP, effect.node.text);
             break;
         case CLIENT_EFFECT_NODE_DOWN:
