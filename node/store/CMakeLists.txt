@@ -47,7 +47,7 @@ if(COLUMBA_ROCKSDB)
     columba_unit_test(engine_files LIBS columba_store_rocksdb)
     if(COLUMBA_TESTS)
         target_link_options(test_engine_files PRIVATE
-            -Wl,--wrap=fsync,--wrap=fdatasync,--wrap=pread,--wrap=aligned_alloc)
+            -Wl,--wrap=open,--wrap=fsync,--wrap=fdatasync,--wrap=pread,--wrap=aligned_alloc)
     endif()
     columba_unit_test(engine_grown LIBS columba_store_rocksdb)
     columba_unit_test(engine_kept LIBS columba_store_rocksdb)

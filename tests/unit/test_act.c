@@ -40,6 +40,12 @@ static void an_act_comes_back_as_it_was(void **state)
         bytes[zeroed[i]] = 0;
         assert_int_equal(act_record_decode(slice_of(bytes, size), &read), ERR_MALFORMED);
     }
+    act_record_encode(&act, bytes);
+    bytes[size] = 0;
+    assert_int_equal(act_record_decode(slice_of(bytes, size + 1), &read), ERR_MALFORMED);
+    memcpy(bytes + size - sizeof users - 1, "\x80\x80\x80\x80\x10", 5); /* 2^32 users */
+    assert_int_equal(act_record_decode(slice_of(bytes, size - sizeof users + 4), &read),
+                     ERR_MALFORMED);
 }
 
 static struct slice named(const char *a, const char *b, uint8_t *buffer)

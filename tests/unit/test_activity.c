@@ -218,6 +218,13 @@ static void long_rows_make_short_pages(void **state)
         assert_rows(&page, &rows[1]);
         assert_true(page.more);
     }
+    const struct slice all = packed_of(rows, 3);
+    for (uint32_t lacking = 0; lacking <= 1; lacking++) {
+        struct activity_page page;
+        activity_page_init(&page, &arena, ACTIVITY_ALL, NULL, 10, (uint32_t)all.size - lacking);
+        assert_int_equal(activity_page_add(&page, all), COLUMBA_OK);
+        assert_int_equal(page.row_count, 3 - lacking);
+    }
 }
 
 static void what_is_behind_the_horizon_is_left_out(void **state)
@@ -364,6 +371,13 @@ static void a_request_is_among_the_requests_alone_until_it_is_accepted_or_left(v
         assert_int_equal(activity_place_of_row(&row, ACTIVITY_REQUESTS, &place),
                          cases[i].in_requests);
         assert_int_equal(activity_place_of_row(&row, ACTIVITY_MAIN, &place), cases[i].in_main);
+    }
+    const struct cell pinned[] = {{COLUMN_INBOX_LAST, .value = id_bytes(9)},
+                                  {COLUMN_INBOX_PINNED, .value = {&yes, 1}},
+                                  {COLUMN_INBOX_REQUEST, .value = {&yes, 1}}};
+    for (enum activity_list list = ACTIVITY_ALL; list < ACTIVITY_LISTS; list++) {
+        assert_int_equal(belongs_to(list, pinned, 3),
+                         list == ACTIVITY_ALL || list == ACTIVITY_REQUESTS);
     }
 }
 

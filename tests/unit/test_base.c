@@ -1,4 +1,5 @@
 /* Errors have one number, one name and one sentence each; lists keep their order. */
+#include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -77,6 +78,8 @@ static void what_passes_is_retryable(void **state)
     assert_true(error_is_retryable(ERR_UNAVAILABLE));
     assert_false(error_is_retryable(ERR_INVALID));
     assert_false(error_is_retryable(ERR_WRONG_KEY));
+    assert_true(error_is_full_disk(ENOSPC) && error_is_full_disk(EDQUOT) &&
+                !error_is_full_disk(EIO));
 }
 
 struct item {

@@ -210,6 +210,23 @@ static void who_knows_one_of_the_keys_takes_the_other(void **state)
     }
 }
 
+static void however_often_it_is_changed_a_key_takes_those_beside_it_and_no_other(void **state)
+{
+    (void)state;
+    struct identity keys[4] = {cluster};
+    for (unsigned i = 1; i < 4; i++) {
+        keys[i] = trust_next(&keys[i - 1], UNTIL_MS);
+    }
+    for (unsigned signer = 0; signer < 4; signer++) {
+        const struct identity node = trust_somebody(&keys[signer], CERTIFICATE_NODE, "node1", 0);
+        for (unsigned judge = 0; judge < 4; judge++) {
+            const bool is_beside = signer <= judge + 1 && judge <= signer + 1;
+            assert_int_equal(check_by(&keys[judge], &node, NOW_MS),
+                             is_beside ? CERTIFICATE_FLAWLESS : CERTIFICATE_FOREIGN);
+        }
+    }
+}
+
 static void a_stolen_key_counts_at_once_no_more(void **state)
 {
     (void)state;
@@ -286,6 +303,10 @@ static void what_has_another_form_kind_or_length_is_malformed(void **state)
     changed = node;
     changed.credentials_bytes++;
     assert_int_equal(check(&changed, NOW_MS, &shown), CERTIFICATE_MALFORMED);
+    changed = trust_somebody(&issuer, CERTIFICATE_USER, "ada", 0); /* a third is a next key's */
+    memcpy(changed.credentials + 2 * CERTIFICATE_BYTES, issuer.credentials, CERTIFICATE_BYTES);
+    changed.credentials_bytes = 3 * CERTIFICATE_BYTES;
+    assert_int_equal(check(&changed, NOW_MS, &shown), CERTIFICATE_MALFORMED);
 }
 
 static void a_certificate_ends_with_its_issuers_at_the_latest(void **state)
@@ -327,6 +348,10 @@ static void a_certificate_tells_from_which_known_key_it_follows(void **state)
                      CERTIFICATE_FLAWLESS);
     assert_memory_equal(shown.authority, cluster.cluster.key, sizeof shown.authority);
     assert_int_equal(check(&new, NOW_MS, &shown), CERTIFICATE_FLAWLESS);
+    assert_memory_equal(shown.authority, cluster.cluster.key, sizeof shown.authority);
+    const struct identity ada = trust_somebody(&issuer, CERTIFICATE_USER, "ada", 0);
+    assert_int_equal(credentials_check(identity_credentials(&ada), &judge, &shown),
+                     CERTIFICATE_FLAWLESS);
     assert_memory_equal(shown.authority, cluster.cluster.key, sizeof shown.authority);
     assert_true(authority_knows(&next.cluster, cluster.cluster.key));
     assert_false(authority_knows(&next.cluster, other.cluster.key));
@@ -394,6 +419,7 @@ int main(void)
         cmocka_unit_test(only_signatures_are_remembered),
         cmocka_unit_test(who_may_not_sign_is_told),
         cmocka_unit_test(who_knows_one_of_the_keys_takes_the_other),
+        cmocka_unit_test(however_often_it_is_changed_a_key_takes_those_beside_it_and_no_other),
         cmocka_unit_test(a_stolen_key_counts_at_once_no_more),
         cmocka_unit_test(another_clusters_next_key_is_foreign),
         cmocka_unit_test(certified_again_one_stays_who_he_was),

@@ -57,6 +57,11 @@ static void both_ends_know_each_other_in_every_way(void **state)
         assert_true(is_heard(&line.client.channel, &line.server.channel));
         assert_true(is_heard(&line.server.channel, &line.client.channel));
         assert_true(line.client.channel.is_proven && line.server.channel.is_proven);
+        /* What was recorded cannot be read by who gets hold of them later. */
+        assert_null(memmem(&line.client.channel, sizeof(struct channel), line.client.fresh,
+                           NOISE_KEY_BYTES));
+        assert_null(memmem(&line.server.channel, sizeof(struct channel), line.server.fresh,
+                           NOISE_KEY_BYTES));
     }
 }
 
@@ -145,6 +150,66 @@ static void who_is_no_node_is_not_remembered(void **state)
         assert_int_equal(line_shake(&line), CHANNEL_FINE);
         assert_int_equal(line.client.channel.pattern, NOISE_XX);
     }
+}
+
+static void a_node_remembers_a_key_as_whose_it_is_whomever_it_has_called(void **state)
+{
+    (void)state;
+    struct line line;
+    line_prepare(&line, LINE_KK);
+    memo_wipe(&line.client.memo);
+    line.server.identity = line_somebody(CERTIFICATE_NODE, "node3", 6);
+    for (unsigned i = 0; i < 2; i++) {
+        assert_int_equal(line_shake(&line), CHANNEL_FINE);
+        assert_int_equal(line.client.channel.pattern, NOISE_XX);
+    }
+}
+
+/* The server hears a first message of node2 that is made here, with so many bytes said early. */
+static void first_forge(struct line *line, enum noise_pattern pattern, size_t early_bytes)
+{
+    uint8_t prologue[9 + ID_BYTES + NOISE_KEY_BYTES] = "COLUMBA\2";
+    uint8_t payload[2 + CERTIFICATE_BYTES + 1] = {0, CERTIFICATE_BYTES};
+    const struct identity *client = &line->client.identity;
+    const size_t head = pattern == NOISE_KK ? 9 + ID_BYTES : 9;
+    const struct slice said = slice_of(payload, 2 + CERTIFICATE_BYTES + early_bytes);
+    struct noise_handshake initiator;
+    struct noise_pair fresh;
+    prologue[8] = pattern == NOISE_KK ? 3 : 2;
+    memcpy(prologue + 9, id_of_name(ID_HOST, slice_of_text("node2")).bytes, ID_BYTES);
+    memcpy(prologue + head, client->cluster.name, NOISE_KEY_BYTES);
+    memcpy(payload + 2, client->credentials, CERTIFICATE_BYTES);
+    noise_pair_init(&fresh, line->client.fresh);
+    const struct noise_setup known = {.pattern = pattern,
+                                      .is_initiator = true,
+                                      .prologue = slice_of(prologue, head + NOISE_KEY_BYTES),
+                                      .own = &client->pair,
+                                      .fresh = &fresh,
+                                      .remote = line->server.identity.pair.public};
+    noise_begin(&initiator, &known);
+    line_begin(line);
+    line->size = 2 + head + noise_write_size(&initiator, said.size);
+    memcpy(line->bytes, (const uint8_t[]){0x80, (uint8_t)(line->size - 2)}, 2);
+    memcpy(line->bytes + 2, prologue, head);
+    assert_true(noise_write(&initiator, said, line->bytes + 2 + head));
+    assert_int_equal(line_pass(line), CHANNEL_FINE);
+}
+
+static void what_may_be_a_recording_makes_no_node_known_and_says_nothing_for_one(void **state)
+{
+    (void)state;
+    struct line line;
+    for (size_t early_bytes = 0; early_bytes <= 1; early_bytes++) {
+        line_prepare(&line, LINE_KK);
+        first_forge(&line, NOISE_KK, early_bytes);
+        assert_int_equal(line.server.channel.is_open, early_bytes == 0);
+        assert_int_equal(line.heard.size, 0);
+    }
+    line_prepare(&line, LINE_KK_FORGOTTEN);
+    first_forge(&line, NOISE_IK, 0);
+    is_shown(&line.server.channel, &line.client.identity);
+    first_forge(&line, NOISE_KK, 0);
+    assert_int_equal(line.server.channel.pattern, NOISE_XX_FALLBACK);
 }
 
 /* Whoever sits between and passes the connection on to another cluster; even to a node that has the
@@ -431,11 +496,13 @@ static void a_key_serves_its_number_of_records_and_no_other(void **state)
     struct line line;
     line_open(&line, LINE_XX);
     struct noise_cipher *sending = &line.client.channel.sending;
-    sending->counter = line.server.channel.receiving.counter = CHANNEL_KEY_RECORDS - 2;
-    memcpy(first, sending->key, sizeof first);
-    for (unsigned i = 0; i < 3; i++) {
-        assert_int_equal(memcmp(first, sending->key, sizeof first) == 0, i < 2);
-        assert_true(is_heard(&line.client.channel, &line.server.channel));
+    for (uint64_t keys = 1; keys <= 3; keys++) {
+        sending->counter = line.server.channel.receiving.counter = keys * CHANNEL_KEY_RECORDS - 2;
+        memcpy(first, sending->key, sizeof first);
+        for (unsigned i = 0; i < 3; i++) {
+            assert_int_equal(memcmp(first, sending->key, sizeof first) == 0, i < 2);
+            assert_true(is_heard(&line.client.channel, &line.server.channel));
+        }
     }
 }
 
@@ -499,6 +566,8 @@ int main(void)
         cmocka_unit_test(somebody_elses_certificate_is_worth_nothing),
         cmocka_unit_test(certificates_end_in_every_way),
         cmocka_unit_test(who_is_no_node_is_not_remembered),
+        cmocka_unit_test(a_node_remembers_a_key_as_whose_it_is_whomever_it_has_called),
+        cmocka_unit_test(what_may_be_a_recording_makes_no_node_known_and_says_nothing_for_one),
         cmocka_unit_test(another_cluster_cannot_answer),
         cmocka_unit_test(no_other_version_or_pattern_can_be_forced),
         cmocka_unit_test(an_xx_does_not_pass_for_a_fallback),

@@ -432,6 +432,13 @@ static void what_is_too_large_is_not_encoded(void **state)
     struct message page = {.type = MESSAGE_HISTORY,
                            .history = {.rows = rows, .row_count = PAGE_MAX_ROWS + 1}};
     assert_int_equal(codec_prepare(&page, &encoding), ERR_TOO_LARGE);
+    for (size_t i = 0; i < 3; i++) { /* in whichever row */
+        struct message_node nodes[3] = {0};
+        nodes[i].token_count = TOKENS_PER_NODE_MAX + 1;
+        const struct message welcome = {.type = MESSAGE_WELCOME,
+                                        .welcome = {.nodes = nodes, .node_count = 3}};
+        assert_int_equal(codec_prepare(&welcome, &encoding), ERR_TOO_LARGE);
+    }
 }
 
 static void the_largest_payload_passes_both_ways(void **state)
@@ -462,6 +469,13 @@ static void numbers_are_as_long_as_protobuf_has_them(void **state)
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         assert_int_equal(decode(MESSAGE_PING, slice_of_text(cases[i].payload)), cases[i].error);
     }
+    const struct slice only_row = slice_of_text("\x18\x80\x80\x80\x80\x10"); /* any but 0 is true */
+    struct arena arena = arena_fresh();
+    struct message message;
+    assert_int_equal(codec_decode(MESSAGE_CONVERSATION_GET, only_row, &arena, &message),
+                     COLUMBA_OK);
+    assert_true(message.conversation_get.only_row);
+    arena_clear(&arena);
 }
 
 static void fields_are_bounded_even_if_unknown(void **state)

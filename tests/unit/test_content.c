@@ -47,6 +47,10 @@ static void what_is_encoded_is_decoded(void **state)
     assert_true(slice_equal(decoded.sender, content.sender));
     assert_true(slice_equal(decoded.body, content.body));
     assert_true(slice_equal(decoded.media_url, content.media_url));
+    content.epoch = content.media_bytes = UINT64_MAX;
+    content_encode(&content, bytes);
+    assert_int_equal(content_decode(slice_of(bytes, content_size(&content)), &decoded), COLUMBA_OK);
+    assert_true(decoded.epoch == UINT64_MAX && decoded.media_bytes == UINT64_MAX);
 }
 
 static void every_truncation_is_refused(void **state)

@@ -84,6 +84,10 @@ static void what_is_altered_is_not_taken(void **state)
         assert_false(datagram_open(&receiver, 0, slice_of(sealed, i), packet));
     }
     assert_true(open_at(0, sealed));
+    static const uint8_t no_key[NOISE_KEY_BYTES];
+    datagrams_rekey(&sender, no_key, no_key);
+    seal(sealed);
+    assert_false(open_at(0, sealed));
 }
 
 static void of_an_earlier_start_nothing_is_taken(void **state)
@@ -115,12 +119,14 @@ static void a_silent_start_is_forgotten(void **state)
 static void senders_do_not_mix(void **state)
 {
     (void)state;
-    uint8_t one[SEALED_BYTES], other[SEALED_BYTES];
-    seal(one);
-    start(&sender, 3, START_MS - 1);
-    seal(other);
-    assert_true(open_at(0, one));
-    assert_true(open_at(0, other));
+    uint8_t sealed[SEALED_BYTES];
+    for (unsigned i = 0; i <= 4; i++) { /* the first four bytes of a host id name it */
+        struct id host = {{0}};
+        host.bytes[4 - i] = 1;
+        datagrams_init(&sender, key, &host, START_MS - i, random_bytes);
+        seal(sealed);
+        assert_true(open_at(0, sealed));
+    }
 }
 
 /* One is told of the new key before the other. */
@@ -137,6 +143,7 @@ static void both_keys_are_taken_while_it_is_changed(void **state)
     assert_true(open_at(0, old[0]));
     assert_false(open_at(0, new));
     datagrams_rekey(&receiver, key, next);
+    assert_false(open_at(0, old[0]));
     assert_true(open_at(0, new));
     assert_false(open_at(0, new));
     assert_true(open_at(0, old[1]));
@@ -194,7 +201,7 @@ static void one_sender_too_many_takes_the_place_of_who_is_silent_longest(void **
 static void no_packet_counts_twice_in_whatever_order_and_start(void **state)
 {
     (void)state;
-    static const unsigned order[] = {70, 72, 68, 69, 75, 71, 130, 74, 131};
+    static const unsigned order[] = {0, 70, 72, 68, 69, 75, 71, 130, 74, 131};
     uint8_t sealed[132][SEALED_BYTES];
     for (uint8_t life = 0; life < 2; life++) {
         const uint8_t random[DATAGRAM_RANDOM_BYTES] = {[DATAGRAM_RANDOM_BYTES - 1] = life};

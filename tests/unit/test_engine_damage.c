@@ -276,6 +276,10 @@ static void a_check_names_every_damaged_place_and_reads_the_rest(void **state)
     assert_non_null(strstr(told.text, ".sst"));
     assert_non_null(strstr(told.text, "keys 00000"));
     assert_in_range(result.rows, ROWS - 300, ROWS - 3);
+    const struct check_watch again = {
+        .context = &told, .damaged = tell, .from = {.permille = 500, .result = result}};
+    assert_int_equal(check_store(engine, &again, &result), COLUMBA_OK);
+    assert_int_equal(told.count, 3); /* not once more where it goes on behind the rows */
 }
 
 struct watched {
@@ -450,6 +454,54 @@ static void a_salvage_that_could_not_write_all_says_so(void **state)
     fresh->table->close(fresh);
 }
 
+static enum engine_space failing_space;
+
+static enum columba_error scan_fail(struct engine *of, const struct engine_scan *asked)
+{
+    (void)of;
+    return asked->space == failing_space ? ERR_IO : COLUMBA_OK;
+}
+
+static void a_space_that_cannot_be_read_fails_a_check_and_a_salvage_whatever_follows(void **state)
+{
+    (void)state;
+    struct engine failing = {.table = &(struct engine_table){.scan = scan_fail}};
+    const struct salvage salvage = {.damaged = &failing, .fresh = engine};
+    for (unsigned i = 0; i < 2; i++) {
+        failing_space = i == 0 ? SPACE_ROWS : SPACE_LOCAL;
+        assert_int_equal(check_store(&failing, &(struct check_watch){0}, &(struct check_result){0}),
+                         ERR_IO);
+        assert_int_equal(salvage_run(&salvage, &(struct salvaged){0}), ERR_IO);
+    }
+}
+
+static bool is_full_by_a_row(struct engine *of, uint64_t coming_bytes)
+{
+    (void)of;
+    return coming_bytes > VALUE_BYTES;
+}
+
+static enum columba_error flush_fail(struct engine *of)
+{
+    (void)of;
+    return ERR_IO;
+}
+
+static void a_salvage_needs_room_for_what_it_writes_and_ends_with_all_in_tables(void **state)
+{
+    (void)state;
+    struct engine *fresh = engine_memory_open(memory_system());
+    struct engine_table table = *fresh->table;
+    struct salvaged salvaged;
+    fresh->table = &table;
+    rows_write(SPACE_LOCAL);
+    table.flush = flush_fail;
+    assert_int_equal(salvage_into(fresh, &salvaged), ERR_IO);
+    table.is_full = is_full_by_a_row;
+    assert_int_equal(salvage_into(fresh, &salvaged), ERR_DISK_FULL);
+    table.close(fresh);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, make, destroy)
 
 int main(void)
@@ -466,6 +518,8 @@ int main(void)
         TEST(a_snapshot_is_a_store_that_can_be_checked),
         TEST(all_that_can_be_read_is_salvaged_and_durable),
         TEST(a_salvage_that_could_not_write_all_says_so),
+        TEST(a_space_that_cannot_be_read_fails_a_check_and_a_salvage_whatever_follows),
+        TEST(a_salvage_needs_room_for_what_it_writes_and_ends_with_all_in_tables),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -311,6 +311,13 @@ static void damage_is_told_without_the_keys_of_rows(void **state)
     engine->table->batch_destroy(batch);
     assert_int_equal(check_store(engine, &watch, &result), COLUMBA_OK);
     assert_int_equal(result.damaged, 2);
+    struct engine_damage damage;
+    struct slice row;
+    assert_int_equal(
+        engine->table->get(engine, SPACE_ROWS, TIER_ALL, slice_of_text(WORD), NULL, &row),
+        ERR_CORRUPT);
+    engine->table->damage(engine, &damage);
+    told_without_keys(NULL, damage.text);
     engine->table->close(engine);
 }
 

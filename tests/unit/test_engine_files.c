@@ -23,6 +23,21 @@ static bool data_sync_fails;
 static unsigned failing_sync; /* from now; 0: none */
 static int read_errno;
 static bool has_no_memory;
+static int refused_flags;      /* by the file system */
+static unsigned direct_tables; /* that were to be opened past the page cache */
+
+int __real_open(const char *path, int flags, ...);
+int __wrap_open(const char *path, int flags, ...);
+int __wrap_open(const char *path, int flags, ...)
+{
+    va_list arguments;
+    va_start(arguments, flags);
+    const mode_t mode = (flags & O_CREAT) != 0 ? va_arg(arguments, mode_t) : 0;
+    va_end(arguments);
+    direct_tables += (flags & O_DIRECT) != 0 && store_file_is_table(path);
+    errno = EINVAL;
+    return (flags & refused_flags) != 0 ? -1 : __real_open(path, flags, mode);
+}
 
 int __real_fsync(int fd);
 int __wrap_fsync(int fd);
@@ -86,11 +101,40 @@ static void local_put(struct engine *engine, const char *key, struct slice value
     engine->table->batch_destroy(batch);
 }
 
+/* Returns its key. */
+static struct key_bytes message_write(struct engine *engine, struct slice row)
+{
+    const struct key_bytes key =
+        row_key_encode(&(struct row_key){.table = TABLE_MESSAGE, .clustering_size = ID_BYTES});
+    struct engine_batch *batch = engine->table->batch_create(engine);
+    engine->table->batch_merge(batch, key_slice(&key), row);
+    assert_int_equal(engine->table->commit(engine, batch, false), COLUMBA_OK);
+    engine->table->batch_destroy(batch);
+    return key;
+}
+
 static void table_write(struct engine *engine, const char *key, size_t bytes)
 {
     static const uint8_t value[2 * MIB];
     local_put(engine, key, slice_of(value, bytes));
     assert_int_equal(engine->table->flush(engine), COLUMBA_OK);
+}
+
+/* Some file systems refuse it. */
+static bool has_direct_io(void)
+{
+    const int fd = open(path_in(DATA_FORMAT_FILE), O_RDONLY | O_DIRECT);
+    return fd >= 0 && close(fd) == 0;
+}
+
+static const char *content_of(const char *path)
+{
+    static char content[128 * KIB];
+    FILE *file = fopen(path, "r");
+    assert_non_null(file);
+    content[fread(content, 1, sizeof content - 1, file)] = '\0';
+    fclose(file);
+    return content;
 }
 
 /* ---- settings ---- */
@@ -172,16 +216,16 @@ static void rocksdb_works_by_the_configuration_and_by_what_was_decided(void **st
                                                    .log_kept_s = 99,
                                                    .background_threads = 3,
                                                    .open_files_max = 77};
-    static char written[64 * KIB];
     struct engine *engine;
     assert_int_equal(engine_rocksdb_open(&options, &engine, text), COLUMBA_OK);
     assert_int_equal(nice_threads("rocksdb:low"), 3);
     assert_int_equal(nice_threads("rocksdb:high"), 1);
     engine->table->close(engine);
 
-    FILE *file = fopen(path_of("OPTIONS-*"), "r");
-    assert_true(fread(written, 1, sizeof written - 1, file) > 0);
-    fclose(file);
+    assert_int_equal(times_in(content_of(path_in("LOG")), " capacity : 8388608\n"), IN_EACH_SPACE);
+    const char *written = content_of(path_of("OPTIONS-*"));
+    assert_int_equal(times_in(written, " use_direct_io_for_flush_and_compaction=true\n"),
+                     has_direct_io());
     for (size_t i = 0; i < COUNT_OF(settings); i++) {
         if (times_in(written, settings[i].line) != settings[i].times) {
             fail_msg("not in force:%s", settings[i].line);
@@ -206,6 +250,12 @@ static void what_was_read_of_a_table_lies_in_the_cache_that_is_counted(void **st
     assert_true(stats.block_cache_bytes >= 10000);
     assert_in_range(stats.bytes_on_disk, 10000, 20000);
     assert_true(stats.disk_free_bytes > 0);
+    /* What is written over takes room until it is compacted; and both spaces count. */
+    table_write(engine, "a", 10000);
+    message_write(engine, row_build(&arena, NULL, 0));
+    engine->table->stats(engine, &stats);
+    assert_in_range(stats.bytes_on_disk, 20000, 30000);
+    assert_int_equal(stats.keys_estimate, 3);
     arena_clear(&arena);
     engine->table->close(engine);
 }
@@ -243,11 +293,40 @@ static void a_message_that_was_compacted_before_its_end_is_forgotten_all_the_sam
     engine->table->close(engine);
 }
 
+/* Without the body, which lies in an older table, they look like what is left of one. */
+static void later_versions_of_a_message_that_lasts_are_flushed_whole(void **state)
+{
+    (void)state;
+    const struct slice body = slice_of_text("body");
+    struct kept room;
+    const struct cell later[] = {{COLUMN_MESSAGE_EDITED, .timestamp = 2, .value = body},
+                                 kept_cell(body, 1000, &room)};
+    struct engine *engine = opened();
+    struct arena arena;
+    struct slice row;
+    arena_init(&arena, memory_system(), MIB);
+    engine->table->forget(engine, 1);
+    const struct key_bytes key = message_write(engine, message_row(&arena, 1, body));
+    assert_int_equal(engine->table->flush(engine), COLUMBA_OK);
+    message_write(engine, row_build(&arena, &later[0], 1));
+    message_write(engine, row_build(&arena, &later[1], 1));
+    assert_int_equal(engine->table->flush(engine), COLUMBA_OK);
+    assert_int_equal(
+        engine->table->get(engine, SPACE_ROWS, TIER_ALL, key_slice(&key), &arena, &row),
+        COLUMBA_OK);
+    assert_true(row_find(row, COLUMN_MESSAGE_EDITED, &(struct cell){0}));
+    arena_clear(&arena);
+    engine->table->close(engine);
+}
+
 /* ---- the format file and the mark ---- */
 
 static void a_directory_that_is_only_looked_at_gets_no_format_file(void **state)
 {
     (void)state;
+    struct engine *engine;
+    assert_int_equal(engine_rocksdb_open_to_read(directory, NULL, READING_TO_COPY, &engine, text),
+                     ERR_IO);
     assert_int_equal(data_format_read(directory, text), ERR_IO);
     assert_int_equal(access(path_in(DATA_FORMAT_FILE), F_OK), -1);
 }
@@ -392,6 +471,19 @@ static void a_snapshot_does_not_take_the_place_of_what_is_there(void **state)
     engine->table->close(engine);
 }
 
+static void a_snapshot_of_which_anything_was_not_synced_does_not_get_its_name(void **state)
+{
+    (void)state;
+    struct engine *engine = opened();
+    for (unsigned k = 1; k <= 4; k++) { /* the format file and the mark, each with its name */
+        const char *copy = path_in((const char[]){(char)('0' + k), '\0'});
+        failing_sync = k;
+        assert_int_equal(engine->table->snapshot(engine, copy, text), ERR_IO);
+        assert_int_equal(access(copy, F_OK), -1);
+    }
+    engine->table->close(engine);
+}
+
 static struct {
     unsigned damages;
     uint64_t bytes;
@@ -467,6 +559,37 @@ static void every_table_is_read_to_its_end_and_what_stops_that_is_told(void **st
     engine->table->close(engine);
 }
 
+static bool has_direct_descriptor(void)
+{
+    bool has = false;
+    for (int fd = 0; fd < 256; fd++) {
+        const int flags = fcntl(fd, F_GETFL);
+        has = has || (flags >= 0 && (flags & O_DIRECT) != 0);
+    }
+    return has;
+}
+
+/* The page cache may hold whole what has rotted below it. */
+static void a_check_reads_the_disk_itself_where_it_can_and_need_not_write_to_it(void **state)
+{
+    (void)state;
+    struct engine *engine = opened();
+    table_write(engine, "a", 100);
+    engine->table->close(engine);
+    for (unsigned i = 0; i < 2; i++) {
+        refused_flags = O_WRONLY | O_RDWR | (i == 0 ? O_DIRECT : 0);
+        direct_tables = 0;
+        assert_int_equal(
+            engine_rocksdb_open_to_read(directory, NULL, READING_TO_CHECK, &engine, text),
+            COLUMBA_OK);
+        assert_int_equal(has_direct_descriptor(), has_direct_io());
+        assert_int_equal(files_checked(engine), COLUMBA_OK);
+        assert_true(direct_tables == 1 && seen.bytes > 0 && seen.damages == 0);
+        engine->table->close(engine);
+    }
+    refused_flags = 0;
+}
+
 static enum columba_error commit_count(void *context, const struct engine_commit *commit)
 {
     (void)commit;
@@ -494,6 +617,9 @@ static void the_log_is_read_from_one_end_to_the_other_and_no_further(void **stat
     assert_int_equal(engine->table->log->apply(engine, &commit), ERR_CORRUPT);
     commit.first--;
     commit.bytes.size--;
+    assert_int_equal(engine->table->log->apply(engine, &commit), ERR_CORRUPT);
+    static const uint8_t of_no_kind[13] = {[8] = 1, [12] = 0x70};
+    commit.bytes = slice_of(of_no_kind, sizeof of_no_kind);
     assert_int_equal(engine->table->log->apply(engine, &commit), ERR_CORRUPT);
     engine->table->close(engine);
 }
@@ -642,6 +768,7 @@ int main(void)
         TEST(rocksdb_works_by_the_configuration_and_by_what_was_decided),
         TEST(what_was_read_of_a_table_lies_in_the_cache_that_is_counted),
         TEST(a_message_that_was_compacted_before_its_end_is_forgotten_all_the_same),
+        TEST(later_versions_of_a_message_that_lasts_are_flushed_whole),
         TEST(a_directory_that_is_only_looked_at_gets_no_format_file),
         TEST(a_writers_name_has_63_bytes_at_most),
         TEST(a_file_that_cannot_be_synced_or_named_is_not_taken_for_written),
@@ -651,7 +778,9 @@ int main(void)
         TEST(a_store_of_which_nothing_was_synced_may_be_made_anew),
         TEST(a_store_that_is_looked_at_takes_no_writes_and_closes_nothing_of_others),
         TEST(a_snapshot_does_not_take_the_place_of_what_is_there),
+        TEST(a_snapshot_of_which_anything_was_not_synced_does_not_get_its_name),
         TEST(every_table_is_read_to_its_end_and_what_stops_that_is_told),
+        TEST(a_check_reads_the_disk_itself_where_it_can_and_need_not_write_to_it),
         TEST(the_log_is_read_from_one_end_to_the_other_and_no_further),
         TEST(a_log_that_cannot_be_told_whole_is_not_taken_for_told),
         TEST(a_scan_that_may_pass_over_damage_does_so_for_a_single_key_too),

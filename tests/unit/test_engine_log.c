@@ -236,6 +236,21 @@ static void an_older_log_that_breaks_off_is_noticed(void **state)
     closed(engine);
 }
 
+static void a_log_that_lacks_only_its_last_synced_write_is_refused_and_kept(void **state)
+{
+    (void)state;
+    struct engine *engine = opened();
+    put_many(engine, 0, 5, true);
+    closed(engine);
+    const off_t at = last_record_at(log_path(true)) + TYPE_AT;
+    bits_flip(log_path(true), at, TYPE_BIT);
+    refused("ends at write 4, but write 5 had been synced");
+    bits_flip(log_path(true), at, TYPE_BIT);
+    engine = opened();
+    assert_int_equal(rows(engine), 5);
+    closed(engine);
+}
+
 /* Told to pass over damage, RocksDB would read that record again for ever. */
 static void what_lies_behind_a_rotten_type_is_salvaged(void **state)
 {
@@ -465,6 +480,7 @@ int main(void)
         TEST(a_torn_end_that_was_never_synced_is_no_damage),
         TEST(a_check_notices_a_record_that_only_looks_torn),
         TEST(an_older_log_that_breaks_off_is_noticed),
+        TEST(a_log_that_lacks_only_its_last_synced_write_is_refused_and_kept),
         TEST(what_lies_behind_a_rotten_type_is_salvaged),
         TEST(the_zeros_that_fill_a_block_carry_nothing),
         TEST(of_a_torn_commit_nothing_counts_and_nothing_before_it_is_lost),

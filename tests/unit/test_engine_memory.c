@@ -303,6 +303,12 @@ static void a_batch_that_ran_out_of_memory_serves_again_once_it_is_cleared(void 
     engine->table->batch_destroy(batch);
 }
 
+static bool is_full_beyond_9(struct engine *engine, uint64_t coming_bytes)
+{
+    (void)engine;
+    return coming_bytes > 9;
+}
+
 static void behind_a_lock_it_tells_of_its_state_as_it_does_by_itself(void **state)
 {
     struct engine *inner = *state;
@@ -318,6 +324,10 @@ static void behind_a_lock_it_tells_of_its_state_as_it_does_by_itself(void **stat
     assert_int_equal(put(locked, "a", "1", false), COLUMBA_OK);
     assert_int_equal(locked->table->sync(locked), COLUMBA_OK);
     assert_int_equal(engine_memory_unsynced(inner), 0);
+    for (unsigned unsynced = 0; unsynced <= 1; unsynced++) {
+        assert_int_equal(put(locked, "a", "1", unsynced == 0), COLUMBA_OK);
+        assert_int_equal(engine_memory_unsynced(inner), unsynced);
+    }
     for (int is_full = 0; is_full <= 1; is_full++) {
         engine_memory_set_full(inner, is_full);
         assert_int_equal(locked->table->is_full(locked, 0), is_full);
@@ -330,6 +340,11 @@ static void behind_a_lock_it_tells_of_its_state_as_it_does_by_itself(void **stat
     assert_int_equal(put(locked, "a", "2", true), ERR_IO);
     locked->table->failure(locked, text);
     assert_string_equal(text, "a commit failed");
+    static struct engine_table small;
+    small = *inner->table;
+    small.is_full = is_full_beyond_9;
+    inner->table = &small;
+    assert_true(!locked->table->is_full(locked, 9) && locked->table->is_full(locked, 10));
 }
 
 /* Taken for none, it would let a node whose clock was set back give ids anew. */

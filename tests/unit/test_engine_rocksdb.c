@@ -3,6 +3,7 @@
 
 #include <signal.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
 
 #include "base/memory.h"
@@ -113,6 +114,26 @@ static void a_format_file_that_cannot_be_written_is_told(void **state)
     assert_int_equal(open_engine(&engine), ERR_IO);
     assert_non_null(strstr(text, "cannot write"));
     assert_int_not_equal(access(file_path("CURRENT"), F_OK), 0);
+}
+
+static void a_format_file_is_whole_whatever_was_left_and_only_its_owner_writes_it(void **state)
+{
+    (void)state;
+    struct rlimit usual;
+    struct stat status;
+    const mode_t mask = umask(0);
+    assert_int_equal(getrlimit(RLIMIT_FSIZE, &usual), 0);
+    signal(SIGXFSZ, SIG_IGN);
+    setrlimit(RLIMIT_FSIZE, &(struct rlimit){10, usual.rlim_max}); /* a disk that takes a part */
+    const enum columba_error error = data_format_write(directory, text);
+    setrlimit(RLIMIT_FSIZE, &usual);
+    signal(SIGXFSZ, SIG_DFL);
+    umask(mask);
+    assert_int_equal(error, ERR_IO);
+    assert_true(truncate(file_path("FORMAT.new"), 1000) == 0 && symlink(".", file_path("to")) == 0);
+    assert_int_equal(data_format_check(file_path("to"), text), COLUMBA_OK);
+    assert_int_equal(stat(file_path("FORMAT"), &status), 0);
+    assert_true(status.st_size < 1000 && (status.st_mode & 0777) == 0644);
 }
 
 static void a_database_of_somebody_else_is_refused(void **state)
@@ -602,6 +623,7 @@ int main(void)
         TEST(an_older_format_is_refused_and_the_writer_named),
         TEST(a_damaged_format_file_is_refused),
         TEST(a_format_file_that_cannot_be_written_is_told),
+        TEST(a_format_file_is_whole_whatever_was_left_and_only_its_owner_writes_it),
         TEST(a_database_of_somebody_else_is_refused),
         TEST(a_directory_that_is_not_there_is_told),
         TEST(a_directory_in_use_is_refused),

@@ -42,6 +42,8 @@ static void what_is_written_is_read(void **state)
         struct identity read;
         enrolment_format(&all[i], text + 2);
         strcat(text, "\n");
+        memmove(text + 44, text + 40, strlen(text + 40) + 1); /* as a mail breaks it */
+        memcpy(text + 40, "\r\n\t ", 4);
         assert_true(enrolment_is_meant(slice_of_text(text)));
         assert_int_equal(enrolment_parse(slice_of_text(text), &read, problem), COLUMBA_OK);
         assert_memory_equal(&read, &all[i], sizeof read);
@@ -61,6 +63,13 @@ static void a_damaged_one_is_none(void **state)
     problem_is("", "begins with");
     problem_is("columba-token-AwE", "newer version");
     text[strlen(ENROLMENT_BEGIN) + 50]++; /* the secret key */
+    problem_is(text, "do not fit");
+    enrolment_format(&token, text);
+    text[strlen(ENROLMENT_BEGIN) + 2] -= 'I' - 'E'; /* of its two certificates it says one */
+    problem_is(text, "it is not whole");
+    struct identity alike = token;
+    alike.credentials[CERTIFICATE_KEY_AT + NOISE_KEY_BYTES - 1] ^= 1;
+    enrolment_format(&alike, text);
     problem_is(text, "do not fit");
 }
 
@@ -90,6 +99,13 @@ static void what_lies_ready_is_for_one(void **state)
     assert_false(enrolment_open(&token, slice_of(sealed, ENROLMENT_SEAL_BYTES - 1), opened));
     sealed[3] ^= 1;
     assert_false(enrolment_open(&token, slice_of(sealed, sizeof sealed), opened));
+    /* The nodes know all of a token but its secret; and later versions have to open it. */
+    uint8_t key[NOISE_KEY_BYTES];
+    crypto_generichash(key, sizeof key, (const uint8_t *)"columba token 1", 15, token.pair.secret,
+                       sizeof key);
+    crypto_aead_xchacha20poly1305_ietf_encrypt(sealed, NULL, (const uint8_t *)"hello", 5, NULL, 0,
+                                               NULL, (const uint8_t[24]){0}, key);
+    assert_true(enrolment_open(&token, slice_of(sealed, sizeof sealed), opened));
 }
 
 static void what_begins_like_a_token_is_meant_as_one(void **state)

@@ -83,6 +83,11 @@ static void the_limit_is_what_it_says(void **state)
     assert_false(CLOCKS(limit_ms, 0, 0).is_wrong);
     assert_true(CLOCKS(limit_ms + 1, 0, 0).is_wrong);
     assert_true(CLOCKS(-limit_ms - 1, 0, 0).is_wrong);
+    for (int64_t off_ms = limit_ms; off_ms <= limit_ms + 1; off_ms++) {
+        const struct gossip_clocks ahead = CLOCKS(off_ms, 0), behind = CLOCKS(-off_ms, 0);
+        assert_int_equal(gossip_clocks_agree(&ahead), off_ms == limit_ms);
+        assert_int_equal(gossip_clocks_agree(&behind), off_ms == limit_ms);
+    }
 }
 
 static void a_corrected_clock_is_right_without_a_packet(void **state)
@@ -123,6 +128,17 @@ static void silence_or_a_tie_does_not_clear_a_wrong_clock(void **state)
     gossip_clocks_judge(&clocks, later_ms + GOSSIP_CLOCK_AGE_MAX_MS + 1);
     assert_int_equal(clocks.count, 0);
     assert_true(clocks.is_wrong);
+}
+
+static void what_was_heard_counts_for_its_time_and_then_for_nothing(void **state)
+{
+    (void)state;
+    struct gossip_clocks clocks = CLOCKS(0, 100, 100, 100);
+    for (uint64_t over_ms = 0; over_ms <= 1; over_ms++) {
+        gossip_clocks_judge(&clocks, NOW_MS + GOSSIP_CLOCK_AGE_MAX_MS + over_ms);
+        assert_int_equal(gossip_clocks_offset_ms(&clocks), over_ms == 0 ? -100 : 0);
+        assert_int_equal(gossip_clocks_agree(&clocks), over_ms == 0);
+    }
 }
 
 static void a_long_round_trip_tells_nothing(void **state)
@@ -171,6 +187,8 @@ static void without_a_wall_clock_nothing_is_compared(void **state)
     assert_false(clocks.is_wrong);
     assert_int_equal(gossip_clocks_offset_ms(&clocks), 0);
     assert_int_equal(gossip_clocks_unix_ms(&clocks, NOW_MS), 0);
+    const struct id heard = host(0);
+    assert_false(gossip_clocks_find(&clocks, &heard, &(int64_t){0}));
 }
 
 static void the_time_to_believe_is_the_others_where_ours_is_wrong_or_behind(void **state)
@@ -194,6 +212,7 @@ int main(void)
         cmocka_unit_test(a_corrected_clock_is_right_without_a_packet),
         cmocka_unit_test(a_wrong_clock_comes_back_well_within_the_limit_only),
         cmocka_unit_test(silence_or_a_tie_does_not_clear_a_wrong_clock),
+        cmocka_unit_test(what_was_heard_counts_for_its_time_and_then_for_nothing),
         cmocka_unit_test(a_long_round_trip_tells_nothing),
         cmocka_unit_test(one_host_is_one_voice_and_the_oldest_gives_way),
         cmocka_unit_test(without_a_wall_clock_nothing_is_compared),

@@ -70,31 +70,58 @@ static void asked_to_ping_another_it_says_once_that_it_waits_and_hands_on_a_late
     assert_int_equal(last(GOSSIP_NACK, 1)->packet.sequence, 79);
 }
 
-/* The first answers a ping after so long, and the network repeats that. */
-static void answer_slowly(uint64_t trip_ms)
+/* How long the first took to answer, and its distance then. */
+static const struct way {
+    uint64_t trips_ms[4], distance_ms;
+} ways[] = {{{220}, 0},          {{TIMEOUT_MS / 2, TIMEOUT_MS / 2}, 0},
+            {{201, 201}, 201},   {{300, 220}, 220},
+            {{220, 300}, 220},   {{300, 300, 10}, 0},
+            {{300, 10, 300}, 0}, {{4000, 4000}, 3 * INTERVAL_MS}};
+
+/* Neither another's answer tells anything of it, nor one that the network repeats. */
+static void way_learn(const struct way *way)
 {
-    hint(1);
-    now_ms += trip_ms;
-    for (unsigned i = 0; i < 2; i++) {
-        SAY(1, GOSSIP_ACK, .sequence = last(GOSSIP_PING, 1)->packet.sequence);
+    restart();
+    meet(2);
+    is_silent[1] = true;
+    for (const uint64_t *trip_ms = way->trips_ms; *trip_ms > 0; trip_ms++) {
+        hint(1);
+        const uint32_t sequence = last(GOSSIP_PING, 1)->packet.sequence;
+        SAY(2, GOSSIP_ACK, .sequence = sequence);
+        now_ms += *trip_ms;
+        SAY(1, GOSSIP_ACK, .sequence = sequence);
+        SAY(1, GOSSIP_ACK, .sequence = sequence);
     }
 }
 
 static void who_answers_slowly_twice_is_far_and_waited_for_longer(void **state)
 {
     (void)state;
-    enum { TRIP_MS = 220 };
-    for (unsigned times = 1; times <= 2; times++) {
-        restart();
-        meet(2);
-        is_silent[1] = true;
-        for (unsigned i = 0; i < times; i++) {
-            answer_slowly(TRIP_MS);
-        }
+    enum { AMONG_THREE_MS = 5000 };
+    for (size_t i = 0; i < sizeof ways / sizeof *ways; i++) {
+        const uint64_t distance_ms = ways[i].distance_ms;
+        way_learn(&ways[i]);
         hint(1);
-        const uint64_t due_ms = now_ms + TIMEOUT_MS + (times - 1) * TRIP_MS;
-        run(INTERVAL_MS);
-        assert_int_equal(last(GOSSIP_PING_REQUEST, 2)->at_ms, due_ms);
+        const uint64_t asked_ms = now_ms;
+        run(INTERVAL_MS + 2 * distance_ms);
+        assert_int_equal(last(GOSSIP_PING_REQUEST, 2)->at_ms, asked_ms + TIMEOUT_MS + distance_ms);
+        assert_true(member(1).status == GOSSIP_SUSPECT && member(1).since_ms == now_ms);
+        run(AMONG_THREE_MS + 2 * distance_ms);
+        assert_true(member(1).status == GOSSIP_DEAD && member(1).since_ms == now_ms);
+    }
+}
+
+static void who_is_far_is_waited_for_longer_on_behalf_of_others_too(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < 2 * (sizeof ways / sizeof *ways); i++) {
+        const bool is_in_time = i % 2 == 0;
+        way_learn(&ways[i / 2]);
+        SAY(2, GOSSIP_PING_REQUEST, ONE(record_of(1, GOSSIP_ALIVE)));
+        const uint32_t sequence = last(GOSSIP_PING, 1)->packet.sequence;
+        run(2 * INTERVAL_MS + ways[i / 2].distance_ms - is_in_time);
+        SAY(1, GOSSIP_ACK, .sequence = sequence);
+        assert_int_equal(count(GOSSIP_ACK, 2), is_in_time);
     }
 }
 
@@ -418,6 +445,36 @@ static void the_answer_to_a_sync_tells_the_others_clock_once(void **state)
     }
 }
 
+static void a_clock_was_read_half_way_through_the_trip_and_is_judged_at_once(void **state)
+{
+    (void)state;
+    enum { TRIP_MS = 300, BEHIND_MS = CLOCK_WRONG_MS + 1 };
+    const uint64_t read_ms = NETWORK_UNIX_MS + TRIP_MS / 2 - BEHIND_MS;
+    meet(2);
+    memset(is_silent, true, sizeof is_silent);
+    gossip_wall(gossip, now_ms, NETWORK_UNIX_MS);
+    run(0);
+    const struct said *sync = last(GOSSIP_SYNC, ANYBODY);
+    const size_t pinged = 3 - sync->to;
+    hint(pinged);
+    now_ms += TRIP_MS;
+    SAY(pinged, GOSSIP_ACK, .sequence = last(GOSSIP_PING, pinged)->packet.sequence,
+        .unix_ms = read_ms);
+    assert_false(gossip_clock(gossip).is_wrong || gossip_clock(gossip).agrees);
+    SAY(sync->to, GOSSIP_EXCHANGE, .sequence = sync->packet.sequence, .unix_ms = read_ms);
+    assert_true(gossip_clock(gossip).is_wrong);
+    SAY(sync->to, GOSSIP_EXCHANGE, .unix_ms = NETWORK_UNIX_MS); /* which answers nothing */
+    for (size_t node = 1; node <= 2; node++) {
+        const struct id host = host_of(node);
+        int64_t offset_ms;
+        assert_true(gossip_clock_of(gossip, &host, &offset_ms));
+        assert_int_equal(offset_ms, BEHIND_MS);
+    }
+    gossip_wall(gossip, now_ms - 1, NETWORK_UNIX_MS); /* time that runs backwards stands still */
+    SAY(1, GOSSIP_PING);
+    assert_int_equal(last(GOSSIP_ACK, 1)->packet.unix_ms, NETWORK_UNIX_MS);
+}
+
 static void nodes_of_other_seeds_begin_elsewhere_and_ask_by_other_sequences(void **state)
 {
     (void)state;
@@ -534,6 +591,7 @@ int main(void)
         TEST(so_many_probes_are_open_and_no_more),
         TEST(asked_to_ping_another_it_says_once_that_it_waits_and_hands_on_a_late_answer),
         TEST(who_answers_slowly_twice_is_far_and_waited_for_longer),
+        TEST(who_is_far_is_waited_for_longer_on_behalf_of_others_too),
         TEST(called_late_it_gives_a_probe_more_time_once_and_a_suspect_twice),
         TEST(a_suspicion_lasts_long_only_where_enough_others_could_confirm_it),
         TEST(each_suspicion_ends_at_its_own_time),
@@ -550,6 +608,7 @@ int main(void)
         TEST(more_requests_than_a_packet_has_room_for_wait_for_the_next),
         TEST(it_goes_on_around_the_circle_while_the_other_has_more_but_not_for_ever),
         TEST(the_answer_to_a_sync_tells_the_others_clock_once),
+        TEST(a_clock_was_read_half_way_through_the_trip_and_is_judged_at_once),
         TEST(nodes_of_other_seeds_begin_elsewhere_and_ask_by_other_sequences),
         TEST(alone_it_asks_a_few_seeds_and_later_only_one_that_it_does_not_hear_of),
         TEST(who_leaves_tells_some_of_the_living_once_and_asks_nothing_more),

@@ -115,6 +115,19 @@ static void a_state_belongs_to_a_life_however_often_that_has_refuted(void **stat
     }
 }
 
+static void who_began_by_a_clock_far_ahead_comes_back_to_the_time_with_its_state(void **state)
+{
+    (void)state;
+    config.incarnation = 2 * NETWORK_UNIX_MS;
+    restart();
+    assert_int_equal(gossip_state_set(gossip, GOSSIP_STATUS, slice_of_text("x")), COLUMBA_OK);
+    gossip_wall(gossip, now_ms, NETWORK_UNIX_MS);
+    run(0);
+    assert_true(member(0).generation == NETWORK_UNIX_MS &&
+                member(0).incarnation == NETWORK_UNIX_MS);
+    assert_int_equal(member(0).state_version, 1);
+}
+
 static void it_probes_and_exchanges_once_an_interval_and_catches_nothing_up(void **state)
 {
     (void)state;
@@ -161,7 +174,8 @@ static void only_a_few_help_and_only_then_anothers_answer_counts(void **state)
         hint(1);
         const uint32_t sequence = last(GOSSIP_PING, 1)->packet.sequence;
         run(after_ms);
-        SAY(2, GOSSIP_ACK, .sequence = sequence);
+        SAY(2, GOSSIP_ACK, .sequence = sequence, .unix_ms = NETWORK_UNIX_MS);
+        assert_int_equal(gossip_clock(gossip).compared, 0); /* that is the helper's clock */
         run(INTERVAL_MS - after_ms);
         assert_int_equal(count(GOSSIP_PING_REQUEST, ANYBODY), config.indirect_probes);
         assert_int_equal(member(1).status, after_ms < TIMEOUT_MS ? GOSSIP_SUSPECT : GOSSIP_ALIVE);
@@ -223,6 +237,8 @@ static void each_parameter_may_reach_its_limits_and_pass_none(void **state)
     }
     config.forget_ms = INTERVAL_MS - 1;
     assert_int_equal(gossip_create(&memory.memory, &config, now_ms, &gossip), ERR_INVALID);
+    gossip_config_defaults(&config, 600000);
+    assert_int_equal(config.forget_ms, UINT64_C(600000) * 86400);
 }
 
 static void addresses_differ_in_family_port_or_any_byte(void **state)
@@ -244,6 +260,7 @@ int test_gossip_talk_lives(void)
         TEST(it_goes_above_whatever_of_itself_would_win_and_stays_else),
         TEST(of_another_the_higher_record_wins_and_each_turn_is_told_and_counted),
         TEST(a_state_belongs_to_a_life_however_often_that_has_refuted),
+        TEST(who_began_by_a_clock_far_ahead_comes_back_to_the_time_with_its_state),
         TEST(it_probes_and_exchanges_once_an_interval_and_catches_nothing_up),
         TEST(a_broken_connection_has_only_the_living_probed_and_only_by_who_stays),
         TEST(only_a_few_help_and_only_then_anothers_answer_counts),

@@ -80,6 +80,10 @@ static void what_is_wrong_is_said(void **state)
     ada.pair.secret[1]++;
     identity_format(&ada, "", text);
     problem_is(text, "for another key");
+    ada.pair.secret[1]--;
+    ada.credentials[CERTIFICATE_KEY_AT + NOISE_KEY_BYTES - 1] ^= 1;
+    identity_format(&ada, "", text);
+    problem_is(text, "for another key");
 }
 
 static void a_file_that_is_no_identity_is_named(void **state)
@@ -104,6 +108,21 @@ static void a_file_that_is_no_identity_is_named(void **state)
     }
     dup2(input, STDIN_FILENO);
     close(input);
+}
+
+/* As stores of secrets hand it over. */
+static void one_may_come_through_a_link_and_with_the_line_ends_of_windows(void **state)
+{
+    (void)state;
+    static const char text[] = "# whom to trust\r\ncluster \t" KEY "\r\n";
+    char path[32], problem[IDENTITY_PROBLEM_BYTES];
+    struct identity read;
+    int ends[2];
+    assert_true(pipe(ends) == 0 && write(ends[1], text, strlen(text)) > 0);
+    snprintf(path, sizeof path, "/proc/self/fd/%d", ends[0]);
+    assert_int_equal(identity_load(path, &read, problem), COLUMBA_OK);
+    assert_int_equal(read.cluster.key[31], 31);
+    assert_true(close(ends[0]) == 0 && close(ends[1]) == 0);
 }
 
 static void a_line_that_is_missing_is_missed(void **state)
@@ -137,6 +156,7 @@ int main(void)
         cmocka_unit_test(the_clusters_key_is_enough),
         cmocka_unit_test(what_is_wrong_is_said),
         cmocka_unit_test(a_file_that_is_no_identity_is_named),
+        cmocka_unit_test(one_may_come_through_a_link_and_with_the_line_ends_of_windows),
         cmocka_unit_test(a_line_that_is_missing_is_missed),
     };
     return cmocka_run_group_tests(tests, setup, NULL);

@@ -335,11 +335,23 @@ static void no_node_goes_that_one_of_them_needs(void **state)
     topology_destroy(topology);
 }
 
+static void each_loses_by_its_own_level_of_writes_and_the_worst_counts(void **state)
+{
+    (void)state;
+    const struct ring_change local = {.kind = RING_ALTER, .write = CONSISTENCY_LOCAL_QUORUM};
+    struct topology *topology =
+        changed(with(two_centres(), RING_KEYSPACE_CREATE, "both", 3, 3), &local);
+    const uint8_t two_of_dc1[NODES_MAX / 8] = {0x05}, two_of_dc2[NODES_MAX / 8] = {0x0a};
+    assert_true(absence_losses(topology, two_of_dc1).newest > 0.99); /* of the default one */
+    assert_true(absence_losses(topology, two_of_dc2).newest == 0);
+    topology_destroy(topology);
+}
+
 static void factors_that_cannot_be_are_refused(void **state)
 {
     (void)state;
     struct topology *topology = two_centres();
-    struct ring_change create = with_factors(RING_KEYSPACE_CREATE, "one", 4, -1);
+    struct ring_change create = with_factors(RING_KEYSPACE_CREATE, "one", 4, 1);
     ring_cluster_refused(topology, &create, &arena,
                          "data centre \"dc1\" has fewer nodes than that: add some first");
     create = with_factors(RING_KEYSPACE_CREATE, "one", 0, 0);
@@ -371,6 +383,7 @@ int main(void)
         cmocka_unit_test(the_clusters_factors_are_of_those_that_have_none),
         cmocka_unit_test(its_own_change_as_the_clusters_do),
         cmocka_unit_test(no_node_goes_that_one_of_them_needs),
+        cmocka_unit_test(each_loses_by_its_own_level_of_writes_and_the_worst_counts),
         cmocka_unit_test(factors_that_cannot_be_are_refused),
     };
     return cmocka_run_group_tests(tests, make_arena, clear_arena);

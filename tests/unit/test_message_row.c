@@ -83,6 +83,11 @@ static void it_is_shown_until_then(void **state)
     assert_true(is_shown(sent(1, 10, 0), 9999));
     assert_false(is_shown(sent(1, 10, 0), 10000));
     assert_false(is_shown(sent(1, 10, 20), 10000));
+    const uint32_t year_s = 365 * 86400; /* its milliseconds do not fit 32 bits */
+    for (uint64_t ms = UINT64_C(1000) * year_s - 1; ms <= UINT64_C(1000) * year_s; ms++) {
+        assert_int_equal(is_shown(sent(1, year_s, 0), ms), ms % 1000 != 0);
+        assert_int_equal(is_shown(sent(1, 0, year_s), ms), ms % 1000 != 0);
+    }
 }
 
 /* The conversation's retention was another one at a later attempt to send it. */
@@ -134,6 +139,8 @@ static void what_is_left_is_shown_to_nobody(void **state)
     assert_true(is_over(left, 0));
     assert_true(is_over(merged(left, sent(0, 0, 0)), 20000));
     assert_bytes_equal(left_of(merged(left, sent(0, 0, 0))), left);
+    assert_false(is_over(sent(1, 0, UINT32_MAX - 1), UINT64_C(1000) * (UINT32_MAX - 1) - 1));
+    assert_true(is_over(sent(1, 0, UINT32_MAX - 1), UINT64_C(1000) * (UINT32_MAX - 1)));
 }
 
 /* … and whoever had taken another body knows that it was not the message's. */

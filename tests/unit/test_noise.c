@@ -404,6 +404,14 @@ static void the_secret_of_two_static_keys_is_agreed_on_once(void **state)
         assert_int_equal(shake_hands(&one, &other), i == 0);
         rows[0].value[0] ^= 1;
     }
+    for (unsigned i = 0; i < 2; i++) { /* it is not that of other keys, on either side */
+        struct noise_handshake one, other;
+        cast_init(&alice, i == 0 ? 3 : 1);
+        cast_init(&bob, i == 0 ? 2 : 3);
+        noise_begin(&one, &known);
+        begin(&other, NOISE_IK, false, &bob, "", NULL);
+        assert_true(shake_hands(&one, &other));
+    }
 }
 
 static void a_message_of_the_handshake_is_bounded(void **state)

@@ -5,6 +5,7 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
+#include <stdio.h>
 #include <string.h>
 
 #include <cmocka.h>
@@ -322,6 +323,34 @@ static void no_place_is_taken_with_a_loss_unless_somebody_says_so(void **state)
     topology_destroy(next(single, &replaces));
     topology_destroy(single);
     topology_destroy(triple);
+}
+
+static void would_lose(const struct topology *now, const struct ring_change *change, double share)
+{
+    struct topology_spec spec;
+    struct topology_problem said;
+    char expected[32];
+    snprintf(expected, sizeof expected, " of %.1f%% of all data", 100 * share);
+    assert_int_equal(ring_change_make(now, change, memory_system(), &arena, &spec, &said),
+                     ERR_INVALID);
+    assert_non_null(strstr(said.text, expected));
+}
+
+static void what_would_be_lost_is_that_of_those_who_are_gone_whichever_they_are(void **state)
+{
+    (void)state;
+    const struct topology_node_spec node = newcomer();
+    struct topology *single = cluster_of(17, 1, 1, 1);
+    for (uint16_t i = 1; i < 17; i++) {
+        struct ring_change replaces = replace_of("n0", &node);
+        const struct ring_change removes = {
+            .kind = RING_LEAVE, .name = single->nodes[i].name, .are_gone = true};
+        const double share = placement_ownership(single, i);
+        would_lose(single, &removes, share);
+        replaces.lacking[i / 8] = (uint8_t)(1u << i % 8);
+        would_lose(single, &replaces, share + placement_ownership(single, 0));
+    }
+    topology_destroy(single);
 }
 
 static void who_takes_a_place_has_the_same_ranges(void **state)
@@ -689,6 +718,14 @@ static void a_document_is_read_as_it_was_written(void **state)
     }
     bytes[0]++;
     assert_int_equal(document_decode(written, &arena, &read), ERR_NEWER_FORMAT);
+    struct topology_node_spec late = spec.nodes[0];
+    spec.version = spec.keyspace.since = late.since = UINT64_MAX;
+    spec.nodes = &late;
+    spec.node_count = 1;
+    writer = writer_of(bytes, sizeof bytes);
+    assert_true(document_encode(&spec, &writer));
+    assert_int_equal(document_decode(writer_done(&writer), &arena, &read), COLUMBA_OK);
+    assert_true((read.version & read.keyspace.since & read.nodes[0].since) == UINT64_MAX);
     topology_destroy(before);
     topology_destroy(changing);
     topology_destroy(back);
@@ -703,6 +740,7 @@ int main(void)
         cmocka_unit_test(after_the_next_change_nothing_is_left_of_the_one_before),
         cmocka_unit_test(who_takes_a_place_has_the_same_ranges),
         cmocka_unit_test(no_place_is_taken_with_a_loss_unless_somebody_says_so),
+        cmocka_unit_test(what_would_be_lost_is_that_of_those_who_are_gone_whichever_they_are),
         cmocka_unit_test(a_place_is_taken_of_a_member_only),
         cmocka_unit_test(what_a_version_changed_is_told_in_words),
         cmocka_unit_test(who_gets_more_tokens_gets_more_data),

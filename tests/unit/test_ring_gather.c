@@ -507,6 +507,10 @@ static void one_part_is_taken_back_and_the_others_go_on(void **state)
     const struct topology *again = next(back, &finish);
     const struct topology *end = next(next(again, &finish), &finish);
     ring_cluster_refused(changing, &of_nobody, &arena, "node \"n0\" does not join, leave or move");
+    const struct slice names[] = {slice_of_text("new0"), of_nobody.name, slice_of_text("n1")};
+    const struct ring_change of_three = {
+        .kind = RING_ABORT, .name = names[0], .others = names + 1, .other_count = 2};
+    ring_cluster_refused(changing, &of_three, &arena, "node \"n0\" does not join, leave or move");
     ring_cluster_refused(
         back, &take_back, &arena,
         "node \"n1\" goes on when another one's part is taken back: one change at a time");
@@ -520,6 +524,32 @@ static void one_part_is_taken_back_and_the_others_go_on(void **state)
     assert_null(node_of(end, "new0"));
     assert_int_equal(node_of(end, "n2")->token_count, 2 * TOKENS);
     assert_int_equal(node_of(end, "new1")->state, MEMBER_NORMAL);
+}
+
+static void who_joins_beside_one_that_moves_gets_the_tokens_that_it_would_get_afterwards(
+    void **state)
+{
+    (void)state;
+    const struct topology *before = five();
+    for (uint16_t i = 0; i < before->node_count; i++) {
+        wish_count = 0;
+        wish((struct ring_change){
+            .kind = RING_MOVE, .name = before->nodes[i].name, .token_count = 1});
+        joins(0, "dc1", "r1");
+        const struct topology *moved = next(next(before, &wishes[0].change), &finish);
+        assert_memory_equal(node_of(gathered(before), "new0")->tokens,
+                            node_of(next(moved, &wishes[1].change), "new0")->tokens,
+                            TOKENS * sizeof(uint64_t));
+    }
+}
+
+static void where_the_first_of_a_data_centre_begins_is_drawn(void **state)
+{
+    (void)state;
+    joins(0, "dc2", "r1");
+    joins(0, "dc2", "r1"); /* by another seed */
+    assert_int_not_equal(node_of(next(five(), &wishes[0].change), "new0")->tokens[0],
+                         node_of(next(five(), &wishes[1].change), "new0")->tokens[0]);
 }
 
 /* ---- who is waited for ---- */
@@ -569,6 +599,8 @@ int main(void)
         TEST(a_version_of_a_thousand_nodes_is_taken_up_in_a_moment),
         TEST(who_would_make_the_document_too_large_is_refused_alone),
         TEST(one_part_is_taken_back_and_the_others_go_on),
+        TEST(who_joins_beside_one_that_moves_gets_the_tokens_that_it_would_get_afterwards),
+        TEST(where_the_first_of_a_data_centre_begins_is_drawn),
         TEST(of_those_that_leave_only_one_may_be_away),
     };
     return cmocka_run_group_tests(tests, begin, NULL);

@@ -599,6 +599,13 @@ static void what_is_over_is_not_unread(void **state)
     assert_int_equal(inbox_unread_count(unread.value, &sets), 17);
     sets.now_ms = UINT64_MAX;
     assert_int_equal(inbox_unread_count(unread.value, &sets), 10);
+    const struct id lasting = message_id_make(0, 1, &sender),
+                    life = inbox_life_of(&lasting, UINT32_MAX);
+    for (uint64_t early_ms = 0; early_ms <= 1; early_ms++) {
+        sets = (struct inbox_sets){.lives = slice_of(life.bytes, ID_BYTES),
+                                   .now_ms = UINT64_C(1000) * UINT32_MAX - early_ms};
+        assert_int_equal(inbox_unread_count(slice_of(lasting.bytes, ID_BYTES), &sets), early_ms);
+    }
 }
 
 static void one_version_costs_no_memory(void **state)

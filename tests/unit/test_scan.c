@@ -271,6 +271,7 @@ static void the_newest_message_of_a_conversation_is_never_garbage(void **state)
     const struct cell record = {.column = COLUMN_CHANGE_RECORD, .timestamp = 1};
     messages_put('o', 1, 2);
     put(SPACE_ROWS, key_of(TABLE_CHANGE, 1), row_of(record));
+    put(SPACE_ROWS, key_of(TABLE_CONVERSATION, 1), row_build(&arena, NULL, 0)); /* before them */
     const struct scan_result found =
         run((struct read_query){.finds_garbage = true, .garbage = {1, 1}});
     struct reader keys = reader_of(found.packed);
@@ -419,6 +420,10 @@ static void a_row_has_this_fingerprint(void **state)
     summary_of(1, 1);
     assert_int_equal(summary.parts[0].sum.high, UINT64_C(0x76f53b432a37baa3));
     assert_int_equal(summary.parts[0].sum.low, UINT64_C(0x2338cdf11837698b));
+    messages_put('m', 1, 1); /* under that key, of which every bit counts */
+    const struct slice other =
+        run((struct read_query){.summary_key = 7 | UINT64_C(1) << 63}).packed;
+    assert_false(slice_equal(other, run((struct read_query){.summary_key = 7}).packed));
 }
 
 static void however_it_is_split_a_summary_is_the_sum_of_its_rows(void **state)
@@ -545,7 +550,7 @@ static enum columba_error files_check(struct engine *of, const struct engine_fil
 {
     (void)of;
     for (unsigned i = 0; i < 3; i++) {
-        assert_true(files->read(files->context, 500, 999) && files->damaged != NULL);
+        assert_true(files->read(files->context, 5000000000, 9999999999) && files->damaged != NULL);
     }
     return COLUMBA_OK;
 }
@@ -567,7 +572,7 @@ static void a_check_counts_rows_then_files_and_tells_how_far_it_is(void **state)
     assert_string_equal(told.progress, "0 750 999 999 1000 ");
     assert_int_equal(result.rows, ROWS + 1);
     assert_int_equal(result.bytes, ROWS * (message_key(0).size + message_of('m').size) + 8);
-    assert_int_equal(result.file_bytes, 1500);
+    assert_int_equal(result.file_bytes, 15000000000);
     told.stops = true;
     assert_int_equal(check_store(engine, &watch, &result), ERR_CANCELLED);
     assert_true(result.rows < ROWS);

@@ -72,6 +72,9 @@ static void a_roster_is_written_by_whose_it_is(void **state)
     }
     struct id nobodys = sharing_id(ID_REGISTER, NAME("mls roster ada"));
     assert_false(sharing_may_write(&nobodys, &ada));
+    strcat(name, "0");
+    nobodys = sharing_id(ID_REGISTER, slice_of_text(name));
+    assert_false(sharing_may_write(&nobodys, &ada));
 }
 
 static void a_name_counts_whole_and_for_its_own_id_only(void **state)
@@ -139,6 +142,12 @@ static void welcomes_and_hidings_are_read_by_their_user(void **state)
         assert_int_equal(sharing_readers_of(&places[i], &bob, &found), READERS_NOT_THIS_USER);
         assert_int_equal(sharing_is_private(&places[i], &ada), i == 1);
         assert_false(sharing_is_private(&places[i], &bob));
+        struct sharing_place there = places[i];
+        struct id namesake = ada;
+        id_keyspace_set(&there.id, 7);
+        id_keyspace_set(&namesake, 7);
+        assert_int_equal(sharing_readers_of(&there, &namesake, &found), READERS_THIS_USER);
+        assert_int_equal(sharing_readers_of(&there, &ada, &found), READERS_NOT_THIS_USER);
     }
     const struct sharing_place others[] = {table(NAME("mls hidings\0sixteen letters."), NAME("")),
                                            table(NAME("scores\0sixteen letters."), NAME(""))};
@@ -160,6 +169,20 @@ static void a_groups_rows_begin_with_its_whole_id(void **state)
     assert_int_equal(sharing_writers_of(&place, &found), WRITERS_NONE);
     const struct id shortest = sharing_id(ID_REGISTER, NAME("mls "));
     assert_true(sharing_needs_name(&shortest));
+}
+
+static void a_table_that_only_begins_like_a_special_one_is_its_groups(void **state)
+{
+    (void)state;
+    const struct slice names[] = {NAME("mls hidings2\0sixteen letters."),
+                                  NAME("mls welcomes2\0sixteen letters."),
+                                  NAME("mls claims x\0sixteen letters.")};
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        const struct sharing_place place = table(names[i], NAME(""));
+        struct id found;
+        assert_int_equal(sharing_writers_of(&place, &found), WRITERS_MEMBERS);
+        assert_int_equal(sharing_readers_of(&place, &ada, &found), READERS_MEMBERS);
+    }
 }
 
 static void a_user_asks_in_nobody_elses_name(void **state)
@@ -197,6 +220,7 @@ int main(void)
         cmocka_unit_test(tokens_makers_and_rows_have_a_register_each),
         cmocka_unit_test(welcomes_and_hidings_are_read_by_their_user),
         cmocka_unit_test(a_groups_rows_begin_with_its_whole_id),
+        cmocka_unit_test(a_table_that_only_begins_like_a_special_one_is_its_groups),
         cmocka_unit_test(a_user_asks_in_nobody_elses_name),
     };
     return cmocka_run_group_tests(tests, setup, NULL);

@@ -125,6 +125,38 @@ static void a_row_that_cannot_be_read_ends_it(void **state)
     assert_int_equal(union_run(memory_system(), &scan), ERR_CORRUPT);
 }
 
+static const struct engine *failing;
+
+/* As many rows as a page takes, and then no more. */
+static enum columba_error page_scan(struct engine *store, const struct engine_scan *scan)
+{
+    static const uint8_t row[60000];
+    bool goes_on = scan->begin.size == 1;
+    for (uint64_t number = 1; goes_on; number++) {
+        const struct key_bytes key = key_of(number);
+        goes_on = scan->visit(scan->context, key_slice(&key), slice_of(row, sizeof row));
+    }
+    return store == failing && scan->begin.size > 1 ? ERR_IO : COLUMBA_OK;
+}
+
+static bool see_any(void *context, struct slice key, struct slice row)
+{
+    (void)context;
+    return key.size > 0 && row.size > 0;
+}
+
+static void so_does_a_later_page_of_whichever_store(void **state)
+{
+    (void)state;
+    const struct engine_table table = {.scan = page_scan};
+    struct engine *two[] = {&(struct engine){.table = &table}, &(struct engine){.table = &table}};
+    const struct union_scan scan = {two, 2, slice_of("", 1), slice_of_text("\xff"), see_any, NULL};
+    for (unsigned i = 0; i < 2; i++) {
+        failing = two[i];
+        assert_int_equal(union_run(memory_system(), &scan), ERR_IO);
+    }
+}
+
 static bool see_one(void *context, struct slice key, struct slice row)
 {
     return !see(context, key, row);
@@ -155,6 +187,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(every_row_comes_once_and_merged),
         TEST(a_row_that_cannot_be_read_ends_it),
+        TEST(so_does_a_later_page_of_whichever_store),
         TEST(it_ends_where_it_is_told_to_or_memory_is_short_and_keeps_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

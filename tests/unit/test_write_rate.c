@@ -107,6 +107,18 @@ static void a_signal_does_not_cut_a_wait_short(void **state)
     write_rate_clear(&rate);
 }
 
+static void a_flush_does_not_wait_for_what_compactions_owe(void **state)
+{
+    (void)state;
+    struct write_rate rate;
+    const uint64_t began_ms = now_ms();
+    write_rate_init(&rate, 1000 * PIECE_BYTES);
+    write_rate_due_ns(&rate, began_ms * NS_PER_MS, 30000 * PIECE_BYTES, false);
+    write_rate_wait(&rate, PIECE_BYTES, true);
+    assert_true(now_ms() - began_ms < 29000);
+    write_rate_clear(&rate);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -115,6 +127,7 @@ int main(void)
         TEST(a_store_writes_its_tables_at_that_rate),
         TEST(flushes_and_compactions_that_wait_side_by_side_all_end),
         cmocka_unit_test(a_signal_does_not_cut_a_wait_short),
+        cmocka_unit_test(a_flush_does_not_wait_for_what_compactions_owe),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -61,8 +61,11 @@ static void no_bit_of_it_can_be_changed(void **state)
     message[0] ^= 1;
     assert_false(xeddsa_check(public, slice_of(message, sizeof message), made));
     message[0] ^= 1;
-    public[0] ^= 1;
-    assert_false(xeddsa_check(public, slice_of(message, sizeof message), made));
+    for (unsigned i = 0; i < sizeof public; i++) {
+        public[i] ^= 1;
+        assert_false(xeddsa_check(public, slice_of(message, sizeof message), made));
+        public[i] ^= 1;
+    }
 }
 
 static void one_message_has_many_signatures(void **state)
