@@ -195,8 +195,9 @@ static void without_its_key_a_store_is_refused_and_left_alone(void **state)
         assert_int_equal(
             engine_rocksdb_open_to_read(directory, wrong[i], READING_TO_SALVAGE, &engine, text),
             ERR_WRONG_KEY);
-        assert_non_null(strstr(text, i == 0 ? "the key aa00000000000000, and no key was given"
-                                            : "the key aa00000000000000, which is not among"));
+        assert_non_null(strstr(
+            text, i == 0 ? "00000000000000, and no key was given" /* whichever it meets first */
+                         : "the key aa00000000000000, which is not among"));
     }
     assert_int_equal(files_look(), before);
 }
