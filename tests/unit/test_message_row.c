@@ -137,6 +137,8 @@ static void what_is_left_is_shown_to_nobody(void **state)
     assert_true(is_over(left, 0));
     assert_true(is_over(merged(left, sent(0, 0, 0)), 20000));
     assert_bytes_equal(left_of(merged(left, sent(0, 0, 0))), left);
+    assert_false(is_over(sent(1, 0, UINT32_MAX - 1), UINT64_C(1000) * (UINT32_MAX - 1) - 1));
+    assert_true(is_over(sent(1, 0, UINT32_MAX - 1), UINT64_C(1000) * (UINT32_MAX - 1)));
 }
 
 /* … and whoever had taken another body knows that it was not the message's. */
