@@ -75,11 +75,16 @@ static bool text_write(const char *path, mode_t mode, const char *text, const st
     if (fd < 0) {
         return false;
     }
-    ssize_t size = (ssize_t)strlen(text);
-    bool is_written = (like == NULL || fchown(fd, like->st_uid, like->st_gid) == 0) &&
-                      write(fd, text, (size_t)size) == size && fsync(fd) == 0;
-    int failed = errno;
+    bool is_written = like == NULL || fchown(fd, like->st_uid, like->st_gid) == 0;
+    while (is_written && *text != '\0') { /* a write that is cut short does not tell why */
+        ssize_t size = write(fd, text, strlen(text));
+        is_written = size > 0;
+        text += is_written ? size : 0;
+    }
+    is_written = is_written && fsync(fd) == 0;
+    int failed = is_written ? 0 : errno;
     if (close(fd) != 0 || !is_written) {
+        failed = is_written ? errno : failed;
         unlink(path);
         errno = failed;
         return false;

@@ -19,7 +19,7 @@ The cluster's two files stay a pair, also where one of them is kept somewhere el
 
 Who is interrupted at any file of a change of the key gives the command again.
 
-  $ cp cluster.key ..; for n in 1 3 5; do failing fsync $n columbactl keys rotate; done; cmp cluster.key ../cluster.key
+  $ cp cluster.key ..; for n in 1 3 5; do failing fsync $n columbactl keys rotate; done; cmp cluster.key ../cluster.key; ls cluster.i*
   [2] columbactl: ./local.operator: Input/output error
   columbactl: the key is not changed yet: give the command again
   [2] ./local.operator
@@ -28,8 +28,23 @@ Who is interrupted at any file of a change of the key gives the command again.
   [2] ./local.operator
   columbactl: ./cluster.key: Input/output error
   columbactl: the key is not changed yet: give the command again
+  cluster.identity
   $ quietly columbactl keys rotate; command columbactl keys list --format json | gojq -c '.identities[] | [.name, .signed_by]'
   ["local","cluster"]
+
+  $ quietly columbactl keys service zed; failing close 1 -P $(pwd -P)/local.operator.new columbactl keys rotate --overlap 0
+  [2] columbactl: ./local.operator: Input/output error
+  columbactl: the key is not changed yet: give the command again
+
+The key before counts no longer than was said, and then the next one may come.
+
+  $ sed -i -E '/^before/s/.{16}$/0000000000000001/' cluster.key; quietly columbactl keys rotate
+
+Times are to the millisecond: a revocation takes in all that was made before it, and nothing after it.
+
+  $ from=$(date +%s%3N); quietly columbactl keys revoke service zed; quietly columbactl keys rotate service zed
+  $ command columbactl keys list --format json | gojq "$(tail -1 cluster.revoked | cut -d' ' -f3) as \$at | $from <= \$at and \$at <= .identities[1].issued_ms"
+  true
 
 A file whose folder cannot be synced is in its place all the same, and that is said.
 
@@ -62,8 +77,15 @@ Of what could not be written nothing stays, and what is too long is called that.
   $ failing fsync 1 columba enrol eve.user; briefly columba enrol eve.user | cut -c-3
   [2] columba: eve.user: Input/output error
   [0]
+  $ (trap '' XFSZ; briefly prlimit --fsize=100 columbactl keys node cut); test ! -e cut.node
+  [2] columbactl: ./cut.node: File too large
   $ failing rename,renameat,renameat2 1 columbactl keys rotate operator local; ls local.*
   [2] columbactl: ./local.operator: Input/output error
   local.operator
   $ yes '#' | head -c 4026 | briefly columba enrol eve.user -
   [2] columba: what was certified is too long for an identity
+
+What is said is one write, so that it stays whole in a log that others write to.
+
+  $ traced columbactl keys revoke user nobody >/dev/null; grep -c '^write(2' ../calls
+  1
