@@ -145,8 +145,11 @@ columba_unit_test(setback LIBS columba_client)
 columba_unit_test(places LIBS columba_client)
 columba_unit_test(store_changes LIBS columba_client
     SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/test_store_rows.c)
-columba_unit_test(store_timed LIBS columba_client
-    SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/store_ground.c
+# The chat's objects, as its libraries would bring the shared libcolumba with them.
+columba_unit_test(store_timed LIBS columba_client PkgConfig::NCURSES ${UNISTRING_LIBRARY}
+    SOURCES $<TARGET_OBJECTS:columba_chat> $<TARGET_OBJECTS:columba_screen>
+        ${CMAKE_SOURCE_DIR}/tests/unit/store_ground.c
+        ${CMAKE_SOURCE_DIR}/tests/unit/test_store_timed_chat.c
         ${CMAKE_SOURCE_DIR}/tests/unit/test_store_timed_news.c
         ${CMAKE_SOURCE_DIR}/tests/unit/test_store_timed_calls.c
         ${CMAKE_SOURCE_DIR}/tests/unit/test_store_timed_lists.c

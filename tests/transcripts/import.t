@@ -99,9 +99,9 @@ Where nothing meets, a log that ends in a stamp has its first lines.
   0 a b c d e f x g h i k l m n p z
   $ columba verify more | head -n 1
   11 messages, 0 missing, 6 extra, 0 different
-  $ (at o 1 a $(seq 300) b; at o 3 g h) | columba import -
-  304 messages in 1 conversations with 1 members; 0 bad lines, 0 conversations failed
-  ! columba: 300 messages find no room between the stored ones of their time: they stand beside those, not where the file has them
+  $ (at o 1 a $(seq 300) b; at o 3 g h; at o 5 m $(seq 300) n) | columba import -
+  606 messages in 1 conversations with 1 members; 0 bad lines, 0 conversations failed
+  ! columba: 600 messages find no room between the stored ones of their time: they stand beside those, not where the file has them
 
 So do logs of the first moment that there is.
 
@@ -149,6 +149,20 @@ Large messages go in calls that nodes take.
   $ columba import large; columba verify large
   13 messages in 1 conversations with 1 members; 0 bad lines, 0 conversations failed
   13 messages, 0 missing, 0 extra, 0 different
+
+So do many with what stands beside their texts, and more than may be under way.
+
+  $ bulk() { gojq -nc "range($1) | {conversation: \"bulk\", sender: \"ann\", ts_ms: (. + $2), text: \"\"} + $3" | columba import -; }
+  $ bulk 500 0 '{media_url: ("u" * 2048)}'; bulk 5200 500 '{mentions_everybody: true, text: ("x" * 350)}'
+  500 messages in 1 conversations with 1 members; 0 bad lines, 0 conversations failed
+  5200 messages in 1 conversations with 1 members; 0 bad lines, 0 conversations failed
+
+What was edited since is met by its newest text, and what follows it is brought.
+
+  $ at ed 1 a | quietly columba import -; id=$(id_of ed a)
+  $ for text in b c; do quietly columba edit --from ann --to ed --message $id $text; done
+  $ (command columba export ed; at ed 2 d) | quietly columba import -; texts ed
+  c d
 
 With a key messages are sealed. Without it, or with another, they cannot be told to be the same;
 and what is not sealed is named when a key is given.

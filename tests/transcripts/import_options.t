@@ -7,7 +7,7 @@
   5 messages in 2 conversations with 6 members; 0 bad lines, 0 conversations failed; nothing was written (--dry-run)
   ! columba: log: line 2: this message is older than one before it in its conversation
   ! columba: log: 1 messages in 1 conversations are not in the order of their times: they were sorted (--sort expects that)
-  $ gzip <log | columba import - --dry-run --sort --format jsonl --format json
+  $ gzip <log >packed; ln -s packed link; columba import link --dry-run --live --sort --format jsonl --format json
   {"messages":5,"conversations":2,"members":6,"bad_lines":0,"failed":0,"differing":0,"dry_run":true}
 
 Bad lines are named, twenty of them, and fail it. What is left out is said all the same.
@@ -109,6 +109,8 @@ On a terminal each step has its bar, which is wiped before anything is said.
   messages [##############################] 5/5
   inboxes [##############################] 6/6
   5 messages in 2 conversations with 6 members; 0 bad lines, 0 conversations failed
+  $ bars verify log --sort '2>complaints'; cat complaints
+  5 messages, 0 missing, 0 extra, 0 different
   $ bars verify log --sort
   stored already [##############################] 2/2
   verify [##############################] 5/5

@@ -17,7 +17,7 @@ Nothing goes without the cluster's key, which is made once.
 Each kind has what it needs, and what is secret only its owner can read. With --key the secret
 stays on a device. An issuer signs for users, and for nobody else.
 
-  $ key=$(printf '%064d' 7)
+  $ key=$(printf '%064d' 7); umask 0
   $ columbactl keys node n1; columbactl keys operator ops --days 36500
   ./n1.node
   ./ops.operator
@@ -129,7 +129,8 @@ What is refused:
         5 [1] columbactl: whose name, without spaces and / and not beginning with a dot?
   $ for words in node 'node a b' 'rotate user' 'revoke user'; do briefly columbactl keys $words; done | uniq -c
         4 [1] columbactl: whose name, without spaces and / and not beginning with a dot?
-  $ briefly columbactl keys user $'a\nb'
+  $ briefly columbactl keys user $'a\nb'; briefly columbactl keys user k/../../a
+  [1] columbactl: whose name, without spaces and / and not beginning with a dot?
   [1] columbactl: whose name, without spaces and / and not beginning with a dot?
   $ for words in 'init x' 'list x' 'data x' 'revoke data' 'rotate x y'; do briefly columbactl keys $words; done | cut -c-50
   [1] columbactl: 'init' is no kind of identity: nod

@@ -28,6 +28,9 @@ Nodes take 10000 lines. What is not in the list is not said to be revoked.
   sync cluster.revoked
   sync keys
   [2] columbactl: ./cluster.revoked: Input/output error
+  $ traced columbactl keys revoke user ada >/dev/null; grep -oE '^(write|fsync)' ../calls | head -2; rm cluster.revoked
+  write
+  fsync
   $ failing write 1 columbactl keys revoke user ada
   [2] columbactl: ./cluster.revoked: Input/output error
   $ briefly columbactl keys revoke user ada --in nowhere
@@ -85,7 +88,7 @@ While the key before counts there is no next one, unless it was stolen: then non
   $ cp ../before/zoe.user old.user; command columbactl keys list | ahead | grep -e old -e zoe; rm *.user
   user     old   a9c08aaf-0000-26ee-b0dd-b13570607748                      the certificate was not signed for this cluster, or was altered
   user     zoe   1e14d38b-0000-e0aa-9a99-448ec425ffaa <in 48 h> the cluster's key
-  $ traced columbactl keys rotate --overlap 2 --in ../keys --format json
+  $ traced columbactl keys rotate --overlap 50 --in ../keys --format json
   32 random bytes
   sync local.operator.new
   rename to ../keys/local.operator
@@ -100,7 +103,7 @@ While the key before counts there is no next one, unless it was stolen: then non
   rename to ../keys/cluster.key
   sync keys
   $ gojq -c '.both_until_ms |= ((. / 1000 - now) / 3600 | round)' ../out
-  {"both_until_ms":48,"files":["../keys/local.operator","../keys/web.issuer","../keys/cluster.identity"]}
+  {"both_until_ms":1200,"files":["../keys/local.operator","../keys/web.issuer","../keys/cluster.identity"]}
 
 `keys data` makes the key of the nodes' files. `keys rotate data` adds one, and keeps all before it.
 

@@ -243,5 +243,6 @@ int test_screen_texts(void);
 int test_screen_talk(void);
 int test_screen_list(void);
 int test_screen_looks(void);
+int test_screen_terminal(void);
 
 #endif

@@ -624,6 +624,7 @@ static inline int world_end(void **state)
 
 int test_store_timed_news(void);
 int test_store_timed_calls(void);
+int test_store_timed_chat(void);
 int test_store_timed_lists(void);
 int test_store_timed_archive(void);
 

@@ -70,7 +70,7 @@ static void stamps_of_whatsapp_are_read_in_all_their_forms_and_no_others(void **
          {" \u200f\u00a0\ufeff[2024.5.1., 1.02] \u200e", "01:02:00 a: x|"},
          {"2024-5-1 11:02 a.m. -", "11:02:00 a: x|"}, {"2024-5-1 12:02am -", "00:02:00 a: x|"},
          {"2024-5-1 11:02 pm -", "23:02:00 a: x|"}, {"2024-5-1 12:02 PM -", "12:02:00 a: x|"},
-         {"5/5/24 1:02 -", "2024-05-05 01:02:00 a: x|"}, {"2024-5-1 13:02 pm -", NO_BEGIN},
+         {"5/5/26 1:02 -", "2026-05-05 01:02:00 a: x|"}, {"2024-5-1 13:02 pm -", NO_BEGIN},
          {"2024-5-1 1:02 xm -", NO_BEGIN}, {"2024-5-1 1:02 px -", NO_BEGIN},
          {"2024-5-1 24:00 -", NO_BEGIN}, {"2024-5-1 1:60 -", NO_BEGIN},
          {"2024-5-1 1:02:60 -", NO_BEGIN}, {"2024-5-1 1:02.03 -", NO_BEGIN},
@@ -221,6 +221,8 @@ static void messages_of_telegram_have_times_and_media(void **state)
           "01:02:03 a: |" ONCE("`poll`", "message") ONCE("`location_information`", "message")
               ONCE("`contact_information`", "message") ONCE("`forwarded_from`", "message") ONCE(
                   "`reply_to_message_id`", "message") ONCE("`inline_bot_buttons`", "message")});
+    read_text("telegram", "log", "{`messages`:[" SMALL("1", "a\\u0000b") "]}");
+    assert_true(chat.message_count == 1 && chat.messages[0].text_bytes == 3);
 }
 
 static void a_chat_of_telegram_has_a_name_in_any_case(void **state)

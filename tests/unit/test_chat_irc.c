@@ -131,7 +131,9 @@ static void the_day_of_irc_goes_on_by_marks_and_by_times_that_fall(void **state)
           "order of their times: they were sorted (--sort expects that)\n"});
     ROWS("irc", "%s",
          {"Dec 31 23:59 <a> x\nJan 01 00:01 <a> y\nFeb 01 00:01 <a> z\n",
-          "2024-12-31 23:59:00 a: x|2025-01-01 00:01:00 a: y|2025-02-01 00:01:00 a: z|"});
+          "2024-12-31 23:59:00 a: x|2025-01-01 00:01:00 a: y|2025-02-01 00:01:00 a: z|"},
+         {"Aug 31 23:59 <a> x\nJan 01 00:01 <a> y\n",
+          "2024-08-31 23:59:00 a: x|2025-01-01 00:01:00 a: y|"});
 }
 
 static void the_name_of_a_file_tells_the_conversation_unless_one_is_given(void **state)

@@ -211,6 +211,10 @@ static void what_is_out_of_order_is_sorted_and_said(void **state)
     }
     chat_log_clear(&log);
 
+    assert_true(read_text(&log, LINE("c", "a", "4294967297", "b") LINE("c", "a", "1", "a")
+                                    LINE("c", "a", "4294967297", "c")));
+    has_texts(&log, "abc");
+    chat_log_clear(&log);
     /* Newest first: within a stamp too. */
     assert_true(read_text(&log, LINE("c", "a", "101", "e") LINE("c", "a", "100", "d")
                                     LINE("c", "a", "100", "c") LINE("c", "b", "50", "b")
@@ -493,9 +497,9 @@ static void names_urls_and_lifetimes_have_their_limits(void **state)
         struct chat_log log;
         read_made(&log,
                   "{`conversation`:`%0*d`,`members`:[`a`]}\n{" SAYS "`media_url`:`%0*d`}\n"
-                  "{" IN_C "`sender`:`a`,`text`:``,`lifetime_s`:7,`ts_ms`:%llu}\n",
+                  "{" IN_C "`sender`:`a`,`text`:``,`lifetime_s`:5000000,`ts_ms`:%llu}\n",
                   COLUMBA_NAME_MAX_BYTES + over, 0, COLUMBA_MEDIA_URL_MAX_BYTES + over, 0,
-                  (unsigned long long)NOW_MS - 6999 - (unsigned)over);
+                  (unsigned long long)NOW_MS - 4999999999 - (unsigned)over);
         assert_int_equal(log.bad_lines, over ? 2 : 0);
         assert_int_equal(log.message_count, over ? 0 : 2);
         assert_true(!over || strstr(said.texts[0], "has 513 bytes: 1 to 512"));

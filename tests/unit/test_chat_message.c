@@ -1,5 +1,6 @@
 /*
- * Wherever the chat shows a plain message of an encrypted conversation, it says so.
+ * The store's messages as the chat shows them. Wherever it shows a plain one of an encrypted
+ * conversation, it says so.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -64,11 +65,85 @@ static void a_preview_or_a_hit_is_marked(void **state)
     }
 }
 
+static void a_message_shows_how_far_it_is_and_what_belongs_to_it(void **state)
+{
+    (void)state;
+    static const enum post_state posts[] = {POST_STORED,    POST_QUEUED, POST_SENDING, POST_STORED,
+                                            POST_DELIVERED, POST_READ,   POST_FAILED};
+    static const struct columba_reaction reactions[] = {
+        {.text = "a"}, {.text = "b"}, {.text = "a"}};
+    struct talk *talk = talk_create("garden");
+    struct columba_stored_message one = said(1, "", false);
+    one.failure_text = "refused";
+    one.message.body = "a\0b";
+    one.message.body_bytes = 3;
+    one.message.media_url = "http://x";
+    one.message.created_at_ms = 7;
+    one.message.reactions = reactions;
+    one.message.reaction_count = 3;
+    one.message.envelope = &(struct columba_envelope){.reply_to = {{9}}};
+    for (unsigned i = 0; i < 2 * 7; i++) { /* itself, then a change of it */
+        one.message.edit_number = i / 7;
+        one.state = i < 7 ? i : COLUMBA_MESSAGE_STORED;
+        one.change = i < 7 ? 0 : i - 7;
+        chat_put_message(&chat, talk, &one);
+        const struct post *post = talk->posts;
+        assert_int_equal(post->state, posts[i % 7]);
+        assert_string_equal(post->remark, i % 7 == 6 ? "refused" : "http://x");
+        assert_int_equal(post->is_remark_trouble, i % 7 == 6);
+        assert_int_equal(post->is_edited, i / 7);
+        assert_string_equal(post->reactions, "a 2  b");
+        assert_string_equal(post->reply, "an earlier message");
+        assert_true(post->at_ms == 7 && post->text_bytes == 3 && !post->is_own);
+    }
+    /* Those that have not left stand last, in their order. */
+    one.message.id = (struct columba_id){{0}};
+    for (one.number = 257; one.number > 254; one.number--) {
+        chat_put_message(&chat, talk, &one);
+    }
+    for (size_t i = 1; i < 4; i++) {
+        assert_true(talk->posts[i].number == 254 + i && talk->posts[i].id.bytes[0] == 0xff);
+    }
+    talk_destroy(talk);
+}
+
+static void without_a_text_the_medium_or_the_reason_stands_there(void **state)
+{
+    (void)state;
+    static const char *const shown[][3] = {
+        {"not encrypted: u", "[not encrypted] you: u", "[not encrypted] alice: "},
+        {"", "you: deleted", "alice: deleted"},
+        {"sealed", "you: sealed", "alice: "}};
+    const struct columba_stored_conversation garden = {.is_encrypted = true};
+    struct talk *talk = talk_create("garden");
+    talk->is_encrypted = true;
+    for (size_t i = 0; i < 3; i++) {
+        struct columba_stored_message one = said(1, "", false), answer = said(2, "yes", true);
+        answer.message.envelope = &(struct columba_envelope){.reply_to = one.message.id};
+        one.message.from = "alice";
+        one.message.media_url = i == 0 ? "u" : "";
+        one.message.is_deleted = i == 1;
+        one.message.problem = i == 2 ? COLUMBA_ERROR_WRONG_KEY : COLUMBA_ERROR_OK;
+        one.message.problem_text = "sealed";
+        chat_put_message(&chat, talk, &one);
+        chat_put_message(&chat, talk, &answer);
+        char *line = chat_line_of(&chat, &garden, &one.message, "");
+        assert_string_equal(talk->posts[0].remark, shown[i][0]);
+        assert_int_equal(talk->posts[0].is_remark_trouble, i != 1);
+        assert_string_equal(line, shown[i][1]);
+        assert_string_equal(talk->posts[1].reply, shown[i][2]);
+        free(line);
+    }
+    talk_destroy(talk);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_message_and_its_quotation_are_marked),
         cmocka_unit_test(a_preview_or_a_hit_is_marked),
+        cmocka_unit_test(a_message_shows_how_far_it_is_and_what_belongs_to_it),
+        cmocka_unit_test(without_a_text_the_medium_or_the_reason_stands_there),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

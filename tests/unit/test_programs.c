@@ -61,6 +61,15 @@ static bool refuse_verifying(struct fake_node *fake, const struct message *reque
     return request->type == MESSAGE_HISTORY_READ && id_is_zero(&request->history_read.before);
 }
 
+static bool first_is_worse(struct fake_node *fake, const struct message *request,
+                           struct message *answer)
+{
+    const bool is_first = fake->asked[request->type] == 1;
+    *answer = (struct message){.type = MESSAGE_STATUS,
+                               .status = {.error = is_first ? ERR_MALFORMED : ERR_INVALID}};
+    return request->type == MESSAGE_CONVERSATION_CREATE;
+}
+
 static void what_is_wrong_with_the_cluster_ends_the_work_on_a_log_and_is_said_once(void **state)
 {
     (void)state;
@@ -122,6 +131,13 @@ static void what_is_wrong_with_the_cluster_ends_the_work_on_a_log_and_is_said_on
         assert_int_equal(node->asked[rows[i].next], 0);
         said(rows[i].end);
     }
+    /* Lesser refusals that come after it change nothing. */
+    node->script = first_is_worse;
+    node->asked[MESSAGE_CONVERSATION_CREATE] = 0;
+    assert_int_equal(columba("import %s", file), 2);
+    said("the import broke off");
+    assert_true(node->asked[MESSAGE_CONVERSATION_CREATE] < COUNT);
+    node->script = NULL;
     /* An inbox may not have got the message yet. */
     write_lines(conversations, 1);
     fake_refuse(node, (struct message_status){.error = ERR_UNKNOWN_MESSAGE});
@@ -200,6 +216,55 @@ static void a_file_is_verified_only_if_it_has_all_that_is_there_and_no_bad_line(
     said("0 missing, 1 extra, 0 different");
     strcpy(node->rows[1].deleted_sender, "ann"); /* no export has that */
     assert_int_equal(columba("verify %s", file), 0);
+}
+
+static struct id sent;
+static unsigned channel_rows, sent_ids;
+
+/* Histories begin with an empty page, "b" is a channel, and nothing can be sent. */
+static bool oddities_play(struct fake_node *fake, const struct message *request,
+                          struct message *answer)
+{
+    const struct id first = {{[5] = 1}}, b = id_of_name(ID_CONVERSATION, slice_of_text("b"));
+    *answer = (struct message){.type = MESSAGE_HISTORY, .history = {.more = true, .next = first}};
+    if (request->type == MESSAGE_CONVERSATION_GET) {
+        const struct id *id = &request->conversation_get.conversation;
+        *answer = (struct message){.type = MESSAGE_CONVERSATION,
+                                   .conversation = {.conversation = *id,
+                                                    .name = fake_name(fake, id),
+                                                    .is_channel = id_equal(id, &b)}};
+    } else if (request->type == MESSAGE_SEND) {
+        sent_ids += !id_equal(&sent, &request->send.message);
+        sent = request->send.message;
+        *answer = (struct message){.type = MESSAGE_STATUS,
+                                   .status = {.error = ERR_RATE_LIMITED, .retry_after_ms = 60000}};
+    }
+    const struct message_inbox_import *inbox = &request->inbox_import;
+    for (uint32_t i = 0; request->type == MESSAGE_INBOX_IMPORT && i < inbox->row_count; i++) {
+        channel_rows += inbox->rows[i].is_channel;
+    }
+    return answer->type != MESSAGE_HISTORY ||
+           (request->type == MESSAGE_HISTORY_READ &&
+            id_compare(&request->history_read.after, &first) < 0);
+}
+
+static void a_log_is_met_behind_an_empty_page_and_sent_again_under_its_ids(void **state)
+{
+    (void)state;
+    node->script = oddities_play;
+    write_lines((const char *[]){"a", "b"}, 2);
+    assert_int_equal(columba("import %s", file), 0);
+    assert_int_equal(channel_rows, 1);
+    file_put(file, "w", "{\"conversation\":\"a\",\"sender\":\"ann\",\"ts_ms\":1,\"text\":\"w\"}\n");
+    file_put(file, "a", "{\"conversation\":\"a\",\"sender\":\"ann\",\"ts_ms\":1,\"text\":\"x\"}\n");
+    assert_int_equal(columba("verify %s", file), 2);
+    said("1 missing, 0 extra");
+    write_lines((const char *[]){"a"}, 1);
+    assert_int_equal(columba("import --live %s", file), 2);
+    assert_true(node->asked[MESSAGE_SEND] == 10 && sent_ids == 1);
+    file_put(file, "w", "{\"conversation\":\"a\",\"members\":[\"ann\"]}\n");
+    fake_refuse(node, (struct message_status){.error = ERR_INVALID});
+    assert_int_equal(columba("verify %s", file), 2); /* who knows what is there */
 }
 
 static void an_export_has_each_conversation_once_and_keeps_who_may_read_the_file(void **state)
@@ -652,6 +717,7 @@ int main(void)
         PROGRAM_TEST(messages_that_are_stored_otherwise_are_counted_and_fail_the_import),
         PROGRAM_TEST(what_is_stored_is_not_what_was_imported),
         PROGRAM_TEST(a_file_is_verified_only_if_it_has_all_that_is_there_and_no_bad_line),
+        PROGRAM_TEST(a_log_is_met_behind_an_empty_page_and_sent_again_under_its_ids),
         PROGRAM_TEST(an_export_has_each_conversation_once_and_keeps_who_may_read_the_file),
         PROGRAM_TEST(a_number_is_digits_only_and_within_its_bounds),
         PROGRAM_TEST(one_ping_that_is_lost_is_a_failure),

@@ -684,5 +684,5 @@ int main(void)
     };
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
     return failed + test_screen_texts() + test_screen_talk() + test_screen_list() +
-           test_screen_looks();
+           test_screen_looks() + test_screen_terminal();
 }

@@ -356,6 +356,32 @@ static void a_new_conversation_is_asked_for_once_and_opens_only_for_who_has_wait
     ASKS("quit -; ");
 }
 
+static void what_is_over_does_not_count_and_times_are_those_of_her_zone(void **state)
+{
+    struct screen *screen = list_of(state, 1);
+    screen_resize(screen, 10, 50);
+    screen->chosen->muted_until_ms = NOON;
+    talk_set_writer(screen->chosen, "bob", NOON);
+    screen_count(screen, screen->chosen, 2);
+    say_at(screen, "old", "bob", NOON - (UINT64_C(1) << 32), "x");
+    say_at(screen, "month", "bob", NOON - UINT64_C(30) * 24 * 60 * MINUTE, "x");
+    SHOWS("2 new · F1 help\n▌t1.                                     11:59  2\n month");
+    SHOWS("18 Nov\n old");
+    choose(screen, "m");
+    SHOWS("mute: h");
+    say_at(screen, "month", "bob", NOON - MINUTE, "x");
+    say_at(screen, "month", "bob", NOON, "x");
+    open_talk(screen, "month");
+    screen_resize(screen, 12, 40);
+    setenv("TZ", "EAST-12", 1);
+    tzset();
+    SHOWS("bob 23:59\n  x\n────── Saturday, 19 December 2026 ──────\nbob 00:00\n");
+    setenv("TZ", "UTC", 1);
+    tzset();
+    screen_changed(screen, screen->open);
+    SHOWS("18 December");
+}
+
 int test_screen_list(void)
 {
     const struct CMUnitTest tests[] = {
@@ -371,6 +397,7 @@ int test_screen_list(void)
         SCREEN_TEST(only_two_need_no_name_for_their_conversation),
         SCREEN_TEST(a_menu_is_of_what_is_chosen_and_goes_as_it_came),
         SCREEN_TEST(a_conversation_is_muted_for_a_week_or_for_ever),
+        SCREEN_TEST(what_is_over_does_not_count_and_times_are_those_of_her_zone),
         SCREEN_TEST(one_letter_makes_read_what_is_unread_and_back),
         SCREEN_TEST(a_menu_offers_the_opposite_of_what_is_so),
         SCREEN_TEST(all_messages_are_searched_from_the_second_letter_and_in_the_list_only),

@@ -77,9 +77,9 @@ static void each_member_has_a_colour(void **state)
     says(screen, 3, "eve", "x");
     says(screen, 4, "alice", "x");
     open_talk(screen, "picnic");
-    talk_set_members(screen->open, "bobby, bob, carol");
+    talk_set_members(screen->open, "bobby, bob, c, d, e, carol");
     assert_int_equal(style_of(screen, "bob 12"), STYLE_PERSON + 1);
-    assert_int_equal(style_of(screen, "carol 12"), STYLE_PERSON + 2);
+    assert_int_equal(style_of(screen, "carol 12"), STYLE_PERSON + 5);
     assert_int_equal(style_of(screen, "eve 12"), STYLE_PERSON);
     assert_int_equal(style_of(screen, "alice 12"), STYLE_STRONG);
 }
@@ -340,6 +340,7 @@ static void escape_leaves_an_edit_then_a_reply_then_the_conversation(void **stat
     SHOWS("─ reply to alice: mine ─");
     screen_press(screen, SCREEN_ESCAPE);
     SHOWS("\n────────────────────────────────────────\n› begun\n");
+    assert_true(columba_id_is_zero(&screen->open->replied));
     screen_press(screen, SCREEN_ESCAPE);
     SHOWS("find:");
 }

@@ -144,6 +144,11 @@ static void a_draft_is_as_long_as_a_message_may_be(void **state)
     type(screen, "b");
     assert_int_equal(screen->open->draft.bytes, sizeof(text));
     assert_string_equal(screen->notice, "that is too long for one message");
+    talk_edit(screen->open, &(struct post){.number = 1, .text = text, .text_bytes = sizeof(text)});
+    assert_int_equal(screen->open->draft.bytes, sizeof(text));
+    draft_clear(&screen->open->draft);
+    enter(screen, " \n\t"); /* which is none */
+    ASKS("");
 }
 
 static void a_draft_takes_a_quarter_of_the_rows_and_follows_the_cursor(void **state)

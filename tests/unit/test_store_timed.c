@@ -373,6 +373,7 @@ int main(void)
             errand_world_begin, world_end, (void *)(uintptr_t)errand};
     }
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    failed += test_store_timed_chat();
     return failed + test_store_timed_news() + test_store_timed_calls() + test_store_timed_lists() +
            test_store_timed_archive();
 }

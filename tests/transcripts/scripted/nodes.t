@@ -200,7 +200,7 @@ The keyspace of the environment counts where one is meant; to name one elsewhere
     STATUS:?
     INCARNATION:0
   $ answers '{directories:[{name:"b", directory_id:"d-1", made_ms:1700000000999}, {name:"c", made_ms:86400000}]}'
-  $ ctl directories
+  $ TZ=EAST-5 ctl directories
   ? directories
   Node Directory Made
   b    d-1       2023-11-14 22:13:20Z
@@ -304,6 +304,7 @@ Nobody else is asked in place of a node that is named, and none for longer than 
   columbactl: status: NOT_FOUND: gone
   status
   status
+  $ answers '{}'; "$(type -P columbactl)" netstats -w --contact $SCRIPTED_NODE >watched & eventually test -s watched; kill $!; wait
   $ answers 'NOT_FOUND gone'; for what in ring netstats topology; do ctl $what -w | cat -v; done
   ? ring
   ! columbactl: ring: NOT_FOUND: gone

@@ -36,3 +36,9 @@ The time is over.
   [2]
   $ grep '^!' said
   ! columbactl: it is decided, but not all nodes work by it yet: see `columbactl topology show`
+
+No other node is waited for in place of the one that is named.
+
+  $ answers '{changing:false, waits_for:null}'; ctl topology wait --node b --timeout 1
+  ! columbactl: the ring does not come to rest: see `columbactl topology show`
+  [2]

@@ -117,11 +117,11 @@ With several contacts all nodes that are up are asked. One that fails does not s
   ? status
   ? repair (2 times)
   {"nodes":[{"left":1,"node":"node1"},{"left":2,"node":"node1"}]}
-  $ answers '{nodes:[{name:"b", state:"down"}, {name:"node1", state:"up"}]}' '{keys:{k1:{}}}'; ctl datakeys
+  $ answers '{nodes:[{name:"b", state:"down"}, {name:"node1", state:"up"}]}' '{keys:{"k\u001b":{}}}'; ctl datakeys
   ? status
   ? datakeys
   node1:
-  k1  needed no more
+  k\x1b  needed no more
   ! columbactl: b is down and was left out
   [2]
   $ answers 'NOT_FOUND gone'; ctl tasks list
@@ -168,7 +168,7 @@ With several contacts all nodes that are up are asked. One that fails does not s
 
 Snapshots and backups begin on all nodes before one is waited for. Their name is the time, in UTC.
 
-  $ timed() { TZ=EAST-5 ctl "$@" | sed -E 's/T(..)-(..)-(..)Z/T\1:\2:\3Z/' | steady; return ${PIPESTATUS[0]}; }
+  $ timed() { TZ=EAST-5 ctl "$@" | sed -E 's/:..Z/ no name/; s/T(..)-(..)-(..)Z/T\1:\2:\3Z/' | steady; return ${PIPESTATUS[0]}; }
   $ answers "$all" "$begun" '{task:"2.1"}' "$done" '{state:"done"}'; timed snapshot create
   ? status
   ? snapshot create <now> (2 times)
@@ -254,6 +254,23 @@ Of backups the newest has to be whole, and no file of any damaged.
   ? tasks show 1.7
   ! columbactl: node1: task 1.7 failed: no room
   [2]
+
+Programs get one object, which has what has failed too. No name steers a terminal.
+
+  $ answers "$failed"; ctl tasks wait 1.7 --format json | grep '^{'
+  {"id":"1.7", "state":"failed", "text":"no room"}
+  $ answers "$begun" "$failed"; ctl backup --node node1 --format json | grep '^{'
+  {"nodes":[{"id":"1.7","state":"failed","text":"no room","node":"node1"}]}
+  $ red='"\u001b[31m"'; checked "{label:$red, nodes:[$red]}" "$red"; ctl backup verify | tail -2
+  \x1b[31m of \x1b[31m: whole
+    \x1b[31m
+  $ answers "{task:\"1\", state:\"done\", text:$red, snapshots:[{name:$red}]}"
+  $ for words in backup 'snapshot list'; do ctl $words --node node1 | tail -1; done
+  node1: \x1b[31m
+  node1: \x1b[31m  ?
+  $ answers $'{version:"\xc2\x9b"}'; ctl version --format json
+  ? version
+  {"version":"\u009b"}
 
 What is refused:
 

@@ -169,12 +169,12 @@ A change is done when all nodes that are there work by it; where data move, when
   ? topology show
   ? topology agreed
   ? keyspace describe two
-  $ answers '{version:7}' "$known"; ctl keyspace drop two --yes-drop two --consistency ONE
+  $ answers '{version:6}' "$known"; ctl keyspace drop two --yes-drop two --consistency ONE
   ? keyspace drop two
   ? topology show
   two is dropped; the nodes remove what it held
   $ ctl keyspace drop two --yes-drop two --format json | tail -1
-  {"dropped":"two","version":7}
+  {"dropped":"two","version":6}
   $ answers '{moves:[], bytes:0, seconds:0}'; ctl keyspace drop two --dry-run
   ? keyspace drop two --dry-run
   Nothing was changed. It would move 0 bytes, in about 0 s

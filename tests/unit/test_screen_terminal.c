@@ -1,0 +1,168 @@
+/* Part of test_screen: between a screen and an xterm, which is the far end of a pseudo-terminal. */
+#include "screen_world.h"
+
+#include <pty.h>
+#include <sched.h>
+#include <unistd.h>
+
+#include "client/chat/terminal.h"
+
+static int xterm, streams[2];
+
+static int xterm_begin(void **state)
+{
+    int near;
+    struct winsize size = {.ws_row = 16, .ws_col = 80};
+    fflush(stdout);
+    assert_int_equal(openpty(&xterm, &near, NULL, NULL, &size), 0);
+    for (int fd = 0; fd < 2; fd++) {
+        streams[fd] = dup(fd);
+        dup2(near, fd);
+    }
+    setenv("TERM", "xterm-256color", 1);
+    unsetenv("NO_COLOR");
+    return close(near) + screen_begin(state) + !terminal_open(*state, true);
+}
+
+static int xterm_end(void **state)
+{
+    terminal_close();
+    for (int fd = 0; fd < 2; fd++) {
+        dup2(streams[fd], fd);
+        close(streams[fd]);
+    }
+    return close(xterm) + screen_end(state);
+}
+
+static void xterm_sends(struct screen *screen, const char *bytes)
+{
+    assert_int_equal(write(xterm, bytes, strlen(bytes)), strlen(bytes));
+    for (int come = 0; ioctl(STDIN_FILENO, FIONREAD, &come) == 0 && come < (int)strlen(bytes);) {
+        sched_yield();
+    }
+    terminal_read(screen);
+}
+
+/* Since the last look. */
+static const char *xterm_got(void)
+{
+    static char bytes[4096];
+    size_t size = 0;
+    assert_int_equal(write(STDOUT_FILENO, "\1", 1), 1);
+    while (size + 1 < sizeof(bytes) && read(xterm, &bytes[size], 1) == 1 && bytes[size] != '\1') {
+        size++;
+    }
+    bytes[size] = '\0';
+    return bytes;
+}
+
+/* On which every key does something else. */
+static struct screen *busy_screen(void)
+{
+    struct screen *screen = screen_of(16, 80);
+    say_at(screen, "attic", "bob", NOON + MINUTE, "above");
+    say_at(screen, "garden", "bob", NOON - 1, "below");
+    say_at(screen, "shed", "bob", NOON - 2, "unread");
+    screen_talk(screen, "shed")->unread = 1;
+    bob_counts(screen, 1, 40);
+    open_talk(screen, "picnic");
+    screen_wheel(screen, 3, 40, -15);
+    type(screen, "one two three");
+    screen->open->draft.cursor = 5;
+    forget_actions(screen);
+    return screen;
+}
+
+/* Destroys the one that has got it directly. */
+static void is_as_if(struct screen *other, const char *bytes)
+{
+    struct screen *screen = busy_screen();
+    char *text = text_of(other), actions[100];
+    snprintf(actions, sizeof(actions), "%s", asked(other));
+    xterm_sends(screen, bytes);
+    expect_text(screen, text);
+    CURSOR_AT(other->picture.cursor_row, other->picture.cursor_column);
+    ASKS(actions);
+    free(text);
+    screen_destroy(other);
+    screen_destroy(screen);
+}
+
+static void keys_and_the_mouse_of_a_terminal_come_to_the_screen(void **state)
+{
+    /* clang-format off */
+    static const char *const keys[SCREEN_QUIT][4] = { /* as enum screen_key has them */
+        {"\033OA"}, {"\033OB"}, {"\033OD", "\2"}, {"\033OC", "\6"},
+        {"\033b", "\033[1;5D", "\033[1;3D"}, {"\033f", "\033[1;5C", "\033[1;3C"},
+        {"\033OH", "\1"}, {"\033OF", "\5"}, {"\033[5~"}, {"\033[6~"}, {"\177", "\b"},
+        {"\033[3~", "\4"}, {"\27", "\033\177"}, {"\25"}, {"\v"}, {"\r", "\033OM"}, {"\n", "\033\r"},
+        {"\033"}, {"\t"}, {"\20"}, {"\16"}, {"\033OP"}, {"\033OQ"}, {"\033OR"}, {"\033OS"}, {"\3"}};
+    /* clang-format on */
+    struct screen *screen;
+    for (unsigned key = SCREEN_UP; key <= SCREEN_QUIT; key++) {
+        for (const char *const *bytes = keys[key - SCREEN_UP]; *bytes; bytes++) {
+            screen_press(screen = busy_screen(), key);
+            is_as_if(screen, *bytes);
+        }
+    }
+    screen_click(screen = busy_screen(), 6, 40);
+    is_as_if(screen, "\033[<0;41;7M");
+    screen_click_menu(screen = busy_screen(), 6, 2);
+    is_as_if(screen, "\033[<2;3;7M");
+    screen_wheel(screen = busy_screen(), 6, 40, -3);
+    is_as_if(screen, "\033[<64;41;7M");
+    screen_wheel(screen = busy_screen(), 6, 40, 3);
+    is_as_if(screen, "\033[<65;41;7M");
+    enter(screen = busy_screen(), "é\n\t "); /* what is pasted sends nothing */
+    is_as_if(screen, "\033[200~é\r\t\033[201~ \7\r");
+    xterm_sends(screen = *state, "\033[O");
+    assert_true(screen->is_away);
+    xterm_sends(screen, "\033[I");
+    assert_false(screen->is_away);
+    xterm_sends(screen,
+                "\3\3\3\3\3\3\3\3\3\3\3\3\3\3\3\3\3"); /* more than can wait: none is lost */
+    const size_t first = screen->action_count;
+    forget_actions(screen);
+    terminal_read(screen);
+    assert_int_equal(first + screen->action_count, 17);
+}
+
+static void a_terminal_is_told_what_is_new_and_is_left_as_it_was(void **state)
+{
+    struct picture picture = {0};
+    assert_non_null(strstr(xterm_got(), "\033[?2004h\033[?1004h\033[22;2t"));
+    terminal_title(2);
+    terminal_title(2);
+    terminal_title(0);
+    terminal_ring();
+    assert_string_equal(xterm_got(), "\033]2;(2) columba\a\033]2;columba\a\a");
+    assert_true(picture_begin(&picture, 16, 80));
+    picture_put(&picture, 0, 0, 80, STYLE_TROUBLE, slice_of_text("e\u0301你!"));
+    picture.cursor_row = 11;
+    picture.cursor_column = 40;
+    for (unsigned is_plain = 0; is_plain < 2; is_plain++) {
+        terminal_show(&picture);
+        const char *got = xterm_got();
+        assert_true(strstr(got, "e\u0301你!") && strstr(got, "\033[12;41H"));
+        assert_int_equal(strstr(got, "\033[38;5;160m") == NULL, is_plain);
+        terminal_close();
+        got = xterm_got();
+        assert_true(strstr(got, "\033[?1004l\033[?2004l\033[23;2t") && strstr(got, "\033[?1049l"));
+        setenv("NO_COLOR", "1", 1);
+        assert_true(terminal_open(*state, true));
+    }
+    picture_clear(&picture);
+}
+
+#define XTERM_TEST(test) cmocka_unit_test_setup_teardown(test, xterm_begin, xterm_end)
+
+int test_screen_terminal(void)
+{
+    const struct CMUnitTest tests[] = {
+        XTERM_TEST(keys_and_the_mouse_of_a_terminal_come_to_the_screen),
+        XTERM_TEST(a_terminal_is_told_what_is_new_and_is_left_as_it_was),
+    };
+    unsetenv("LINES");
+    unsetenv("COLUMNS");
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,271 @@
+/* Part of test_store_timed: the terminal chat on alice's store, without its terminal. */
+#include "store_timed_world.h"
+
+#include "client/chat/chat.h"
+
+static struct chat chat;
+
+/* Until the screen has all that the store can get. */
+static void turn(void)
+{
+    for (unsigned i = 0; i < 3; i++) {
+        for (struct screen_action action; screen_next_action(chat.screen, &action);) {
+            if (action.type == SCREEN_DO_LOAD) {
+                chat_show(&chat, action.talk);
+            } else if (action.type == SCREEN_DO_OLDER) {
+                chat_show_older(&chat);
+            }
+        }
+        settle();
+        chat_update(&chat);
+    }
+}
+
+static struct talk *talk_named(const char *name)
+{
+    return screen_talk(chat.screen, name);
+}
+
+static struct talk *talk_opens(const char *name)
+{
+    screen_open(chat.screen, talk_named(name));
+    turn();
+    return chat.screen->open;
+}
+
+static struct talk *chat_opens(void)
+{
+    device_opens_unseen();
+    chat = (struct chat){.client = client,
+                         .store = store,
+                         .user = "alice",
+                         .screen = screen_create("alice"),
+                         .talks = columba_store_conversations(store, 0),
+                         .asking = columba_store_requests(store, 0)};
+    screen_resize(chat.screen, 10, 80);
+    turn();
+    return talk_named("garden");
+}
+
+static int chat_end(void **state)
+{
+    chat_forget_requests(&chat);
+    chat_forget_view(&chat);
+    screen_destroy(chat.screen);
+    return world_end(state);
+}
+
+static void types(const char *text)
+{
+    screen_type(chat.screen, slice_of_text(text));
+    turn();
+}
+
+static void the_chat_lists_a_conversation_as_the_store_has_it(void **state)
+{
+    (void)state;
+    strcpy(node->title, "Roses");
+    const struct id hello = node->inbox[0].marker = node->rows[0].message;
+    node->inbox[0].last = written("garden", text_by("bob", "again"));
+    pass(SECOND);
+    struct talk *talk = chat_opens();
+    assert_string_equal(talk_title(talk), "Roses");
+    assert_string_equal(talk->preview, "bob: again");
+    assert_memory_equal(&talk->read_up_to, &hello, ID_BYTES);
+    assert_true(talk->unread == 1 && talk->is_counted && talk->at_ms == ground.now_ms - SECOND);
+    for (unsigned bits = 16; (bits /= 2) > 0;) {
+        OK(columba_store_choose(store,
+                                &(struct columba_inbox_choice){.conversation = "garden",
+                                                               .set = 15,
+                                                               .muted_until_ms = bits & 1,
+                                                               .is_archived = bits & 2,
+                                                               .is_pinned = bits & 4,
+                                                               .is_marked_unread = bits & 8}));
+        turn();
+        assert_int_equal(talk->muted_until_ms + 2u * talk->is_archived + 4u * talk->is_pinned +
+                             8u * talk->is_marked_unread,
+                         bits);
+    }
+    happens(HAPPENED_TYPING, "dan", NULL);
+    turn();
+    assert_int_equal(talk->writes_until_ms, ground.now_ms + 10 * SECOND);
+    assert_string_equal(talk->writer, "dan");
+    talk_opens("garden");
+    assert_true(talk->count == 2 && !talk->is_encrypted && !talk->has_older);
+    chat_block(&chat, talk, "bob");
+    turn();
+    assert_true(talk->count == 0 && talk->preview[0] == '\0');
+    goes_offline();
+    pass(SECOND);
+    turn();
+    assert_string_equal(chat.screen->standing, "offline: what you write is sent later");
+    ground.is_offline = false;
+    world.refusals[MESSAGE_SYNC].error = ERR_UNLINKED;
+    pass(MINUTE);
+    turn();
+    assert_string_equal(chat.screen->standing, "unlinked: use a new --device");
+}
+
+static void the_chat_keeps_a_draft_and_takes_another_over_unless_she_has_written(void **state)
+{
+    (void)state;
+    struct talk *talk = chat_opens();
+    for (unsigned i = 0; i < 3; i++) { /* in the list, then where it is open */
+        const char *draft = (const char *[]){"one", "two", "three"}[i];
+        OK(columba_store_set_draft(store, "garden", draft));
+        turn();
+        chat_keep_draft(&chat);
+        assert_string_equal(draft_text(&talk->draft), draft);
+        if (i == 1) {
+            talk_opens("garden");
+        }
+    }
+    types("!");
+    OK(columba_store_set_draft(store, "garden", "four"));
+    turn();
+    talk_edit(talk, talk->posts); /* which is no draft */
+    talk_opens("yard");
+    assert_string_equal(columba_list_conversation(chat.talks, 0)->draft, "three!");
+}
+
+static void the_chat_finds_messages_and_blocks_the_writer_of_a_request(void **state)
+{
+    (void)state;
+    listed("offer", written("offer", text_by("eve", "a lot of Cheap old seed")), 1)->is_request =
+        true;
+    listed("plea", written("plea", text_by("dan", "seed, cheap")), 1)->is_request = true;
+    assert_false(chat_opens()->is_request);
+    assert_true(talk_named("offer")->is_request);
+    types("cheap se");
+    const struct hit *hits = chat.screen->hits;
+    assert_int_equal(chat.screen->hit_count, 2);
+    assert_string_equal(hits[0].text, "dan: seed, cheap");
+    assert_string_equal(hits[1].text, "eve: …lot of Cheap old seed");
+    const uint64_t number = hits[1].number;
+    assert_ptr_equal(hits[1].talk, talk_named("offer"));
+    assert_int_equal(talk_opens("offer")->posts[0].number, number);
+    assert_int_equal(chat.screen->hit_count, 0);
+    chat_block(&chat, chat.screen->open, NULL);
+    turn();
+    assert_string_equal(node->contact_name, "eve");
+    assert_string_equal(chat.screen->notice, "eve is blocked (columba contacts undoes that)");
+}
+
+static void the_chat_reaches_what_is_older_than_it_follows(void **state)
+{
+    (void)state;
+    char name[8];
+    for (unsigned i = 0; i < 101; i++) {
+        node->inbox[0].last = written("garden", text_by("bob", "x"));
+    }
+    for (uint16_t i = 200; i > 0; i--) {
+        snprintf(name, sizeof(name), "t%u", i);
+        listed(name, message_id_make(i, 0, &world.garden), 0);
+    }
+    chat_opens();
+    struct talk *talk = talk_opens("garden");
+    assert_true(talk->count == 100 && talk->has_older);
+    screen_press(chat.screen, SCREEN_HOME);
+    turn();
+    assert_true(talk->count == 102 && !talk->has_older && !talk->is_loading);
+    OK(columba_store_set_draft(store, name, "far"));
+    screen_press(chat.screen, SCREEN_ESCAPE);
+    types("t");
+    assert_string_equal(draft_text(&talk_named(name)->draft), "far");
+}
+
+static char made[100];
+
+/* Two have read everything, one has got it, and one has not. */
+static bool members_answer(struct fake_node *whose, const struct message *request,
+                           struct message *answer)
+{
+    static const char *names[] = {"alice", "r1", "r2", "d", "s"};
+    static struct message_member_row rows[COUNT(names)];
+    const struct message_conversation_create *create = &request->conversation_create;
+    if (request->type == MESSAGE_CONVERSATION_CREATE) {
+        size_t bytes = 0;
+        for (uint32_t i = 0; i < create->member_count; i++) {
+            bytes += create->members[i].name.size;
+        }
+        snprintf(made, sizeof(made), "kind %u, %zu letters, by %.*s", create->kind, bytes,
+                 (int)create->by.size, (const char *)create->by.data);
+    }
+    qsort(names, COUNT(names), sizeof(names[0]), by_user_id);
+    for (size_t i = 0; i < COUNT(names); i++) {
+        const struct id none = {{0}}, last = whose->rows[whose->row_count - 1].message;
+        rows[i] = (struct message_member_row){
+            id_of_name(ID_USER, slice_of_text(names[i])), slice_of_text(names[i]),
+            names[i][0] != 's' ? last : none, .read_up_to = names[i][0] == 'r' ? last : none};
+    }
+    *answer = (struct message){.type = MESSAGE_MEMBERS,
+                               .members = {.rows = rows, .row_count = COUNT(names)}};
+    return request->type == MESSAGE_MEMBERS_READ;
+}
+
+static void the_chat_tells_who_else_is_there_and_how_far_they_are(void **state)
+{
+    (void)state;
+    world.script = members_answer;
+    says("alice", "mine");
+    chat_opens();
+    struct talk *talk = talk_opens("garden");
+    chat_load_members(&chat, talk);
+    turn();
+    assert_string_equal(talk->members, "r2, r1, s, d");
+    assert_true(world.last[MESSAGE_MEMBERS_READ].members_read.limit >= 10);
+    const struct id alice = id_of_name(ID_USER, slice_of_text("alice"));
+    assert_memory_equal(&world.last[MESSAGE_MEMBERS_READ].members_read.reader, &alice, ID_BYTES);
+    chat_tell_receipts(&chat, talk, &talk->posts[1].id);
+    turn();
+    assert_string_equal(chat.screen->notice, "read: r2, r1 · got: d · not yet: s");
+    for (unsigned i = 0; i < 3; i++) { /* that she writes, every five seconds */
+        chat_tell_typing(&chat, talk);
+        pass(5 * SECOND / 2);
+        assert_int_equal(asked(MESSAGE_TYPING), i != 1);
+    }
+    talk = talk_named("direct:x");
+    chat_know_members(talk, "bob");
+    chat_know_members(talk, "bob, eve");
+    assert_string_equal(talk_title(talk), "bob");
+}
+
+static void the_chat_makes_a_conversation_in_her_name_or_says_why_not(void **state)
+{
+    (void)state;
+    static const char *const cases[][4] = {
+        {"trio", " bob  ,, , carol", "kind 2, 13 letters, by alice", ""},
+        {"", "bob", "kind 1, 8 letters, by alice", ""},
+        {"", "alice", "", "that is nobody else's name: alice"},
+        {"taken", "bob", "", "no"}};
+    world.script = members_answer;
+    chat_opens();
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        char others[32];
+        world.refusals[MESSAGE_CONVERSATION_CREATE] = (struct message_status){
+            .error = i == 3 ? ERR_NOT_ALLOWED : COLUMBA_OK, .text = slice_of_text("no")};
+        made[0] = '\0';
+        chat.screen->mode = SCREEN_IN_CREATION;
+        chat_create(&chat, strdup(cases[i][0]), strcpy(others, cases[i][1]));
+        settle();
+        assert_string_equal(made, cases[i][2]);
+        assert_string_equal(chat.screen->notice, cases[i][3]);
+        assert_int_equal(chat.screen->mode, SCREEN_IN_TALK);
+        assert_int_equal(chat.screen->open->at_ms, ground.now_ms);
+    }
+}
+
+#define CHAT_TEST(test) cmocka_unit_test_setup_teardown(test, world_begin, chat_end)
+
+int test_store_timed_chat(void)
+{
+    const struct CMUnitTest tests[] = {
+        CHAT_TEST(the_chat_lists_a_conversation_as_the_store_has_it),
+        CHAT_TEST(the_chat_keeps_a_draft_and_takes_another_over_unless_she_has_written),
+        CHAT_TEST(the_chat_finds_messages_and_blocks_the_writer_of_a_request),
+        CHAT_TEST(the_chat_reaches_what_is_older_than_it_follows),
+        CHAT_TEST(the_chat_tells_who_else_is_there_and_how_far_they_are),
+        CHAT_TEST(the_chat_makes_a_conversation_in_her_name_or_says_why_not),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
