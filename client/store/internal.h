@@ -153,7 +153,6 @@ struct typing {
 
 struct trim {
     struct alarm alarm;
-    bool is_soon;        /* it rings in a moment */
     uint64_t bounded_ms; /* monotonic, of the last look at the bounds; 0: there is more to do */
     uint64_t merged_ms;  /* … and of the last merge of the words */
     uint64_t merging;    /* texts whose words are being taken out now */

@@ -277,15 +277,12 @@ static uint64_t messages_trim(struct columba_store *store)
 static void trim_ring(struct alarm *alarm)
 {
     struct columba_store *store = container_of(alarm, struct columba_store, trim.alarm);
-    uint64_t after_ms = messages_trim(store);
-    store->trim.is_soon = after_ms <= LOOK_MS;
-    alarm_set(store->client, alarm, after_ms);
+    alarm_set(store->client, alarm, messages_trim(store));
 }
 
 void trim_look(struct columba_store *store)
 {
-    if (!store->trim.is_soon && !store->is_read_only) {
-        store->trim.is_soon = true;
+    if (!store->is_read_only && store->trim.alarm.due_ms > library_now(store->client) + LOOK_MS) {
         alarm_set(store->client, &store->trim.alarm, LOOK_MS);
     }
 }
@@ -296,7 +293,6 @@ void trim_begin(struct columba_store *store, const struct columba_store_new *ope
     trim->keep_messages = open->keep_messages;
     trim->keep_ms = open->keep_days * UINT64_C(86400000);
     trim->keep_bytes = open->keep_bytes;
-    trim->is_soon = true;
     alarm_init(&trim->alarm, trim_ring);
     alarm_set(store->client, &trim->alarm, 0);
 }

@@ -89,7 +89,9 @@ static void what_has_failed_goes_with_its_own_lifetime(void **state)
     const uint64_t number =
         alice_says_for_a_second((struct message_status){.error = ERR_NOT_A_MEMBER});
     SHOWS("hello< brief! ");
-    pass(SECOND);
+    pass(SECOND - 1);
+    OK(columba_store_block(store, "carol", true)); /* no other change puts it off */
+    pass(1);
     SHOWS("hello< ");
     assert_int_equal(columba_store_retry(store, number), COLUMBA_ERROR_NOT_QUEUED);
 }
