@@ -69,8 +69,8 @@ if(COLUMBA_HAS_MOLD)
 endif()
 
 # What tests/unit/call_faults.c stands in front of: among the LIBS of each test that has it.
-set(COLUMBA_FAULTY_CALLS calloc fdopen fopen fsync ftruncate malloc mkdir open open_memstream pwrite
-    read realloc remove rename renameat2 scandir statvfs symlink write)
+set(COLUMBA_FAULTY_CALLS calloc close fdopen fopen fsync ftruncate malloc mkdir open open_memstream
+    pwrite read realloc remove rename renameat2 scandir statvfs symlink write)
 list(TRANSFORM COLUMBA_FAULTY_CALLS PREPEND -Wl,--wrap=)
 
 # columba_unit_test(NOUN LIBS … [LABELS …] [TIMEOUT s]): tests/unit/test_NOUN.c as a cmocka program.

@@ -60,7 +60,7 @@ if(COLUMBA_ROCKSDB)
                 ${CMAKE_SOURCE_DIR}/tests/unit/test_backup_sets.c)
     # What tests/unit/held_nodes.c stands in front of.
     set(held_calls core_effect_next core_step nanosleep pthread_create pthread_join recv sleep storage_open
-        uv_hrtime)
+        storage_open_to_fill uv_hrtime)
     list(TRANSFORM held_calls PREPEND -Wl,--wrap=)
     set(held_sources call_faults.c held_nodes.c shell_cluster.c shell_sealed.c
         test_shell_node_audit.c test_shell_node_connections.c test_shell_node_passports.c
@@ -68,6 +68,7 @@ if(COLUMBA_ROCKSDB)
         test_shell_node_tasks.c test_shell_node_turns.c test_shell_node_disk.c)
     list(TRANSFORM held_sources PREPEND ${CMAKE_SOURCE_DIR}/tests/unit/)
     columba_unit_test(shell_node LIBS columba_shell ${COLUMBA_FAULTY_CALLS} ${held_calls}
+        -Wl,--wrap=curl_easy_setopt
         SOURCES ${held_sources})
 endif()
 columba_fuzz_target(journal LIBS columba_shell)

@@ -45,10 +45,32 @@ in order.
   ! columbad: none: No such file or directory
   [2]
 
---restore makes an empty data directory into that of the newest backup, of the one with a label, or of
-a moment.
+--accept-data-loss and --rebuild are for one start, not for those that a newer ring brings. Keys are
+read once, when the process that runs push_command is there, which is to have none. A node that
+cannot write ends with 2.
 
-  $ columbad -c node1.yaml --restore backups
+  $ cat >keys.sh <<'END'
+  > echo "$UV_THREADPOOL_SIZE threads, $(grep -sl "^PPid:.$1$" /proc/[0-9]*/status | wc -l) processes" >>asked
+  > cat data.keys
+  > END
+  $ cp node1.yaml plain.yaml; sed -i 's/^data_key_file.*/data_key_command: exec sh keys.sh $PPID/' node1.yaml
+  $ UV_THREADPOOL_SIZE=5 columbad -c node1.yaml --check-data data1 >said
+  $ echo 'push_command: cat' >>node1.yaml; rm node1.log; trap '' XFSZ; unset UV_THREADPOOL_SIZE
+  $ node_start 1 --accept-data-loss --rebuild; eventually grep -q ' rebuilt: ' node1.log
+  $ quietly columbactl keyspace create other; eventually grep -q 'start 3 of' node1.log
+  $ grep -oE ' (accept_data_loss|rebuild): ' node1.log | tr -d ' '; cat asked
+  accept_data_loss:
+  5 threads, 1 processes
+  8 threads, 2 processes
+  $ test "$(grep -c 'WARN  root: ' node1.log)" = $((EUID == 0))
+  $ prlimit --pid "${node_pids[1]}" --fsize=1; columbactl flush >said; wait "${node_pids[1]}"
+  [2]
+  $ unset 'node_pids[1]'; mv plain.yaml node1.yaml
+
+--restore makes an empty data directory into that of the newest backup, of the one with a label, or of
+a moment. It needs no leave to listen.
+
+  $ grep -v insecure_listen node1.yaml >closed.yaml; columbad -c closed.yaml --restore backups
   ! <now> INFO  restoring: the backup tuesday of <now>
   ! <now> ERROR restore_failed: data directory ~/data1: was in use; a backup is restored into an empty one: empty it, or give another data_directory
   [2]

@@ -1,15 +1,16 @@
 #include "tests/unit/call_faults.h"
 
 #include <dirent.h>
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
@@ -22,6 +23,7 @@ static _Thread_local struct {
     const char *met;
     int input; /* what descriptor 0 was */
     char made[1024];
+    char synced[1024];
 } fault;
 
 _Atomic long long fault_free_bytes = -1;
@@ -33,6 +35,7 @@ void fault_set(const char *calls, unsigned k, int error)
     fault.error = error;
     fault.met = NULL;
     fault.made[0] = '\0';
+    fault.synced[0] = '\0';
 }
 
 bool fault_is_due(const char *calls, unsigned k, int error)
@@ -59,6 +62,11 @@ const char *fault_end(void)
 const char *fault_calls_made(void)
 {
     return fault.made;
+}
+
+const char *fault_synced(void)
+{
+    return fault.synced;
 }
 
 static bool is_among(const char *calls, const char *call)
@@ -105,7 +113,6 @@ WRAP(ssize_t, read, -1, (int file, void *bytes, size_t size), (file, bytes, size
 WRAP(ssize_t, pwrite, -1, (int file, const void *bytes, size_t size, off_t at),
      (file, bytes, size, at))
 WRAP(int, ftruncate, -1, (int file, off_t size), (file, size))
-WRAP(int, fsync, -1, (int file), (file))
 WRAP(int, rename, -1, (const char *from, const char *to), (from, to))
 WRAP(int, renameat2, -1, (int in, const char *from, int into, const char *to, unsigned flags),
      (in, from, into, to, flags))
@@ -116,6 +123,31 @@ WRAP(int, scandir, -1, (const char *path, struct dirent ***out, int (*is_wanted)
      (path, out, is_wanted, order))
 WRAP(int, remove, -1, (const char *path), (path))
 /* clang-format on */
+
+int __real_fsync(int file);
+int __wrap_fsync(int file);
+int __wrap_fsync(int file)
+{
+    char link[32], path[PATH_MAX] = "", size[24];
+    struct stat found;
+    snprintf(link, sizeof link, "/proc/self/fd/%d", file);
+    if (fault.calls != NULL && fstat(file, &found) == 0 && readlink(link, path, PATH_MAX - 1) > 0) {
+        const size_t used = strlen(fault.synced);
+        snprintf(size, sizeof size, "=%lld", (long long)found.st_size);
+        snprintf(fault.synced + used, sizeof fault.synced - used, "%s%s ", strrchr(path, '/') + 1,
+                 S_ISDIR(found.st_mode) ? "" : size);
+    }
+    return fault_comes("fsync") ? -1 : __real_fsync(file);
+}
+
+/* The descriptor is gone all the same. */
+int __real_close(int file);
+int __wrap_close(int file);
+int __wrap_close(int file)
+{
+    const int failed = __real_close(file);
+    return fault_comes("close") ? -1 : failed;
+}
 
 ssize_t __real_write(int file, const void *bytes, size_t size);
 ssize_t __wrap_write(int file, const void *bytes, size_t size);
@@ -156,7 +188,7 @@ int __wrap_open(const char *path, int flags, ...)
         if (fault.error != FAULT_DESCRIPTOR_0) {
             return -1;
         }
-        fault.input = dup(0);
+        fault.input = fcntl(0, F_DUPFD_CLOEXEC, 0);
         close(0);
     }
     return __real_open(path, flags, mode);
@@ -171,7 +203,8 @@ int __wrap_statvfs(const char *path, struct statvfs *disk)
     if (failed == 0 && free_bytes >= 0) {
         disk->f_blocks *= disk->f_frsize;
         disk->f_frsize = disk->f_bsize = 1;
-        disk->f_bavail = disk->f_bfree = (fsblkcnt_t)free_bytes;
+        disk->f_bavail = (fsblkcnt_t)free_bytes;
+        disk->f_bfree = disk->f_bavail + disk->f_blocks / 20; /* the rest is root's */
     }
     return failed;
 }

@@ -31,6 +31,8 @@ bool fault_is_due(const char *calls, unsigned k, int error);
 const char *fault_end(void);
 /* Those of the calls that were made since fault_set (k = 0: none fails), each with a space. */
 const char *fault_calls_made(void);
+/* What those of fsync were for: the names of folders, and of files with "=" and their sizes. */
+const char *fault_synced(void);
 /* For calls that a test stands in for by itself. True: errno is set. */
 bool fault_comes(const char *call);
 

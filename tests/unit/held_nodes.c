@@ -233,7 +233,7 @@ static enum columba_error commit(struct engine *engine, struct engine_batch *bat
         usleep(200);
     }
     const enum columba_error error = held.commit_error;
-
+    held.was_synced = sync;
     return error != COLUMBA_OK ? error : real_of(engine)->commit(engine, batch, sync);
 }
 
@@ -262,7 +262,20 @@ static bool is_full(struct engine *engine, uint64_t coming_bytes)
         held.coming_bytes = coming_bytes;
         held.room_looks++;
     }
+    if (is_holder && held.fills_up) {
+        held.fills_up = false;
+        fault_free_bytes = 0;
+        return true;
+    }
     return is_holder && held.is_full;
+}
+
+static void forget(struct engine *engine, uint64_t unix_ms)
+{
+    if (is_holder) {
+        held.forget_ms = unix_ms;
+    }
+    real_of(engine)->forget(engine, unix_ms);
 }
 
 static void damage(struct engine *engine, struct engine_damage *out_damage)
@@ -273,13 +286,13 @@ static void damage(struct engine *engine, struct engine_damage *out_damage)
     }
 }
 
-WRAP(storage_open)
-enum columba_error __wrap_storage_open(const struct config *config, const char *directory,
-                                       struct engine **out_engine, char *out_text)
+static enum columba_error opened_by(__typeof__(storage_open) *opener, const struct config *config,
+                                    const char *directory, struct engine **out_engine,
+                                    char *out_text)
 {
     struct config unpaced = *config; /* RocksDB's threads have other clocks */
     unpaced.background_bytes_per_s = 0;
-    const enum columba_error error = __real_storage_open(&unpaced, directory, out_engine, out_text);
+    const enum columba_error error = opener(&unpaced, directory, out_engine, out_text);
     struct kind *kind = &kinds[config->engine];
     if (error == COLUMBA_OK && kind->real.close == NULL) {
         *kind = (struct kind){.table = *(*out_engine)->table, .real = *(*out_engine)->table};
@@ -289,9 +302,24 @@ enum columba_error __wrap_storage_open(const struct config *config, const char *
         kind->table.scan = scan;
         kind->table.is_full = is_full;
         kind->table.damage = damage;
+        kind->table.forget = forget;
     }
     if (error == COLUMBA_OK) {
         (*out_engine)->table = &kind->table;
     }
     return error;
+}
+
+WRAP(storage_open)
+enum columba_error __wrap_storage_open(const struct config *config, const char *directory,
+                                       struct engine **out_engine, char *out_text)
+{
+    return opened_by(__real_storage_open, config, directory, out_engine, out_text);
+}
+
+WRAP(storage_open_to_fill)
+enum columba_error __wrap_storage_open_to_fill(const struct config *config, const char *directory,
+                                               struct engine **out_engine, char *out_text)
+{
+    return opened_by(__real_storage_open_to_fill, config, directory, out_engine, out_text);
 }

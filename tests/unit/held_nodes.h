@@ -35,8 +35,11 @@ extern struct held {
     _Atomic enum columba_error commit_error;
     _Atomic enum columba_error scan_error;
     _Atomic bool is_on_disk; /* nothing is in memory */
+    _Atomic bool was_synced; /* the last commit */
 
     bool is_full;
+    bool fills_up;         /* once, and then the disk has nothing free */
+    uint64_t forget_ms;    /* as it was told last */
     uint64_t coming_bytes; /* when that was asked last */
     unsigned room_looks;
     struct engine_damage damage; /* beside the true one */

@@ -27,6 +27,7 @@
 #define LENGTH_OF(array) (sizeof(array) / sizeof((array)[0]))
 
 static char *place;
+static char started_in[PATH_MAX];
 static char text[CONFIG_PROBLEM_BYTES];
 
 /* Valid until some dozens more were made. */
@@ -228,6 +229,16 @@ static inline const char *hash_of(const char *content)
     return sodium_bin2hex(printed("%s", ""), 2 * sizeof hash + 1, hash, sizeof hash);
 }
 
+/* A manifest's entry, and its file in that node's folder, get another last digit. */
+static inline void hash_spoil(const char *folder, json_t *entry)
+{
+    char *hash = printed("%s", shown_at(entry, "hash"));
+    const char *was = at(printed("%s/files/%s", folder, hash));
+    hash[63] = hash[63] == '0' ? '1' : '0';
+    assert_int_equal(rename(was, at(printed("%s/files/%s", folder, hash))), 0);
+    json_string_set(member_at(entry, "hash"), hash);
+}
+
 /* The first so many of the same row of keys. */
 static inline struct data_keys *keys_up_to(uint32_t count)
 {
@@ -250,6 +261,7 @@ static inline int place_make(void **state)
 {
     (void)state;
     place = directory_create();
+    assert_non_null(getcwd(started_in, sizeof started_in));
     umask(0); /* the place itself is closed */
     text[0] = '\0';
     log_forget();
@@ -261,6 +273,7 @@ static inline int place_remove(void **state)
     (void)state;
     fault_set(NULL, 0, 0);
     fault_free_bytes = -1;
+    assert_int_equal(chdir(started_in), 0); /* the test may have gone to the place */
     directory_destroy(place);
     return 0;
 }

@@ -81,6 +81,7 @@ static void this_machine_and_every_machine_are_known(void **state)
         bool is_loopback, is_wildcard;
     } places[] = {{"127.0.0.1", true, false}, {"127.9.9.9", true, false},  {"::1", true, false},
                   {"10.0.0.1", false, false}, {"1.127.0.0", false, false}, {"::2", false, false},
+                  {"12.7.0.1", false, false}, {"128.0.0.1", false, false}, {"::12", false, false},
                   {"0.0.0.0", false, true},   {"::", false, true}};
     for (size_t i = 0; i < sizeof places / sizeof places[0]; i++) {
         struct address address = parsed(places[i].text);

@@ -34,6 +34,7 @@ static struct {
     uint64_t done, total, bytes;
     json_t *draft;
     char wrong[2048];
+    unsigned inherited; /* descriptors, before the test */
 } seen;
 
 static struct backup_order order;
@@ -80,9 +81,20 @@ static const struct engine_log_table log_table = {.end = store_log_end, .read = 
 static struct engine engine = {
     .table = &(const struct engine_table){.snapshot = store_snapshot, .log = &log_table}};
 
+/* Those that a program would get which is started now. */
+static unsigned files_inherited(void)
+{
+    unsigned count = 0;
+    for (int file = STDERR_FILENO + 1; file < 16; file++) {
+        count += fcntl(file, F_GETFD) == 0;
+    }
+    return count;
+}
+
 static bool progress_see(void *context, uint64_t done, uint64_t total, uint64_t bytes)
 {
     (void)context;
+    assert_int_equal(files_inherited(), seen.inherited);
     seen.done = done;
     seen.total = total;
     seen.bytes += bytes;
@@ -111,6 +123,7 @@ static int begin(void **state)
     const int failed = place_make(state);
     memset(&store, 0, sizeof store);
     memset(&seen, 0, sizeof seen);
+    seen.inherited = files_inherited();
     order = (struct backup_order){.engine = &engine, .node = "n1"};
     file_put("data/node.json",
              "{\"cluster\": \"c\", \"node\": \"n1\", \"nodes\": [{\"name\": \"n1\"}]}");
@@ -216,6 +229,9 @@ static void a_backup_has_every_file_under_its_hash_and_says_whose_and_of_when(vo
     make("a");
     assert_string_equal(fault_calls_made(), "fsync rename fsync rename fsync rename fsync "
                                             "fsync rename fsync "); /* the manifest comes last */
+    assert_string_equal(fault_synced(),
+                        printed(".copy=11 .copy=12 .copy=3 files a.json.new=%zu n1 ",
+                                strlen(file_text("root/n1/a.json"))));
     assert_result(3, STORE_BYTES, 3, STORE_BYTES);
     assert_int_equal(seen.bytes, STORE_BYTES);
     assert_false(result.has_gap);
@@ -246,8 +262,11 @@ static void a_table_is_copied_again_only_if_the_folder_cannot_be_known_to_have_i
     make("c");
     assert_int_equal(result.copied_files, 3);
     assert_whole("c", 0);
+    file_put(copy_of("second table"), "second table, and more");
+    make("c2");
+    assert_whole("c2", 0);
 
-    file_put("data/store/IDENTITY", "4567-abcd\n");
+    file_put("data/store/IDENTITY", "0123-abce\n");
     file_put("data/store/000001.sst", "other table");
     make("d");
     assert_int_equal(result.copied_files, 3);
@@ -267,7 +286,7 @@ static void what_cannot_be_made_is_refused_with_its_reason(void **state)
     assert_like(text, "there is a backup a in */root/n1 already");
 
     const int lock = open(at("root/n1/lock"), O_RDONLY);
-    assert_int_equal(flock(lock, LOCK_EX), 0);
+    assert_int_equal(flock(lock, LOCK_SH), 0);
     assert_int_equal(made("b"), ERR_IN_USE);
     assert_like(text, "another backup is being made in */root/n1");
     close(lock);
@@ -282,7 +301,18 @@ static void what_cannot_be_made_is_refused_with_its_reason(void **state)
     fault_free_bytes = 0;
     fault_set("statvfs", 1, ENOSYS);
     make("c");
+    order.keep = 1; /* what fails takes none away */
+    assert_int_equal(truncate(at("data/store/000003.sst"), 5000000000), 0);
+    fault_free_bytes = 5000000000;
+    assert_int_equal(made("d"), ERR_DISK_FULL);
+    assert_like(text, "* no room for 5000000003 bytes more*");
+    fault_free_bytes = INT64_C(1) << 33;
+    seen.stop_at = 1;
+    assert_int_equal(made("d"), ERR_CANCELLED);
 
+    fault_set("fopen", 1, EACCES);
+    assert_int_equal(made("d"), ERR_IO);
+    assert_string_equal(text, "cannot read node.json: Permission denied");
     file_put("data/node.json", "{");
     assert_int_equal(made("d"), ERR_CORRUPT);
     assert_like(text, "node.json is damaged*");
@@ -331,18 +361,18 @@ static void the_newest_that_enough_nodes_have_stays_however_old(void **state)
 {
     (void)state;
     order.keep = 2;
-    make("a");
+    make("b0");
     file_put("data/node.json", "{\"cluster\": \"c\", \"node\": \"n1\","
                                " \"nodes\": [{\"name\": \"n1\"}, {\"name\": \"n2\"}]}");
     make("b");
     make("c");
     make("d");
-    assert_string_equal(names_in("root/n1"), "a.json c.json d.json files lock ");
+    assert_string_equal(names_in("root/n1"), "b0.json c.json d.json files lock ");
     /* What cannot be listed is not taken for nothing. */
     for (unsigned k = 1; fault_is_due("scandir", k, EIO); k++) {
         (void)made("e");
         fault_end();
-        assert_true(is_there("root/n1/a.json") && is_there(copy_of("first table")));
+        assert_true(is_there("root/n1/b0.json") && is_there(copy_of("first table")));
         unlink(at("root/n1/e.json"));
     }
 }
@@ -356,7 +386,10 @@ static void a_journal_leads_from_the_backup_before_or_the_gap_is_told(void **sta
     assert_false(result.has_gap);
     assert_whole("a", 0);
     store.log_end = 5;
+    fault_set("fsync", 0, 0);
     make("b");
+    assert_like(fault_synced(),
+                printed("* .copy=%u .copy=3 files b.json.new=* n1 ", 3 * JOURNALED_BYTES));
     assert_result(4, STORE_BYTES + 3 * JOURNALED_BYTES, 2, 3 * JOURNALED_BYTES + strlen("now"));
     assert_false(result.has_gap);
     assert_string_equal(manifest_says("b", "journal_after"), "2");
@@ -557,6 +590,7 @@ static void whichever_call_fails_it_is_told_and_no_half_backup_has_a_name(void *
     fault_set("write", 1, ENOSPC);
     assert_int_equal(made("b"), ERR_DISK_FULL);
     assert_like(text, "cannot copy */data/backup/000002.sst: No space left on device");
+    assert_false(is_there("root/n1/files/.copy"));
     fault_set("fopen", 3, EIO); /* behind node.json and IDENTITY: whose key a table is under */
     assert_int_equal(made("b"), ERR_IO);
     assert_like(text, "cannot read */data/backup: Input/output error");
@@ -596,6 +630,35 @@ static void want_of_memory_costs_no_backup_a_file(void **state)
     }
 }
 
+static void a_file_that_cannot_be_closed_does_not_get_its_name(void **state)
+{
+    (void)state;
+    json_t *record = json_object();
+    fault_set("close", 1, EDQUOT); /* a disk on the network may say so only then */
+    assert_int_equal(node_file_write(place, record, text), ERR_IO);
+    assert_false(is_there("node.json"));
+    json_decref(record);
+}
+
+static void a_check_compares_whole_hashes_and_names(void **state)
+{
+    (void)state;
+    json_t *backups = NULL;
+    file_put("data/node.json", "{\"cluster\": \"c\", \"node\": \"n1\","
+                               " \"nodes\": [{\"name\": \"n1\"}, {\"name\": \"n10\"}]}");
+    make("a");
+    json_t *manifest = json_load_file(at("root/n1/a.json"), 0, NULL);
+    hash_spoil("root/n1", member_at(manifest, "files/0"));
+    hash_spoil("root/n1", member_at(manifest, "files/1"));
+    json_integer_set(member_at(manifest, "files/2/bytes"), 5000000000);
+    assert_int_equal(manifest_write(at("root/n1"), manifest, text), COLUMBA_OK);
+    assert_int_equal(backup_check(at("root"), &watch, &result, &backups, text), COLUMBA_OK);
+    assert_like(shown_at(backups, ""), "({*,damaged:2,label:a,lacks:(n10),nodes:(n1),*})");
+    assert_int_equal(result.bytes, 5000000000 + STORE_BYTES - strlen("now"));
+    json_decref(backups);
+    json_decref(manifest);
+}
+
 static void neither_a_short_write_nor_descriptor_0_is_a_failure(void **state)
 {
     (void)state;
@@ -620,7 +683,10 @@ static void a_snapshot_is_like_a_data_directory_until_it_is_deleted(void **state
 {
     (void)state;
     const uint64_t before_ms = wall_clock_ms();
+    fault_set("fsync rename", 0, 0);
     assert_int_equal(snapshot("two"), COLUMBA_OK);
+    assert_string_equal(fault_calls_made(), "fsync rename fsync rename fsync ");
+    assert_like(fault_synced(), "node.json.new=* .unfinished snapshots ");
     file_put("data/snapshots/.unfinished/store/CURRENT", "of a process that died");
     assert_int_equal(snapshot("one"), COLUMBA_OK);
     assert_int_equal(snapshot("one"), ERR_INVALID);
@@ -635,7 +701,10 @@ static void a_snapshot_is_like_a_data_directory_until_it_is_deleted(void **state
     assert_in_range(number_at(report, "0/made_ms"), before_ms - 2000, wall_clock_ms());
     json_decref(report);
 
+    fault_set("fsync rename remove", 0, 0);
     assert_int_equal(snapshot_delete(at("data"), "one"), COLUMBA_OK);
+    assert_like(fault_calls_made(), "rename fsync remove *"); /* a half one never has its name */
+    assert_string_equal(fault_synced(), "snapshots ");
     assert_int_equal(snapshot_delete(at("data"), "one"), ERR_NOT_FOUND);
     assert_string_equal(names_in("data/snapshots"), "two ");
     fault_set("rename", 1, ENOSPC); /* a full disk is when it is needed */
@@ -715,6 +784,12 @@ static void a_backup_of_a_snapshot_is_of_then(void **state)
     assert_int_equal(result.copied_files, 2);
     assert_whole("a", 0);
     assert_like(manifest_says("a", ""), "{closed_ms:1000234,*,node:n1,*,taken_ms:1000234}");
+
+    unlink(at("root/n1/a.json")); /* the draft is of another snapshot of that name */
+    assert_int_equal(utimensat(AT_FDCWD, at("data/snapshots/a/node.json"), NULL, 0), 0);
+    file_put("data/snapshots/a/store/000001.sst", "other table");
+    assert_int_equal(gone_on("a"), COLUMBA_OK);
+    assert_string_equal(manifest_says("a", "files/0"), entry_of("000001.sst", "other table"));
 }
 
 /* ---- which keys are needed ---- */
@@ -749,7 +824,10 @@ static void it_is_told_what_lies_under_which_key(void **state)
     table_put("data/store/000004.sst", 2);
     table_put("data/store/000005.sst", 2);
     config.data_keys = keys_up_to(3);
-    config.backup_directory = place;
+    folder_put("disk/one/two/three"); /* they lie deep below a link, named from where it runs */
+    assert_int_equal(rename(at("root"), at("disk/one/two/three/root")), 0);
+    assert_true(symlink("disk", at("link")) == 0 && chdir(place) == 0);
+    config.backup_directory = "link";
     report = key_use_report(&config, at("data/store"));
     assert_int_equal(json_object_size(member_at(report, "keys")), 4);
     assert_like(shown_at(report, "keys/plain"),
@@ -773,6 +851,10 @@ static void it_is_told_what_lies_under_which_key(void **state)
     assert_true(key_use_add(report, at("data/store/000006.sst")));
     assert_true(key_use_add(report, at("data/store/compacted meanwhile.sst")));
     assert_int_equal(json_object_size(report), 0);
+    assert_int_equal(truncate(at("data/store/000001.sst"), 5000000000), 0);
+    assert_int_equal(symlink("data/store/000001.sst", "table"), 0);
+    assert_true(key_use_add(report, "table"));
+    assert_int_equal(number_at(report, "plain"), 5000000000);
     json_decref(report);
     free((char *)(uintptr_t)config.data_directory);
 }
@@ -799,6 +881,8 @@ int main(void)
         TEST(one_goes_on_only_with_what_is_still_there),
         TEST(whichever_call_fails_it_is_told_and_no_half_backup_has_a_name),
         TEST(want_of_memory_costs_no_backup_a_file),
+        TEST(a_file_that_cannot_be_closed_does_not_get_its_name),
+        TEST(a_check_compares_whole_hashes_and_names),
         TEST(neither_a_short_write_nor_descriptor_0_is_a_failure),
         TEST(a_snapshot_is_like_a_data_directory_until_it_is_deleted),
         TEST(a_snapshot_that_has_a_name_is_whole_whichever_call_fails),

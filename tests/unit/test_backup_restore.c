@@ -26,11 +26,13 @@
 #define THREE TWO NODE(c, 3)
 #define ONE_COPY "keyspace: {replication_factor: 1}\n"
 #define TOKENS 32u
-#define OF_THIN TOKENS /* a further one, in the keyspace of that name */
+#define OF_THIN TOKENS    /* a further one, in the keyspace of that name */
+#define LAST (TOKENS + 1) /* of all there are */
 
 /* ---- stores whose calls may fail ---- */
 
 static struct engine_table real;
+static uint64_t room_asked;
 
 static enum columba_error commit_or_fail(struct engine *engine, struct engine_batch *batch,
                                          bool sync)
@@ -46,7 +48,7 @@ static enum columba_error flush_or_fail(struct engine *engine)
 static bool is_full_or_not(struct engine *engine, uint64_t bytes)
 {
     (void)engine;
-    (void)bytes;
+    room_asked += bytes;
     return fault_comes("is_full");
 }
 
@@ -177,6 +179,7 @@ static void cell_write(struct key_bytes key, const struct cell *cell)
 static uint64_t token_at(unsigned number)
 {
     return number == OF_THIN ? token_stretch_first(token_stretch(2)) + 1
+           : number == LAST  ? UINT64_MAX
                              : UINT64_MAX / TOKENS * number;
 }
 
@@ -308,19 +311,22 @@ static void a_store_is_opened_as_configured_and_one_that_is_filled_at_full_speed
     struct config config;
     struct engine *engine;
     config_make(&config, "b", "b",
-                TWO "block_cache_size: 3MiB\nbackground_write_rate: 5MiB\nbackground_threads: 7\n"
+                TWO "block_cache_size: 6GiB\nbackground_write_rate: 5GiB\nbackground_threads: 7\n"
                     "limits: {engine_open_files: 99}\n");
     config.backup_journal_ms = 2001;
+    config.memtable_bytes = 8 * CONFIG_GIB;
+    config.disk_reserve_bytes = 7 * CONFIG_GIB;
     for (unsigned fills = 0; fills < 2; fills++) {
         fault_set("store", 1, EIO);
         assert_int_equal((fills ? storage_open_to_fill : storage_open)(&config, "s", &engine, text),
                          ERR_IO);
         assert_string_equal(text, "the store in s cannot be opened: no");
-        assert_int_equal(opened.memtable_bytes, 8 * MIB - 2 * MIB * 618 / 1000); /* not as a's */
-        assert_int_equal(opened.block_cache_bytes, 3 * MIB);
-        assert_int_equal(opened.background_bytes_per_s, fills ? 0 : 5 * MIB);
+        assert_int_equal(opened.memtable_bytes,
+                         8 * CONFIG_GIB - 2 * CONFIG_GIB * 618 / 1000); /* not as a's */
+        assert_int_equal(opened.block_cache_bytes, 6 * CONFIG_GIB);
+        assert_int_equal(opened.background_bytes_per_s, fills ? 0 : 5 * CONFIG_GIB);
         assert_int_equal(opened.background_threads, 7);
-        assert_int_equal(opened.disk_reserve_bytes, MIB);
+        assert_int_equal(opened.disk_reserve_bytes, 7 * CONFIG_GIB);
         assert_int_equal(opened.log_kept_s, fills ? 0 : 3);
         assert_int_equal(opened.open_files_max, 99);
     }
@@ -456,13 +462,17 @@ static void journals_bring_it_to_a_moment_between_two_backups(void **state)
     message_write(0, 1, "before");
     back_up("1");
     message_write(1, 1, "in time");
+    back_up("2");
+    message_write(LAST, 1, "just in time");
     const uint64_t until_ms = moment_pass();
     message_write(2, 1, "too late");
-    back_up("2");
+    back_up("3");
+    manifest_change("a", "2", "closed_ms", until_ms + 1); /* it may have what came later */
     asked.until_ms = until_ms;
     restore("a", ONE);
     assert_string_equal(message_read(0), "before");
     assert_string_equal(message_read(1), "in time");
+    assert_string_equal(message_read(LAST), "just in time");
     assert_string_equal(message_read(2), "");
     assert_int_equal(logged("the backup 1 of *, rolled forward by journals"), 1);
     data_close();
@@ -605,10 +615,10 @@ static void what_does_not_fit_is_refused_and_leaves_nothing(void **state)
     data_open("a", "a", ONE);
     message_write(0, 1, "hello");
     back_up("1");
-    assert_refused(ONE "cluster_name: other\n", ERR_WRONG_CLUSTER,
-                   "*/root is a backup of the cluster columba, this node is of other *");
-    assert_refused(TWO "keyspace: {name: other}\n", ERR_CONFIGURATION,
-                   "*/root is a backup of the keyspace chat, the configuration says other *");
+    assert_refused(ONE "cluster_name: columba2\n", ERR_WRONG_CLUSTER,
+                   "*/root is a backup of the cluster columba, this node is of columba2 *");
+    assert_refused(TWO "keyspace: {name: cha}\n", ERR_CONFIGURATION,
+                   "*/root is a backup of the keyspace chat, the configuration says cha *");
     assert_refused(ONE "engine: memory\n", ERR_CONFIGURATION, "engine: memory keeps nothing *");
     assert_refused("join: 127.0.0.2:7411\nlisten: 127.0.0.1:7411\n", ERR_CONFIGURATION,
                    "the nodes of a cluster that is restored do not join one*");
@@ -625,7 +635,13 @@ static void what_does_not_fit_is_refused_and_leaves_nothing(void **state)
     assert_true(tree_remove(at("new/store")));
     assert_int_equal(restored("a", ONE), ERR_INVALID);
     assert_true(tree_remove(at("new")));
-    file_put(first_file_of("1"), "another table");
+    json_t *manifest = json_load_file(at("root/a/1.json"), 0, NULL);
+    json_array_append(member_at(manifest, "files"), manifest_file(manifest, "CURRENT"));
+    assert_int_equal(manifest_write(at("root/a"), manifest, text), COLUMBA_OK);
+    assert_refused(ONE, ERR_IO, "cannot make */CURRENT: File exists");
+    hash_spoil("root/a", member_at(manifest, "files/0"));
+    assert_int_equal(manifest_write(at("root/a"), manifest, text), COLUMBA_OK);
+    json_decref(manifest);
     assert_refused(ONE, ERR_CORRUPT, "*/root/a/files/* was altered after it was written");
 }
 
@@ -641,6 +657,10 @@ static void what_one_node_has_wrong_is_not_made_up_for_by_the_next(void **state)
     first_file_rot("1", 10);
     asked.rebuilds = true;
     assert_refused(ONE, ERR_CORRUPT, "the data could not be made: *");
+    struct stat table;
+    assert_int_equal(stat(at(first_file_of("1")), &table), 0);
+    first_file_rot("1", table.st_size - 6); /* it is no table any more, and not passed over */
+    assert_refused(ONE, ERR_CORRUPT, "the backup in */root/a cannot be opened: *");
     json_t *manifest = json_load_file(at("root/a/1.json"), 0, NULL);
     json_object_del(member_at(manifest, "record"), "keyspace");
     assert_int_equal(manifest_write(at("root/a"), manifest, text), COLUMBA_OK);
@@ -660,6 +680,8 @@ static void it_is_told_which_backup_it_is_and_what_that_lacks(void **state)
     manifest_change("a", "1", "taken_ms", UINT64_C(1767323045000));
     manifest_change("b", "1", "taken_ms", UINT64_C(1767323045000));
     file_put("root/c/1.json", "{}");
+    setenv("TZ", "FAR-5:30", 1); /* times are told in UTC wherever it runs */
+    tzset();
     restore("a", ONE);
     assert_int_equal(logged("INFO*the backup 1 of 2026-01-02 03:04:05Z"), 1);
     assert_int_equal(logged("WARN*/root/c/1.json was altered *"), 1);
@@ -681,6 +703,8 @@ static void no_node_starts_with_what_an_interrupted_restore_left(void **state)
     message_write(1, 1, "left over");
     data_close();
     folder_put("new/" DIRECTORY_RESTORING "/0");
+    fault_set("remove", 3, EIO); /* and so is the next one, while it clears that away */
+    assert_int_equal(restored("a", ONE), ERR_IO);
     config_make(&data.config, "new", "a", ONE);
     assert_int_equal(
         directory_open(&directory, &(struct directory_options){.config = &data.config}, text),
@@ -729,6 +753,13 @@ static void whichever_write_fails_all_is_there_or_no_node_starts(void **state)
     fault_set("remove", 1, EIO);
     assert_int_equal(restored("a", ONE), ERR_IO);
     assert_like(text, "cannot remove */new/restoring: Input/output error");
+    assert_int_equal(mode_of("new/restoring/0"), 0750);
+    assert_int_equal(mode_of("new/restoring/0/CURRENT"), 0640);
+    char *names = printed("%s", names_in("new/restoring/0"));
+    for (char *name; *(name = strsep(&names, " ")) != '\0';) { /* others could be written to */
+        const bool is_link = readlink(at(printed("new/restoring/0/%s", name)), text, 1) == 1;
+        assert_int_equal(is_link, strstr(name, ".sst") != NULL);
+    }
     assert_true(tree_remove(at("new")));
     fault_set("write", 2, ENOSPC);
     assert_refused(ONE, ERR_DISK_FULL, "cannot copy */root/a/files/*: No space left on device");
@@ -756,9 +787,11 @@ static void much_is_written_in_parts_and_a_part_that_fails_ends_it(void **state)
     fault_set("commit", 1, EIO);
     assert_refused(ONE, ERR_IO, "the data could not be made: *");
     fault_set("commit flush", 0, 0);
+    room_asked = 0;
     assert_int_equal(restored("a", ONE), COLUMBA_OK);
     assert_string_equal(fault_calls_made(), "commit commit flush commit ");
     assert_int_equal(logged("restored: 0 rows, 49????? bytes*"), 1);
+    assert_int_equal(room_asked / 100000, 49);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)

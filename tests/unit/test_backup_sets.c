@@ -11,7 +11,7 @@
 
 /* Of the manifests that are put from now on: a node for each letter, and their replicas. */
 static const char *ring;
-static int factor;
+static int factor, far_factor;
 static const char *store;
 static uint32_t own_factor; /* of the second of two further keyspaces; 0: there are none */
 
@@ -21,6 +21,7 @@ static int begin(void **state)
 {
     ring = "abc";
     factor = 3;
+    far_factor = 0;
     own_factor = 0;
     store = "0123";
     return place_make(state);
@@ -66,11 +67,12 @@ static json_t *entry_put(char node, const char *name, const char *content)
 
 /* Of these nodes: a table that all share, and a journal that says the label. It is closed 5 ms
  * after it was taken, and a store has had as many writes as there were milliseconds. */
-static void put(const char *nodes, const char *label, int taken_ms, int journal_after)
+static void put(const char *nodes, const char *label, json_int_t taken_ms, int journal_after)
 {
     for (const char *node = nodes; *node != '\0'; node++) {
-        json_t *record = json_pack("{s:s, s:s#, s:[], s:{s:i, s:i}}", "cluster", "test", "node",
-                                   node, 1, "nodes", "replication", "dc1", factor, "dc2", 0);
+        json_t *record =
+            json_pack("{s:s, s:s#, s:[], s:{s:i, s:i}}", "cluster", "test", "node", node, 1,
+                      "nodes", "replication", "dc1", factor, "dc2", far_factor);
         for (const char *other = ring; *other != '\0'; other++) {
             json_array_append_new(member_at(record, "nodes"),
                                   json_pack("{s:s#}", "name", other, 1));
@@ -79,7 +81,7 @@ static void put(const char *nodes, const char *label, int taken_ms, int journal_
             json_object_set_new(record, "ring", ring_described());
         }
         json_t *manifest = json_pack(
-            "{s:i, s:s, s:i, s:i, s:s, s:i, s:i, s:o, s:[o, o]}", "format", (int)MANIFEST_FORMAT,
+            "{s:i, s:s, s:I, s:I, s:s, s:I, s:i, s:o, s:[o, o]}", "format", (int)MANIFEST_FORMAT,
             "label", label, "taken_ms", taken_ms, "closed_ms", taken_ms + 5, "store", store,
             "log_end", taken_ms, "journal_after", journal_after, "record", record, "files",
             entry_put(*node, "000001.sst", "table"), entry_put(*node, "JOURNAL", label));
@@ -136,6 +138,9 @@ static void a_backup_may_lack_as_many_nodes_as_a_quorum_can_do_without(void **st
                                       ? printed("?:%s * lacks(%s)", label, cases[i].lacks)
                                       : "NOT_FOUND: the backup ? in /* lacks too many nodes: *");
     }
+    far_factor = 2; /* every data centre counts */
+    put("abcd", "far", 100, 0);
+    assert_like(found("far"), "NOT_FOUND: *");
 }
 
 static void without_a_label_it_is_the_newest_that_enough_nodes_have(void **state)
@@ -288,6 +293,15 @@ static void a_label_that_was_used_twice_names_two_backups(void **state)
     assert_like(found("x"), "NOT_FOUND: *");
 }
 
+static void backups_are_in_order_also_if_months_lie_between_them(void **state)
+{
+    (void)state;
+    put("abc", "new", (INT64_C(1) << 32) + 50, 0);
+    put("abc", "old", 100, 0);
+    assert_string_equal(found(NULL), "a:new b:new c:new lacks()");
+    assert_like(checked(place, 0), "OK *label:old*label:new*");
+}
+
 static void a_check_reads_each_file_once_and_tells_of_every_backup(void **state)
 {
     (void)state;
@@ -392,7 +406,9 @@ static void a_tree_is_counted_and_removed_without_what_its_links_lead_to(void **
     assert_int_equal(symlink(at("backup"), at("tree/folder")), 0);
     assert_int_equal(symlink(at("backup/table"), at("tree/file")), 0);
     assert_int_equal(tree_bytes(at("tree")), 3);
-    assert_true(tree_remove(at("tree")));
+    assert_true(chdir(place) == 0 && truncate("tree/one", 5000000000) == 0);
+    assert_int_equal(tree_bytes("tree"), 5000000002);
+    assert_true(tree_remove("tree"));
     assert_string_equal(names_in(""), "backup ");
     assert_string_equal(file_text("backup/table"), "precious");
     assert_int_equal(tree_bytes(at("tree")), 0);
@@ -422,6 +438,7 @@ int test_backup_sets(void)
         TEST(a_journal_leads_on_from_the_same_store_of_the_same_node_only),
         TEST(a_moment_lacks_whoever_was_in_the_ring_before_it_or_behind_it),
         TEST(a_label_that_was_used_twice_names_two_backups),
+        TEST(backups_are_in_order_also_if_months_lie_between_them),
         TEST(a_check_reads_each_file_once_and_tells_of_every_backup),
         TEST(manifests_are_the_folders_json_files_by_their_time),
         TEST(backups_lie_in_the_configured_folder_or_below_it),

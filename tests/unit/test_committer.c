@@ -271,6 +271,19 @@ static void under_load_a_sync_comes_with_every_interval(void **state)
     stop();
 }
 
+static void a_commit_behind_the_interval_brings_its_sync_with_it(void **state)
+{
+    (void)state;
+    waiting.is_held = true;
+    start(false, 10);
+    commit(1); /* its thread runs */
+    const unsigned syncs = counting.syncs;
+    pause_ms(12);
+    commit(2);
+    assert_int_equal(counting.syncs, syncs + 1);
+    stop();
+}
+
 static void the_end_leaves_nothing_unsynced(void **state)
 {
     (void)state;
@@ -356,6 +369,7 @@ int main(void)
         cmocka_unit_test(every_commit_is_synced_before_it_is_told),
         cmocka_unit_test(in_quiet_a_sync_comes_after_the_interval_and_only_one),
         cmocka_unit_test(under_load_a_sync_comes_with_every_interval),
+        cmocka_unit_test(a_commit_behind_the_interval_brings_its_sync_with_it),
         cmocka_unit_test(the_end_leaves_nothing_unsynced),
         cmocka_unit_test(a_sync_that_fails_is_not_made_good_by_the_batch_that_was_handed_meanwhile),
         cmocka_unit_test(a_commit_that_fails_is_told_and_no_sync_follows_it),

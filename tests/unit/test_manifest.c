@@ -94,6 +94,15 @@ static void whatever_is_changed_in_it_is_noticed(void **state)
     assert_int_equal(read_with("a", "\"taken_ms\": 6, \"taken_ms\": 5"), ERR_CORRUPT);
     assert_int_equal(read_with("../a", "\"taken_ms\": 5"),
                      ERR_CORRUPT); /* it names what is removed */
+    json_t *cut = manifest_made(), *read = NULL;
+    char path[PATH_MAX];
+    snprintf(path, sizeof path, "%s/monday.json", directory);
+    assert_int_equal(manifest_write(directory, cut, text), COLUMBA_OK);
+    json_object_set_new(cut, "hash",
+                        json_stringn(json_string_value(json_object_get(cut, "hash")), 63));
+    assert_int_equal(json_dump_file(cut, path, 0), 0);
+    assert_int_equal(manifest_read(directory, "monday.json", &read, text), ERR_CORRUPT);
+    json_decref(cut);
     json_t *numbers = json_pack("{s:i}", "log_end", -1);
     assert_int_equal(manifest_number(numbers, "log_end"), 0);
     json_decref(numbers);

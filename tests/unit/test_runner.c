@@ -203,6 +203,24 @@ static void what_a_program_has_begun_is_ended_with_it(void **state)
     assert_int_equal(watched_end(&watched), 0);
 }
 
+static void a_program_has_no_descriptor_of_the_runners_and_that_keeps_none_of_its(void **state)
+{
+    (void)state;
+    static const char count[] = "set -- /proc/$$/fd/*; exit $#";
+    struct runner runner;
+    int ends[2], status;
+    const int usual = system(count);
+    assert_true(runner_start(&runner, count));
+    assert_int_equal(pipe2(ends, O_CLOEXEC), 0);
+    assert_true(runner_begin(&runner, ends[0]));
+    close(ends[0]);
+    assert_int_equal(state_at_last(&runner, &status), RUNNER_ENDED);
+    assert_int_equal(status, usual);
+    assert_int_equal(poll(&(struct pollfd){.fd = ends[1]}, 1, 5000), 1); /* nobody will read */
+    close(ends[1]);
+    runner_stop(&runner);
+}
+
 static void what_a_program_prints_is_not_the_nodes_output(void **state)
 {
     (void)state;
@@ -211,11 +229,16 @@ static void what_a_program_prints_is_not_the_nodes_output(void **state)
     const int output = dup(STDOUT_FILENO), other = open("/dev/zero", O_WRONLY | O_CLOEXEC);
     fflush(stdout);
     dup2(other, STDOUT_FILENO);
-    const bool is_started = runner_start(&runner, "[ /dev/stdout -ef /dev/null ]");
+    const int errors = dup(STDERR_FILENO); /* those are in the node's log */
+    dup2(other, STDERR_FILENO);
+    const bool is_started = runner_start(
+        &runner, "echo said && [ /dev/stdout -ef /dev/null ] && [ /dev/stderr -ef /dev/zero ]");
     if (getpid() != node) { /* a failure here would not be seen by whoever waits for the test */
         kill(node, SIGKILL);
     }
     dup2(output, STDOUT_FILENO);
+    dup2(errors, STDERR_FILENO);
+    close(errors);
     close(output);
     close(other);
     assert_true(is_started);
@@ -244,6 +267,7 @@ int main(void)
         cmocka_unit_test(a_runner_that_was_killed_is_gone),
         cmocka_unit_test(an_earlier_program_goes_when_the_next_begins),
         cmocka_unit_test(what_a_program_has_begun_is_ended_with_it),
+        cmocka_unit_test(a_program_has_no_descriptor_of_the_runners_and_that_keeps_none_of_its),
         cmocka_unit_test(what_a_program_prints_is_not_the_nodes_output),
         cmocka_unit_test(a_program_has_the_signals_that_programs_usually_have),
         cmocka_unit_test(the_end_of_an_earlier_program_is_not_taken_for_this_ones),

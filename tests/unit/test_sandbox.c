@@ -45,6 +45,7 @@ static struct {
     bool is_pretended;
     long refuses;
     bool knows_no_flags;
+    long flags;          /* of the filter */
     uint64_t handled[3]; /* files, network, scopes */
     struct {
         struct stat file;
@@ -71,6 +72,7 @@ static long pretend(long number, const long with[4])
     } else if (number == SYS_seccomp) {
         const struct sock_fprog *program = (const void *)with[2];
         memcpy(kernel.steps, program->filter, program->len * sizeof *program->filter);
+        kernel.flags = with[1];
     }
     return 0;
 }
@@ -399,6 +401,7 @@ static void the_calls_that_an_attacker_wants_are_refused_and_no_others(void **st
     const uint32_t namespaces = CLONE_NEWNS | CLONE_NEWCGROUP | CLONE_NEWUTS | CLONE_NEWIPC |
                                 CLONE_NEWUSER | CLONE_NEWPID | CLONE_NEWNET;
     pretended_enter(&config, 6, 0, false);
+    assert_int_equal((uint32_t)kernel.flags, SECCOMP_FILTER_FLAG_SPEC_ALLOW); /* not slowed down */
     const uint32_t own = kernel.steps[1].k; /* the real kernel has agreed, in the first test */
     for (int number = 0; number < 1024; number++) {
         uint32_t expected = number == SYS_clone3 ? ENOSYS : 0;

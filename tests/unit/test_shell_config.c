@@ -114,7 +114,7 @@ static void the_node_takes_its_place_from_the_list(void **state)
     (void)state;
     struct config config =
         parsed("node_name: b\ndata_directory: d\nnodes:\n"
-               "  - {name: a, address: 127.0.0.1:7411, datacenter: east, rack: r1}\n"
+               "  - {name: bb, address: 127.0.0.1:7411, datacenter: east, rack: r1}\n"
                "  - {name: b, address: '[::1]:7500', datacenter: west, rack: r2}\n"
                "keyspace:\n  replication: {east: 1, west: 1}\n");
     assert_int_equal(config.self, 1);
@@ -396,6 +396,7 @@ static void a_moment_is_read_with_its_zone_or_not_at_all(void **state)
         {"2001-09-09", 0},
         {"", 0},
     };
+    setenv("TZ", "FAR-5:30", 1); /* the machine's own does not count */
     for (size_t i = 0; i < sizeof moments / sizeof moments[0]; i++) {
         uint64_t unix_ms = 0;
         assert_int_equal(units_parse_time(moments[i].text, &unix_ms), moments[i].unix_ms != 0);

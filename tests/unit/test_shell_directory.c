@@ -148,6 +148,7 @@ static void two_processes_cannot_share_it(void **state)
     snprintf(holder, sizeof holder, "in use by another node (process %ld);", (long)getpid());
     assert_non_null(strstr(text, holder));
     assert_non_null(strstr(text, "data_directory of its own"));
+    assert_int_equal(lseek(first.lock, 0, SEEK_END), sprintf(holder, "%ld\n", (long)getpid()));
     directory_close(&first);
     const int next = dup(STDERR_FILENO); /* has the lock's number */
     directory_close(&first);
@@ -208,7 +209,7 @@ static void a_damaged_identity_is_told(void **state)
     (void)state;
     open_as("node_name: a\n" NODES, COLUMBA_OK, NULL);
     static const char *const damaged[] = {"{\"format\": 1, \"clus", "", "[]",
-                                          "{\"a\": 1, \"a\": 2}"};
+                                          "{\"a\": 1, \"a\": 2}", "{} {}"};
     for (size_t i = 0; i < sizeof damaged / sizeof *damaged; i++) {
         identity_write(damaged[i]);
         open_as("node_name: a\n" NODES, ERR_CORRUPT, NULL);

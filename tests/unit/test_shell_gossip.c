@@ -193,7 +193,7 @@ static void an_address_that_another_program_holds_is_named(void **state)
                                       .sin_port = htons(node->port),
                                       .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
         int holder = socket(AF_INET, kinds[i] | SOCK_CLOEXEC, 0);
-        const int reuses = kinds[i] == SOCK_STREAM; /* an earlier test's connections may linger */
+        const int reuses = 1; /* a node shares its port with nobody, also if that one would */
         assert_int_equal(setsockopt(holder, SOL_SOCKET, SO_REUSEADDR, &reuses, sizeof reuses), 0);
         assert_int_equal(bind(holder, (struct sockaddr *)&address, sizeof address), 0);
         assert_true(i == 1 || listen(holder, 1) == 0);

@@ -429,6 +429,10 @@ static void damage_is_told_at_once_and_then_once_a_minute(void **state)
     assert_int_equal(logged("all before it (3 files)*"), 1);
     assert_int_equal(logged("all before it (1 files)*"), 1);
     assert_int_equal(number_at(command("info"), "shell/damage"), 5); /* nobody else has its data */
+    fault_free_bytes = 7 * MIB;
+    held.is_full = true;
+    held_leap(DISK_LOOK_MS);
+    assert_int_equal(logged("disk_full: the disk of */node0 has 7 MiB left*"), 1);
 }
 
 static void only_a_commit_that_fails_for_damage_is_mended_and_only_beside_others(void **state)
@@ -510,11 +514,14 @@ static void a_store_is_written_anew_with_all_that_can_be_read(void **state)
     stop(0);
     held_leap(1234);
     const char *identity = strdup(file_text("node0/store/IDENTITY"));
+    file_put("node0/" DIRECTORY_BACKUP "/CURRENT", ""); /* they keep the damaged tables */
+    file_put("node0/" DIRECTORY_VERIFIED "/CURRENT", "");
     fault_set("renameat2", 1, EIO);
     assert_int_equal(created(0, (struct node_options){.mends = true}), ERR_IO);
     assert_like(text,
                 "cannot put */node0/mended in the place of */node0/store: Input/output error");
     assert_string_equal(file_text("node0/store/IDENTITY"), identity);
+    assert_string_equal(names_in("node0"), "lock node.json store ");
 
     log_forget();
     fault_free_bytes = 0;
@@ -546,6 +553,10 @@ static void what_a_start_needs_is_made_anew_if_it_has_rotted(void **state)
     assert_true(logged("not brought over to the new store: *") > 0);
     assert_true(config->is_rebuilding);
     assert_in_range(config->ids_bound_ms - wall_clock_ms(), CLOCK_AHEAD_MAX_MS, 60000);
+    stop(0);
+    assert_true(tree_remove(at("node0/store"))); /* that is no rot: somebody has to look */
+    assert_int_equal(created(0, plainly), ERR_CORRUPT);
+    assert_like(text, "*its store has been emptied*");
 }
 
 int test_shell_node_audit(void);

@@ -57,6 +57,9 @@ static void a_chain_breaks_at_every_line_that_does_not_follow(void **state)
     assert_like(chain_checked(printed("%s\n%s\n%s\n{\"previous\":null}\n{\"prev", one, two, two)),
                 "no line 3: it does not follow the line before*\nline 4: the node began with an "
                 "empty file here*\nline 5: it is cut off*\n5 lines, the chain is broken; *");
+    assert_like(chain_checked(printed("%s\n{\"previous\":\"%.63s\"}", one, hash_of(one))),
+                "no line 2: *");
+    assert_like(chain_checked(printed("%s\n{\"previous\":null,%s", one, two + 1)), "no line 2: *");
     FILE *folder = fopen(place, "r"), *out = fmemopen(text, sizeof text, "w");
     assert_false(audit_chain_check(folder, out));
     fclose(folder);
@@ -210,6 +213,17 @@ static void changes_of_members_say_who_gave_whom_what(void **state)
     assert_like(last_line(), "{act:create,*,from:127.0.0.1:*,who:null}");
 }
 
+static void a_log_behind_a_link_is_one_like_any_other(void **state)
+{
+    (void)state;
+    file_put("elsewhere", "{\"previous\":null}\n");
+    assert_int_equal(symlink("elsewhere", at("audit")), 0);
+    node_begin("");
+    held_leap(NODE_SWEEP_MAX_MS);
+    command("hints pause");
+    assert_like(chain_checked(file_text("elsewhere")), "yes 2 lines*");
+}
+
 static void the_chain_goes_on_over_starts_rotations_and_a_full_disk(void **state)
 {
     (void)state;
@@ -250,6 +264,7 @@ int test_shell_node_audit(void)
         TEST(a_command_says_whose_certificate_was_proven_and_nothing_that_steers),
         TEST(a_long_log_goes_on_behind_its_last_line_also_if_that_was_cut_off),
         TEST(changes_of_members_say_who_gave_whom_what),
+        TEST(a_log_behind_a_link_is_one_like_any_other),
         TEST(the_chain_goes_on_over_starts_rotations_and_a_full_disk),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

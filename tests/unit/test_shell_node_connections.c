@@ -583,6 +583,19 @@ static void only_a_busy_node_rests_between_turns_and_lets_small_batches_grow(voi
     assert_int_equal(held.rested_ns, PACE_TURN_MAX_NS);
     assert_true(commit_waits(0));
     assert_false(commit_waits(PACE_BATCH_BYTES));
+
+    held.cpu_permille = 0; /* the commit thread's time counts as well, and is told apart */
+    const uint64_t used_us = number_at(command("info"), "threads_cpu_us/core");
+    held_pass(1000);
+    assert_int_equal(number_at(command("info"), "threads_cpu_us/core"), used_us);
+    held.stops_commits = true;
+    for (unsigned i = 0; i < 40; i++) {
+        pthread_mutex_lock(&node->committer.mutex);
+        node->committer.cpu_us += 25 * 900;
+        pthread_mutex_unlock(&node->committer.mutex);
+        held_leap(25);
+    }
+    assert_in_range(node->counters.load_permille, 500, 1000);
 }
 
 int test_shell_node_connections(void);

@@ -1,5 +1,6 @@
 /* A node and its disk: the threads that read from it, the room that is asked for, and when and how
  * a store that has rotted is written anew. */
+#include "node/core/machine/tasks.h"
 #include "node/shell/job.h"
 #include "node/shell/storage.h"
 #include "node/shell/store_mark.h"
@@ -97,6 +98,35 @@ static void room_is_asked_for_twice_what_is_on_its_way_and_may_come_before_the_n
     node->intake.batch_bytes -= 1000;
 }
 
+static void the_store_forgets_only_by_a_time_that_the_clock_has_proved(void **state)
+{
+    (void)state;
+    configure(1, ENGINE_MEMORY, "");
+    struct node *node = start(0);
+    const uint64_t begun_ms = wall_clock_ms(),
+                   after_ms = core_config_of(node->core)->forget_after_ms;
+    held_pass(DISK_LOOK_MS);
+    assert_int_equal(held.forget_ms, 0);
+    held_leap(after_ms + 60000);
+    held_pass(2 * DISK_LOOK_MS);
+    assert_in_range(held.forget_ms, begun_ms, wall_clock_ms() - after_ms);
+}
+
+static void a_drain_waits_for_a_commit_that_no_request_waits_for(void **state)
+{
+    (void)state;
+    configure(1, ENGINE_MEMORY, "");
+    struct node *node = start(0);
+    threads_wait();
+    held.stops_commits = true;
+    turn_begin(node);
+    assert_non_null(task_begin(core_tasks(node->core), TASK_SNAPSHOT, node->turn.unix_ms));
+    UNTIL(node->committer.is_busy);
+    node_stop(node);
+    held_pass(10 * DRAIN_POLL_MS);
+    assert_true(node->mode == NODE_DRAINING && !node->drain.is_flushing);
+}
+
 /* ---- mending ---- */
 
 static enum columba_error work_stand(struct job *job)
@@ -175,9 +205,10 @@ static void no_node_stops_to_be_mended_while_another_is_rebuilt_or_it_is_drained
 /* As much of a node as a start has when it finds that it has to mend. */
 static struct node bare;
 
-static void bare_open(void)
+static void bare_open(struct data_keys *keys)
 {
     configure(1, ENGINE_ROCKSDB, "");
+    config_of(0)->data_keys = keys;
     start(0);
     stop(0);
     bare = (struct node){.config = config_of(0), .log = heard_log()};
@@ -200,14 +231,19 @@ static void room_make_by_steps(void)
     fault_free_bytes = fault_free_bytes == 0 ? room_needed - 1 : room_needed;
 }
 
+static void room_make(void)
+{
+    fault_free_bytes = -1;
+}
+
 static void mending_waits_for_room_for_a_second_store_and_its_logs_beside_the_reserve(void **state)
 {
     (void)state;
-    bare_open();
+    bare_open(NULL);
     config_of(0)->disk_reserve_bytes = 32 * MIB;
     held.slept = room_make_by_steps;
-    for (long long more = 0; more <= 10 * MIB;
-         more += 10 * MIB) { /* less than a memtable, and more */
+    const long long much = 4 * CONFIG_GIB + 10 * MIB;
+    for (long long more = 0; more <= much; more += much) { /* less than a memtable, and more */
         file_put("node0/store/more", "");
         assert_int_equal(truncate(at("node0/store/more"), more), 0);
         const long long store = (long long)tree_bytes(at("node0/store"));
@@ -217,9 +253,14 @@ static void mending_waits_for_room_for_a_second_store_and_its_logs_beside_the_re
         assert_int_equal(mending_run(&bare, text), COLUMBA_OK);
         assert_int_equal(fault_free_bytes, room_needed);
         assert_int_equal(logged("mending_waits: *"), 1);
-        assert_int_equal(logged(more == 0 ? " lacks 41 MiB *" : " lacks 55 MiB *"), 1);
+        assert_int_equal(logged(more == 0 ? " lacks 41 MiB *" : " lacks 4151 MiB *"), 1);
     }
     assert_int_equal(mode_of("node0/store"), 0750);
+    fault_free_bytes = -1;
+    held.slept = room_make;
+    held.fills_up = true; /* while it is written: then it waits too, and begins again */
+    assert_int_equal(mending_run(&bare, text), COLUMBA_OK);
+    assert_int_equal(logged("mending_waits: *"), 2);
     bare_close();
 }
 
@@ -227,7 +268,7 @@ static void whichever_call_fails_a_new_store_is_never_taken_for_a_whole_one(void
 {
     (void)state;
     char identity[64];
-    bare_open();
+    bare_open(keys_up_to(1));
     for (unsigned k = 1; fault_is_due("mkdir rename renameat2 fsync", k, EIO); k++) {
         snprintf(identity, sizeof identity, "%s", file_text("node0/store/IDENTITY"));
         const enum columba_error error = mending_run(&bare, text);
@@ -236,6 +277,8 @@ static void whichever_call_fails_a_new_store_is_never_taken_for_a_whole_one(void
         assert_true(strcmp(file_text("node0/store/IDENTITY"), identity) == 0 ||
                     strstr(file_text("node0/node.json"), "\"is_rebuilding\": true") != NULL);
     }
+    assert_like(fault_calls_made(), "* rename fsync renameat2 fsync ");
+    assert_like(fault_synced(), "* node.json.new=* node0 node0 ");
     assert_true(tree_remove(at("node0/store")));
     strcpy(text, "what its opening said");
     assert_int_not_equal(mending_run(&bare, text), COLUMBA_OK);
@@ -249,10 +292,12 @@ static void a_new_store_is_the_directorys_and_gives_no_id_twice_although_that_wa
     struct engine *engine;
     struct store_mark mark;
     uint64_t bound_ms;
-    bare_open();
+    bare_open(NULL);
     rot("node0/store/*.sst", 10);
     file_put("node0/mended/CURRENT", "of a process that died");
+    held.was_synced = false;
     assert_int_equal(mending_run(&bare, text), COLUMBA_OK);
+    assert_true(held.was_synced);
     assert_int_equal(storage_open_to_read(at("node0/store"), NULL, READING_TO_COPY, &engine, text),
                      COLUMBA_OK);
     assert_int_equal(store_mark_get(engine, &mark), COLUMBA_OK);
@@ -270,6 +315,8 @@ int test_shell_node_disk(void)
     const struct CMUnitTest tests[] = {
         TEST(readers_answer_in_order_and_wait_while_much_is_not_taken),
         TEST(room_is_asked_for_twice_what_is_on_its_way_and_may_come_before_the_next_look),
+        TEST(the_store_forgets_only_by_a_time_that_the_clock_has_proved),
+        TEST(a_drain_waits_for_a_commit_that_no_request_waits_for),
         TEST(what_a_check_has_found_is_mended_in_the_nodes_turn_and_not_beside_a_task),
         TEST(no_node_stops_to_be_mended_while_another_is_rebuilt_or_it_is_drained),
         TEST(mending_waits_for_room_for_a_second_store_and_its_logs_beside_the_reserve),

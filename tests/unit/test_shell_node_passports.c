@@ -95,6 +95,19 @@ static void a_file_is_read_once_after_each_kind_of_change(void **state)
     assert_int_equal(logged("identity: *"), 0);
 }
 
+static void of_a_link_it_is_the_file_behind_it_that_changes(void **state)
+{
+    (void)state;
+    node_configure("");
+    assert_true(rename(at("identity"), at("own")) == 0 && symlink("own", at("identity")) == 0);
+    assert_true(rename(at("revoked"), at("list")) == 0 && symlink("list", at("revoked")) == 0);
+    node = start(0);
+    assert_false(passport_look(node));
+    file_put("list", "user ada 1001\n");
+    assert_true(passport_look(node));
+    assert_false(passport_look(node));
+}
+
 static void a_file_that_could_not_be_read_is_tried_again_though_it_has_not_changed(void **state)
 {
     (void)state;
@@ -319,6 +332,7 @@ int test_shell_node_passports(void)
     const struct CMUnitTest tests[] = {
         TEST(a_node_needs_every_part_of_a_nodes_identity),
         TEST(a_file_is_read_once_after_each_kind_of_change),
+        TEST(of_a_link_it_is_the_file_behind_it_that_changes),
         TEST(a_file_that_could_not_be_read_is_tried_again_though_it_has_not_changed),
         TEST(the_key_from_before_counts_to_the_millisecond_and_for_packets_longer),
         TEST(each_kind_of_certificate_is_what_it_is_and_no_more),

@@ -1,5 +1,6 @@
 /* What wakes devices, on its way to the operator's service: each line comes at least once, and the
  * core hears that a message is done only when all of its lines were taken. */
+#include <curl/curl.h>
 #include <fcntl.h>
 #include <poll.h>
 
@@ -13,6 +14,30 @@ static struct runner runner;
 static int service = -1;
 static char ends[256]; /* what the core was told: each message's letter, and + or - */
 static char request[512 * KIB];
+
+/* What curl is told in numbers. Any other would change what it trusts, or where lines go. */
+static _Atomic long curl_timeout_ms, curl_is_without_signals, curl_others;
+
+__typeof__(curl_easy_setopt) __real_curl_easy_setopt, __wrap_curl_easy_setopt;
+CURLcode __wrap_curl_easy_setopt(CURL *curl, CURLoption option, ...)
+{
+    CURLcode code;
+    va_list arguments;
+    va_start(arguments, option);
+    if (option < CURLOPTTYPE_OBJECTPOINT) {
+        const long number = va_arg(arguments, long);
+        curl_timeout_ms = option == CURLOPT_TIMEOUT_MS ? number : curl_timeout_ms;
+        curl_is_without_signals = option == CURLOPT_NOSIGNAL ? number : curl_is_without_signals;
+        curl_others += option != CURLOPT_TIMEOUT_MS && option != CURLOPT_NOSIGNAL;
+        code = __real_curl_easy_setopt(curl, option, number);
+    } else if (option < CURLOPTTYPE_OFF_T) {
+        code = __real_curl_easy_setopt(curl, option, va_arg(arguments, void *));
+    } else {
+        code = __real_curl_easy_setopt(curl, option, va_arg(arguments, curl_off_t));
+    }
+    va_end(arguments);
+    return code;
+}
 
 static void end_hear(const struct event *event)
 {
@@ -239,6 +264,14 @@ static void only_http_is_spoken(void **state)
     lines_add('a', 1);
     held_leap(PUSHER_GATHER_MS);
     UNTIL(logged("not taken by push_url: Unsupported protocol*") == 1);
+    assert_int_equal(curl_timeout_ms, PUSHER_TIMEOUT_MS);
+    assert_true(curl_is_without_signals && curl_others == 0);
+    stop(0);
+    config_of(0)->push_url = "https://127.0.0.1:0/"; /* nobody can be there */
+    node = start(0);
+    lines_add('a', 1);
+    UNTIL(logged("not taken by push_url: *") == 2);
+    assert_int_equal(logged("Unsupported protocol*"), 1);
 }
 
 static void a_message_whose_lines_found_no_room_is_not_done(void **state)
@@ -281,6 +314,7 @@ static void a_program_that_fails_is_told_by_how_it_ended(void **state)
 {
     (void)state;
     command_begin("cat >given; . ./ending");
+    held.is_still = true;
     static const char *const endings[][2] = {
         {"exit 3", "it ended with 3"},
         {"kill -9 $$", "it was ended by signal 9"},
@@ -292,7 +326,9 @@ static void a_program_that_fails_is_told_by_how_it_ended(void **state)
         assert_hands_after(PUSHER_GATHER_MS);
         UNTIL(!is_handing() || is_there("waits"));
         if (is_handing()) {
-            held_leap(PUSHER_TIMEOUT_MS);
+            held_leap(PUSHER_TIMEOUT_MS - 1);
+            assert_string_equal(node->pusher.call.problem, "");
+            held_leap(1);
             UNTIL(!is_handing());
         }
         assert_int_equal(logged(printed("not taken by push_command: %s. *", endings[i][1])), 1);
@@ -314,7 +350,7 @@ static void a_program_is_given_more_than_a_pipe_holds_and_need_not_read_it(void 
     held.is_still = true;
     const size_t open_before = files_open();
     for (unsigned reads = 0; reads < 2; reads++) {
-        file_put("doing", reads ? "wc -l >given" : "exit 0");
+        file_put("doing", reads ? "wc -l >given" : "cat /proc/self/fdinfo/0 >input");
         lines_add('a', PUSHER_BATCH_LINES - 1);
         end_add('a');
         assert_hands_after(PUSHER_GATHER_MS);
@@ -323,6 +359,7 @@ static void a_program_is_given_more_than_a_pipe_holds_and_need_not_read_it(void 
     assert_string_equal(ends, "a+a+");
     assert_int_equal(atoi(file_text("given")), PUSHER_BATCH_LINES - 1);
     assert_true(files_open() <= open_before);
+    assert_false(strtol(strstr(file_text("input"), "flags:") + 6, NULL, 8) & O_NONBLOCK);
 }
 
 static void a_runner_that_has_gone_is_told(void **state)
@@ -348,6 +385,8 @@ static void a_program_does_not_keep_the_node_from_ending(void **state)
     stop(0);
     assert_string_equal(ends, "");
     assert_int_equal(logged("push: *"), 0);
+    int status;
+    UNTIL(runner_look(&runner, &status) == RUNNER_ENDED);
 }
 
 static void a_node_ends_whether_or_not_a_call_is_under_way(void **state)

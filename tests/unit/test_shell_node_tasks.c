@@ -2,6 +2,7 @@
  * go on after the node's end. And the check of data that no node uses. */
 #include <fcntl.h>
 #include <inttypes.h>
+#include <sys/file.h>
 #include <sys/resource.h>
 
 #include "node/core/machine/tasks.h"
@@ -89,6 +90,7 @@ static void a_backups_task_says_what_was_new_and_whether_a_journal_is_missing(vo
     assert_int_equal(number_at(report, "done"), number_at(report, "total"));
     assert_false(is_there("node0/" DIRECTORY_BACKUP));
     assert_int_equal(message_send("more"), COLUMBA_OK);
+    held.is_still = true;
     unsigned long files, bytes, new_files, new_bytes, sum = 0;
     assert_int_equal(sscanf(outcome_of(backup("b")),
                             "done: b: %lu files, %lu bytes; %lu of them, %lu bytes", &files, &bytes,
@@ -107,6 +109,7 @@ static void a_backups_task_says_what_was_new_and_whether_a_journal_is_missing(vo
     const struct task *second =
         task_find(core_tasks(held.nodes[0]->core), task_id_read(slice_of_text(task)));
     assert_in_range(second->passed, 1, second->done - 1); /* what was there is no work */
+    assert_int_equal(held.job_pause_ms, second->done - second->passed); /* a byte a millisecond */
     assert_like(outcome_of(backup("b")), "failed: there is a backup b in * already");
     assert_int_equal(logged("backup_failed: the backup b was not made: there is a backup b *"), 1);
     assert_int_equal(logged("backup_*"), 1);
@@ -220,6 +223,12 @@ static void a_check_of_the_store_goes_on_after_the_nodes_end(void **state)
     assert_false(is_there("node0/" DIRECTORY_VERIFIED));
     assert_like(shown_at(command("verify result"), ""), "{*damaged:0,*places:(),rows:[1-9]*");
     assert_in_range(number_at(report, "ended_ms"), before_ms, wall_clock_ms());
+    assert_in_range(
+        task_find(core_tasks(held.nodes[0]->core), task_id_read(slice_of_text(task)))->resumed_ms,
+        before_ms, wall_clock_ms());
+    held.is_still = true;
+    assert_like(outcome_of("verify"), "done: *");
+    assert_true(held.job_pause_ms > number_at(command("verify result"), "bytes")); /* files too */
 }
 
 /* The node ends while a check pauses. Returns the check's note. */
@@ -321,7 +330,7 @@ static enum columba_error checked(const char *name, int errors)
     fflush(NULL);
     dup2(out, STDOUT_FILENO);
     dup2(errors < 0 ? out : errors, STDERR_FILENO);
-    const enum columba_error error = check_data(at(name), NULL);
+    const enum columba_error error = check_data(at(name), config_of(0)->data_keys);
     fflush(NULL);
     dup2(saved[0], STDOUT_FILENO);
     dup2(saved[1], STDERR_FILENO);
@@ -347,18 +356,26 @@ static void data_that_no_node_uses_are_checked_from_outside(void **state)
     fault_end();
     assert_like(file_text("out"), "[1-9]* rows, [1-9]* bytes, 0 damaged places\n");
     assert_int_equal(checked("node0/store", -1), COLUMBA_OK);
-    assert_int_not_equal(checked("none", -1), COLUMBA_OK);
-    assert_like(file_text("out"), "*columbad: */none*");
+    assert_false(is_there("node0/store/lock")); /* nothing is written */
+    assert_int_not_equal(checked("no\033ne", -1), COLUMBA_OK);
+    assert_like(file_text("out"), "*columbad: */no[?]ne*");
 
     rot("node0/store/*.sst", 10);
-    assert_int_equal(checked("node0", -1), ERR_CORRUPT);
-    assert_like(file_text("out"), "damaged: */node0/store/0*.sst* bytes, [1-9]* damaged places\n");
+    const int lock = open(at("node0/lock"), O_RDONLY);
+    assert_int_equal(flock(lock, LOCK_SH), 0); /* another check is no node */
+    assert_int_equal(rename(at("node0"), at("a\033b")), 0);
+    assert_int_equal(checked("a\033b", -1), ERR_CORRUPT);
+    close(lock);
+    assert_like(file_text("out"), "damaged: */a[?]b/store/0*.sst* bytes, [1-9]* damaged places\n");
 }
 
 static void what_keeps_a_store_from_opening_is_damage_like_any_other(void **state)
 {
     (void)state;
-    node_begin("");
+    configure(1, ENGINE_ROCKSDB, "");
+    config_of(0)->data_keys = keys_up_to(1);
+    start(0);
+    chat_begin();
     stop(0);
     rot("node0/store/*.sst", -1);
     assert_int_equal(checked("node0", -1), ERR_CORRUPT);
@@ -403,6 +420,7 @@ static void data_keys_come_from_a_file_or_a_command_that_ends_well(void **state)
                  {"none", "", "data_key_file */none: No such file or directory"},
                  {".", "", "data_key_file */.: Is a directory"},
                  {"wrong", "", "data_key_file */wrong: ?*"},
+                 {"long", "", "data_key_file */long: it is too long for a list of keys"},
                  {NULL, "trap 'exit 3' EXIT; cat", "data_key_command: it failed (exit code 3)"},
                  {NULL, "kill -9 $$; cat", "data_key_command: it failed (signal 9)"},
                  {NULL, "echo", "data_key_command: ?*"}};
@@ -411,6 +429,8 @@ static void data_keys_come_from_a_file_or_a_command_that_ends_well(void **state)
     assert_null(config.data_keys);
     file_put("keys", printed("01%062d\n02%062d\n", 0, 0));
     file_put("wrong", "secret");
+    file_put("long", printed("01%062d\n#", 0));
+    assert_int_equal(truncate(at("long"), DATA_KEYS_TEXT_MAX_BYTES + 1), 0);
     for (size_t i = 0; i < LENGTH_OF(cases); i++) {
         config.data_key_file = cases[i].file == NULL ? "" : at(cases[i].file);
         config.data_key_command =

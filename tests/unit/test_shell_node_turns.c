@@ -22,7 +22,7 @@ static void every_option_reaches_the_part_that_it_is_for(void **state)
     uint64_t next = 100; /* no two are alike, nor as by default */
 #define SET_NUMBER(member) config->member = next++;
 #define SET_DURATION(member) config->member = 100000 + next++;
-#define SET_BYTES(member) config->member = 64 * MIB + next++;
+#define SET_BYTES(member) config->member = 4 * CONFIG_GIB + next++;
 #define SET_TEXT(member)
 #define SET_CHOICE(member)
 #define X(kind, member, ...) SET_##kind(member)
@@ -32,6 +32,7 @@ static void every_option_reaches_the_part_that_it_is_for(void **state)
     config->replication_factor = 2;
     config->reader_threads = 3;
     config->probe_interval_ms = 1000;
+    config->log_retention_ms += 100 * CONFIG_DAY_MS;
     node = start(0);
     const struct core_config *core = core_config_of(node->core);
     const struct intake_limits *intake = &node->intake.limits;
@@ -100,6 +101,17 @@ static void every_option_reaches_the_part_that_it_is_for(void **state)
     }
 }
 
+static void a_node_gossips_with_all_of_its_address(void **state)
+{
+    (void)state;
+    configure(1, ENGINE_MEMORY, "");
+    assert_true(address_parse("[fd12:3456:789a:bcde:f123:4567:89ab:cdef]",
+                              &config_of(0)->nodes[0].address));
+    report = gossiper_report(start(0));
+    assert_like(shown_at(report, "nodes/0/address"),
+                "?fd12:3456:789a:bcde:f123:4567:89ab:cdef?:7411");
+}
+
 static void commits_wait_for_the_disk_unless_that_is_periodic_and_the_node_is_whole(void **state)
 {
     (void)state;
@@ -157,6 +169,21 @@ static bool is_for_core(enum message_type type, enum peer_role role)
                                    " BALLOT OUTBOX_DONE TELL NEWS RELAYED ";
     return role == ROLE_NODE ? strstr(of_nodes, printed(" %s ", message_type_name(type))) != NULL
                              : role == ROLE_CLIENT && request_kind_of(type) != NULL;
+}
+
+static void an_address_that_only_begins_like_a_nodes_is_a_strangers(void **state)
+{
+    (void)state;
+    const struct message hello = shell_hello(ROLE_NODE, 1);
+    union address_socket to;
+    configure(2, ENGINE_MEMORY, "");
+    start(0);
+    const int caller = shell_socket_bound(INADDR_LOOPBACK + 10, 0);
+    address_to_socket(&config_of(0)->listen_address, &to);
+    assert_int_equal(connect(caller, &to.any, sizeof to.ipv4), 0);
+    shell_client_adopt(&client, caller);
+    shell_client_ask(&client, &hello);
+    assert_int_equal(logged("127.0.0.11:* was refused: * comes from another address *"), 1);
 }
 
 static void each_message_reaches_the_core_from_those_who_may_send_it_and_no_others(void **state)
@@ -316,6 +343,27 @@ static void other_reads_are_answered_later_or_refused_and_say_what_went_wrong(vo
     held.is_on_disk = false;
 }
 
+static void a_request_that_nothing_answers_is_given_up_in_its_time(void **state)
+{
+    (void)state;
+    const struct id user = {{1}};
+    const struct message hello = shell_hello(ROLE_NODE, 1);
+    const struct message fanout = {
+        .type = MESSAGE_FANOUT,
+        .fanout = {.users = &user, .user_count = 1, .topology_version = 1, .sender = user}};
+    configure(2, ENGINE_MEMORY, "");
+    node = start(0);
+    shell_client_open(&client, cluster.nodes[0].port);
+    assert_int_equal(shell_client_ask(&client, &hello).type, MESSAGE_WELCOME);
+    held.stops_commits = held.is_still = true;
+    shell_client_send(&client, &fanout, 1);
+    UNTIL(node->requests.count == 1);
+    held_leap(node->request_patience_ms);
+    assert_int_equal(node->counters.requests_abandoned, 0);
+    held_leap(NODE_SWEEP_MAX_MS);
+    assert_int_equal(node->counters.requests_abandoned, 1);
+}
+
 static void a_request_is_answered_once_and_only_to_one_who_is_there(void **state)
 {
     (void)state;
@@ -343,10 +391,13 @@ int test_shell_node_turns(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(every_option_reaches_the_part_that_it_is_for),
+        TEST(a_node_gossips_with_all_of_its_address),
         TEST(commits_wait_for_the_disk_unless_that_is_periodic_and_the_node_is_whole),
+        TEST(an_address_that_only_begins_like_a_nodes_is_a_strangers),
         TEST(each_message_reaches_the_core_from_those_who_may_send_it_and_no_others),
         TEST(reads_from_memory_are_answered_within_the_turn_in_their_order),
         TEST(other_reads_are_answered_later_or_refused_and_say_what_went_wrong),
+        TEST(a_request_that_nothing_answers_is_given_up_in_its_time),
         TEST(a_request_is_answered_once_and_only_to_one_who_is_there),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

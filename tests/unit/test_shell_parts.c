@@ -197,6 +197,10 @@ static void the_history_has_whole_sentences_or_says_that_it_could_not_be_written
     json_decref(told);
     assert_false(ring_history_add(directory, 4, 7, "\xff"));
     snprintf(path, sizeof path, "%s/" RING_HISTORY_FILE, directory);
+    char line[128];
+    FILE *file = fopen(path, "r");
+    assert_true(fgets(line, sizeof line, file) != NULL && fgetc(file) == '{'); /* a line each */
+    fclose(file);
     assert_true(unlink(path) == 0 && symlink("/dev/full", path) == 0);
     assert_false(ring_history_add(directory, 4, 7, "one"));
     assert_int_equal(unlink(path), 0);

@@ -251,7 +251,7 @@ static void an_expired_certificate_is_refused(void **state)
     struct shell_client client;
     static const enum certificate_kind kinds[] = {CERTIFICATE_OPERATOR, CERTIFICATE_TOKEN};
     for (unsigned i = 0; i < 2; i++) {
-        struct identity late = trust_somebody(&signer, kinds[i], "late", TRUST_ISSUED_MS + 1);
+        struct identity late = trust_somebody(&signer, kinds[i], "late", wall_clock_ms() - 60000);
         assert_true(connect_as(&client, &late));
         struct message answer = greet(&client, ROLE_CLIENT, 0);
         answer_is(&answer, ERR_UNTRUSTED, "expired");
@@ -426,7 +426,8 @@ static void a_node_does_not_start_as_another(void **state)
 {
     (void)state;
     struct identity other = trust_somebody(&signer, CERTIFICATE_NODE, "node7", 0);
-    struct identity late = trust_somebody(&signer, CERTIFICATE_NODE, "node1", TRUST_ISSUED_MS + 1);
+    struct identity late =
+        trust_somebody(&signer, CERTIFICATE_NODE, "node1", wall_clock_ms() - 60000);
     struct identity tester = sealed_tester();
     identity_refused(&other, "made for another name");
     identity_refused(&late, "has expired");

@@ -163,12 +163,12 @@ static void a_keyspace_comes_changes_and_goes(void **state)
     (void)state;
     struct shell_client client;
     stepped_cluster(3, 3, "");
-    expect(0, "keyspace create other retention 30d consistency write=ALL replication dc1=2",
+    expect(0, "keyspace create other retention 90d consistency write=ALL replication dc1=2",
            "{'version': 2}");
     await_rest(0, 2);
     expect(0, "keyspace list",
            "{'keyspaces': [{'name': 'chat', 'replication': {'dc1': 3}}, {'name': 'other',"
-           " 'number': 1, 'default': false, 'retention_s': 2592000, 'write_consistency': 'ALL',"
+           " 'number': 1, 'default': false, 'retention_s': 7776000, 'write_consistency': 'ALL',"
            " 'replication': {'dc1': 2}}]}");
     expect(0, "ring other", "{'keyspace': 'other', 'ranges': [{'replicas': ['+', '+']}, '...']}");
     expect(0, "ring", "{'keyspace': 'chat'}");

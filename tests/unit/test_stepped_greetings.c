@@ -262,11 +262,14 @@ static void a_sealed_packet_shows_nothing_and_counts_once_and_only_whole(void **
     setenv("COLUMBA_TEST_SEALED", "1", 1);
     stepped.listed = 2;
     stepped_configure(0, "");
+    const uint64_t begun_ms = wall_clock_ms();
     assert_int_equal(stepped_start(0), COLUMBA_OK);
     STEPPED_UNTIL(poll(&(struct pollfd){udp, POLLIN, 0}, 1, 0) == 1)
     const size_t size = (size_t)read(udp, packet, sizeof packet);
     assert_null(memmem(packet, size, host.bytes, ID_BYTES));
     assert_memory_equal(packet, host.bytes, 4);
+    assert_in_range(bytes_get_u64_be(packet + 4) >> 16, begun_ms, wall_clock_ms());
+    assert_int_not_equal(bytes_get_u64_be(packet + 8) << 16, 0); /* the random part */
     address.sin_port = htons(stepped.nodes[0].port);
     const size_t sizes[] = {sizeof packet, size - 1, size, size};
     for (size_t i = 0; i < sizeof sizes / sizeof *sizes; i++) {
@@ -277,6 +280,8 @@ static void a_sealed_packet_shows_nothing_and_counts_once_and_only_whole(void **
     close(udp);
     await(0, "info", "{'shell': {'gossip_received': 3, 'gossip_refused': 2}}");
     expect(0, "gossipinfo", "{'counters': {'packets_received': 1, 'packets_misdirected': 1}}");
+    const struct node *node = stepped.nodes[0].node;
+    assert_in_range(node_now_ms(node) - node->gossiper.datagrams->windows[0].heard_ms, 0, 1000);
 }
 
 /* ---- clocks ---- */

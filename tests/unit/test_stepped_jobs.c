@@ -95,7 +95,7 @@ static enum columba_error counting_work(struct job *job)
     job->mended = 2;
     job->passed = 600;
     (void)job_advance(job, 1000, 0);
-    job_pace(job, 3 * job->node->config->background_bytes_per_s);
+    job_pace(job, 5000 * job->node->config->background_bytes_per_s);
     stepped_stand();
     return COLUMBA_OK;
 }
@@ -103,7 +103,7 @@ static enum columba_error counting_work(struct job *job)
 static void work_is_paced_and_counted_and_one_of_a_kind_at_a_time(void **state)
 {
     (void)state;
-    node_begin(text_of("backup_directory: %s", stepped.directory));
+    node_begin(text_of("backup_directory: %s\nbackground_write_rate: 1GB", stepped.directory));
     static unsigned found = 3;
     turn_begin(stepped.nodes[0].node);
     static const enum task_kind kinds[] = {TASK_SNAPSHOT, TASK_BACKUP, TASK_BACKUP_CHECK};
@@ -111,7 +111,7 @@ static void work_is_paced_and_counted_and_one_of_a_kind_at_a_time(void **state)
         assert_non_null(
             job_start(stepped.nodes[0].node, kinds[i], counting_work, &found, NULL, NULL));
         stepped_pass(0);
-        assert_int_equal(stepped.slept_ms, 3000 * (i + 1));
+        assert_int_equal(stepped.slept_ms, 5000000 * (i + 1));
     }
     stepped_pass(2000);
     expect(0, "tasks show 1.1", "{'found': 3, 'mended': 2, 'done': 1000, 'per_s': 200.0}");
@@ -249,6 +249,31 @@ static void a_note_is_written_once_a_second_and_given_up_after_five_crashes(void
     assert_int_equal(noted(), 7);
 }
 
+static enum columba_error noting_work(struct job *job)
+{
+    for (int i = 0; i < 3; i++) {
+        job_remember(job, json_integer(i));
+        stepped_stand();
+    }
+    return COLUMBA_OK;
+}
+
+static void work_notes_how_far_it_is_once_a_second(void **state)
+{
+    (void)state;
+    char path[STEPPED_PATH_BYTES];
+    node_begin("");
+    turn_begin(stepped.nodes[0].node);
+    assert_non_null(job_start(stepped.nodes[0].node, TASK_COMPACT, noting_work, NULL, NULL, NULL));
+    for (int i = 0; i < 2; i++) {
+        stepped_pass(i == 0 ? 999 : 1);
+        stepped_release();
+        json_t *note = json_load_file(stepped_path(0, "compact.task", path), 0, NULL);
+        assert_int_equal(json_integer_value(json_object_get(note, "state")), 2 * i);
+        json_decref(note);
+    }
+}
+
 static void process_ends_with(int code)
 {
     static jmp_buf exited;
@@ -279,6 +304,14 @@ static void nor_does_one_that_has_failed_and_its_exit_code_says_so(void **state)
     (void)state;
     node_begin("");
     stepped.nodes[0].node->has_failed = true;
+    process_ends_with(EXIT_FAILED);
+}
+
+static void nor_one_that_was_to_be_mended(void **state)
+{
+    (void)state;
+    node_begin("");
+    stepped.nodes[0].node->mending.is_due = true;
     process_ends_with(EXIT_FAILED);
 }
 
@@ -436,8 +469,10 @@ int test_stepped_jobs(void)
         STEPPED_TEST(with_all_tasks_under_way_no_other_begins_but_a_drain),
         STEPPED_TEST(a_task_goes_on_after_the_nodes_end_unless_it_was_aborted),
         STEPPED_TEST(a_note_is_written_once_a_second_and_given_up_after_five_crashes),
+        STEPPED_TEST(work_notes_how_far_it_is_once_a_second),
         STEPPED_TEST(a_node_does_not_wait_for_ever_for_a_task),
         STEPPED_TEST(nor_does_one_that_has_failed_and_its_exit_code_says_so),
+        STEPPED_TEST(nor_one_that_was_to_be_mended),
         STEPPED_TEST(a_node_is_drained_once_and_says_how_long_that_took),
         STEPPED_TEST(a_drain_waits_for_requests_no_longer_than_it_may),
         STEPPED_TEST(a_stopping_node_takes_no_order_to_drain_and_waits_a_while_for_callers),

@@ -237,7 +237,10 @@ static void a_node_tells_of_its_process_and_its_connections(void **state)
     assert_in_range(system, us_of(before.ru_stime), us_of(after.ru_stime));
     assert_int_equal(all, user + system);
     assert_in_range(core, thread_before, thread_us());
-    assert_in_range(resident, MIB, 2 * 1024 * after.ru_maxrss);
+    long pages = 0;
+    FILE *memory = fopen("/proc/self/statm", "r");
+    assert_true(fscanf(memory, "%*d %ld", &pages) == 1 && fclose(memory) == 0);
+    assert_in_range(resident / getpagesize(), pages / 2, 2 * pages);
 }
 
 static void latencies_are_told_by_their_kinds_and_in_microseconds(void **state)
