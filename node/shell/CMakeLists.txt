@@ -57,7 +57,8 @@ if(COLUMBA_ROCKSDB)
         -Wl,--wrap=engine_rocksdb_open,--wrap=ring_record_make,--wrap=storage_open_to_fill
         SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/call_faults.c
                 ${CMAKE_SOURCE_DIR}/tests/unit/test_backup_restore.c
-                ${CMAKE_SOURCE_DIR}/tests/unit/test_backup_sets.c)
+                ${CMAKE_SOURCE_DIR}/tests/unit/test_backup_sets.c
+                ${CMAKE_SOURCE_DIR}/tests/unit/test_backup_snapshots.c)
     # What tests/unit/held_nodes.c stands in front of.
     set(held_calls core_effect_next core_step nanosleep pthread_create pthread_join recv sleep storage_open
         storage_open_to_fill uv_hrtime)

@@ -63,7 +63,12 @@ static enum columba_error io_fail(struct backup *backup, const char *what, const
 
 static enum columba_error folder_make(struct backup *backup, const char *path)
 {
-    return mkdir(path, 0750) == 0 || errno == EEXIST ? COLUMBA_OK : io_fail(backup, "make", path);
+    char above[PATH_MAX];
+    if (mkdir(path, 0750) != 0) {
+        return errno == EEXIST ? COLUMBA_OK : io_fail(backup, "make", path);
+    }
+    path_print(above, "%s/..", path);
+    return folder_sync(above) ? COLUMBA_OK : io_fail(backup, "sync", above);
 }
 
 static enum columba_error folders_make(struct backup *backup)
@@ -447,9 +452,9 @@ static void old_manifests_remove(const struct backup *backup, json_t *manifests)
         label_of(json_object_get(json_array_get(whole.members, 0), "manifest")); /* "": none */
     for (size_t i = keep > 0 && count > keep ? count - keep : 0; i-- > 0;) {
         const char *label = label_of(json_array_get(manifests, i));
-        if (strcmp(label, kept) != 0) {
-            path_print(path, "%s/%s.json", backup->folder, label);
-            (void)unlink(path);
+        path_print(path, "%s/%s.json", backup->folder, label);
+        /* Its files go only when no power failure can bring it back. */
+        if (strcmp(label, kept) != 0 && unlink(path) == 0 && folder_sync(backup->folder)) {
             json_array_remove(manifests, i);
         }
     }

@@ -389,6 +389,7 @@ WRAPPED(ssize_t, send, int socket, const void *bytes, size_t size, int flags)
     const int yes = 1; /* else the system would wait, by its own clock */
     setsockopt(socket, IPPROTO_TCP, TCP_NODELAY, &yes, sizeof yes);
     assert_true(!is_stepper || acting == NULL || patience_ms(socket, SO_SNDTIMEO) != 0);
+    assert_true(!is_stepper || acting == NULL || (flags & MSG_NOSIGNAL) != 0);
     return __real_send(socket, bytes, piece_of(size), flags);
 }
 

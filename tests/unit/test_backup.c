@@ -1,224 +1,9 @@
 /*
- * Backups and snapshots of one node: what was said to be made is whole, what failed has left the
+ * Backups of one node: what was said to be made is whole, what failed has left the
  * earlier ones as they were, and nothing is copied twice. The store is a few short files here;
  * test_backup_restore.c has real ones.
  */
-#include <fcntl.h>
-#include <signal.h>
-#include <sys/file.h>
-#include <sys/resource.h>
-
-#include "node/shell/backup.h"
-#include "node/shell/directory.h"
-#include "node/shell/journal.h"
-#include "node/shell/key_use.h"
-#include "node/shell/manifest.h"
-#include "node/shell/snapshots.h"
-#include "node/shell/tree.h"
-#include "tests/unit/shell_place.h"
-
-#define COMMIT_BYTES 6u
-#define JOURNALED_BYTES (8u + 8u + 4u + COMMIT_BYTES)
-#define STORE_BYTES (sizeof "first table" + sizeof "second table" + sizeof "now" - 3)
-
-static struct {
-    uint64_t log_end;
-    uint64_t log_lost; /* commits up to this one are kept no more */
-    uint64_t snapshot_ms;
-} store;
-
-static struct {
-    unsigned stop_at; /* the so-manieth report of progress; 0: none */
-    unsigned reports;
-    unsigned drafts;
-    uint64_t done, total, bytes;
-    json_t *draft;
-    char wrong[2048];
-    unsigned inherited; /* descriptors, before the test */
-} seen;
-
-static struct backup_order order;
-static struct backup_result result;
-
-static enum columba_error store_snapshot(struct engine *engine, const char *to, char *out_text)
-{
-    (void)engine;
-    char *rest = NULL;
-    if (fault_comes("snapshot") || mkdirat(AT_FDCWD, to, 0700) != 0) {
-        snprintf(out_text, ENGINE_TEXT_MAX_BYTES, "cannot link: %s", strerror(errno));
-        return ERR_IO;
-    }
-    moment_pass();
-    store.snapshot_ms = wall_clock_ms();
-    for (char *name = strtok_r(printed("%s", names_in("data/store")), " ", &rest); name != NULL;
-         name = strtok_r(NULL, " ", &rest)) {
-        if (strcmp(name, "IDENTITY") != 0) {
-            assert_int_equal(link(at(printed("data/store/%s", name)), printed("%s/%s", to, name)),
-                             0);
-        }
-    }
-    return COLUMBA_OK;
-}
-
-static uint64_t store_log_end(struct engine *engine)
-{
-    (void)engine;
-    return store.log_end;
-}
-
-static enum columba_error store_log_read(struct engine *engine, const struct engine_log_scan *scan)
-{
-    (void)engine;
-    enum columba_error error = scan->after < store.log_lost ? ERR_NOT_FOUND : COLUMBA_OK;
-    for (uint64_t i = scan->after + 1; i <= scan->up_to && error == COLUMBA_OK; i++) {
-        const struct engine_commit commit = {i, 1000 + i, slice_of_text("commit")};
-        error = scan->visit(scan->context, &commit);
-    }
-    return error;
-}
-
-static const struct engine_log_table log_table = {.end = store_log_end, .read = store_log_read};
-static struct engine engine = {
-    .table = &(const struct engine_table){.snapshot = store_snapshot, .log = &log_table}};
-
-/* Those that a program would get which is started now. */
-static unsigned files_inherited(void)
-{
-    unsigned count = 0;
-    for (int file = STDERR_FILENO + 1; file < 16; file++) {
-        count += fcntl(file, F_GETFD) == 0;
-    }
-    return count;
-}
-
-static bool progress_see(void *context, uint64_t done, uint64_t total, uint64_t bytes)
-{
-    (void)context;
-    assert_int_equal(files_inherited(), seen.inherited);
-    seen.done = done;
-    seen.total = total;
-    seen.bytes += bytes;
-    return ++seen.reports != seen.stop_at;
-}
-
-static void draft_see(void *context, json_t *draft)
-{
-    (void)context;
-    json_decref(seen.draft);
-    seen.draft = json_deep_copy(draft);
-    seen.drafts++;
-}
-
-static void wrong_see(void *context, const char *said)
-{
-    (void)context;
-    strcat(strcat(seen.wrong, said), ";");
-}
-
-static const struct backup_watch watch = {
-    .progress = progress_see, .drafted = draft_see, .wrong = wrong_see};
-
-static int begin(void **state)
-{
-    const int failed = place_make(state);
-    memset(&store, 0, sizeof store);
-    memset(&seen, 0, sizeof seen);
-    seen.inherited = files_inherited();
-    order = (struct backup_order){.engine = &engine, .node = "n1"};
-    file_put("data/node.json",
-             "{\"cluster\": \"c\", \"node\": \"n1\", \"nodes\": [{\"name\": \"n1\"}]}");
-    file_put("data/store/IDENTITY", "0123-abcd\n");
-    file_put("data/store/000001.sst", "first table");
-    file_put("data/store/000002.sst", "second table");
-    file_put("data/store/CURRENT", "now");
-    return failed;
-}
-
-static int end(void **state)
-{
-    json_decref(seen.draft);
-    return place_remove(state);
-}
-
-/* ---- making one, and looking at it ---- */
-
-static enum columba_error made(const char *label)
-{
-    char data[PATH_MAX], files[PATH_MAX], root[PATH_MAX];
-    order.directory = strcpy(data, at("data"));
-    order.store = strcpy(files, at("data/store"));
-    order.root = strcpy(root, at("root"));
-    order.label = label;
-    seen.reports = seen.drafts = 0;
-    seen.bytes = 0;
-    text[0] = '\0';
-    const size_t open_before = files_open();
-    const enum columba_error error = backup_make(&order, &watch, &result, text);
-    assert_int_equal(files_open(), open_before);
-    seen.stop_at = 0;
-    return error;
-}
-
-static void make(const char *label)
-{
-    if (made(label) != COLUMBA_OK) {
-        fail_msg("%s: %s", label, text);
-    }
-}
-
-static enum columba_error gone_on(const char *label)
-{
-    order.draft = json_incref(seen.draft);
-    const enum columba_error error = made(label);
-    json_decref(order.draft);
-    order.draft = NULL;
-    return error;
-}
-
-static const char *copy_of(const char *content)
-{
-    return printed("root/n1/files/%s", hash_of(content));
-}
-
-static const char *manifest_says(const char *label, const char *way)
-{
-    json_t *manifest = NULL;
-    assert_int_equal(manifest_read(at("root/n1"), printed("%s.json", label), &manifest, text),
-                     COLUMBA_OK);
-    const char *shown = printed("%s", shown_at(manifest, way));
-    json_decref(manifest);
-    return shown;
-}
-
-static const char *entry_of(const char *name, const char *content)
-{
-    return printed("{bytes:%zu,hash:%s,name:%s}", strlen(content), hash_of(content), name);
-}
-
-/* It names the store as it was at first, behind a journal of so many commits, and all is there. */
-static void assert_whole(const char *label, unsigned commits)
-{
-    json_t *backups = NULL;
-    struct backup_result checked;
-    const char *journal = printed("{bytes:%u,hash:*,name:JOURNAL},", commits * JOURNALED_BYTES);
-    assert_like(manifest_says(label, "files"),
-                printed("(%s%s,%s,%s)", commits > 0 ? journal : "",
-                        entry_of("000001.sst", "first table"),
-                        entry_of("000002.sst", "second table"), entry_of("CURRENT", "now")));
-    assert_int_equal(backup_check(at("root"), &watch, &checked, &backups, text), COLUMBA_OK);
-    assert_string_equal(seen.wrong, "");
-    json_decref(backups);
-}
-
-static void assert_result(uint64_t files, uint64_t bytes, uint64_t new_files, uint64_t new_bytes)
-{
-    assert_int_equal(result.files, files);
-    assert_int_equal(result.bytes, bytes);
-    assert_int_equal(result.copied_files, new_files);
-    assert_int_equal(result.copied_bytes, new_bytes);
-    assert_int_equal(seen.done, bytes);
-    assert_int_equal(seen.total, bytes);
-}
+#include "tests/unit/backup_world.h"
 
 static void a_backup_has_every_file_under_its_hash_and_says_whose_and_of_when(void **state)
 {
@@ -227,11 +12,12 @@ static void a_backup_has_every_file_under_its_hash_and_says_whose_and_of_when(vo
     store.log_end = 7;
     fault_set("fsync rename", 0, 0);
     make("a");
-    assert_string_equal(fault_calls_made(), "fsync rename fsync rename fsync rename fsync "
+    assert_string_equal(fault_calls_made(), "fsync fsync fsync " /* three folders are new */
+                                            "fsync rename fsync rename fsync rename fsync "
                                             "fsync rename fsync "); /* the manifest comes last */
-    assert_string_equal(fault_synced(),
-                        printed(".copy=11 .copy=12 .copy=3 files a.json.new=%zu n1 ",
-                                strlen(file_text("root/n1/a.json"))));
+    assert_like(fault_synced(),
+                printed("* root n1 .copy=11 .copy=12 .copy=3 files a.json.new=%zu n1 ",
+                        strlen(file_text("root/n1/a.json"))));
     assert_result(3, STORE_BYTES, 3, STORE_BYTES);
     assert_int_equal(seen.bytes, STORE_BYTES);
     assert_false(result.has_gap);
@@ -355,6 +141,20 @@ static void only_so_many_stay_and_the_files_that_they_name(void **state)
     make("r");
     make("q"); /* also where no backup has enough nodes */
     assert_string_equal(names_in("root/n1"), "files lock q.json r.json ");
+}
+
+static void a_backup_whose_manifest_may_come_back_keeps_its_files(void **state)
+{
+    (void)state;
+    order.keep = 2;
+    make("a");
+    file_put("data/store/CURRENT", "later");
+    make("b");
+    fault_set("fsync", 6, EIO); /* the first one after it is made */
+    make("c");
+    assert_true(fault_end() != NULL && !is_there("root/n1/a.json") && is_there(copy_of("now")));
+    make("d");
+    assert_false(is_there(copy_of("now")));
 }
 
 static void the_newest_that_enough_nodes_have_stays_however_old(void **state)
@@ -671,198 +471,9 @@ static void neither_a_short_write_nor_descriptor_0_is_a_failure(void **state)
     }
 }
 
-/* ---- snapshots ---- */
-
-static enum columba_error snapshot(const char *name)
-{
-    text[0] = '\0';
-    return snapshot_make(&engine, at("data"), name, text);
-}
-
-static void a_snapshot_is_like_a_data_directory_until_it_is_deleted(void **state)
-{
-    (void)state;
-    const uint64_t before_ms = wall_clock_ms();
-    fault_set("fsync rename", 0, 0);
-    assert_int_equal(snapshot("two"), COLUMBA_OK);
-    assert_string_equal(fault_calls_made(), "fsync rename fsync rename fsync ");
-    assert_like(fault_synced(), "node.json.new=* .unfinished snapshots ");
-    file_put("data/snapshots/.unfinished/store/CURRENT", "of a process that died");
-    assert_int_equal(snapshot("one"), COLUMBA_OK);
-    assert_int_equal(snapshot("one"), ERR_INVALID);
-    assert_string_equal(text, "there is a snapshot one already");
-    assert_string_equal(names_in("data/snapshots/one"), "node.json store ");
-    assert_int_equal(mode_of("data/snapshots") | mode_of("data/snapshots/one"), 0750);
-    json_t *report = snapshots_report(at("data"));
-    const size_t bytes = STORE_BYTES + strlen(file_text("data/snapshots/one/node.json"));
-    assert_like(shown_at(report, ""),
-                printed("({bytes:%zu,made_ms:*,name:one},{*,name:two})", bytes));
-    assert_int_equal(json_array_size(report), 2);
-    assert_in_range(number_at(report, "0/made_ms"), before_ms - 2000, wall_clock_ms());
-    json_decref(report);
-
-    fault_set("fsync rename remove", 0, 0);
-    assert_int_equal(snapshot_delete(at("data"), "one"), COLUMBA_OK);
-    assert_like(fault_calls_made(), "rename fsync remove *"); /* a half one never has its name */
-    assert_string_equal(fault_synced(), "snapshots ");
-    assert_int_equal(snapshot_delete(at("data"), "one"), ERR_NOT_FOUND);
-    assert_string_equal(names_in("data/snapshots"), "two ");
-    fault_set("rename", 1, ENOSPC); /* a full disk is when it is needed */
-    assert_int_equal(snapshot_delete(at("data"), "two"), COLUMBA_OK);
-    assert_string_equal(names_in("data/snapshots"), "");
-}
-
-static void a_snapshot_that_has_a_name_is_whole_whichever_call_fails(void **state)
-{
-    (void)state;
-    for (unsigned k = 1; fault_is_due(DISK_CALLS " snapshot fopen", k, EIO); k++) {
-        const enum columba_error error = snapshot("one");
-        assert_int_equal(error, fault_end() == NULL ? COLUMBA_OK : ERR_IO);
-        assert_like(text, error == COLUMBA_OK ? "" : "cannot *: Input/output error");
-        assert_true(is_there("data/snapshots/one/node.json") ||
-                    *names_in("data/snapshots") == '\0');
-        assert_true(tree_remove(at("data/snapshots")));
-    }
-    for (unsigned k = 1; k <= 3; k++) {
-        assert_int_equal(snapshot("one"), COLUMBA_OK);
-        fault_set("fsync remove", k, EIO);
-        assert_int_equal(snapshot_delete(at("data"), "one"), ERR_IO);
-        assert_string_equal(names_in("data/snapshots"), ".unfinished ");
-    }
-    fault_set("remove", 1, EIO);
-    assert_int_equal(snapshot("one"), ERR_IO);
-    assert_like(text, "cannot remove */.unfinished: Input/output error");
-    fault_set("mkdir", 2, ENOSPC);
-    assert_int_equal(snapshot("one"), ERR_DISK_FULL);
-    unlink(at("data/node.json"));
-    assert_int_equal(snapshot("one"), ERR_IO);
-    assert_string_equal(text, "there is no node.json");
-}
-
-static void a_snapshots_name_is_one_that_a_folder_can_have(void **state)
-{
-    (void)state;
-    static const char *const wrong[] = {"", ".a", "a/b", "a b", "ä"};
-    for (size_t i = 0; i < LENGTH_OF(wrong); i++) {
-        assert_false(snapshot_name_is_valid(slice_of_text(wrong[i])));
-    }
-    assert_false(snapshot_name_is_valid(slice_of("a\0b", 3)));
-    assert_true(snapshot_name_is_valid(slice_of_text("Az09-_.")));
-    assert_true(snapshot_name_is_valid(slice_of_text(printed("%064d", 1))));
-    assert_false(snapshot_name_is_valid(slice_of_text(printed("%065d", 1))));
-}
-
-static void a_tasks_snapshot_goes_also_if_it_is_half_and_a_strangers_folder_stays(void **state)
-{
-    (void)state;
-    file_put("data/backup.unfinished.tmp/000001.sst", "");
-    file_put("data/backup.unfinished/000001.sst", "");
-    file_put("data/backup/notes", "");
-    fault_set("remove", 1, EIO);
-    assert_false(snapshot_of_task_remove(at("data"), "backup"));
-    assert_true(snapshot_of_task_remove(at("data"), "backup"));
-    assert_string_equal(names_in("data"), "backup node.json store ");
-    file_put("data/backup/CURRENT", "");
-    assert_true(snapshot_of_task_remove(at("data"), "backup"));
-    assert_string_equal(names_in("data"), "node.json store ");
-}
-
-static void a_backup_of_a_snapshot_is_of_then(void **state)
-{
-    (void)state;
-    order.is_of_snapshot = true;
-    assert_int_equal(made("a"), ERR_NOT_FOUND);
-    assert_string_equal(text, "there is no snapshot a");
-    assert_int_equal(snapshot("a"), COLUMBA_OK);
-    const struct timespec then[2] = {{1000, 234000000}, {1000, 234000000}};
-    assert_int_equal(utimensat(AT_FDCWD, at("data/snapshots/a/node.json"), then, 0), 0);
-    file_put("data/node.json", "{\"cluster\": \"c\", \"node\": \"later\"}");
-    file_put("data/store/CURRENT", "later");
-    seen.stop_at = 3;
-    assert_int_equal(made("a"), ERR_CANCELLED);
-    assert_int_equal(gone_on("a"), COLUMBA_OK);
-    assert_int_equal(result.copied_files, 2);
-    assert_whole("a", 0);
-    assert_like(manifest_says("a", ""), "{closed_ms:1000234,*,node:n1,*,taken_ms:1000234}");
-
-    unlink(at("root/n1/a.json")); /* the draft is of another snapshot of that name */
-    assert_int_equal(utimensat(AT_FDCWD, at("data/snapshots/a/node.json"), NULL, 0), 0);
-    file_put("data/snapshots/a/store/000001.sst", "other table");
-    assert_int_equal(gone_on("a"), COLUMBA_OK);
-    assert_string_equal(manifest_says("a", "files/0"), entry_of("000001.sst", "other table"));
-}
-
-/* ---- which keys are needed ---- */
-
-static void table_put(const char *name, uint32_t key)
-{
-    struct journal file = {.file = fopen(at(name), "wx")};
-    assert_true(journal_begin(&file, keys_up_to(key)));
-    fputc('x', file.file);
-    fclose(file.file);
-}
-
-static void it_is_told_what_lies_under_which_key(void **state)
-{
-    (void)state;
-    struct config config = {.data_directory = strdup(at("data")), .backup_directory = ""};
-    json_t *report = key_use_report(&config, at("data/store"));
-    assert_string_equal(shown_at(report, "keys"),
-                        "{plain:{backups:(),given:false,snapshots:(),store_bytes:23,writes:true}}");
-    json_decref(report);
-
-    make("a");
-    table_put("data/store/000003.sst", 1);
-    assert_int_equal(snapshot("one"), COLUMBA_OK);
-    make("b");
-    order.node = "n2";
-    make("b");
-    make("stray"); /* a manifest without files beside it is no backup */
-    assert_int_equal(rename(at("root/n2/stray.json"), at("root/stray.json")), 0);
-
-    unlink(at("data/store/000003.sst"));
-    table_put("data/store/000004.sst", 2);
-    table_put("data/store/000005.sst", 2);
-    config.data_keys = keys_up_to(3);
-    folder_put("disk/one/two/three"); /* they lie deep below a link, named from where it runs */
-    assert_int_equal(rename(at("root"), at("disk/one/two/three/root")), 0);
-    assert_true(symlink("disk", at("link")) == 0 && chdir(place) == 0);
-    config.backup_directory = "link";
-    report = key_use_report(&config, at("data/store"));
-    assert_int_equal(json_object_size(member_at(report, "keys")), 4);
-    assert_like(shown_at(report, "keys/plain"),
-                "{backups:([ab],[ab]),given:false,snapshots:(one),store_bytes:23,writes:false}");
-    assert_string_equal(shown_at(report, printed("keys/%s", key_named(1))),
-                        "{backups:(b),given:true,snapshots:(one),store_bytes:0,writes:false}");
-    assert_string_equal(shown_at(report, printed("keys/%s", key_named(2))),
-                        printed("{backups:(),given:true,snapshots:(),store_bytes:%u,writes:false}",
-                                2 * (FILE_HEADER_BYTES + 1)));
-    assert_string_equal(shown_at(report, printed("keys/%s", key_named(3))),
-                        "{backups:(),given:true,snapshots:(),store_bytes:0,writes:true}");
-    json_decref(report);
-
-    for (unsigned k = 1; fault_is_due("fopen", k, EIO); k++) {
-        report = key_use_report(&config, at("data/store"));
-        assert_int_equal(report == NULL, fault_end() != NULL);
-        json_decref(report);
-    }
-    report = json_object();
-    file_put("data/store/000006.sst", "");
-    assert_true(key_use_add(report, at("data/store/000006.sst")));
-    assert_true(key_use_add(report, at("data/store/compacted meanwhile.sst")));
-    assert_int_equal(json_object_size(report), 0);
-    assert_int_equal(truncate(at("data/store/000001.sst"), 5000000000), 0);
-    assert_int_equal(symlink("data/store/000001.sst", "table"), 0);
-    assert_true(key_use_add(report, "table"));
-    assert_int_equal(number_at(report, "plain"), 5000000000);
-    json_decref(report);
-    free((char *)(uintptr_t)config.data_directory);
-}
-
 int test_backup_restore(void);
 int test_backup_sets(void);
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
+int test_backup_snapshots(void);
 
 int main(void)
 {
@@ -871,6 +482,7 @@ int main(void)
         TEST(a_table_is_copied_again_only_if_the_folder_cannot_be_known_to_have_it),
         TEST(what_cannot_be_made_is_refused_with_its_reason),
         TEST(only_so_many_stay_and_the_files_that_they_name),
+        TEST(a_backup_whose_manifest_may_come_back_keeps_its_files),
         TEST(the_newest_that_enough_nodes_have_stays_however_old),
         TEST(a_journal_leads_from_the_backup_before_or_the_gap_is_told),
         TEST(a_commit_of_any_size_is_journaled_whole),
@@ -884,13 +496,7 @@ int main(void)
         TEST(a_file_that_cannot_be_closed_does_not_get_its_name),
         TEST(a_check_compares_whole_hashes_and_names),
         TEST(neither_a_short_write_nor_descriptor_0_is_a_failure),
-        TEST(a_snapshot_is_like_a_data_directory_until_it_is_deleted),
-        TEST(a_snapshot_that_has_a_name_is_whole_whichever_call_fails),
-        TEST(a_snapshots_name_is_one_that_a_folder_can_have),
-        TEST(a_tasks_snapshot_goes_also_if_it_is_half_and_a_strangers_folder_stays),
-        TEST(a_backup_of_a_snapshot_is_of_then),
-        TEST(it_is_told_what_lies_under_which_key),
     };
     const int failed = cmocka_run_group_tests(tests, NULL, NULL);
-    return failed + test_backup_sets() + test_backup_restore();
+    return failed + test_backup_snapshots() + test_backup_sets() + test_backup_restore();
 }
