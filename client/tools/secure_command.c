@@ -9,6 +9,7 @@
  *
  * [--device DEVICE] [--keys FILE]
  */
+#include <errno.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -43,6 +44,10 @@ static void input_take(struct talk *talk)
 {
     ssize_t got = read(STDIN_FILENO, talk->line + talk->line_bytes,
                        sizeof(talk->line) - 1 - talk->line_bytes);
+    if (got < 0) {
+        tool_say(talk->tool, "standard input cannot be read: %s", strerror(errno));
+        talk->has_failed = true;
+    }
     talk->has_ended = got <= 0;
     talk->line_bytes += got > 0 ? (size_t)got : 0;
     const char *end = memchr(talk->line, '\n', talk->line_bytes);

@@ -43,3 +43,9 @@ A device that was unlinked ends by itself.
   $ quietly columba devices bob unlink 'secure terminal'; talk; wait $!; echo $?; cat heard
   2
   columba: listening: UNLINKED: the device was unlinked, for good; to use it again give it another name
+
+What cannot be read is not the end of what was to be said.
+
+  $ columba secure talk ann garden <. | grep '^!'; echo "${PIPESTATUS[0]}"
+  ! columba: standard input cannot be read: Is a directory
+  2
