@@ -27,7 +27,8 @@ columba_unit_test(chat_formats LIBS columba_tool ${COLUMBA_FAULTY_CALLS} -Wl,--w
             ${CMAKE_SOURCE_DIR}/tests/unit/test_chat_irc.c)
 columba_fuzz_target(chat_log LIBS columba_tool)
 columba_unit_test(programs LIBS columba_tool columba_proto LABELS threads
-    SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/test_programs_ctl.c)
+    SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/test_programs_ctl.c
+            ${CMAKE_SOURCE_DIR}/tests/unit/test_programs_pages.c)
 if(COLUMBA_TESTS)
     add_dependencies(test_programs columba_cli columbactl)
     set_tests_properties(programs PROPERTIES

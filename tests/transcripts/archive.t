@@ -3,8 +3,7 @@
 
   $ . "$TRANSCRIPTS/world.sh"; up
   $ quietly columba conversation create garden --by bob --member ann
-  $ quietly columba conversation create shed --by bob --member ann
-  $ eventually says shed columba inbox ann; eventually says garden columba inbox ann
+  $ odd=$'shed\U000e0041'; eventually says garden columba inbox ann
   $ columba archive key ann
   ! columba: ~/share/columba/ann/terminal%20of%20*: it has no archive: create or join one (glob)
   [2]
@@ -37,7 +36,7 @@ A new device loads it by that key.
   $ tr 0-9a-f 1-9a-f0 <key >wrong; new recover --recovery-key-file wrong
   ! columba: loading the archive: WRONG_KEY: the user has no archive with this recovery key: it is mistyped, or the archive was deleted
   [2]
-  $ new recover --recovery-key-file key
+  $ new join --recovery-key-file key
   messages loaded: 3, still to be saved: 0
   $ columba search ann potatoes --store new
   <now>  garden  bob: potatoes
@@ -61,13 +60,17 @@ A search finds messages that have all words, the newest first; what was not encr
 that are says so.
 
   $ quietly columba send --from bob --to garden 'forged tomatoes'; eventually has forged
-  $ quietly columba send --from bob --to shed 'tinned tomatoes'; eventually has tinned
+  $ quietly columba conversation create $odd --member $odd ann
+  $ quietly columba send --from $odd --to $odd 'tinned tomatoes'; eventually has tinned
   $ columba search ann TOMA
-  <now>  shed  bob: tinned tomatoes
+  <now>  shed\u{e0041}  shed\u{e0041}: tinned tomatoes
   <now>  garden  [not encrypted] bob: forged tomatoes
   <now>  garden  bob: green
       tomatoes \x1b[0m
   <now>  garden  bob: red tomatoes
+  $ quietly columba search ann tomatoes --limit 2 --format json; gojq -c '.messages[] | [.conversation[:4], .sender[:3], .text]' out
+  ["shed","she","tinned tomatoes"]
+  ["gard","bob","forged tomatoes"]
   $ columba search ann 'tomatoes red' --format json
   {"user":"ann","text":"tomatoes red","more":false,"messages":[{"conversation":"garden","id":"<id1>","sender":"bob","ts_ms":<now_ms>,"text":"red tomatoes","encrypted":true}]}
   $ columba search ann tomatoes --in garden --limit 1 --format json
@@ -105,6 +108,7 @@ An earlier archive is deleted by its key, the present one without.
   $ columba archive delete ann
   ! columba: deleting the archive: NOT_FOUND: this device has no archive: create or join one
   [2]
+  $ quietly columba archive create ann; columba archive delete ann
 
 An archive is not made with a key of one's own, which would be found out when it is needed.
 

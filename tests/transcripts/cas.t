@@ -29,3 +29,5 @@ An empty value is one; after a removal there is none, and the revisions go on.
   {"name":"leader","revision":4,"changed":true,"text":null}
   $ columba cas leader
   4\t (esc)
+  $ long=$(printf %0300d 7); quietly columba cas leader $long --revision 4; cut -f 2 out | grep -c $long
+  1

@@ -4,7 +4,7 @@
   $ terminal() { tmux -u -S "$HOME/tmux" -f /dev/null "$@"; }
   $ trap 'terminal kill-server; nodes_end' EXIT
   $ export SHELL=/bin/bash; terminal new-session -d -x 120 -y 24 cat
-  $ chat() { terminal respawn-pane -k "TERM=screen-256color columba chat $* 2>said; echo ended with \$?; cat"; }
+  $ chat() { terminal respawn-pane -k "TERM=xterm-256color columba chat $* 2>said; echo ended with \$?; cat"; }
   $ keys() { terminal send-keys "$@"; }
   $ shows() { eventually says "$1" tmux -u -S "$HOME/tmux" capture-pane -p || terminal capture-pane -p; }
   $ ends() { shows 'ended with'; terminal capture-pane -p | grep 'ended with'; steady said; }
@@ -51,6 +51,15 @@ What is chosen for a conversation is chosen on all devices.
   $ chosen() { keys F4 "${@:2}"; nodes_say "$1" inbox ann --format json; }
   $ chosen '"marked_unread":true' u; chosen '"muted_until_ms":[1-9]' m a; chosen '"archived":true' a
   $ chosen '"pinned":true' p
+  $ chose() { command columba inbox ann --format json | gojq -e ".conversations[0] | $1"; }
+  $ keys F4 p F4 m F4 m h F4 u; eventually chose '[.pinned, .marked_unread] == [null, null] and .muted_until_ms > 0 and .muted_until_ms / 1000 < now + 9 * 3600'
+  $ keys F4 a F4 m; eventually chose '[.archived, .muted_until_ms] == [null, null]'
+
+Who looks elsewhere hears the bell, and finds in the title what is unread. It can be called read.
+
+  $ tells() { eventually says "$2" tmux -u -S "$HOME/tmux" display -p "#{$1}"; }
+  $ keys -H 1b 5b 4f; keys F4; shows 'u unread'; quietly columba send --from bob --to garden Hello
+  $ tells window_bell_flag 1; tells pane_title '^\(1\) columba'; keys u; eventually chose '.unread == 0'; keys -H 1b 5b 49
 
 No second chat is the same device.
 
@@ -63,7 +72,7 @@ No second chat is the same device.
 
 A new conversation is encrypted. What was typed last is sent before the chat ends.
 
-  $ keys F2 bob Enter shed Enter; shows 'nothing was said here yet'; keys Spades Enter C-c; ends
+  $ keys F2 bob Enter shed Enter; shows 'nothing was said here yet'; shows 'shed  bob'; keys Spades Enter C-c; ends
   ended with 0
   $ columba history shed
   <now>  <id3>  ann: [secure] [for the members' devices alone]
@@ -73,7 +82,7 @@ With --secure all is encrypted, with --plain nothing. What was begun is kept as 
   $ quietly columba conversation create pond --by bob --member ann
   $ chat ann --secure --no-mouse; shows pond; terminal display -p '#{mouse_any_flag}'
   0
-  $ keys pond Enter; shows 'nothing was said here yet'; keys Frogs Enter Toads C-c; ends
+  $ keys pond Enter; shows 'nothing was said here yet'; keys Frogs Enter Toads C-c; ends; tells alternate_on 0
   ended with 0
   $ chat ann --plain --store plain --device second; shows pond
   $ keys F2 bob Enter lawn Enter; shows 'nothing was said here yet'; keys Moles Enter C-c; ends; ls plain; test ! -e plain.keys
@@ -83,15 +92,38 @@ With --secure all is encrypted, with --plain nothing. What was begun is kept as 
   <now>  <id4>  ann: [secure] [for the members' devices alone]
   <now>  <id5>  ann: Moles
 
-It follows the terminal's size, also where the signal for that does not come.
+It tells when the nodes show other devices of somebody.
 
-  $ terminal resize-window -x 40; terminal respawn-pane -k 'TERM=screen-256color env --block-signal=WINCH columba chat bob --plain'
+  $ quietly columba secure devices bob; chat ann; shows shed; keys shed Enter; shows Spades; keys Rakes Enter; shows 'Rakes ✓'
+  $ quietly columba secure reset bob -d other; keys Hoes Enter
+  $ is_told() { sleep 0.1; terminal send-keys End \; capture-pane -p | grep 'bob: what the nodes show'; }; eventually is_told
+
+It follows the terminal's size, and ends with the terminal, also where the signals for that do not come.
+
+  $ terminal resize-window -x 40; terminal respawn-pane -k 'ulimit -t 30; TERM=screen-256color exec env --block-signal=WINCH,HUP columba chat bob --plain'
   $ shows garden; keys garden Enter; shows 'Esc '; terminal resize-window -x 120; shows '^ bob .*garden.*F1 help'
+  $ pid=$(terminal display -p '#{pane_pid}'); terminal respawn-pane -k cat; has_ended() { ! pgrep -g $pid -r R,S,D; }
+  $ eventually has_ended
 
-A device that is not linked is told so, and is refused with --secure. A signal ends a chat as ^C does.
+Scrolling back fetches what is older than the first hundred.
+
+  $ gojq -nc 'range(110) | {conversation: "past", sender: "bob", ts_ms: (1600000000000 + .), text: "line \(.)."}' | quietly columba import -
+  $ chat bob --plain; shows past; keys past Enter; shows 'line 109'
+  $ back() { keys PPage PPage PPage; terminal capture-pane -p | grep 'line 0\.'; }; eventually back
+  $ signal() { kill -$1 $(pgrep -P $(terminal display -p '#{pane_pid}')); ends; }
+
+Signals end it as ^C does. What it has shown can be searched, 50 messages at a time.
+
+  $ signal HUP; columba search bob line | wc -l
+  ended with 0
+  50
+  $ chat bob --plain; shows past; signal INT
+  ended with 0
+
+A device that is not linked is told so, and is refused with --secure.
 
   $ chat ann --device third; shows 'this device is not linked, and reads'
-  $ kill $(pgrep -P $(terminal display -p '#{pane_pid}')); ends | sed -E "s/ [0-9]{5}//g; s/'terminal of .*'/<chat>/"
+  $ signal TERM | sed -E "s/ [0-9]{5}//g; s/'terminal of .*'/<chat>/"
   ended with 0
   columba: this device is not linked to ann yet, and can read nothing. On one that is: columba secure link ann 'third' --device <chat>
   $ chat ann --device third --secure; ends | head -n 1

@@ -26,8 +26,8 @@ Who is blocked is told so. What strangers write is a request, until it is accept
   $ columba inbox ann --requests | tail -n +2
   direct:ann,cid 1, request <now> <id1> cid: Hello
   $ requests() { command columba inbox ann --format json | gojq -c '[.conversations[] | select(.request or .draft) | {conversation, request, draft}]'; }
-  $ requests
-  [{"conversation":"direct:ann,cid","draft":null,"request":true}]
+  $ columba inbox-set --user ann --conversation direct:ann,cid --draft No; requests
+  [{"conversation":"direct:ann,cid","draft":"No","request":true}]
   $ columba inbox-set --user ann --conversation direct:ann,cid --accept --draft Hi; requests
   [{"conversation":"direct:ann,cid","draft":"Hi","request":null}]
 

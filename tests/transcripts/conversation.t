@@ -38,7 +38,7 @@ What is set is shown, and what is not named stays. A time is shown in the larges
   history  from start
   send     all
   add      all
-  $ columba conversation title trip 'To the sea' --by ann --may-send admins
+  $ columba conversation title trip $'To the sea\U000e0041' --by ann --may-send admins
   $ columba conversation set trip --history joining --retention 2w --format json
   {"conversation":"trip","done":"set"}
   $ columba conversation show trip
@@ -46,13 +46,13 @@ What is set is shown, and what is not named stays. A time is shown in the larges
   id       <id1>
   kind     group
   created  <now>
-  title    To the sea
+  title    To the sea\u{e0041}
   history  from joining
   send     admins
   add      all
   kept     14d
   $ columba conversation show trip --format json | sed -E 's/(version":)[0-9]{18}/\1<stamp>/'
-  {"conversation":"trip","id":"<id1>","kind":"group","created_at_ms":<now_ms>,"membership_version":<stamp>,"is_channel":false,"title":"To the sea","history":"joining","may_send":"admins","may_add":"all","retention_s":1209600}
+  {"conversation":"trip","id":"<id1>","kind":"group","created_at_ms":<now_ms>,"membership_version":<stamp>,"is_channel":false,"title":"To the sea\udb40\udc41","history":"joining","may_send":"admins","may_add":"all","retention_s":1209600}
   $ for time in 25h 90m 61 1; do quietly columba conversation set trip --retention $time
   > command columba conversation show trip | grep kept; done
   kept     25h
@@ -62,7 +62,7 @@ What is set is shown, and what is not named stays. A time is shown in the larges
   $ columba conversation set trip --may-add admins
   $ for setting in --history=start --may-send=all --retention=forever; do quietly columba conversation set trip $setting; done
   $ command columba conversation show trip | tail -n +5
-  title    To the sea
+  title    To the sea\u{e0041}
   history  from start
   send     all
   add      admins
@@ -71,6 +71,12 @@ What is set is shown, and what is not named stays. A time is shown in the larges
 
   $ columba conversation title trip Mine --by ben
   ! columba: setting what holds in trip: NOT_ALLOWED: only admins and owners set what holds for all
+  [2]
+  $ for act in 'conversation set trip --may-send all' 'members remove trip cid' 'members role trip admin ben'
+  > do columba $act --by ben; done
+  ! columba: setting what holds in trip: NOT_ALLOWED: only admins and owners set what holds for all
+  ! columba: removing members from trip: NOT_ALLOWED: cid can be removed by an owner only; plain members by admins, too
+  ! columba: giving a role in trip: NOT_ALLOWED: only an owner gives roles
   [2]
   $ columba members add trip fay --by ben
   ! columba: adding members to trip: NOT_ALLOWED: only admins and owners add members here
@@ -112,6 +118,8 @@ A conversation that is not there is not one without members.
   $ columba conversation leave $'notes\U000e0041' --by ann; columba conversation members $'notes\U000e0041'
   $ roles $'notes\U000e0041'
   []
+  $ columba conversation show $'notes\U000e0041' | head -n 1
+  notes\u{e0041}
 
 A large one is a channel, and all its members are listed, each once.
 

@@ -5,7 +5,7 @@
   > {"conversation":"trip","members":["ann","ben","cid"]}
   > {"conversation":"trip","sender":"ann","ts_ms":1700000000000,"text":"At nien"}
   > {"conversation":"trip","sender":"ben","ts_ms":1700000060000,"text":"Too early"}
-  > {"conversation":"trip","sender":"cid","ts_ms":1700000120000,"text_hex":"ff","type":7}
+  > {"conversation":"trip","sender":"cid","ts_ms":1700000060001,"text_hex":"ff","type":7}
   > {"conversation":"trip","sender":"ann","ts_ms":1700000180000,"text":"By"}
   > END
   $ quietly columba import log; quietly columba history trip
@@ -27,14 +27,14 @@ An edit that is repeated with its id does not take the place of a later one. Onl
 A member has one reaction, and takes it back by an empty one.
 
   $ change react ben $one no; change react ben $one +1; change react cid $one ok
-  $ change react ann $two ?!; change react ann $two ''; change react ben $three '?'; change edit ann $four Bye
+  $ change react ann $two ?!; change react ann $two ''; change react ben $three $'?\U000e0041'; change edit ann $four Bye
   $ change column ben $one set place harbour; change column ben $one set colour red
   $ change column cid $one remove colour; change column cid $two set bytes $'\377'
   $ change pin cid $one; change pin cid $two; change pin ann $two --remove
   $ columba history trip
   2023-11-14 22:13:20Z  <id3>  ann: At ten [edited] {ok +1}
   2023-11-14 22:14:20Z  <id4>  ben: Too early
-  2023-11-14 22:15:20Z  <id5>  cid: [secure] [for the members' devices alone] {?}
+  2023-11-14 22:14:20Z  <id5>  cid: [secure] [for the members' devices alone] {?\u{e0041}}
   2023-11-14 22:16:20Z  <id6>  ann: Bye [edited]
   $ columba history trip --limit 2 --before $three --format json
   {"conversation":"trip","more":false,"messages":[{"id":"<id3>","sender":"ann","ts_ms":1700000000000,"text":"At ten","edits":2,"edited_ts_ms":<now_ms>,"reactions":[{"user":"<id7>","text":"ok"},{"user":"<id8>","text":"+1"}],"columns":[{"name":"place","value":"harbour"}],"type":"text","pinned_by":"<id7>","encrypted":false},{"id":"<id4>","sender":"ben","ts_ms":1700000060000,"text":"Too early","columns":[{"name":"bytes","value":null}],"type":"text","encrypted":false}]}
@@ -54,6 +54,9 @@ What is deleted for oneself others still read. Of what is deleted for everyone t
 
   $ columba history trip --as cid --before $three
   2023-11-14 22:13:20Z  <id3>  ann: At ten [edited] {ok +1}
+  $ columba history trip --as cid --around $one --limit 2
+  2023-11-14 22:13:20Z  <id3>  ann: At ten [edited] {ok +1}
+  2023-11-14 22:14:20Z  <id5>  cid: [secure] [for the members' devices alone] {?\u{e0041}}
   $ change delete ben $two
   $ columba history trip --before $three
   2023-11-14 22:13:20Z  <id3>  ann: At ten [edited] {ok +1}
@@ -72,7 +75,7 @@ Devices would keep an encrypted message whose deletion nobody has signed, so tha
   ! columba: the message is encrypted, and devices keep it unless one signs its deletion: columba secure delete USER CONVERSATION ID --for-me does. With --unsigned only the nodes delete it, and devices count that as a forgery
   [2]
   $ change delete cid $three --unsigned; columba history trip --limit 2
-  2023-11-14 22:15:20Z  <id5>  cid: [deleted]
+  2023-11-14 22:14:20Z  <id5>  cid: [deleted]
   2023-11-14 22:16:20Z  <id6>  ann: Bye [edited]
 
 What is sealed is not shown without the key.

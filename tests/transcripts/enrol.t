@@ -26,6 +26,7 @@ It is begun with a key, whose public half is certified, and finished with the ce
   $ who ada.user ada; who ada.user bob
   [0] 
   [2] columba: reading the inbox of bob: FORBIDDEN: the identi
+  $ for act in create leave; do quietly columba conversation $act notes --by ada --identity ada.user; done
 
 A newer certificate takes the place of the one before. It may come from standard input.
 
@@ -56,6 +57,8 @@ What does not fit, and a disk that fails, leave the file as it was, and no copy 
   $ failing fsync 1 columba enrol ada.user keys/ada.user; failing write 1 columba enrol ada.user keys/ada.user
   [2] columba: ada.user.new: Input/output error
   [2] columba: ada.user.new: Input/output error
+  $ ASAN_OPTIONS=detect_leaks=0 briefly strace -o calls -e inject=write:retval=1:when=1 columba enrol ada.user keys/ada.user | cut -d : -f 1-2
+  [2] columba: ada.user.new
   $ failing rename,renameat,renameat2 1 columba enrol ada.user keys/ada.user; cmp ada.user before; ls ada.*
   [2] columba: ada.user: Input/output error
   ada.user
@@ -86,7 +89,7 @@ Who cannot send a key gets a token. It is good once, and is not used up by a mis
 
 For programs, with a time for the token and one for the identity, whose key is named beforehand.
 
-  $ quietly columba token eve --issuer - --minutes 1440 --days 3 --format json <keys/web.issuer; cp out made
+  $ quietly columba token eve --issuer - --minutes 1440 --days 300 --format json <keys/web.issuer; cp out made
   $ gojq -c '.token |= .[:14]' made | steady
   {"public_key":"<key3>","token":"columba-token-","user":"eve"}
   $ gojq -r .token made | columba enrol keys/eve.user --token - --format json
@@ -95,7 +98,7 @@ For programs, with a time for the token and one for the identity, whose key is n
   1
   $ cp dora.user keys; command columbactl keys list --in keys | ahead | grep ^user.*issuer
   user     dora  1d320c68-0000-c369-ee37-2367c95dc6d4 for ever             an issuer
-  user     eve   ce8827fa-0000-a917-2cbc-fbe65f13b7cf <in 72 h> an issuer
+  user     eve   ce8827fa-0000-a917-2cbc-fbe65f13b7cf <in 7200 h> an issuer
 
 An identity that could not be kept is a failure.
 

@@ -1,6 +1,6 @@
 `columba export` writes conversations as JSON Lines: members and what they have read, then messages.
 
-  $ . "$TRANSCRIPTS/world.sh"; . "$TRANSCRIPTS/logs.sh"; up
+  $ . "$TRANSCRIPTS/ctl.sh"; . "$TRANSCRIPTS/logs.sh"; up
   $ { said garden ben 0 zero; said garden ann 1 one; said garden ben 2 two '"type":77'; said garden ann 3 gone
   >   said garden ann 4 '' '"text_hex":"ff00"'; said hall ann 5 five; said yard ben 6 six
   > } | quietly columba import -
@@ -70,6 +70,20 @@ What cannot be opened is left out, and then the export has failed: the one befor
   ! columba: 1 messages are stored unsealed although a key is set
   23
 
+It is replaced only by who may write it, and only once the new one is on the disk.
+
+  $ said hal ann 8 eight | quietly columba import -
+  $ traced columba export hal -o all | sed 's/\..*/.NEW/'; grep -c '"all", W_OK' calls; cp all before
+  sync all.NEW
+  rename to all
+  1
+  $ for call in fsync rename,renameat,renameat2; do failing $call 1 columba export garden -o all; cmp all before; done; ls all*
+  [2] columba: all: Input/output error
+  columba: all is left as it was
+  [2] columba: all: Input/output error
+  columba: all is left as it was
+  all
+
 What else may go wrong:
 
   $ columba export
@@ -97,6 +111,12 @@ What else may go wrong:
   $ columba export --user '' garden
   ! columba: reading the inbox of : INVALID: the name of the user is missing
   [2]
+
+Names that begin alike are different ones, and what is counted adds up.
+
+  $ columba export hall garden hal garden -o all --key-file key
+  28 messages in 3 conversations
+  ! columba: 7 messages are stored unsealed although a key is set
 
 A link stays one.
 

@@ -2,7 +2,7 @@
 
   $ . "$TRANSCRIPTS/world.sh"; up
   $ cat > log <<'END'
-  > {"conversation":"trip","sender":"ann","ts_ms":1700000000000,"text":"Who comes?"}
+  > {"conversation":"trip","sender":"ann","ts_ms":1700000000000,"text":"Who comes?\u0000 Not I"}
   > {"conversation":"trip","sender":"ben","ts_ms":1700000061000,"text":"Look\u001b[2J","type":"image","media_url":"https://example.org/\u202e.png","media_bytes":5000000000,"media_hash":"00112233445566778899aabbccddeeff0123456789ABCDEFfedcba9876543210"}
   > {"conversation":"trip","sender":"cid\udb40\udc41","ts_ms":1700000122000,"text":"I","reply_to":"018bcfe5-6800-7000-8000-000000000001","mentions":["ann"],"mentions_everybody":true}
   > {"conversation":"trip","sender":"ben","ts_ms":1700000183000,"text_hex":"ff1e","type":200}
@@ -11,12 +11,12 @@
   $ quietly columba import log
 
   $ columba history trip; { read -r; read -r _ _ look _; } < out
-  2023-11-14 22:13:20Z  <id1>  ann: Who comes?
+  2023-11-14 22:13:20Z  <id1>  ann: Who comes?\x00 Not I
   2023-11-14 22:14:21Z  <id2>  ben: [image https://example.org/\u{202e}.png] Look\x1b[2J
   2023-11-14 22:15:22Z  <id3>  cid\u{e0041}: (answers <id4>, mentions everybody) I
   2023-11-14 22:16:23Z  <id5>  ben: [other] [not text: --format json shows the bytes]
   $ columba history trip --format json; grep -o 'media_hash":"[0-9a-f]*' out
-  {"conversation":"trip","more":false,"messages":[{"id":"<id1>","sender":"ann","ts_ms":1700000000000,"text":"Who comes?","type":"text","encrypted":false},{"id":"<id2>","sender":"ben","ts_ms":1700000061000,"text":"Look\u001B[2J","media_bytes":5000000000,"media_hash":"<key1>","type":"image","media_url":"https://example.org/\u202e.png","encrypted":false},{"id":"<id3>","sender":"cid\udb40\udc41","ts_ms":1700000122000,"text":"I","reply_to":"<id4>","mentions":["<id6>"],"mentions_everybody":true,"type":"text","encrypted":false},{"id":"<id5>","sender":"ben","ts_ms":1700000183000,"text":null,"text_hex":"ff1e","type":"other","encrypted":false}]}
+  {"conversation":"trip","more":false,"messages":[{"id":"<id1>","sender":"ann","ts_ms":1700000000000,"text":"Who comes?\u0000 Not I","type":"text","encrypted":false},{"id":"<id2>","sender":"ben","ts_ms":1700000061000,"text":"Look\u001B[2J","media_bytes":5000000000,"media_hash":"<key1>","type":"image","media_url":"https://example.org/\u202e.png","encrypted":false},{"id":"<id3>","sender":"cid\udb40\udc41","ts_ms":1700000122000,"text":"I","reply_to":"<id4>","mentions":["<id6>"],"mentions_everybody":true,"type":"text","encrypted":false},{"id":"<id5>","sender":"ben","ts_ms":1700000183000,"text":null,"text_hex":"ff1e","type":"other","encrypted":false}]}
   media_hash":"00112233445566778899aabbccddeeff0123456789abcdeffedcba9876543210
   $ columba history trip --sender ben
   2023-11-14 22:14:21Z  <id2>  ben: [image https://example.org/\u{202e}.png] Look\x1b[2J

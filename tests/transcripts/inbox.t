@@ -76,8 +76,8 @@ What is chosen stays until it is chosen otherwise, and decides on which lists a 
   $ chosen
   {"conversation":"trip"}
   {"conversation":"work","marked_unread":true}
-  $ before=$(date +%s); choose trip --muted 8h; after=$(date +%s)
-  $ chosen | gojq "(.muted_until_ms // empty) / 1000 - 8 * 3600 | $before - 1 <= . and . <= $after"
+  $ before=$(date +%s); choose trip --muted 3660d --draft I; after=$(date +%s)
+  $ chosen | gojq "select(.draft).muted_until_ms / 1000 - 3660 * 86400 | $before - 1 <= . and . <= $after"
   true
 
 It is said what was deleted, and where the user has left.

@@ -26,11 +26,11 @@ A change comes with who made it, and with the message as it is now.
   $ causes edit --from ann --to garden --message $id tomatoes
   <now>  garden  [edited by ann] ann: tomatoes
   {"event":"edited","conversation":"garden","conversation_id":"<id1>","id":"<id3>","own":false,"sender":"ann","ts_ms":<now_ms>,"text":"tomatoes","deleted":false,"encrypted":false,"by":"ann"}
-  $ causes react --from ann --to garden --message $id red
-  <now>  garden  [reaction by ann] ann: tomatoes  {red}
-  {"event":"reaction","conversation":"garden","conversation_id":"<id1>","id":"<id3>","own":false,"sender":"ann","ts_ms":<now_ms>,"text":"tomatoes","deleted":false,"encrypted":false,"reaction":"red","by":"ann"}
+  $ causes react --from ann --to garden --message $id $'red\U000e0041'
+  <now>  garden  [reaction by ann] ann: tomatoes  {red\u{e0041}}
+  {"event":"reaction","conversation":"garden","conversation_id":"<id1>","id":"<id3>","own":false,"sender":"ann","ts_ms":<now_ms>,"text":"tomatoes","deleted":false,"encrypted":false,"reaction":"red\udb40\udc41","by":"ann"}
   $ causes react --from bob --to garden --message $id ripe
-  <now>  garden  [reaction by bob] ann: tomatoes  {red ripe}
+  <now>  garden  [reaction by bob] ann: tomatoes  {red\u{e0041} ripe}
   {"event":"reaction","conversation":"garden","conversation_id":"<id1>","id":"<id3>","own":true,"sender":"ann","ts_ms":<now_ms>,"text":"tomatoes","deleted":false,"encrypted":false,"reaction":"ripe","by":"bob"}
   $ causes react --from ann --to garden --message $id ''
   <now>  garden  [reaction by ann] ann: tomatoes  {ripe}
@@ -71,9 +71,9 @@ What he does on another device, and what happens to the conversation.
 
 What is no text is shown by its bytes.
 
-  $ printf 'a\xfe\x1f' >bytes; causes send --from ann --to garden - <bytes
-  <now>  garden  ann: a\xfe\x1f
-  {"event":"message","conversation":"garden","conversation_id":"<id1>","id":"<id8>","own":false,"sender":"ann","ts_ms":<now_ms>,"text":null,"text_hex":"61fe1f","deleted":false,"encrypted":false}
+  $ printf 'a\0\xfe\x1f' >bytes; causes send --from ann --to garden - <bytes
+  <now>  garden  ann: a\x00\xfe\x1f
+  {"event":"message","conversation":"garden","conversation_id":"<id1>","id":"<id8>","own":false,"sender":"ann","ts_ms":<now_ms>,"text":null,"text_hex":"6100fe1f","deleted":false,"encrypted":false}
 
 What is sealed with a key that he does not have says so.
 

@@ -3,14 +3,16 @@ What is wrong with a command about conversations is said before any node is aske
   $ . "$TRANSCRIPTS/world.sh"; export COLUMBA_CONTACT=$net.1; id=018bcfe5-6800-7000-8000-000000000001
   $ each() { for wrong in "${@:2}"; do misused columba $1 $wrong; done; }
 
-  $ each conversation show list 'create trip' 'rename trip' 'leave trip' 'title trip' 'set trip' 'show trip --as ann'
+  $ each conversation show list 'create trip' 'rename trip' 'leave trip' 'title trip'{,' To sea'} 'set trip' {show,list}' trip --as ann'
   ! columba: which NAME?
   ! columba: which USER?
   ! columba: a conversation needs members
   ! columba: conversation rename: it can be create, leave, title, set, show, members or list
   ! columba: who leaves? --by USER
   ! columba: conversation title NAME TITLE
+  ! columba: conversation title NAME TITLE
   ! columba: set what? --history, --may-send, --may-add or --retention
+  ! columba: --as is for conversation members
   ! columba: --as is for conversation members
   $ each 'conversation leave trip --by ann' ben --member=ben | uniq
   ! columba: conversation leave NAME --by USER
@@ -65,7 +67,7 @@ What is wrong with a command about conversations is said before any node is aske
   ! columba: what is to be done: set, or remove?
   ! columba: set takes a name and a value, which is not empty
 
-  $ each 'history trip' --limit={0,1000001} --{before,after,around,type}=x --at=0 '--at=5 --limit=1001'
+  $ each 'history trip' --limit={0,1000001} --{before,after,around,type}=x --at=0 --{at=5,around=$id}' --limit=1001'
   ! columba: --limit is a number from 1 to 1000000, not '0'
   ! columba: --limit is a number from 1 to 1000000, not '1000001'
   ! columba: --before: 'x' is not a message id (8-4-4-4-12 hexadecimal digits)
@@ -73,6 +75,7 @@ What is wrong with a command about conversations is said before any node is aske
   ! columba: --around: 'x' is not a message id (8-4-4-4-12 hexadecimal digits)
   ! columba: --type: 'x' is none of text, image, file, audio, video, system
   ! columba: --at is a number from 1 to 253402300799999, not '0'
+  ! columba: --around and --at show one page: --limit is at most 1000
   ! columba: --around and --at show one page: --limit is at most 1000
   $ each fetch "x $id" "$id x" $id
   ! columba: CONVERSATION-ID: 'x' is not a message id (8-4-4-4-12 hexadecimal digits)
@@ -85,12 +88,12 @@ What is wrong with a command about conversations is said before any node is aske
   ! columba: --conversation is missing
   ! columba: --user is missing
   ! columba: nothing is to be set
-  $ each 'inbox-set --user ann --conversation trip' --{archived,pinned,marked-unread,muted}=x --muted=8
+  $ each 'inbox-set --user ann --conversation trip' --{archived,pinned,marked-unread,muted}=x --muted=90
   ! columba: --archived is yes or no, not 'x'
   ! columba: --pinned is yes or no, not 'x'
   ! columba: --marked-unread is yes or no, not 'x'
   ! columba: --muted: 'x' is no time up to ten years (8h, 7d), nor ever, nor no
-  ! columba: --muted: '8' is no time up to ten years (8h, 7d), nor ever, nor no
+  ! columba: --muted: '90' is no time up to ten years (8h, 7d), nor ever, nor no
   $ each mark-read --user=ann --conversation=trip '--user=ann --conversation=trip --up-to=x'
   ! columba: --conversation is missing
   ! columba: --user is missing
@@ -125,3 +128,12 @@ For programs it is an error with a code, also if what was given is no text.
   {"error":{"code":"FAILED","text":"standard input cannot be read: Is a directory"}}
   ! {"program":"columba","message":"standard input cannot be read: Is a directory"}
   [2]
+
+A word is taken as it is written, and neither by its beginning nor with more behind it.
+
+  $ near() { for wrong in ${1%?} $1s; do command columba ${2/@/$wrong} --timeout 1 2> err > out; (($? == 1)) || echo "$wrong was taken"; done; }
+  $ near block 'contacts ann @ ben'; near unlink 'devices ann @ phone'; near delete 'row @ t p r'
+  $ near show 'conversation @ trip'; near reset 'secure @ ann'; near delete 'archive @ ann'
+  $ near remove 'members @ trip ann'; near owner 'members role trip @ ann'
+  $ near admins 'conversation set trip --may-add @'; near forever 'conversation set trip --retention @'
+  $ for choice in pinned muted; do near no "inbox-set --user ann --conversation trip --$choice @"; done

@@ -19,6 +19,8 @@ A row is the columns it has. A table has a heading for each name, and the elemen
   $ columba row get profiles ann home street tags
   ROW  street  tags
   home Calle 1 new, vip
+  $ command columba row get profiles ann home tags --format json | gojq -c '[.columns[].rule]'
+  ["set","set"]
   $ columba row get profiles ann work --format json
   {"table":"profiles","partition":"ann","row":"work","columns":[{"name":"city","rule":"last","text":"Quito","put_ts_ms":<now_ms>},{"name":"note","rule":"last","text":"","put_ts_ms":<now_ms>},{"name":"since","rule":"first","text":"2019","put_ts_ms":<now_ms>},{"name":"visits","rule":"greatest","number":256,"text":"\u0000\u0000\u0000\u0000\u0000\u0000\u0001\u0000"}]}
 
@@ -62,10 +64,10 @@ Keys and values are any bytes: from standard input as they are, or in hexadecima
   $ columba row scan bytes one
   ROW   value             x\u{e0041}
   r\x1b a\x00b\x1b[1m\x0a 8 bytes.
-  $ columba row put --hex bytes 00Ff 09fe value=c3A0ff --greatest short=6162 --greatest long=0000000000000102
+  $ columba row put --hex bytes 00Ff 09fe value=c3A0ff one=ff --greatest short=6162 --greatest text=313233343536373839 --greatest long=0000000000000102
   $ columba row scan --hex bytes 00ff
-  ROW    value    long short
-  0x09fe 0xc3a0ff 258  ab
+  ROW    one  value    long short text
+  0x09fe 0xff 0xc3a0ff 258  ab    123456789
   $ columba row get --hex bytes 00ff 09fe value --format json
   {"table":"bytes","partition":null,"partition_hex":"00ff","row":null,"row_hex":"09fe","columns":[{"name":"value","rule":"last","text":null,"text_hex":"c3a0ff","put_ts_ms":<now_ms>}]}
 
@@ -102,6 +104,9 @@ A range is from a key up to before another one. `next` is the cursor of the rows
   $ columba row delete letters all --from e; keys letters all
   [["a","d"],false,null]
   $ columba row delete letters all --to d; keys letters all
+  [["d"],false,null]
+  $ columba row delete letters all '' | head -n 1; keys letters all
+  ! columba: delete of row  in letters all: INVALID: the row's key has no bytes: it needs 1 at least
   [["d"],false,null]
   $ columba row delete files ann --all; columba row scan files ann --format json
   {"table":"files","partition":"ann","rows":[],"more":false,"next":null}

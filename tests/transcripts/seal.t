@@ -2,7 +2,7 @@
 
   $ . "$TRANSCRIPTS/world.sh"; up
   $ here() { columba "$@" | sed -E 's/terminal%20of%20[^.: "]*/<chat>/g'; return "${PIPESTATUS[0]}"; }
-  $ printf 'thirty-two bytes, one of them \0.' >raw; od -An -v -tx1 raw >hex; printf '%064d\n' 7 >other
+  $ printf 'thirty-two bytes, one of them \0.' >raw; od -An -v -tx1 raw >hex; printf '%064d\t\r\n' 7 >other
   $ here seal ann --new-store-key-file raw; test ! -e share
   ! columba: this device of ann has no files yet: --store-key-file or --passphrase-file seals them when they are made
   $ quietly columba secure refused ann; quietly columba archive create ann
@@ -39,6 +39,12 @@ Only who has it can change it.
   $ here secure devices ann --store-key-file other
   secure terminal  since <now>
 
+It has failed if one file is left as it was.
+
+  $ here seal ann --store-key-file raw --new-store-key-file raw --format json | cut -c-60
+  {"error":{"code":"WRONG_KEY","text":"~/share/columba/ann/sec
+  ! {"program":"columba","message":"sealing: WRONG_KEY: ~/shar
+
 A file that is found unsealed, though a key is given, may have been replaced. That is told.
 
   $ quietly columba secure refused bob --keys bob.keys
@@ -53,28 +59,43 @@ A passphrase is typed twice, unseen, and asked for where a file needs it.
   >   for line in "${@:2}"; do asked=$((asked + 1)); eventually is_asked; echo "$line"; done | script -qec "$1" /dev/null >seen
   >   tr -d '\r' <seen | sed 's/ $//'
   > }
+  $ long=$(printf 'sesame %01016d' 0)
   $ is_asked() { (($(grep -cE '(phrase|more|device|key): ' seen) >= asked)); }
-  $ typed 'columba seal bob --store bob --store-key-file other' sesame sesam
+  $ typed 'columba seal bob --store bob --store-key-file other' sesam sesame
   New passphrase:
   Once more:
   columba: the passphrases differ: nothing was changed
   $ typed 'columba seal bob --store bob --store-key-file other' ''
   New passphrase:
   columba: with what? --new-store-key-file FILE, or --new-passphrase-file FILE
-  $ typed 'columba seal bob --store bob --store-key-file other' sesame sesame
+  $ typed 'columba seal bob --store bob --store-key-file other' "$long" "$long"
   New passphrase:
   Once more:
   sealed bob.keys
-  $ typed 'columba secure refused bob --keys bob.keys --format json' sesame
+  $ typed 'columba secure refused bob --keys bob.keys --format json' "$long"
   Passphrase of this device:
   {"rosters":0,"packages":0,"commits":0,"replays":0,"splits":0,"forgeries":0,"welcomes":0,"withheld":0,"last_ms":null}
   $ typed 'columba archive recover ann --store-key-file raw' mistyped
   Recovery key:
   columba: loading the archive: INVALID: that is no recovery key: one has 64 digits, 0-9 and a-f
-  $ echo sesame >phrase; COLUMBA_PASSPHRASE_FILE=phrase here seal bob --store bob --new-store-key-file raw
+  $ echo -n "$long" >phrase; COLUMBA_PASSPHRASE_FILE=phrase here seal bob --store bob --new-store-key-file raw
   sealed bob.keys
   $ typed 'columba secure refused bob --keys bob.keys --store-key-file other'
   columba: opening this device's keys: WRONG_KEY: ./bob.keys: wrong store key: give the one it was sealed with
+
+It is asked for once, and only where it could help.
+
+  $ for words in 'search ann word' 'seal ann --new-store-key-file raw'; do typed "columba $words" wrong | grep -v ^sealed | cut -d : -f 1-3; done
+  Passphrase of this device:
+  columba: opening the store: WRONG_KEY
+  Passphrase of this device:
+  columba: sealing: WRONG_KEY
+  $ typed 'columba search zoe word' | cut -d '(' -f 1 | xargs
+  columba: nothing is kept here for zoe
+  $ quietly columba secure refused eve --keys eve.keys
+  $ COLUMBA_STORE_KEY_FILE=other here seal eve --store eve --passphrase-file phrase --new-store-key-file raw
+  sealed eve.keys
+  ! columba: eve.keys was not sealed before
 
 What is no key or no passphrase is refused.
 
@@ -91,7 +112,7 @@ What is no key or no passphrase is refused.
   $ printf %01024d 0 >bad; with --store-key-file bad
   ! columba: bad: a key or a passphrase has 1 to 1023 bytes
   [2]
-  $ printf %-1023s $(<other) >padded; here secure devices ann --store-key-file padded
+  $ printf %-1023s "$(<other)" >padded; here secure devices ann --store-key-file padded
   secure terminal  since <now>
   $ for text in %062d %066d %063dg; do printf $text 0 >bad; with --store-key-file bad; done
   ! columba: bad: neither 64 hexadecimal digits nor 32 raw bytes
@@ -110,8 +131,8 @@ Each keyspace, user and device has a place of its own in the data folder, whatev
   $ place() { command columba search "$@" word 2>&1 | grep -o '(/[^ ]*/' | steady; }
   $ place 'azAZ09-_@[`{/:..é'
   (~/share/columba/azAZ09-_%40%5B%60%7B%2F%3A%2E%2E%C3%A9/
-  $ place cid --keyspace second
-  (~/share/columba/@second/cid/
+  $ place cid --keyspace ../second
+  (~/share/columba/@%2E%2E%2Fsecond/cid/
   $ XDG_DATA_HOME=relative place cid
   (~/.local/share/columba/cid/
   $ (unset XDG_DATA_HOME; place cid; unset HOME; command columba secure devices cid)

@@ -84,13 +84,21 @@ Members come and go, and all see the same group.
   {"conversation":"garden","done":"add","members":["cid","dora"]}
   $ columba secure remove ann garden dora --format json
   {"conversation":"garden","done":"remove","members":["dora"]}
-  $ columba secure add ann nowhere cid | cut -d : -f 1-3
-  ! columba: changing who is in nowhere: UNKNOWN_CONVERSATION
   $ columba secure compare ann garden | tr 0-9 '[#*]' | head -n 1; tail -n 1 out; digits=$(head -n 1 out | xargs)
       ##### ##### ##### ##### ##### #####
   3 devices, epoch 3. Every member sees the same, unless the nodes have split the group
   $ columba secure compare ann garden --format json | sed "s/$digits/<the same>/"
   {"conversation":"garden","epoch":3,"devices":3,"digits":"<the same>"}
-  $ columba secure compare ann nowhere | cut -d : -f 1-2
-  ! columba: the group of nowhere
-  $ columba secure add ann garden dora
+  $ columba secure add ann garden dora; columba secure remove ann garden cid
+  $ quietly columba secure compare ann garden; tail -n 1 out | cut -d . -f 1
+  3 devices, epoch 5
+  $ command columba secure compare ann garden --format json | gojq -c '[.devices, .epoch]'
+  [3,5]
+
+What fails ends with 2, and has no result.
+
+  $ for act in 'add ann nowhere cid' 'send ann nowhere text' 'compare ann nowhere'
+  > do command columba secure $act --format json >out 2>err; echo $? $(gojq .error.doing out); done
+  2 "changing who is in nowhere"
+  2 "sending to nowhere"
+  2 "the group of nowhere"

@@ -9,6 +9,8 @@ A second device reads nothing until the first one has let it in, by the digits t
   ! {"program":"columba","message":"this device is not linked to ann yet, and can read nothing. On one that is: columba secure link ann 'secure terminal' # # # # # # --device 'phone'"}
   $ quietly columba sync ann --secure; grep -c "link ann 'secure terminal' $digits --device 'phone'" err
   1
+  $ quietly columba sync ann --secure -d watch; grep -c "link ann 'watch' " err
+  1
   $ secure link ann 'secure terminal' $digits
   ! columba: only a linked device can do that, and this command acts as 'secure terminal', which is not. Run it where one is, with its name: --device 'phone'
   [2]
@@ -68,6 +70,7 @@ In a terminal they are a QR code too.
   $ secure unlink ann 'secure terminal' -d phone
   phone  since <now>
   $ command columba devices ann | cut -d ' ' -f 1
+  watch
   phone
   $ secure unlink ann nothing -d phone
   ! columba: unlinking nothing: NOT_FOUND: ann has no device nothing
@@ -104,6 +107,26 @@ A list of devices that the nodes have made up is refused, and counted.
   {"event":"devices","conversation":null,"conversation_id":null,"id":null,"own":false,"problem":"what the nodes show as this user's devices is refused: it is older than one that was shown before. What was known before holds","by":"ann"}
   $ secure refused bob --keys bobs --format json
   {"rosters":2,"packages":0,"commits":0,"replays":0,"splits":0,"forgeries":0,"welcomes":0,"withheld":0,"last_ms":<now_ms>}
+
+Each kind has a count of its own.
+
+  $ python3 -c 'import sqlite3; sqlite3.connect("bobs", isolation_level=None).executemany(
+  >     "INSERT INTO refusals (kind, number, mark, at_s) VALUES (?1, 10 + ?1, zeroblob(1), 0)", zip(range(8)))'
+  $ secure refused bob --keys bobs --format json
+  {"rosters":10,"packages":11,"commits":12,"replays":13,"splits":14,"forgeries":15,"welcomes":16,"withheld":17,"last_ms":<now_ms>}
+
+A device that has never had a session is unlinked too. No name steers the terminal.
+
+  $ odd=$'odd\U000e0041'; quietly columba secure devices $odd -d $odd
+  $ quietly columba secure devices bob $odd --keys bobs; quietly columba secure devices $odd --format json
+  $ secure link $odd 'secure terminal' $(gojq -r .digits out) -d $odd
+  odd\u{e0041}  since <now>
+  secure terminal  since <now>
+  $ told() { quietly columba secure devices bob $odd --keys bobs; columba sync bob --secure --keys bobs "$@"; }; told
+  [devices] odd\u{e0041} has a new device: secure terminal
+  $ secure unlink $odd 'secure terminal' -d $odd; told --format json
+  odd\u{e0041}  since <now>
+  {"event":"devices","conversation":null,"conversation_id":null,"id":null,"own":false,"text":"has removed a device: secure terminal","by":"odd\udb40\udc41"}
 
 Keys are one device's.
 

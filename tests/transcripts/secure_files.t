@@ -23,6 +23,14 @@ A file goes with an encrypted message, and is saved by the URL that only its rea
   ! columba: putting nothing: NOT_FOUND: nothing: No such file or directory
   [2]
 
+Its name steers no terminal.
+
+  $ odd=sent/$'odd\U000e0041'; echo odd >$odd
+  $ quietly columba secure send ann garden odd --attach $odd
+  $ eventually has_come nodes; grep -o '\[[^ ]*' came; columba secure save bob "$url"
+  [odd\u{e0041},
+  ./odd\u{e0041}
+
 It may lie in a directory, where it cannot be read either.
 
   $ quietly columba secure send ann garden far --attach sent/heron.jpg --directory far
@@ -48,5 +56,7 @@ Or at a server, which gets the authorization from the environment.
   ! columba: putting copy: FORBIDDEN: HTTP 401 for http://127.0.0.1:PORT/files/<id6>.0: it takes another authorization
   $ tail -n +2 asked | steady
   Authorization: Bearer sesame
+  $ columba secure save bob "${url/directory/endpoint}" third --endpoint http://127.0.0.1:$port/files | grep -o 'HTTP 401'
+  HTTP 401
   $ columba secure send ann garden x --attach copy --endpoint https://127.0.0.1:$port --endpoint-ca nothing | grep -o "CA cert"
   CA cert

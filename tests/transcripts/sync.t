@@ -59,6 +59,14 @@ A device is woken by its token, until it has none.
   ! columba: setting the push token of phone: TOO_LARGE: the token has 1025 bytes, and may have 1024
   [2]
 
+No name steers the terminal.
+
+  $ odd=$'odd\U000e0041'; quietly columba conversation create $odd --by $odd --member bob
+  $ has_come() { command columba sync bob >>came; grep -q "$1" came; }; eventually has_come joined
+  $ quietly columba send --from $odd --to $odd Hello; eventually has_come Hello; grep -v wake came | steady | sed 's/ $//'
+  odd\u{e0041}  [joined by odd\u{e0041}]
+  <now>  odd\u{e0041}  odd\u{e0041}: Hello
+
 A device that is unlinked is gone for good.
 
   $ columba devices bob unlink phone

@@ -206,7 +206,7 @@ static void an_export_has_each_conversation_once_and_keeps_who_may_read_the_file
 {
     (void)state;
     static const char *const conversations[] = {"a", "b"};
-    static const mode_t modes[] = {0600, 0640};
+    static const mode_t modes[] = {0600, 0664};
     struct stat about;
     write_lines(conversations, 2);
     assert_int_equal(columba("import %s", file), 0);
@@ -245,6 +245,7 @@ static bool second_ping_refuse(struct fake_node *fake, const struct message *req
                                struct message *answer)
 {
     *answer = (struct message){.type = MESSAGE_STATUS, .status = {.error = ERR_INVALID}};
+    usleep(fake->asked[MESSAGE_PING] == 3 ? 5000 : 0); /* the two that count differ */
     return request->type == MESSAGE_PING && fake->asked[MESSAGE_PING] == 2;
 }
 
@@ -254,6 +255,15 @@ static void one_ping_that_is_lost_is_a_failure(void **state)
     node->script = second_ping_refuse;
     assert_int_equal(columba("ping --count 3"), 2);
     said("2 of 3 answered");
+    double least, mean, most;
+    node->asked[MESSAGE_PING] = 0;
+    assert_int_equal(columba("ping --count 3 --format json"), 2);
+    said("\"min_ms\"");
+    assert_int_equal(sscanf(strstr(output, "\"min_ms\""),
+                            "\"min_ms\":%lf,\"mean_ms\":%lf,\"max_ms\":%lf", &least, &mean, &most),
+                     3);
+    assert_true(least <= most && most >= 5);
+    assert_true(2 * mean > (least + most) * 0.999 && 2 * mean < (least + most) * 1.001);
 }
 
 static bool revision_7_keep(struct fake_node *fake, const struct message *request,
@@ -300,6 +310,7 @@ static bool gap_tell(struct fake_node *fake, const struct message *request, stru
 static void a_gap_is_told_with_the_conversations_where_something_came_since(void **state)
 {
     (void)state;
+    strcpy(node->inbox_names[2], "c\U000e0041");
     for (uint32_t i = 0; i < 3; i++) {
         node->inbox[i].conversation =
             id_of_name(ID_CONVERSATION, slice_of_text(node->inbox_names[i]));
@@ -323,8 +334,12 @@ static void a_gap_is_told_with_the_conversations_where_something_came_since(void
     gap_since_ms = 0;
     node->has_unfollowed = true;
     assert_int_equal(columba("sync ann"), 0);
-    said("since some time may be missing here: see the histories of a, b, c\n"
+    said("since some time may be missing here: see the histories of a, b, c\\u{e0041}\n"
          "[more channels than are followed] see the inbox for the others\n");
+    fake_refuse(node, (struct message_status){.error = ERR_UNKNOWN_CONVERSATION});
+    node->refused_type = MESSAGE_CONVERSATION_GET; /* their names */
+    assert_int_equal(columba("sync ann"), 0);
+    said("see the histories\n");
     fake_refuse(node, (struct message_status){.error = ERR_INVALID});
     node->refused_type = MESSAGE_INBOX_READ;
     assert_int_equal(columba("sync ann"), 0);
@@ -453,6 +468,8 @@ static void a_change_of_unknown_outcome_tells_how_to_make_sure(void **state)
     snprintf(advice, sizeof(advice), "the same command with --stamp %ju makes sure",
              (uintmax_t)row_asked.stamp);
     said(advice);
+    assert_int_equal(columba("row delete t p r --stamp 4294967297"), 2);
+    assert_int_equal(row_asked.stamp, 4294967297);
     assert_int_equal(columba("row put t p r a=1 --if-absent"), 2);
     said("or be done yet: see row get --serial");
     assert_int_equal(columba("row get t p r --serial"), 2);
@@ -526,15 +543,16 @@ static void an_inbox_says_where_it_does_not_know_the_count_or_the_name(void **st
                                    .unread_is_at_least = true,
                                    .has_unread = true,
                                    .mentions = 200};
-    node->inbox[1] = (struct message_inbox_row){.conversation = {{7}}, .last = {{1}}};
+    node->inbox[1] =
+        (struct message_inbox_row){.conversation = {{7}}, .last = {{1}}, .has_left = true};
     fake_refuse(node, (struct message_status){.error = ERR_UNKNOWN_CONVERSATION});
     node->refused_type = MESSAGE_CONVERSATION_GET;
     assert_int_equal(columba("inbox ann"), 0);
     said(" 10000+ @200 ");
-    said("\n07000000-0000-0000-0000-000000000000     channel ");
+    said("\n07000000-0000-0000-0000-000000000000 channel, left ");
     assert_int_equal(columba("--format json inbox ann"), 0);
     said("\"unread\":10000,\"unread_is_at_least\":true,\"has_left\":false");
-    said("\"unread\":null,\"unread_is_at_least\":false,\"has_left\":false");
+    said("\"unread\":null,\"unread_is_at_least\":false,\"has_left\":true");
     assert_int_equal(columba("conversation list ann"), 2);
     said("columba: the name of conversation 60b9bb1f-0000-0b06-cba8-922449e3ed44 cannot be found");
     assert_int_equal(columba("conversation create a ann"), 2);
@@ -669,5 +687,6 @@ int main(void)
         PROGRAM_TEST(contacts_are_listed_also_behind_a_page_without_any),
         PROGRAM_TEST(pings_are_timed_each_by_itself_and_without_the_connecting),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL) + programs_ctl_tests();
+    return cmocka_run_group_tests(tests, NULL, NULL) + programs_ctl_tests() +
+           programs_pages_tests();
 }
