@@ -27,6 +27,7 @@ static bool text_write(struct tool *tool, const char *path, const char *text)
 {
     int file = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     ssize_t size = (ssize_t)strlen(text);
+    errno = file >= 0 ? ENOSPC : errno; /* a short write sets none */
     bool is_written = file >= 0 && write(file, text, (size_t)size) == size && fsync(file) == 0;
     if (!is_written) {
         tool_say(tool, "%s: %s%s", path, strerror(errno),
