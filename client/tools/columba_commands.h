@@ -20,8 +20,11 @@
       "read back every conversation of FILE and compare it with the file")                             \
     X("export", export_command, "CONVERSATION … [--user USER] [--output FILE]",                        \
       "write conversations as JSON Lines, which import reads: importing an export changes\n"           \
-      "nothing. With --user all conversations of that user. Messages are written as they are\n"        \
-      "now; reactions, columns, pins, roles and settings are not")                                     \
+      "nothing. With --user all conversations of that user; of those and of the named ones\n"          \
+      "only what that user may read, and no members of one that the user has left. Messages are\n"     \
+      "written as they are now; reactions, columns, pins, roles and settings are not. So after\n"      \
+      "an import into a fresh keyspace every member reads everything, also one who had joined\n"       \
+      "a conversation of --history joining late")                                                      \
     X("conversation", conversation_command,                                                            \
       "create|leave|title|set|show|members NAME … | list USER",                                        \
       "create NAME [--by USER] --member USER …: make a conversation, or add members to it;\n"        \

@@ -9,6 +9,9 @@
  *   {"conversation", "id", "sender", "ts_ms", "text" or "text_hex", "type", "media_url", and what
  *    envelope.h says}
  *
+ * With --user everything is read as that user. Who has left is not told the members: the list is
+ * empty then, so that an import makes nobody one.
+ *
  * Reactions and columns are left out, and counted. Pages are written as they come. A message that
  * cannot be opened is left out and counted, and the export has failed then: it is not all there.
  */
@@ -30,6 +33,7 @@
 struct export
 {
     struct tool *tool;
+    const char *reader; /* NULL: whoever the identity is */
     FILE *out;
     char beside[PATH_MAX]; /* where it is written until it is whole; empty: in its place */
     uint64_t messages;
@@ -89,13 +93,38 @@ static bool add_member(struct tool *tool, void *user, const struct columba_membe
                                                  command_id_json(&member->read_up_to))) == 0;
 }
 
+/* Whatever else goes wrong here is said by the calls that follow. */
+static bool reader_has_left(const struct export *export, const char *name)
+{
+    if (!export->reader) {
+        return false;
+    }
+    struct columba_client *client = export->tool->client;
+    const struct columba_members_read members = {
+        .conversation = name, .limit = 1, .reader = export->reader};
+    const struct columba_history_read history = {
+        .conversation = name, .limit = 1, .reader = export->reader};
+    struct columba_future *is_in = columba_members(client, &members, NULL);
+    struct columba_future *was_in = columba_history(client, &history, NULL);
+    bool has_left = is_in && was_in && columba_future_wait(is_in) == COLUMBA_ERROR_NOT_A_MEMBER &&
+                    columba_future_wait(was_in) == COLUMBA_ERROR_OK;
+    columba_future_destroy(is_in);
+    columba_future_destroy(was_in);
+    return has_left;
+}
+
 static bool write_conversation(struct export *export, const char *name)
 {
     struct tool *tool = export->tool;
+    if (reader_has_left(export, name)) {
+        write_line(export, json_pack("{s:s, s:[], s:b}", "conversation", name, "members",
+                                     "members_are_all", true));
+        return true;
+    }
     struct columba_future *got = columba_conversation_get(tool->client, name, NULL);
     json_t *members = json_array();
     bool is_good = tool_wait(tool, got, "reading conversation %s", name) &&
-                   command_each_member(tool, name, NULL, add_member, members);
+                   command_each_member(tool, name, export->reader, add_member, members);
     if (is_good) {
         write_line(export,
                    json_pack("{s:s, s:o, s:O, s:b}", "conversation", name, "created_at_ms",
@@ -116,6 +145,7 @@ static bool write_messages(struct export *export, const char *name)
         const struct columba_history_read read = {.conversation = name,
                                                   .after = has_after ? &after : NULL,
                                                   .limit = COLUMBA_PAGE_MAX_ROWS,
+                                                  .reader = export->reader,
                                                   .oldest_first = true};
         struct columba_future *future = columba_history(export->tool->client, &read, NULL);
         bool is_read = tool_wait(export->tool, future, "reading %s", name);
@@ -268,12 +298,14 @@ enum tool_exit export_command(struct tool *tool, int argc, const char **argv)
     char *path = NULL;
     struct export export = {.tool = tool};
     const struct poptOption table[] = {
-        {"user", 0, POPT_ARG_STRING, &user, 0, "all conversations of this user", "USER"},
+        {"user", 0, POPT_ARG_STRING, &user, 0,
+         "all conversations of this user, and of each only what this user may read", "USER"},
         {"output", 'o', POPT_ARG_STRING, &path, 0, "write there (standard output)", "FILE"},
         POPT_TABLEEND,
     };
     enum tool_exit result;
     if (tool_parse(tool, argc, argv, table, 0, (size_t)argc, &result)) {
+        export.reader = user;
         result = run(&export, user, path);
     }
     free(user);

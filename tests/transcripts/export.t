@@ -70,6 +70,27 @@ What cannot be opened is left out, and then the export has failed: the one befor
   ! columba: 1 messages are stored unsealed although a key is set
   23
 
+With `--user` it has what that user may read, whoever asks: nothing from before a late one came,
+nothing from after one left, and then no members, so that importing it brings nobody back.
+
+  $ quietly columba conversation create club --member kim --member lea
+  $ quietly columba conversation set club --history joining
+  $ quietly columba send --from kim --to club early; quietly columba members add club max
+  $ quietly columba send --from kim --to club both; quietly columba members remove club lea
+  $ eventually says club columba conversation list max; eventually says club columba inbox lea
+  $ quietly columba send --from kim --to club late
+  $ for user in kim lea max; do
+  >   command columba export --user $user | tee $user | gojq -c '.text // (.members | map(.name) | sort)' | xargs
+  > done
+  [kim,max] early both late
+  [] early both
+  [kim,max] both late
+  $ command columba export club --user max | cmp - max
+  $ quietly columba import lea; columba conversation members club | sort | xargs
+  kim max
+  $ columba export club --user ann | cut -d ';' -f 1
+  ! columba: reading the members of club: NOT_A_MEMBER: the user is not a member of the conversation
+
 What else may go wrong:
 
   $ columba export
