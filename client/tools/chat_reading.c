@@ -142,19 +142,21 @@ static bool take_name(struct chat_reading *reading, uint64_t line, const char *w
     return !problem;
 }
 
-static bool check_time(struct chat_reading *reading, const struct chat_entry *entry)
+/* `id_ms`: the time in the message's id, which is the one that nodes hold against their clocks. */
+static bool check_time(struct chat_reading *reading, const struct chat_entry *entry, int64_t id_ms)
 {
     int64_t now_ms = (int64_t)reading->options->now_ms;
+    bool is_ahead = id_ms > now_ms + (int64_t)CHAT_AHEAD_MAX_MS;
     if (entry->ts_ms < 0) {
         chat_reading_bad(reading, entry->line,
                          "its time lies before 1970 (%" PRId64 " ms), which cannot be stored",
                          entry->ts_ms);
         return false;
     }
-    if (entry->ts_ms > now_ms + (int64_t)CHAT_AHEAD_MAX_MS) {
+    if (is_ahead || entry->ts_ms > COLUMBA_TIME_MAX_MS) {
         chat_reading_bad(reading, entry->line,
                          "its time %" PRId64 " lies in the future (milliseconds are expected)",
-                         entry->ts_ms);
+                         is_ahead ? id_ms : entry->ts_ms);
         return false;
     }
     if (entry->ts_ms > CHAT_SECONDS_MAX / 1000 && entry->ts_ms < CHAT_SECONDS_MAX) {
@@ -164,9 +166,9 @@ static bool check_time(struct chat_reading *reading, const struct chat_entry *en
     return true;
 }
 
-static bool check(struct chat_reading *reading, const struct chat_entry *entry)
+static bool check(struct chat_reading *reading, const struct chat_entry *entry, int64_t id_ms)
 {
-    if (!check_time(reading, entry)) {
+    if (!check_time(reading, entry, id_ms)) {
         return false;
     }
     if (entry->text.size > COLUMBA_BODY_MAX_BYTES) {
@@ -278,14 +280,18 @@ bool chat_reading_take(struct chat_reading *reading, const struct chat_entry *en
     char conversation[COLUMBA_NAME_MAX_BYTES + 1];
     char sender[COLUMBA_NAME_MAX_BYTES + 1];
     if (!take_name(reading, entry->line, "conversation", entry->conversation, conversation) ||
-        !take_name(reading, entry->line, "sender", entry->sender, sender) ||
-        !check(reading, entry)) {
+        !take_name(reading, entry->line, "sender", entry->sender, sender)) {
+        return true;
+    }
+    struct columba_id id = {{0}};
+    bool has_own_id = own_id(entry->id, sender, &id);
+    int64_t id_ms = has_own_id ? (int64_t)columba_message_id_unix_ms(&id) : entry->ts_ms;
+    if (!check(reading, entry, id_ms)) {
         return true;
     }
     const struct columba_envelope *envelope = entry->envelope;
     if (envelope && envelope->lifetime_s > 0 &&
-        (uint64_t)entry->ts_ms + envelope->lifetime_s * UINT64_C(1000) <=
-            reading->options->now_ms) {
+        (uint64_t)id_ms + envelope->lifetime_s * UINT64_C(1000) <= reading->options->now_ms) {
         chat_reading_leave_out(reading, entry->line, "a message whose lifetime is over");
         return true;
     }
@@ -309,7 +315,8 @@ bool chat_reading_take(struct chat_reading *reading, const struct chat_entry *en
     message->type = entry->type ? entry->type : COLUMBA_TYPE_TEXT;
     message->line = entry->line;
     message->hash = hash_of(entry, sender);
-    message->has_own_id = own_id(entry->id, message->sender, &message->id);
+    message->id = id;
+    message->has_own_id = has_own_id;
     message->has_foreign_id = entry->id.size > 0 && !message->has_own_id;
     reading->draft_count++;
     return true;

@@ -52,6 +52,18 @@ Another cluster has the same afterwards: ids, times, members and what they have 
   $ node_stop 1; up; columba import all; command columba export hall garden | cmp - all
   6 messages in 2 conversations with 3 members; 0 bad lines, 0 conversations failed
 
+A sender may have said any time. What counts for the future, and for a lifetime, is that in the id.
+
+  $ quietly columba conversation create clock --member ann; quietly columba send --from ann --to clock x
+  $ command columba export clock | tail -n 1 >line
+  $ for change in .ts_ms=253402300799999 '.ts_ms=1|.lifetime_s=3600' .ts_ms=253402300800000; do
+  >   gojq -c "$change" line | columba import - --dry-run --format json | grep -o '"messages":.\|lies in the future'
+  > done
+  "messages":1
+  "messages":1
+  "messages":0
+  lies in the future
+
 What cannot be opened is left out, and then the export has failed: the one before it stays.
 
   $ printf %032d 1 >key; chmod 600 key; cp all before
