@@ -11,11 +11,26 @@
 #include "client/tools/line_reader.h"
 
 /* "encrypted" is what `history` tells besides; it follows from the key. */
-static const char *const known_keys[] = {
-    "conversation", "sender",        "ts_ms",      "text",           "text_hex",
-    "id",           "type",          "media_url",  "members",        "encrypted",
-    "problem",      "created_at_ms", "reply_to",   "mentions",       "mentions_everybody",
-    "lifetime_s",   "media_bytes",   "media_hash", "members_are_all"};
+static const char *const known_keys[] = {"conversation",
+                                         "sender",
+                                         "ts_ms",
+                                         "text",
+                                         "text_hex",
+                                         "id",
+                                         "type",
+                                         "media_url",
+                                         "members",
+                                         "encrypted",
+                                         "problem",
+                                         "created_at_ms",
+                                         "reply_to",
+                                         "mentions",
+                                         "mentions_everybody",
+                                         "lifetime_s",
+                                         "media_bytes",
+                                         "media_hash",
+                                         "members_are_all",
+                                         "media_url_hex"};
 
 static struct slice slice_of_json(const json_t *text)
 {
@@ -95,14 +110,11 @@ static int digit_of(char character)
     return at ? (int)(at - digits) : -1;
 }
 
-/* "text", or the bytes of "text_hex" in `*out_bytes`, which the caller frees. */
-static bool take_body(struct chat_reading *reading, uint64_t line, const json_t *object,
-                      uint8_t **out_bytes, struct slice *out_text)
+/* The bytes of a text of digits, in `*out_bytes`, which the caller frees. */
+static bool take_hex(struct chat_reading *reading, uint64_t line, const json_t *object,
+                     const char *key, uint8_t **out_bytes, struct slice *out_text)
 {
-    const json_t *hex = json_object_get(object, "text_hex");
-    if (!json_is_string(hex)) {
-        return take_text(reading, line, object, "text", out_text);
-    }
+    const json_t *hex = json_object_get(object, key);
     size_t size = json_string_length(hex) / 2;
     const char *digits = json_string_value(hex);
     uint8_t *bytes = malloc(size + 1);
@@ -114,11 +126,30 @@ static bool take_body(struct chat_reading *reading, uint64_t line, const json_t 
         bytes[i] = (uint8_t)((unsigned)high << 4 | (unsigned)low);
     }
     if (!is_good) {
-        chat_reading_bad(reading, line, "\"text_hex\" is no even number of hexadecimal digits");
+        chat_reading_bad(reading, line, "\"%s\" is no even number of hexadecimal digits", key);
     }
     *out_bytes = bytes;
     *out_text = slice_of(bytes, size);
     return is_good;
+}
+
+static bool take_body(struct chat_reading *reading, uint64_t line, const json_t *object,
+                      uint8_t **out_bytes, struct slice *out_text)
+{
+    return json_is_string(json_object_get(object, "text_hex"))
+               ? take_hex(reading, line, object, "text_hex", out_bytes, out_text)
+               : take_text(reading, line, object, "text", out_text);
+}
+
+static bool take_url(struct chat_reading *reading, uint64_t line, const json_t *object,
+                     uint8_t **out_bytes, struct slice *out_url)
+{
+    const json_t *url = json_object_get(object, "media_url");
+    if (json_is_string(url)) {
+        *out_url = slice_of_json(url);
+    }
+    return !json_is_string(json_object_get(object, "media_url_hex")) ||
+           take_hex(reading, line, object, "media_url_hex", out_bytes, out_url);
 }
 
 /* A member is a name, or {"name", "read_up_to": id or null}. */
@@ -175,36 +206,43 @@ static void tell_unknown(struct chat_reading *reading, uint64_t line, json_t *ob
     }
 }
 
+static bool take_envelope(struct chat_reading *reading, const json_t *object,
+                          struct envelope_read *beside, struct chat_entry *entry)
+{
+    const char *problem = envelope_read_json(object, beside);
+    if (!problem && !entry->media_url.size &&
+        (beside->envelope.media_hash || beside->envelope.media_bytes > 0)) {
+        problem = "size or hash of a medium without its \"media_url\"";
+    }
+    if (problem) {
+        chat_reading_bad(reading, entry->line, "%s", problem);
+    }
+    entry->envelope = beside->is_there ? &beside->envelope : NULL;
+    return !problem;
+}
+
 static bool take_message(struct chat_reading *reading, uint64_t line, const json_t *object,
                          struct slice conversation)
 {
     struct chat_entry entry = {.conversation = conversation, .line = line};
-    uint8_t *bytes = NULL;
-    char number[32];
-    const json_t *url = json_object_get(object, "media_url");
-    if (json_is_string(url)) {
-        entry.media_url = slice_of_json(url);
-    }
     struct envelope_read beside;
-    const char *problem = envelope_read_json(object, &beside);
-    if (problem || (!entry.media_url.size &&
-                    (beside.envelope.media_hash || beside.envelope.media_bytes > 0))) {
-        chat_reading_bad(reading, line, "%s",
-                         problem ? problem : "size or hash of a medium without its \"media_url\"");
-        return true;
-    }
-    entry.envelope = beside.is_there ? &beside.envelope : NULL;
+    uint8_t *bytes = NULL;
+    uint8_t *url = NULL;
+    char number[32];
     if (json_object_get(object, "problem")) {
         chat_reading_bad(reading, line, "its text could not be opened when it was written here");
         return true;
     }
-    bool is_good = take_text(reading, line, object, "sender", &entry.sender) &&
+    bool is_good = take_url(reading, line, object, &url, &entry.media_url) &&
+                   take_envelope(reading, object, &beside, &entry) &&
+                   take_text(reading, line, object, "sender", &entry.sender) &&
                    take_time(reading, line, object, &entry.ts_ms) &&
                    take_body(reading, line, object, &bytes, &entry.text) &&
                    take_type(reading, line, object, &entry.type) &&
                    take_id(reading, line, object, number, sizeof(number), &entry.id);
     bool goes_on = !is_good || chat_reading_take(reading, &entry);
     free(bytes);
+    free(url);
     return goes_on;
 }
 

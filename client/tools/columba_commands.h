@@ -149,7 +149,11 @@ bool command_message_id(struct tool *tool, const char *option, const char *text,
                         struct columba_id *out_id);
 /* An id as a JSON text; null for none. */
 json_t *command_id_json(const struct columba_id *id);
-/* Bytes as "text"; what is not UTF-8 cannot be a JSON text and is null, with "text_hex". */
+/* Bytes as NAME; what is not UTF-8 cannot be a JSON text and is null, with NAME_hex. */
+void command_add_named_bytes(json_t *object, const char *name, const void *bytes, size_t count);
+/* The same as "media_url", where the message has one. */
+void command_add_media_url(json_t *object, const struct columba_message *message);
+/* The same as "text". */
 void command_add_bytes(json_t *object, const void *bytes, size_t count);
 /* The same of a message's body. */
 void command_add_body(json_t *object, const struct columba_message *message);

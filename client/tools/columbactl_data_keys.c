@@ -80,7 +80,7 @@ enum tool_exit data_key_make(struct tool *tool, const char *folder, bool rotates
     }
     sodium_memzero(&file, sizeof file);
     if (is_made && tool->is_json) {
-        tool_print_json(tool, json_pack("{s:s, s:s}", "file", path, "key", id));
+        tool_print_json(tool, json_pack("{s:o, s:s}", "file", tool_json_text(path), "key", id));
     } else if (is_made) {
         printf("%s\n", path);
     }

@@ -41,7 +41,7 @@ struct keys {
 static enum tool_exit path_print(struct tool *tool, const char *path)
 {
     if (tool->is_json) {
-        tool_print_json(tool, json_pack("{s:s}", "file", path));
+        tool_print_json(tool, json_pack("{s:o}", "file", tool_json_text(path)));
     } else {
         printf("%s\n", path);
     }

@@ -21,7 +21,7 @@ static bool path_tell(struct rotation *rotation, const char *path)
     if (!rotation->tool->is_json) {
         printf("%s\n", path);
     }
-    return json_array_append_new(rotation->files, json_string(path)) == 0;
+    return json_array_append_new(rotation->files, tool_json_text(path)) == 0;
 }
 
 /* ---- those who were certified ---- */

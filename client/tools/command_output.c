@@ -10,6 +10,8 @@
 #include "client/tools/chat_reading.h"
 #include "client/tools/columba_commands.h"
 
+/* Longer than any key of our own objects. */
+#define KEY_BYTES 64
 /* 31 December 9999. */
 #define TIME_SHOWN_MAX_MS UINT64_C(253402300799999)
 
@@ -48,11 +50,13 @@ void command_time_text(uint64_t unix_ms, char *out_text)
     }
 }
 
-void command_add_bytes(json_t *object, const void *bytes, size_t count)
+void command_add_named_bytes(json_t *object, const char *name, const void *bytes, size_t count)
 {
     json_t *text = json_stringn(bytes, count);
-    json_object_set_new(object, "text", text ? text : json_null());
+    json_object_set_new(object, name, text ? text : json_null());
     if (!text && count > 0) {
+        char hex_name[KEY_BYTES];
+        snprintf(hex_name, sizeof(hex_name), "%s_hex", name);
         char *hex = calloc(count, 2);
         for (size_t i = 0; hex && i < count; i++) {
             static const char digits[] = "0123456789abcdef";
@@ -60,8 +64,21 @@ void command_add_bytes(json_t *object, const void *bytes, size_t count)
             hex[2 * i] = digits[byte >> 4];
             hex[2 * i + 1] = digits[byte & 15u];
         }
-        json_object_set_new(object, "text_hex", json_stringn(hex, 2 * count));
+        json_object_set_new(object, hex_name, json_stringn(hex, 2 * count));
         free(hex);
+    }
+}
+
+void command_add_bytes(json_t *object, const void *bytes, size_t count)
+{
+    command_add_named_bytes(object, "text", bytes, count);
+}
+
+void command_add_media_url(json_t *object, const struct columba_message *message)
+{
+    if (message->media_url[0]) {
+        command_add_named_bytes(object, "media_url", message->media_url,
+                                strlen(message->media_url));
     }
 }
 

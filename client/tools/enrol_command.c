@@ -83,7 +83,8 @@ static bool key_make(struct tool *tool, const char *path)
     bool is_written = text_keep(tool, path, secret);
     explicit_bzero(secret, sizeof(secret));
     if (is_written && tool->is_json) {
-        tool_print_json(tool, json_pack("{s:s, s:s}", "file", path, "public_key", public));
+        tool_print_json(
+            tool, json_pack("{s:o, s:s}", "file", tool_json_text(path), "public_key", public));
     } else if (is_written) {
         printf("%s\n", public);
     }
@@ -148,7 +149,7 @@ static bool identity_finish(struct tool *tool, const char *path, const char *cer
     explicit_bzero(text, sizeof(text));
     free(next);
     if (is_finished && tool->is_json) {
-        tool_print_json(tool, json_pack("{s:s}", "file", path));
+        tool_print_json(tool, json_pack("{s:o}", "file", tool_json_text(path)));
     } else if (is_finished) {
         printf("%s\n", path);
     }
@@ -212,7 +213,7 @@ static enum tool_exit token_use(struct tool *tool, const char *path, const char 
     bool is_done = identity_take(tool, user, text) && text_keep(tool, path, text);
     explicit_bzero(text, sizeof(text));
     if (is_done && tool->is_json) {
-        tool_print_json(tool, json_pack("{s:s}", "file", path));
+        tool_print_json(tool, json_pack("{s:o}", "file", tool_json_text(path)));
     } else if (is_done) {
         printf("%s\n", path);
     }

@@ -77,9 +77,7 @@ static void write_message(struct export *export, const char *conversation,
     if (message->type != COLUMBA_TYPE_TEXT) {
         json_object_set_new(object, "type", type ? json_string(type) : json_integer(message->type));
     }
-    if (message->media_url[0]) {
-        json_object_set_new(object, "media_url", json_string(message->media_url));
-    }
+    command_add_media_url(object, message);
     envelope_add_json(object, message->envelope);
     write_line(export, object);
     export->messages++;

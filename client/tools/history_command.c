@@ -8,6 +8,8 @@
  *    and "columns": [{"name", "value"}, …] (only where there are some), and what envelope.h
  *    says}, …]}      oldest first
  *
+ * Bytes that are not UTF-8 are null, with "text_hex", "media_url_hex" or "value_hex" beside them.
+ *
  * Without --after these are the newest (before --before); with it, those that follow; with --around
  * or --at half of them up to there and half behind it.
  */
@@ -15,6 +17,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/slice.h"
 #include "client/tools/chat_reading.h"
 #include "client/tools/columba_commands.h"
 #include "client/tools/envelope.h"
@@ -54,25 +57,31 @@ static const char *type_name(uint8_t type)
     return name ? name : "other";
 }
 
-/* What is not UTF-8, or could not be opened, is null. */
+/* Takes the object over. What could not be opened is null. */
+static void add_mark(json_t *marks, json_t *mark, const char *name, bool is_open,
+                     struct slice bytes)
+{
+    if (is_open) {
+        command_add_named_bytes(mark, name, bytes.data, bytes.size);
+    } else {
+        json_object_set_new(mark, name, json_null());
+    }
+    json_array_append_new(marks, mark);
+}
+
 static void add_marks(json_t *object, const struct columba_message *message)
 {
     json_t *reactions = json_array();
     json_t *columns = json_array();
     for (size_t i = 0; i < message->reaction_count; i++) {
         const struct columba_reaction *reaction = &message->reactions[i];
-        bool is_open = reaction->problem == COLUMBA_ERROR_OK;
-        json_array_append_new(reactions,
-                              json_pack("{s:o, s:s?}", "user", command_id_json(&reaction->user),
-                                        "text", is_open ? reaction->text : NULL));
+        add_mark(reactions, json_pack("{s:o}", "user", command_id_json(&reaction->user)), "text",
+                 reaction->problem == COLUMBA_ERROR_OK, slice_of_text(reaction->text));
     }
     for (size_t i = 0; i < message->column_count; i++) {
         const struct columba_column *column = &message->columns[i];
-        json_t *value = column->problem == COLUMBA_ERROR_OK
-                            ? json_stringn(column->value, column->value_bytes)
-                            : NULL;
-        json_array_append_new(columns, json_pack("{s:s, s:o}", "name", column->name, "value",
-                                                 value ? value : json_null()));
+        add_mark(columns, json_pack("{s:s}", "name", column->name), "value",
+                 column->problem == COLUMBA_ERROR_OK, slice_of(column->value, column->value_bytes));
     }
     if (message->reaction_count > 0) {
         json_object_set(object, "reactions", reactions);
@@ -122,9 +131,7 @@ json_t *command_message_json(const struct columba_message *message)
     add_marks(object, message);
     envelope_add_json(object, message->envelope);
     json_object_set_new(object, "type", json_string(type_name(message->type)));
-    if (message->media_url[0]) {
-        json_object_set_new(object, "media_url", json_string(message->media_url));
-    }
+    command_add_media_url(object, message);
     if (!columba_id_is_zero(&message->pinned_by)) {
         json_object_set_new(object, "pinned_by", command_id_json(&message->pinned_by));
     }
@@ -140,6 +147,9 @@ static void print_kind(const json_t *message)
 {
     const char *type = json_string_value(json_object_get(message, "type"));
     const char *url = json_string_value(json_object_get(message, "media_url"));
+    if (json_object_get(message, "media_url_hex")) {
+        url = "(not text: --format json shows the bytes)";
+    }
     if (url || (type && strcmp(type, type_name(COLUMBA_TYPE_TEXT)) != 0)) {
         printf("[%s%s", type ? type : "", url ? " " : "");
         printable_put(stdout, url ? url : "");

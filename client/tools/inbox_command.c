@@ -120,7 +120,7 @@ static void add_choices(json_t *object, const struct columba_inbox_entry *entry)
         json_object_set_new(object, "muted_until_ms", command_time_json(entry->muted_until_ms));
     }
     if (entry->draft_bytes > 0) {
-        json_object_set_new(object, "draft", json_stringn(entry->draft, entry->draft_bytes));
+        command_add_named_bytes(object, "draft", entry->draft, entry->draft_bytes);
     }
 }
 

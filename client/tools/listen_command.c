@@ -108,9 +108,7 @@ static void message_json(json_t *object, const struct columba_message *message)
     }
     json_object_set_new(object, "deleted", json_boolean(message->is_deleted));
     json_object_set_new(object, "encrypted", json_boolean(message->is_encrypted));
-    if (message->media_url[0]) {
-        json_object_set_new(object, "media_url", json_string(message->media_url));
-    }
+    command_add_media_url(object, message);
     envelope_add_json(object, message->envelope);
     if (message->problem != COLUMBA_ERROR_OK) {
         json_object_set_new(object, "problem", json_string(message->problem_text));
@@ -121,14 +119,13 @@ static void message_json(json_t *object, const struct columba_message *message)
 static void reaction_json(json_t *object, const struct columba_session_event *event)
 {
     struct columba_id user = columba_user_id(event->by);
-    json_t *text = json_null();
+    json_object_set_new(object, "reaction", json_null());
     for (size_t i = 0; i < event->message.reaction_count; i++) {
         const struct columba_reaction *reaction = &event->message.reactions[i];
         if (memcmp(&reaction->user, &user, sizeof(user)) == 0) {
-            text = json_string(reaction->text);
+            command_add_named_bytes(object, "reaction", reaction->text, strlen(reaction->text));
         }
     }
-    json_object_set_new(object, "reaction", text);
 }
 
 /* How they have changed, or what the nodes have tried. */

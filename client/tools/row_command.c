@@ -54,7 +54,7 @@ struct row_tool {
 static json_t *place_json(const struct row_tool *row)
 {
     json_t *object = json_pack("{s:s}", "table", row->table);
-    row_add_bytes(object, "partition", row->partition.data, row->partition.size);
+    command_add_named_bytes(object, "partition", row->partition.data, row->partition.size);
     return object;
 }
 
@@ -107,7 +107,7 @@ static enum tool_exit row_written(const struct row_tool *row, struct columba_fut
                              row->tool->arguments[3], row->table, row->partition_text);
     if (is_done && row->tool->is_json) {
         json_t *object = place_json(row);
-        row_add_bytes(object, "row", row->row.data, row->row.size);
+        command_add_named_bytes(object, "row", row->row.data, row->row.size);
         json_object_set_new(object, "done", json_string(done));
         tool_print_json(row->tool, object);
     }
@@ -331,7 +331,7 @@ static void scan_print(const struct row_tool *row, const struct scan *scan)
     json_object_set(object, "rows", scan->rows);
     json_object_set_new(object, "more", json_boolean(scan->more));
     if (scan->more) {
-        row_add_bytes(object, "next", scan->next.data, scan->next.size);
+        command_add_named_bytes(object, "next", scan->next.data, scan->next.size);
     } else {
         json_object_set_new(object, "next", json_null());
     }

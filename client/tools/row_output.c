@@ -22,19 +22,6 @@ const char *row_rule_name(enum columba_rule rule)
     return (size_t)rule < sizeof(names) / sizeof(names[0]) ? names[rule] : "other";
 }
 
-void row_add_bytes(json_t *object, const char *name, const void *bytes, size_t count)
-{
-    json_t *both = json_object();
-    char hex[64];
-    snprintf(hex, sizeof(hex), "%s_hex", name);
-    command_add_bytes(both, bytes, count);
-    json_object_set(object, name, json_object_get(both, "text"));
-    if (json_object_get(both, "text_hex")) {
-        json_object_set(object, hex, json_object_get(both, "text_hex"));
-    }
-    json_decref(both);
-}
-
 static json_t *column_json(const struct columba_row_column *column)
 {
     json_t *object =
@@ -59,7 +46,7 @@ json_t *row_json(const struct columba_row *row)
         json_array_append_new(columns, column_json(&row->columns[i]));
     }
     json_t *object = json_object();
-    row_add_bytes(object, "row", row->row, row->row_bytes);
+    command_add_named_bytes(object, "row", row->row, row->row_bytes);
     json_object_set_new(object, "columns", columns);
     return object;
 }

@@ -18,8 +18,6 @@
 
 /* "last", "first", "greatest", "set". */
 const char *row_rule_name(enum columba_rule rule);
-/* Sets `name`, and where the bytes are no text `name`_hex. */
-void row_add_bytes(json_t *object, const char *name, const void *bytes, size_t count);
 /* NULL: no memory. */
 json_t *row_json(const struct columba_row *row);
 /* Of objects of row_json. That columns are left out is said. */

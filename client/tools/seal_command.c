@@ -121,7 +121,7 @@ static bool files_seal(struct tool *tool, const struct sealing *sealing)
     json_t *sealed = json_array();
     size_t done = 0;
     while (done < sealing->file_count && file_seal(tool, sealing->files[done], &sealing->secret)) {
-        json_array_append_new(sealed, json_string(sealing->files[done++]));
+        json_array_append_new(sealed, tool_json_text(sealing->files[done++]));
     }
     if (done == sealing->file_count && tool->is_json) {
         tool_print_json(tool, json_pack("{s:O}", "sealed", sealed));

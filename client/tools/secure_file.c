@@ -40,8 +40,8 @@ bool secure_save(struct tool *tool, struct columba_secure *secure, const struct 
     bool is_saved = tool_wait(tool, saved, "saving the file");
     const struct columba_secure_file *file = columba_future_secure_file(saved);
     if (is_saved && tool->is_json) {
-        tool_print_json(tool, json_pack("{s:s, s:s, s:s, s:I}", "path", file->path, "name",
-                                        file->about.name, "type", file->about.type, "bytes",
+        tool_print_json(tool, json_pack("{s:o, s:s, s:s, s:I}", "path", tool_json_text(file->path),
+                                        "name", file->about.name, "type", file->about.type, "bytes",
                                         (json_int_t)file->about.bytes));
     } else if (is_saved) {
         printable_put(stdout, file->path);

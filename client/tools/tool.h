@@ -121,6 +121,8 @@ __attribute__((format(printf, 2, 3))) void tool_say(struct tool *tool, const cha
 __attribute__((format(printf, 2, 3))) enum tool_exit tool_wrong(struct tool *tool,
                                                                 const char *format, ...);
 void tool_say_error(struct tool *tool, const char *doing, const struct columba_error_info *error);
+/* A sentence or a path as JSON, whatever its bytes are: as a terminal shows it, if not UTF-8. */
+json_t *tool_json_text(const char *text);
 /* An object on a line of its own, as a terminal may have it; all of our JSON goes this way. */
 void tool_json_line(FILE *out, const json_t *object);
 /* Prints the one object of --format json on a line and lets it go. */

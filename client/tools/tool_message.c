@@ -21,8 +21,7 @@ void tool_json_line(FILE *out, const json_t *object)
     free(text);
 }
 
-/* A text as JSON whatever its bytes are. */
-static json_t *json_of_text(const char *text)
+json_t *tool_json_text(const char *text)
 {
     json_t *value = json_string(text);
     char *shown = value ? NULL : printable_copy(text);
@@ -40,7 +39,7 @@ static void remember(struct tool *tool, const char *code, const char *text)
         return;
     }
     json_decref(tool->error);
-    tool->error = json_pack("{s:s, s:o}", "code", code, "text", json_of_text(text));
+    tool->error = json_pack("{s:s, s:o}", "code", code, "text", tool_json_text(text));
 }
 
 static void say_text(struct tool *tool, const char *text)
@@ -48,7 +47,7 @@ static void say_text(struct tool *tool, const char *text)
     progress_hide();
     if (tool->is_json) {
         json_t *object =
-            json_pack("{s:s, s:o}", "program", tool->program, "message", json_of_text(text));
+            json_pack("{s:s, s:o}", "program", tool->program, "message", tool_json_text(text));
         tool_json_line(stderr, object);
         json_decref(object);
         return;
@@ -113,7 +112,7 @@ static void remember_error(struct tool *tool, const char *doing, const char *tex
     json_decref(tool->error);
     tool->error = json_pack(
         "{s:s, s:o, s:o, s:b, s:b, s:I, s:I, s:I}", "code", columba_error_name(error->code), "text",
-        json_of_text(text), "doing", json_of_text(doing), "retryable", error->retryable,
+        tool_json_text(text), "doing", tool_json_text(doing), "retryable", error->retryable,
         "outcome_unknown", error->outcome_unknown, "needed", (json_int_t)error->needed, "received",
         (json_int_t)error->received, "retry_after_ms", (json_int_t)error->retry_after_ms);
 }

@@ -37,7 +37,7 @@ A member has one reaction, and takes it back by an empty one.
   2023-11-14 22:15:20Z  <id5>  cid: [secure] [for the members' devices alone] {?}
   2023-11-14 22:16:20Z  <id6>  ann: Bye [edited]
   $ columba history trip --limit 2 --before $three --format json
-  {"conversation":"trip","more":false,"messages":[{"id":"<id3>","sender":"ann","ts_ms":1700000000000,"text":"At ten","edits":2,"edited_ts_ms":<now_ms>,"reactions":[{"user":"<id7>","text":"ok"},{"user":"<id8>","text":"+1"}],"columns":[{"name":"place","value":"harbour"}],"type":"text","pinned_by":"<id7>","encrypted":false},{"id":"<id4>","sender":"ben","ts_ms":1700000060000,"text":"Too early","columns":[{"name":"bytes","value":null}],"type":"text","encrypted":false}]}
+  {"conversation":"trip","more":false,"messages":[{"id":"<id3>","sender":"ann","ts_ms":1700000000000,"text":"At ten","edits":2,"edited_ts_ms":<now_ms>,"reactions":[{"user":"<id7>","text":"ok"},{"user":"<id8>","text":"+1"}],"columns":[{"name":"place","value":"harbour"}],"type":"text","pinned_by":"<id7>","encrypted":false},{"id":"<id4>","sender":"ben","ts_ms":1700000060000,"text":"Too early","columns":[{"name":"bytes","value":null,"value_hex":"ff"}],"type":"text","encrypted":false}]}
   $ columba history trip --pinned
   2023-11-14 22:13:20Z  <id3>  ann: At ten [edited] {ok +1}
 

@@ -64,6 +64,26 @@ A sender may have said any time. What counts for the future, and for a lifetime,
   "messages":0
   lies in the future
 
+Bytes that are not UTF-8 are shown in hexadecimal, wherever they stand, and come back from that.
+
+  $ quietly columba conversation create bytes --member ann
+  $ quietly columba send --from ann --to bytes --type file --media-url $'u\xff' x
+  $ command columba export bytes >bytes; grep -o '"media.*' bytes; columba verify bytes
+  "media_url":null,"media_url_hex":"75ff"}
+  1 messages, 0 missing, 0 extra, 0 different
+  $ of_x="--from ann --to bytes --message $(id_of bytes x)"
+  $ quietly columba react $of_x $'\xfe'; quietly columba column set $of_x c $'\xfd'
+  $ command columba history bytes --format json | grep -o '"[a-z_]*_hex":"[^"]*"'
+  "text_hex":"fe"
+  "value_hex":"fd"
+  "media_url_hex":"75ff"
+  $ command columba history bytes | grep -o 'ann: .*'
+  ann: [file (not text: --format json shows the bytes)] x {?}
+  $ quietly columba inbox-set --user ann --conversation bytes --draft $'\xfc'
+  $ eventually says '"draft_hex":"fc"' columba inbox ann --format json
+  $ mkdir -m 700 $'\xfb'; command columbactl keys init --in $'\xfb' --format json
+  {"file":"\\xfb/cluster.key"}
+
 What cannot be opened is left out, and then the export has failed: the one before it stays.
 
   $ printf %032d 1 >key; chmod 600 key; cp all before
