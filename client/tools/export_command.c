@@ -45,6 +45,7 @@ struct export
 
 static void write_line(struct export *export, json_t *object)
 {
+    export->tool->has_printed |= export->out == stdout;
     tool_json_line(export->out, object);
     json_decref(object);
 }
@@ -275,7 +276,6 @@ static enum tool_exit run(struct export *export, const char *user, const char *p
         tool_say(tool, "%s: %s", path, strerror(errno));
         return TOOL_FAILED;
     }
-    tool->has_printed = !path; /* its lines are what standard output gets */
     result = export_all(export, user);
     if (path) {
         result = output_close(export, path, result);

@@ -137,6 +137,8 @@ What else may go wrong:
   {"error":{"code":"UNKNOWN_CONVERSATION","text":"there is no such conversation","doing":"reading conversation nowhere","retryable":false,"outcome_unknown":false,"needed":0,"received":0,"retry_after_ms":0}}
   ! {"program":"columba","message":"reading conversation nowhere: UNKNOWN_CONVERSATION: there is no such conversation; make it with: columba conversation create NAME --member USER \xe2\x80\xa6"} (esc)
   [2]
+  $ command columba export nowhere --format json 2>/dev/null | gojq -r .error.code
+  UNKNOWN_CONVERSATION
   $ columba export garden -o no/folder
   ! columba: no/folder: No such file or directory
   [2]
