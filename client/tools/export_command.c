@@ -18,6 +18,7 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <limits.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -226,16 +227,54 @@ static enum tool_exit export_all(struct export *export, const char *user)
     return finish(export, is_good);
 }
 
-/* A file that is there may be the last export that went well: it stays until the new one is whole.
- */
+/* What a signal that ends the program takes away; a handler has no other way to know. */
+static const char *volatile unfinished;
+
+static void interrupted(int number)
+{
+    if (unfinished) {
+        unlink(unfinished);
+    }
+    raise(number);
+}
+
+/* mkstemp, of a file that no signal leaves behind which could be caught. */
+static int unfinished_create(char *path)
+{
+    static const int numbers[] = {SIGINT, SIGTERM, SIGHUP};
+    const struct sigaction action = {.sa_handler = interrupted, .sa_flags = (int)SA_RESETHAND};
+    unfinished = path;
+    for (size_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++) {
+        struct sigaction before;
+        /* What nohup has had ignored stays so. */
+        if (sigaction(numbers[i], NULL, &before) == 0 && before.sa_handler != SIG_IGN) {
+            sigaction(numbers[i], &action, NULL);
+        }
+    }
+    return mkstemp(path);
+}
+
+static mode_t usual_mode(void)
+{
+    mode_t mask = umask(0077);
+    umask(mask);
+    return 0666 & ~mask;
+}
+
+/* A part of an export looks like a whole one, and a file that is there may be the last that went
+ * well: so the name is given at the end. Links, pipes and devices are written as they are. */
 static FILE *output_open(struct export *export, const char *path)
 {
     struct stat about;
-    if (lstat(path, &about) != 0 || !S_ISREG(about.st_mode)) {
+    if (lstat(path, &about) != 0) {
+        about.st_mode = usual_mode();
+    } else if (!S_ISREG(about.st_mode)) {
         return fopen(path, "w");
+    } else if (access(path, W_OK) != 0) {
+        return NULL;
     }
     snprintf(export->beside, sizeof(export->beside), "%s.XXXXXX", path);
-    int file = access(path, W_OK) == 0 ? mkstemp(export->beside) : -1;
+    int file = unfinished_create(export->beside);
     FILE *out = file >= 0 && fchmod(file, about.st_mode & 0777) == 0 ? fdopen(file, "w") : NULL;
     if (file >= 0 && !out) {
         close(file);
@@ -255,7 +294,8 @@ static enum tool_exit output_close(struct export *export, const char *path, enum
     }
     if (replaces && result != TOOL_DONE) {
         unlink(export->beside);
-        tool_say(export->tool, "%s is left as it was", path);
+        tool_say(export->tool, "%s is %s", path,
+                 access(path, F_OK) == 0 ? "left as it was" : "not written");
     }
     return result;
 }
@@ -298,7 +338,8 @@ enum tool_exit export_command(struct tool *tool, int argc, const char **argv)
     const struct poptOption table[] = {
         {"user", 0, POPT_ARG_STRING, &user, 0,
          "all conversations of this user, and of each only what this user may read", "USER"},
-        {"output", 'o', POPT_ARG_STRING, &path, 0, "write there (standard output)", "FILE"},
+        {"output", 'o', POPT_ARG_STRING, &path, 0,
+         "write there (standard output); a plain file gets its name when it is whole", "FILE"},
         POPT_TABLEEND,
     };
     enum tool_exit result;
@@ -306,6 +347,7 @@ enum tool_exit export_command(struct tool *tool, int argc, const char **argv)
         export.reader = user;
         result = run(&export, user, path);
     }
+    unfinished = NULL;
     free(user);
     free(path);
     return result;

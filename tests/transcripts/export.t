@@ -136,6 +136,7 @@ What else may go wrong:
   $ columba export nowhere --user ann -o new --format json
   {"error":{"code":"UNKNOWN_CONVERSATION","text":"there is no such conversation","doing":"reading conversation nowhere","retryable":false,"outcome_unknown":false,"needed":0,"received":0,"retry_after_ms":0}}
   ! {"program":"columba","message":"reading conversation nowhere: UNKNOWN_CONVERSATION: there is no such conversation; make it with: columba conversation create NAME --member USER \xe2\x80\xa6"} (esc)
+  ! {"program":"columba","message":"new is not written"}
   [2]
   $ command columba export nowhere --format json 2>/dev/null | gojq -r .error.code
   UNKNOWN_CONVERSATION
@@ -158,3 +159,18 @@ A link stays one.
   $ ln -s all link; columba export garden -o link; test -L link && wc -l <all
   5 messages in 1 conversations
   6
+
+A new file appears when it is whole, with the usual mode. An export that fails or is ended leaves nothing.
+
+  $ mkdir to; (umask 027; quietly columba export garden -o to/old); stat -c %a to/old
+  640
+  $ columba export garden nowhere -o to/new | tail -n 1
+  ! columba: to/new is not written
+  $ kill -STOP ${node_pids[1]}; is_begun() { test "$(ls to)" != old; }
+  $ for case in INT:new TERM:old HUP:new; do
+  >   env --default-signal columba export garden -o to/${case#*:} --timeout 20000 &
+  >   eventually is_begun; kill -s ${case%:*} $!; wait $!; echo $? $(ls to)
+  > done 2>/dev/null
+  130 old
+  143 old
+  129 old
