@@ -4,9 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <time.h>
-#include <unistd.h>
 
 #include "client/tools/chat_format.h"
 
@@ -61,15 +59,27 @@ static bool choose_formats(struct chat_options *options, const char **out_format
     return true;
 }
 
+/* Tables and folders lie among the zones. */
+static bool is_zone_file(const char *path)
+{
+    char magic[4];
+    FILE *file = fopen(path, "r");
+    if (!file) {
+        return false;
+    }
+    bool is_zone =
+        fread(magic, sizeof(magic), 1, file) == 1 && memcmp(magic, "TZif", sizeof(magic)) == 0;
+    fclose(file);
+    return is_zone;
+}
+
 /* The C library takes a zone it does not know for UTC, silently. */
 static bool set_timezone(struct chat_options *options)
 {
     const char *zone = options->timezone ? options->timezone : "UTC";
     char path[256];
-    struct stat about;
     snprintf(path, sizeof(path), "/usr/share/zoneinfo/%s", zone);
-    if (options->timezone && (strstr(zone, "..") || access(path, R_OK) != 0 ||
-                              stat(path, &about) != 0 || !S_ISREG(about.st_mode))) {
+    if (options->timezone && (strstr(zone, "..") || !is_zone_file(path))) {
         tool_wrong(options->tool, "--timezone: there is no zone '%s' in /usr/share/zoneinfo", zone);
         return false;
     }

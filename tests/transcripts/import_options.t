@@ -64,6 +64,8 @@ Options are checked before the file is read.
   1 ! columba: --timezone: there is no zone '../zoneinfo/UTC' in /usr/share/zoneinfo
   $ wrong --timezone Europe
   1 ! columba: --timezone: there is no zone 'Europe' in /usr/share/zoneinfo
+  $ wrong --timezone zone.tab
+  1 ! columba: --timezone: there is no zone 'zone.tab' in /usr/share/zoneinfo
   $ wrong --rate 5; wrong --devices 5
   1 ! columba: --rate is of --live
   1 ! columba: --devices is of --live
