@@ -206,6 +206,22 @@ static void tell_unknown(struct chat_reading *reading, uint64_t line, json_t *ob
     }
 }
 
+/* The id that a message had elsewhere is not kept, so nothing can point to it. */
+static void drop_foreign_reply(struct chat_reading *reading, uint64_t line, json_t *object)
+{
+    const json_t *value = json_object_get(object, "reply_to");
+    struct columba_id id;
+    bool is_foreign =
+        json_is_integer(value) ||
+        (json_is_string(value) && !columba_id_from_text(json_string_value(value), &id));
+    if (is_foreign) {
+        chat_reading_leave_out(reading, line, "a \"reply_to\" that is no id of Columba's");
+    }
+    if (is_foreign || json_is_null(value)) {
+        json_object_del(object, "reply_to");
+    }
+}
+
 static bool take_envelope(struct chat_reading *reading, const json_t *object,
                           struct envelope_read *beside, struct chat_entry *entry)
 {
@@ -255,6 +271,7 @@ static bool take_object(struct chat_reading *reading, uint64_t line, json_t *obj
         return true;
     }
     tell_unknown(reading, line, object);
+    drop_foreign_reply(reading, line, object);
     if (members && !take_members(reading, line, conversation, members)) {
         return false;
     }

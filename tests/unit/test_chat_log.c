@@ -458,7 +458,7 @@ static void each_bad_line_has_its_reason(void **state)
         {SAYS "`type`:true", NO_TYPE},
         {SAYS "`id`:1.5", "\"id\" is neither a text nor a whole number"},
         {SAYS "`problem`:`WRONG_KEY`", "its text could not be opened when it was written here"},
-        {SAYS "`reply_to`:1", "\"reply_to\" is no message's id"},
+        {SAYS "`reply_to`:[1]", "\"reply_to\" is no message's id"},
         {SAYS "`media_bytes`:1", NO_MEDIUM},
         {SAYS HASH, NO_MEDIUM},
         {SAYS "`media_url`:`a\\u0000`",
@@ -484,6 +484,19 @@ static void each_bad_line_has_its_reason(void **state)
         assert_string_equal(notes.text, "");
         chat_log_clear(&log);
     }
+}
+
+static void a_reply_by_an_id_of_the_file_is_a_message_without_that_link(void **state)
+{
+    (void)state;
+    struct chat_log log;
+    read_made(&log, "{" SAYS "`id`:`1`,`reply_to`:null}\n{" SAYS "`reply_to`:`1`}\n{" SAYS
+                    "`reply_to`:1}\n");
+    assert_true(log.message_count == 3 && log.bad_lines == 0 && !log.messages[1].envelope);
+    assert_string_equal(
+        notes.text,
+        "0: a \"reply_to\" that is no id of Columba's is left out 2 times, first in line 2\n");
+    chat_log_clear(&log);
 }
 
 static void names_urls_and_lifetimes_have_their_limits(void **state)
@@ -646,6 +659,7 @@ int main(void)
         cmocka_unit_test(bad_lines_are_named_and_the_rest_goes_on),
         cmocka_unit_test(a_text_may_be_as_long_as_a_body_and_no_longer),
         cmocka_unit_test(each_bad_line_has_its_reason),
+        cmocka_unit_test(a_reply_by_an_id_of_the_file_is_a_message_without_that_link),
         cmocka_unit_test(names_urls_and_lifetimes_have_their_limits),
         cmocka_unit_test(ids_are_the_same_in_every_version),
         cmocka_unit_test(many_messages_of_one_time_move_closer_and_many_names_stay_apart),
