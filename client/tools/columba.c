@@ -7,7 +7,9 @@
 static const char more[] =
     ".SH \"FORMATS OF CHAT LOGS\"\n"
     "Messages of a conversation are sorted by time. Those that are imported again, or stand in "
-    "several files that overlap, are there once. What cannot be carried is told.\n"
+    "several files that overlap, are there once, if such files are imported one after the other: "
+    "two imports at once do not see each other, and may double messages that have the same time. "
+    "What cannot be carried is told.\n"
     ".TP\n.B jsonl\nJSON Lines, as export writes them. A message is an object with conversation, "
     "sender, ts_ms (Unix milliseconds) and text (or text_hex, its bytes), and may have id, type "
     "(text, image, file, audio, video, system, or a number), media_url (or media_url_hex) with "

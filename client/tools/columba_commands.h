@@ -15,7 +15,7 @@
       "bring the messages of a chat log into the cluster; - is standard input. May be run\n"           \
       "again: what is there already stays. FILE may be gzip; its format is jsonl (an object\n"         \
       "a line: conversation, sender, ts_ms, text), slack (a folder), telegram (result.json),\n"        \
-      "whatsapp or irc.")                                                                              \
+      "whatsapp or irc. Import files that overlap one after the other, not at once.")                  \
     X("verify", verify_command, "FILE [--format FORMAT]",                                              \
       "read back every conversation of FILE and compare it with the file")                             \
     X("export", export_command, "CONVERSATION … [--user USER] [--output FILE]",                        \

@@ -14,7 +14,7 @@ The help lists each command with what it does, and then the options of all.
           bring the messages of a chat log into the cluster; - is standard input. May be run
           again: what is there already stays. FILE may be gzip; its format is jsonl (an object
           a line: conversation, sender, ts_ms, text), slack (a folder), telegram (result.json),
-          whatsapp or irc.
+          whatsapp or irc. Import files that overlap one after the other, not at once.
     verify FILE [--format FORMAT]
   options of every command
     --contact HOST[:PORT],…  nodes to ask (COLUMBA_CONTACT, else 127.0.0.1)
@@ -64,7 +64,7 @@ The manual page is made of the same tables, and roff finds nothing wrong with it
   \fB\-\-store\fR \fIFILE\fR
   seal this store or file of keys, and FILE.keys
   .SS "import FILE [\-\-format FORMAT] [\-\-dry\-run] [\-\-live]"
-  bring the messages of a chat log into the cluster; \- is standard input. May be run again: what is there already stays. FILE may be gzip; its format is jsonl (an object a line: conversation, sender, ts_ms, text), slack (a folder), telegram (result.json), whatsapp or irc.
+  bring the messages of a chat log into the cluster; \- is standard input. May be run again: what is there already stays. FILE may be gzip; its format is jsonl (an object a line: conversation, sender, ts_ms, text), slack (a folder), telegram (result.json), whatsapp or irc. Import files that overlap one after the other, not at once.
   $ grep -A 1 '^.SS "row' page | tail -c 22; grep -A 4 '^.SH "OPT' page; grep -B 4 '^.SH "FORM' page
    columns, or the row.
   .SH "OPTIONS OF EVERY COMMAND"
