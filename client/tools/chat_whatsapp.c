@@ -7,7 +7,7 @@
  * and goes on over the lines that begin with no stamp. Whether the day or the month comes first is
  * not told: it follows from numbers above 12, else from the order of the lines, else from am and
  * pm, which go with the month first. A line without "name:" is one of WhatsApp's own, and left
- * out.
+ * out; so is one whose colon stands within quotation marks, and on iOS a notice in the chat's name.
  */
 #include <ctype.h>
 #include <stdio.h>
@@ -22,11 +22,15 @@
 
 enum { PARTS = 3 };
 
+/* iOS puts it before words of its own, and before the stamp too where they stand for a medium. */
+#define OWN_MARK "\u200e"
+
 struct whatsapp_message {
     int parts[PARTS]; /* of the date, as they stand */
     int second;
     bool is_year_first;
-    bool has_half; /* am or pm */
+    bool has_half;      /* am or pm */
+    bool may_be_notice; /* of iOS, and no medium */
     uint64_t line;
     size_t name_end; /* of the sender in the text; 0: nobody's */
     size_t body;
@@ -147,6 +151,8 @@ static const char *take_stamp(const char *line, struct whatsapp_message *message
 {
     const char *text = skip_marks(line);
     bool is_bracketed = *text == '[';
+    message->may_be_notice =
+        is_bracketed && !memmem(line, (size_t)(text - line), OWN_MARK, strlen(OWN_MARK));
     text = take_date(text + is_bracketed, message);
     text = text ? take_clock(text, message) : NULL;
     if (!text) {
@@ -160,6 +166,25 @@ static const char *take_stamp(const char *line, struct whatsapp_message *message
 
 /* ---- messages ----------------------------------------------------------------------------------
  */
+
+static size_t count_quotes(const char *text)
+{
+    static const char *const quotes[] = {"\"", "“", "”", "„", "«", "»", "「", "」"};
+    size_t count = 0;
+    for (size_t i = 0; i < sizeof(quotes) / sizeof(quotes[0]); i++) {
+        for (const char *at = text; (at = strstr(at, quotes[i])) != NULL; at++) {
+            count++;
+        }
+    }
+    return count;
+}
+
+/* Ann changed the subject to "Trip: Rome". The words differ by language, the marks hardly. */
+static bool is_quoted(const char *text, const char *at)
+{
+    size_t behind = count_quotes(at);
+    return behind % 2 == 1 && (count_quotes(text) - behind) % 2 == 1;
+}
 
 static bool message_begin(struct whatsapp *chat, struct whatsapp_message *message, const char *text)
 {
@@ -178,7 +203,7 @@ static bool message_begin(struct whatsapp *chat, struct whatsapp_message *messag
     if (!colon && size > 1 && text[size - 1] == ':') {
         colon = &text[size - 1]; /* an empty message */
     }
-    if (colon) {
+    if (colon && !is_quoted(text, colon)) {
         message->name_end = (size_t)(colon - text);
         message->body = message->name_end + (colon[1] == ' ' ? 2 : 1);
     }
@@ -305,6 +330,23 @@ static bool find_file(const char *text, char *out_name, size_t out_bytes)
     return true;
 }
 
+/* A place and a file are marked as notices are, but somebody has sent them. */
+static bool is_notice(const struct whatsapp_message *message)
+{
+    const char *body = message->text + message->body;
+    return message->may_be_notice && strncmp(body, OWN_MARK, strlen(OWN_MARK)) == 0 &&
+           !strstr(body, "<attached: ") && !strstr(body, "://");
+}
+
+/* iOS begins with a notice in the name of the chat, and gives more of them that name. */
+static bool is_own(const struct whatsapp *chat, const struct whatsapp_message *message)
+{
+    const struct whatsapp_message *first = &chat->messages[0];
+    return message->name_end == 0 ||
+           (is_notice(message) && is_notice(first) && message->name_end == first->name_end &&
+            memcmp(message->text, first->text, first->name_end) == 0);
+}
+
 /* False: no memory. */
 static bool hand_over(struct whatsapp *chat, const char *conversation,
                       const struct whatsapp_message *message, bool day_first)
@@ -315,7 +357,7 @@ static bool hand_over(struct whatsapp *chat, const char *conversation,
     char file[256] = "";
     struct chat_entry entry = {.conversation = slice_of_text(conversation), .line = message->line};
     COLUMBA_ASSERT(message->body <= message->text_bytes);
-    if (message->name_end == 0) {
+    if (is_own(chat, message)) {
         chat_reading_leave_out(reading, message->line, "a line of WhatsApp's own");
         return true;
     }

@@ -103,6 +103,26 @@ static void a_message_of_whatsapp_may_be_empty_or_tell_of_a_file(void **state)
     assert_true(was_said("its times have no zone and are taken as UTC"));
 }
 
+static void what_whatsapp_says_itself_has_no_sender(void **state)
+{
+    (void)state;
+#define OWN ONCE("a line of WhatsApp's own", "line")
+    ROWS("whatsapp", "2024-5-1 0:00 - %s\n", {"a changed the subject from `x` to `b: c`", OWN},
+         {"a hat den Betreff zu „b: c“ geändert", OWN}, {"a a créé le groupe « b: c »", OWN},
+         {"a `b` c: `x`", "00:00:00 a `b` c: `x`|"}, {"a 6`: x", "00:00:00 a 6`: x|"});
+    ROWS("whatsapp", "%s\n",
+         {"[2024-5-1 0:00] g: \u200eEncrypted.\n[2024-5-1 0:01] a: \u200eLocation: x",
+          "00:01:00 a: \u200eLocation: x|" OWN},
+         {"[2024-5-1 0:00] a: \u200eEncrypted.\n[2024-5-1 0:01] a: x\n[2024-5-1 0:02] a: \u200eAt: "
+          "http://x",
+          "00:01:00 a: x|00:02:00 a: \u200eAt: http://x|" OWN},
+         {"\u200e[2024-5-1 0:00] a: \u200eimage omitted", "00:00:00 a: \u200eimage omitted|"},
+         {"[2024-5-1 0:00] a: \u200e<attached: b>", "00:00:00 a: \u200e<attached: b> {file b}|"});
+    read_text("whatsapp", "log",
+              "[2024-5-1 0:00] g: \u200eEncrypted.\n[2024-5-1 0:01] g: \u200ea added b\n");
+    assert_int_equal(chat.message_count, 0);
+}
+
 static void a_message_of_many_lines_may_be_as_long_as_a_body_and_is_never_cut(void **state)
 {
     (void)state;
@@ -508,6 +528,7 @@ int main(void)
         cmocka_unit_test(a_time_without_a_zone_is_of_the_zone_that_is_set),
         cmocka_unit_test(stamps_of_whatsapp_are_read_in_all_their_forms_and_no_others),
         cmocka_unit_test(a_message_of_whatsapp_may_be_empty_or_tell_of_a_file),
+        cmocka_unit_test(what_whatsapp_says_itself_has_no_sender),
         cmocka_unit_test(a_message_of_many_lines_may_be_as_long_as_a_body_and_is_never_cut),
         cmocka_unit_test(messages_of_telegram_have_times_and_media),
         cmocka_unit_test(a_chat_of_telegram_has_a_name_in_any_case),
