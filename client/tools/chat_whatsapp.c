@@ -21,6 +21,8 @@
 #include "client/tools/line_reader.h"
 
 enum { PARTS = 3 };
+/* A time with seconds and a word for the half of the day, in any script. */
+#define CLOCK_MAX_BYTES 40
 
 /* iOS puts it before words of its own, and before the stamp too where they stand for a medium. */
 #define OWN_MARK "\u200e"
@@ -43,6 +45,7 @@ struct whatsapp {
     struct whatsapp_message *messages;
     size_t count;
     size_t capacity;
+    bool is_in_message; /* a line without a stamp belongs to the last one */
 };
 
 /* ---- stamps ------------------------------------------------------------------------------------
@@ -164,6 +167,26 @@ static const char *take_stamp(const char *line, struct whatsapp_message *message
     return strncmp(text, " - ", 3) == 0 ? text + 3 : NULL;
 }
 
+/* A date, something short with a time in it, the end of a stamp, and a name. */
+static bool looks_stamped(const char *line)
+{
+    struct whatsapp_message unused = {0};
+    const char *text = skip_marks(line);
+    bool is_bracketed = *text == '[';
+    text = take_date(text + is_bracketed, &unused);
+    const char *end = text ? strstr(text, is_bracketed ? "] " : " - ") : NULL;
+    if (!end || end - text > CLOCK_MAX_BYTES || !strstr(end, ": ")) {
+        return false;
+    }
+    for (; text < end; text++) {
+        if (isdigit((unsigned char)text[0]) && strchr(":.", text[1]) &&
+            isdigit((unsigned char)text[2])) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* ---- messages ----------------------------------------------------------------------------------
  */
 
@@ -238,10 +261,11 @@ static bool take_line(struct whatsapp *chat, uint64_t number, char *line, size_t
         line[size - 1] = '\0';
     }
     const char *text = take_stamp(line, &message);
+    chat->is_in_message = text || (chat->is_in_message && !looks_stamped(line));
     if (text) {
         return message_begin(chat, &message, text);
     }
-    if (chat->count > 0) {
+    if (chat->is_in_message) {
         return message_go_on(&chat->messages[chat->count - 1], line);
     }
     if (*skip_marks(line) != '\0') {

@@ -123,6 +123,19 @@ static void what_whatsapp_says_itself_has_no_sender(void **state)
     assert_int_equal(chat.message_count, 0);
 }
 
+static void a_stamp_that_is_not_understood_is_no_part_of_the_message_before(void **state)
+{
+    (void)state;
+#define LOST(line) "b " line " no message of WhatsApp begins like this\n"
+    ROWS(
+        "whatsapp", "2024-5-1 0:00 - a: x\n%s\n2024-5-1 0:01 - a: y\nz\n",
+        {"1.5.24, 10:00 nachm. - b: c\nd", "00:00:00 a: x|00:01:00 a: y\nz|" LOST("2") LOST("3")},
+        {"2024/5/1 下午10:00 - b: c", "00:00:00 a: x|00:01:00 a: y\nz|" LOST("2")},
+        {"[2024/5/1 下午10.00.01] b: c", "00:00:00 a: x|00:01:00 a: y\nz|" LOST("2")},
+        {"1.5.24 from 10:00 - 12:00", "00:00:00 a: x\n1.5.24 from 10:00 - 12:00|00:01:00 a: y\nz|"},
+        {"1.5.24 - b: 10:00", "00:00:00 a: x\n1.5.24 - b: 10:00|00:01:00 a: y\nz|"});
+}
+
 static void a_message_of_many_lines_may_be_as_long_as_a_body_and_is_never_cut(void **state)
 {
     (void)state;
@@ -529,6 +542,7 @@ int main(void)
         cmocka_unit_test(stamps_of_whatsapp_are_read_in_all_their_forms_and_no_others),
         cmocka_unit_test(a_message_of_whatsapp_may_be_empty_or_tell_of_a_file),
         cmocka_unit_test(what_whatsapp_says_itself_has_no_sender),
+        cmocka_unit_test(a_stamp_that_is_not_understood_is_no_part_of_the_message_before),
         cmocka_unit_test(a_message_of_many_lines_may_be_as_long_as_a_body_and_is_never_cut),
         cmocka_unit_test(messages_of_telegram_have_times_and_media),
         cmocka_unit_test(a_chat_of_telegram_has_a_name_in_any_case),
