@@ -29,6 +29,7 @@ struct irc {
     char conversation[COLUMBA_NAME_MAX_BYTES + 1];
     struct chat_time day; /* year 0: not known yet */
     int last_second;
+    int64_t last_ms;
     char *converted; /* a line of Latin-1 as UTF-8 */
 };
 
@@ -184,7 +185,11 @@ static bool find_time(struct irc *irc, const struct chat_time *stamp, int64_t *o
     }
     irc->last_second = stamp->second;
     irc->day.second = stamp->second;
-    return irc->day.year > 0 && chat_time_ms(&irc->day, out_ms);
+    if (irc->day.year <= 0 || !chat_time_ms(&irc->day, irc->last_ms, out_ms)) {
+        return false;
+    }
+    irc->last_ms = *out_ms;
+    return true;
 }
 
 /* What a nick may look like, without the mark of its mode. False: this is none. */

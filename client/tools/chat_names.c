@@ -11,7 +11,24 @@
 
 #define DAY_SECONDS 86400
 
-bool chat_time_ms(const struct chat_time *time, int64_t *out_ms)
+static long offset_at(time_t seconds)
+{
+    struct tm parts = {0};
+    localtime_r(&seconds, &parts);
+    return parts.tm_gmtoff;
+}
+
+/* The other moment at which clocks show the same, around their being set back; else this one. */
+static time_t twin_of(time_t seconds)
+{
+    long offset = offset_at(seconds);
+    long before = offset_at(seconds - DAY_SECONDS);
+    long other = before != offset ? before : offset_at(seconds + DAY_SECONDS);
+    time_t twin = seconds + offset - other;
+    return offset_at(twin) == other ? twin : seconds;
+}
+
+bool chat_time_ms(const struct chat_time *time, int64_t last_ms, int64_t *out_ms)
 {
     struct tm parts = {.tm_year = time->year - 1900,
                        .tm_mon = time->month - 1,
@@ -29,7 +46,10 @@ bool chat_time_ms(const struct chat_time *time, int64_t *out_ms)
     if (parts.tm_mon != time->month - 1) {
         return false;
     }
-    *out_ms = (int64_t)seconds * 1000;
+    time_t twin = twin_of(seconds);
+    int64_t first_ms = (int64_t)(twin < seconds ? twin : seconds) * 1000;
+    int64_t second_ms = (int64_t)(twin < seconds ? seconds : twin) * 1000;
+    *out_ms = first_ms >= last_ms ? first_ms : second_ms;
     return true;
 }
 

@@ -17,8 +17,9 @@ struct chat_time {
     int second; /* of the day */
 };
 
-/* False: there is no such day. */
-bool chat_time_ms(const struct chat_time *time, int64_t *out_ms);
+/* Of a time that is there twice the first, unless that lies before `last_ms`, the time of the line
+ * before (0: none). False: there is no such day. */
+bool chat_time_ms(const struct chat_time *time, int64_t last_ms, int64_t *out_ms);
 /* 1 to 12 for "Jan" to "Dec"; 0: none. */
 int chat_month(const char *name);
 

@@ -26,6 +26,7 @@ struct telegram {
     struct json_walk walk;
     char chat[NAME_BYTES];
     uint64_t number; /* of the message in the file */
+    int64_t last_ms; /* of the message before, in this chat */
     json_t *owners;  /* name of a person or chat: the id that came with it first */
     char *text;      /* of one message, put together */
     size_t text_bytes;
@@ -97,7 +98,7 @@ static bool text_collect(struct telegram *telegram, const json_t *text)
     return true;
 }
 
-static bool take_time(const json_t *message, int64_t *out_ms)
+static bool take_time(const json_t *message, int64_t last_ms, int64_t *out_ms)
 {
     const char *seconds = text_of(message, "date_unixtime");
     struct chat_time time;
@@ -113,7 +114,7 @@ static bool take_time(const json_t *message, int64_t *out_ms)
         return false;
     }
     time.second = hour * 3600 + minute * 60 + second;
-    return chat_time_ms(&time, out_ms);
+    return chat_time_ms(&time, last_ms, out_ms);
 }
 
 static uint8_t media_type(const json_t *message, const char **out_file)
@@ -160,10 +161,11 @@ static bool take_message(struct telegram *telegram, const json_t *message)
     char id[32];
     const char *file = "";
     struct chat_entry entry = {.line = ++telegram->number};
-    if (!json_is_object(message) || !take_time(message, &entry.ts_ms)) {
+    if (!json_is_object(message) || !take_time(message, telegram->last_ms, &entry.ts_ms)) {
         chat_reading_bad(reading, entry.line, "it is no message with a date");
         return true;
     }
+    telegram->last_ms = entry.ts_ms;
     unique_name(telegram, "user", text_of(message, is_service ? "actor" : "from"),
                 text_of(message, is_service ? "actor_id" : "from_id"), sender);
     const json_t *text = json_object_get(message, is_service ? "action" : "text");
@@ -189,6 +191,7 @@ static bool take_message(struct telegram *telegram, const json_t *message)
 static bool take_messages(struct telegram *telegram)
 {
     bool is_first = true;
+    telegram->last_ms = 0;
     if (!json_walk_take(&telegram->walk, '[')) {
         return false;
     }

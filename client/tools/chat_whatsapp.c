@@ -45,6 +45,7 @@ struct whatsapp {
     struct whatsapp_message *messages;
     size_t count;
     size_t capacity;
+    int64_t last_ms;    /* of the last one that was handed over */
     bool is_in_message; /* a line without a stamp belongs to the last one */
 };
 
@@ -301,7 +302,7 @@ static size_t count_falls(const struct whatsapp *chat, bool is_day_first)
     for (size_t i = 0; i < chat->count; i++) {
         struct chat_time time = time_of(&chat->messages[i], is_day_first);
         int64_t ms = 0;
-        falls += !chat_time_ms(&time, &ms) || ms < last_ms;
+        falls += !chat_time_ms(&time, last_ms, &ms) || ms < last_ms;
         last_ms = ms;
     }
     return falls;
@@ -385,10 +386,11 @@ static bool hand_over(struct whatsapp *chat, const char *conversation,
         chat_reading_leave_out(reading, message->line, "a line of WhatsApp's own");
         return true;
     }
-    if (!chat_time_ms(&time, &entry.ts_ms)) {
+    if (!chat_time_ms(&time, chat->last_ms, &entry.ts_ms)) {
         chat_reading_bad(reading, message->line, "there is no such day");
         return true;
     }
+    chat->last_ms = entry.ts_ms;
     chat_name_clean(slice_of(message->text, message->name_end), sender);
     entry.sender = slice_of_text(sender);
     entry.text = slice_of_text(message->text + message->body);

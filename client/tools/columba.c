@@ -10,6 +10,8 @@ static const char more[] =
     "several files that overlap, are there once, if such files are imported one after the other: "
     "two imports at once do not see each other, and may double messages that have the same time. "
     "What cannot be carried is told.\n"
+    "A local time that is there twice, as clocks are set back, is the first of the two, unless the "
+    "line before it is later.\n"
     ".TP\n.B jsonl\nJSON Lines, as export writes them. A message is an object with conversation, "
     "sender, ts_ms (Unix milliseconds) and text (or text_hex, its bytes), and may have id, type "
     "(text, image, file, audio, video, system, or a number), media_url (or media_url_hex) with "

@@ -430,6 +430,19 @@ static void a_time_without_a_zone_is_of_the_zone_that_is_set(void **state)
     read_text("whatsapp", "zone.txt",
               "[2024-07-01, 08:00:00] Ann: a\n[2024-12-01, 08:00:00] Ann: b\n");
     has(0, "zone", "Ann@1719813600:a|Ann@1733036400:b|");
+    /* The hour that is there twice. */
+    static const char *const logs[][2] = {
+        {"whatsapp", "25/10/2020, 02:50 - a: 1\n25/10/2020, 02:50 - a: 2\n25/10/2020, 02:10 - a: "
+                     "3\n25/10/2020, 02:55 - a: 4\n"},
+        {"irc", "2020-10-25 02:50 <a> 1\n02:50 <a> 2\n02:10 <a> 3\n02:55 <a> 4\n"},
+#define AT(time, text)                                                                             \
+    "{`from`:`a`,`date`:`2020-10-25T" time ":00`,`id`:" text ",`text`:`" text "`}"
+        {"telegram", "{`name`:`zone`,`messages`:[" AT("02:50", "1") "," AT("02:50", "2") "," AT(
+                         "02:10", "3") "," AT("02:55", "4") "]}"}};
+    for (size_t i = 0; i < sizeof(logs) / sizeof(logs[0]); i++) {
+        read_text(logs[i][0], "zone", logs[i][1]);
+        has(0, "zone", "a@1603587000:1|a@1603587000:2|a@1603588200:3|a@1603590900:4|");
+    }
     setenv("TZ", "UTC", 1);
     tzset();
 }
