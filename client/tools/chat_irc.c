@@ -10,6 +10,7 @@
  * left out. Lines that are not UTF-8 are taken for Latin-1.
  */
 #include <ctype.h>
+#include <fnmatch.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -207,14 +208,29 @@ static bool take_nick(const char *text, size_t size, char *out_nick)
     return true;
 }
 
+/* Some clients write events as they write actions. `text` stands behind the nick; only the whole of
+ * it, in a client's own words, is an event. */
 static bool is_event(const char *text)
 {
-    static const char *const ends[] = {
-        " has joined",       " has quit",  " has left",   " has changed",
-        " is now known as",  " sets mode", " has kicked", " gives channel operator",
-        " has set the topic"};
-    for (size_t i = 0; i < sizeof(ends) / sizeof(ends[0]); i++) {
-        if (strstr(text, ends[i])) {
+    static const char *const forms[] = {"has joined",
+                                        "has joined [#&(]*",
+                                        "has left",
+                                        "has left [#&(]*",
+                                        "has quit",
+                                        "has quit [[(]*",
+                                        "has quit IRC*",
+                                        "has changed the topic*",
+                                        "has set the topic*",
+                                        "is now known as *",
+                                        "sets mode[: ]*",
+                                        "has kicked * from [#&]*",
+                                        "gives channel operator status to *"};
+    size_t size = strcspn(text, " ");
+    if (text[0] == '(' && text[size] == ' ' && memchr(text, '@', size)) {
+        text += size + 1; /* (user@host) */
+    }
+    for (size_t i = 0; i < sizeof(forms) / sizeof(forms[0]); i++) {
+        if (fnmatch(forms[i], text, 0) == 0) {
             return true;
         }
     }
@@ -236,7 +252,7 @@ static bool take_message(const char *text, char *out_nick, const char **out_text
         end = nick + strcspn(nick, " \t");
         *out_action = true;
         *out_text = *end ? end + 1 : end;
-        return !is_event(text) && take_nick(nick, (size_t)(end - nick), out_nick);
+        return !is_event(*out_text) && take_nick(nick, (size_t)(end - nick), out_nick);
     }
     if (*text == '-' && (end = strstr(text + 1, "- ")) != NULL) {
         const char *colon = memchr(text, ':', (size_t)(end - text)); /* -nick:#channel- */
