@@ -32,7 +32,7 @@
 struct slack {
     struct chat_reading *reading;
     json_t *users;    /* id: name */
-    json_t *channels; /* folder: {"name", "members"} */
+    json_t *channels; /* folder: {"name", "members"}, until it is taken */
     char conversation[NAME_BYTES];
     uint64_t number; /* of the message in the whole */
     char *text;      /* of one message, for people */
@@ -366,6 +366,7 @@ static bool take_channel(struct slack *slack, const char *path, const char *fold
     chat_name_clean(slice_of_text(name[0] ? name : folder), slack->conversation);
     if (count > 0) {
         goes_on = take_members(slack, channel);
+        json_object_del(slack->channels, folder);
     }
     for (int i = 0; i < count; i++) {
         char day[PATH_BYTES];
@@ -375,6 +376,21 @@ static bool take_channel(struct slack *slack, const char *path, const char *fold
     }
     free(days);
     return goes_on;
+}
+
+/* Those of the lists in which nothing was written. False: no memory. */
+static bool take_silent_channels(struct slack *slack)
+{
+    const char *folder;
+    const json_t *channel;
+    json_object_foreach(slack->channels, folder, channel)
+    {
+        chat_name_clean(slice_of_text(text_of(channel, "name")), slack->conversation);
+        if (!take_members(slack, channel)) {
+            return false;
+        }
+    }
+    return true;
 }
 
 static bool take_folder(struct slack *slack, const char *folder)
@@ -397,7 +413,7 @@ static bool take_folder(struct slack *slack, const char *folder)
         free(entries[i]);
     }
     free(entries);
-    return goes_on;
+    return goes_on && take_silent_channels(slack);
 }
 
 bool chat_slack_read(struct chat_reading *reading)

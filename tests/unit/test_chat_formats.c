@@ -385,7 +385,8 @@ static void slack_write(void)
         "team/users.json",
         "[{`id`:`U1`,`real_name`:`Ann A`},{`id`:`U2`},{`id`:`U3`,`name`:`c`,`real_name`:`C`}]");
     write_file("team/groups.json",
-               "[{`name`:`g`,`members`:[`U1`,`U2`]},{`name`:`idle`,`members`:[`U1`]}]");
+               "[{`name`:`g`,`members`:[`U1`,`U2`]},{`name`:`idle`,`members`:[`U1`]},"
+               "{`name`:`quiet`,`members`:[`U1`,`U2`]},{`name`:`void`}]");
     write_file("team/mpims.json", "[{`id`:`M`,`members`:[`U3`,`U1`,`U2`]},{`id`:`N`}]");
     static const char *const days[] = {"team/M/1.json",     "team/N/1.json",   "team/g/1.json",
                                        "team/other/1.json", "team/idle/1.txt", "team/.git/1.json"};
@@ -394,13 +395,15 @@ static void slack_write(void)
     }
 }
 
-static void every_folder_of_slack_that_has_days_is_a_conversation(void **state)
+static void what_has_days_or_members_in_slack_is_a_conversation(void **state)
 {
     (void)state;
     slack_write();
     assert_true(read_log("slack", "team", (struct chat_log_options){0}));
-    assert_string_equal(outcome(), "[c, Ann A, U2] 00:00:00 c: @Ann A|[N] 00:00:00 c: @Ann A|"
-                                   "[g] 00:00:00 c: @Ann A|[other] 00:00:00 c: @Ann A|");
+    assert_string_equal(outcome(),
+                        "[c, Ann A, U2] 00:00:00 c: @Ann A|[N] 00:00:00 c: @Ann A|"
+                        "[g] 00:00:00 c: @Ann A|[other] 00:00:00 c: @Ann A|[idle] [quiet] ");
+    assert_true(chat.conversations[4].member_count == 1 && chat.conversations[5].member_count == 2);
     assert_int_equal(chat.conversations[2].member_count, 3);
     assert_string_equal(chat.conversations[2].members[1].name, "Ann A");
     write_file("odd/g/1.json", "{}");
@@ -560,7 +563,7 @@ int main(void)
         cmocka_unit_test(messages_of_telegram_have_times_and_media),
         cmocka_unit_test(a_chat_of_telegram_has_a_name_in_any_case),
         cmocka_unit_test(a_day_of_slack_has_senders_references_and_files),
-        cmocka_unit_test(every_folder_of_slack_that_has_days_is_a_conversation),
+        cmocka_unit_test(what_has_days_or_members_in_slack_is_a_conversation),
         cmocka_unit_test(a_folder_of_slack_that_cannot_be_read_is_not_passed_over),
         cmocka_unit_test(what_is_too_long_for_a_link_or_a_file_stays_text),
         cmocka_unit_test(the_kind_of_a_file_follows_from_its_ending),
