@@ -372,38 +372,67 @@ static bool take_line(struct irc *irc, uint64_t number, char *line, size_t size)
     return true;
 }
 
-/* The conversation and the day, as the file's name tells them: "#garden_2024-05-01.log". */
-static void begin(struct irc *irc)
+/* Where a day stands in a name; NULL: nowhere. */
+static const char *find_date(const char *name, struct chat_time *out_day)
 {
-    const struct chat_log_options *options = irc->reading->options;
-    chat_conversation_name(irc->reading, irc->conversation);
-    char *channel = strchr(irc->conversation, '#');
-    if (channel && !options->conversation) {
-        memmove(irc->conversation, channel, strlen(channel) + 1);
-    }
-    for (char *at = irc->conversation; *at && !options->conversation; at++) {
-        const char *end = take_date(at, &irc->day);
+    for (; *name; name++) {
+        struct chat_time day;
+        const char *end = take_date(name, &day);
         if (end && !isdigit((unsigned char)*end)) {
-            while (at > irc->conversation + 1 && strchr("_-. ", at[-1])) {
-                at--;
-            }
-            at > irc->conversation ? (void)(*at = '\0') : (void)0;
-            break;
+            *out_day = day;
+            return name;
         }
     }
-    if (options->date) {
-        irc->day = (struct chat_time){0};
-        take_date(options->date, &irc->day);
+    return NULL;
+}
+
+/* "#garden" of "libera.#garden_2024-05-01". */
+static void keep_channel(char *name)
+{
+    struct chat_time unused;
+    char *channel = strchr(name, '#');
+    if (channel) {
+        memmove(name, channel, strlen(channel) + 1);
     }
+    const char *date = find_date(name, &unused);
+    size_t size = date ? (size_t)(date - name) : 0;
+    while (size > 1 && strchr("_-. ", name[size - 1])) {
+        size--;
+    }
+    if (size > 0) {
+        name[size] = '\0';
+    }
+}
+
+/* The conversation and the day, as the file's name tells them. False: it tells no conversation
+ * (said). */
+static bool begin(struct irc *irc)
+{
+    const struct chat_log_options *options = irc->reading->options;
+    const char *slash = strrchr(options->path, '/');
+    if (!chat_conversation_name(irc->reading, irc->conversation)) {
+        return false;
+    }
+    if (!options->conversation) {
+        keep_channel(irc->conversation);
+    }
+    if (options->date) {
+        take_date(options->date, &irc->day);
+    } else {
+        find_date(slash ? slash + 1 : options->path, &irc->day);
+    }
+    return true;
 }
 
 bool chat_irc_read(struct chat_reading *reading)
 {
     struct irc irc = {.reading = reading};
     struct line_reader lines;
+    if (!begin(&irc)) {
+        return false;
+    }
     bool goes_on = line_reader_open(&lines, reading->options->path) == 0;
     bool is_failed = !goes_on;
-    begin(&irc);
     while (goes_on) {
         char *line;
         size_t size;

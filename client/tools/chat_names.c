@@ -1,6 +1,7 @@
 #include "client/tools/chat_names.h"
 
 #include <ctype.h>
+#include <fnmatch.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
@@ -115,18 +116,13 @@ void chat_name_clean(struct slice name, char *out_name)
     out_name[used] = '\0';
 }
 
-void chat_conversation_name(const struct chat_reading *reading, char *out_name)
+/* A part of a path, without what programs put around the name of a chat. */
+static void name_of_part(struct slice part, char *out_name)
 {
     static const char *const prefixes[] = {"WhatsApp Chat with ", "WhatsApp Chat - "};
     static const char *const endings[] = {".gz", ".txt", ".log", ".weechatlog", ".json"};
     char name[COLUMBA_NAME_MAX_BYTES + 1];
-    const char *path = reading->options->path;
-    if (reading->options->conversation) {
-        chat_name_clean(slice_of_text(reading->options->conversation), out_name);
-        return;
-    }
-    const char *base = strrchr(path, '/');
-    snprintf(name, sizeof(name), "%s", base ? base + 1 : path);
+    snprintf(name, sizeof(name), "%.*s", (int)part.size, (const char *)part.data);
     for (size_t i = 0; i < sizeof(endings) / sizeof(endings[0]); i++) {
         size_t size = strlen(name);
         size_t ending = strlen(endings[i]);
@@ -140,6 +136,58 @@ void chat_conversation_name(const struct chat_reading *reading, char *out_name)
         begin = strncmp(begin, prefixes[i], size) == 0 ? begin + size : begin;
     }
     chat_name_clean(slice_of_text(begin), out_name);
+}
+
+static bool is_any(const char *text, const char *const *patterns)
+{
+    while (*patterns && fnmatch(*patterns, text, 0) != 0) {
+        patterns++;
+    }
+    return *patterns != NULL;
+}
+
+/* The part of the path that ends at `end`. */
+static struct slice part_before(const char *path, const char *end)
+{
+    const char *begin = end;
+    while (begin > path && begin[-1] != '/') {
+        begin--;
+    }
+    return slice_of(begin, (size_t)(end - begin));
+}
+
+bool chat_conversation_name(struct chat_reading *reading, char *out_name)
+{
+    static const char *const streams[] = {"-", "/dev/stdin", "/dev/fd/*", "/proc/*/fd/*", NULL};
+    /* Files of different chats have these names, which would make one conversation of them. */
+    static const char *const common[] = {"",
+                                         ".",
+                                         "..",
+                                         "_chat",
+                                         "_chat[ (-]*",
+                                         "[12][0-9][0-9][0-9]-[01][0-9]-[0-3][0-9]",
+                                         "[12][09][0-9][0-9][01][0-9][0-3][0-9]",
+                                         NULL};
+    const char *path = reading->options->path;
+    if (reading->options->conversation) {
+        chat_name_clean(slice_of_text(reading->options->conversation), out_name);
+        return true;
+    }
+    struct slice file = part_before(path, path + strlen(path));
+    name_of_part(file, out_name);
+    if (is_any(out_name, common)) {
+        /* Only a folder that is named: the current one is where anything may have been unpacked. */
+        const char *end = (const char *)file.data;
+        while (end > path && end[-1] == '/') {
+            end--;
+        }
+        name_of_part(part_before(path, end), out_name);
+    }
+    if (is_any(path, streams) || is_any(out_name, common)) {
+        return chat_reading_fail(
+            reading, "its name does not tell which conversation it is: --conversation NAME does");
+    }
+    return true;
 }
 
 uint8_t chat_type_of_file(const char *name)

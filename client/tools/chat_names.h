@@ -27,8 +27,9 @@ int chat_month(const char *name);
  * COLUMBA_NAME_MAX_BYTES + 1 bytes; spaces of every width are plain ones. A longer one is cut by a
  * whole character. */
 void chat_name_clean(struct slice name, char *out_name);
-/* options->conversation, or the file's name without folder and endings. */
-void chat_conversation_name(const struct chat_reading *reading, char *out_name);
+/* options->conversation, or the file's name without endings; where that says nothing ("_chat", a
+ * day) its folder's. False: neither tells one (said). */
+bool chat_conversation_name(struct chat_reading *reading, char *out_name);
 /* The kind of a file by the ending of its name. */
 uint8_t chat_type_of_file(const char *name);
 

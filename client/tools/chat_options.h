@@ -38,7 +38,8 @@ struct chat_options {
          POPT_ARG_STRING,                                                                          \
          &(options)->conversation,                                                                 \
          0,                                                                                        \
-         "its name, where the file has none (whatsapp, irc; else made of the file's name)",        \
+         "its name, where the file has none (whatsapp, irc; else the file's name, or its "         \
+         "folder's for _chat.txt or a day)",                                                       \
          "NAME"},                                                                                  \
         {"date",           0, POPT_ARG_STRING,                                                     \
          &(options)->date, 0, "the day of the first line of an irc log that tells only times",     \

@@ -433,8 +433,7 @@ bool chat_slack_read(struct chat_reading *reading)
     } else if (strlen(path) > 4 && strcasecmp(&path[strlen(path) - 4], ".zip") == 0) {
         is_read = chat_reading_fail(reading, "unpack it first, and give its folder");
     } else {
-        chat_conversation_name(reading, slack.conversation);
-        is_read = take_day(&slack, path);
+        is_read = chat_conversation_name(reading, slack.conversation) && take_day(&slack, path);
     }
     json_decref(slack.users);
     json_decref(slack.channels);

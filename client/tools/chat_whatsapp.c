@@ -405,7 +405,9 @@ static bool hand_over_all(struct whatsapp *chat)
 {
     char conversation[COLUMBA_NAME_MAX_BYTES + 1];
     bool day_first = is_day_first(chat);
-    chat_conversation_name(chat->reading, conversation);
+    if (chat->count > 0 && !chat_conversation_name(chat->reading, conversation)) {
+        return false;
+    }
     for (size_t i = 0; i < chat->count; i++) {
         if (!hand_over(chat, conversation, &chat->messages[i], day_first)) {
             return false;

@@ -47,6 +47,17 @@ Bad lines are named, twenty of them, and fail it. What is left out is said all t
   ! columba: nowhere: No such file or directory
   [2]
 
+Where the name of a file tells no conversation, and no folder is named that does, it has to be given.
+
+  $ echo '[31.12.20, 10:00:00] ann: x' >_chat.txt
+  $ columba import --format whatsapp --timezone UTC --dry-run _chat.txt
+  ! columba: _chat.txt: its name does not tell which conversation it is: --conversation NAME does
+  [2]
+  $ for file in - /dev/stdin <(cat _chat.txt); do
+  >   command columba import --format whatsapp --dry-run $file <_chat.txt 2>&1 | grep -c -- --conversation
+  > done | xargs
+  1 1 1
+
 Options are checked before the file is read.
 
   $ wrong() { columba import nowhere "$@" >shown; echo "$? $(head -n 1 shown)"; }

@@ -27,11 +27,11 @@ static void both_kinds_of_whatsapp_files_are_read(void **state)
     assert_int_equal(chat.conversations[0].messages[1].type, COLUMBA_TYPE_IMAGE);
     assert_true(was_said("a line of WhatsApp's own is left out 1 times"));
 
-    read_text("whatsapp", "_chat.txt",
+    read_text("whatsapp", "WhatsApp Chat - Cy/_chat.txt",
               "\ufeff[31.12.23, 23:59:01] Ann: one\r\n"
               "\u200e[31.12.23, 23:59:02] \u202a+49 171\u00a0000\u202c: \u200e<attached: "
               "2-AUDIO.opus>\r\n");
-    has(0, "_chat", "Ann@1704067141:one|+49 171 000@1704067142:\u200e<attached: 2-AUDIO.opus>|");
+    has(0, "Cy", "Ann@1704067141:one|+49 171 000@1704067142:\u200e<attached: 2-AUDIO.opus>|");
     assert_int_equal(chat.conversations[0].messages[1].type, COLUMBA_TYPE_AUDIO);
 }
 

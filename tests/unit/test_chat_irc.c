@@ -146,7 +146,10 @@ static void the_name_of_a_file_tells_the_conversation_unless_one_is_given(void *
     (void)state;
     static const char *const names[][3] = {
         {"net.#a -._2024-05-01.LOG.gz", NULL, "#a"},
-        {"2024-05-01.txt", NULL, "2024-05-01"},
+        {"#x/2024-05-01.txt", NULL, "#x"},
+        {"net/y//20240501.log", NULL, "y"},
+        {"z/_chat 2.txt", NULL, "z"},
+        {"z/12345.txt", NULL, "12345"},
         {"_2024-05-01.json", NULL, "_"},
         {"a2024-05-011", NULL, "a2024-05-011"},
         {"WhatsApp Chat - b.txt", NULL, "b"},
@@ -171,6 +174,24 @@ static void the_name_of_a_file_tells_the_conversation_unless_one_is_given(void *
     has(0, name, "a@1714608000:x|");
 }
 
+static void a_name_that_says_nothing_needs_a_folder_that_does_or_the_option(void **state)
+{
+    (void)state;
+    static const char *const names[] = {"a/./2024-05-01.log", "a/../_chat.txt",
+                                        "2024-05-01/_chat.txt"};
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        write_file(names[i], "2024-05-01 00:00 <a> x\n");
+        assert_false(read_log("irc", names[i], (struct chat_log_options){0}));
+        assert_true(was_said("--conversation NAME"));
+    }
+    write_file("b/2024-05-02.log", "00:00 <a> x\n");
+    assert_true(read_log("irc", "b/2024-05-02.log", (struct chat_log_options){0}));
+    has(0, "b", "a@1714608000:x|");
+    assert_true(
+        read_log("irc", "b/2024-05-02.log", (struct chat_log_options){.conversation = "c"}));
+    has(0, "c", "a@1714608000:x|");
+}
+
 static void a_nick_has_up_to_127_bytes(void **state)
 {
     (void)state;
@@ -192,6 +213,7 @@ int chat_irc_tests(void)
         cmocka_unit_test(lines_of_irc_are_messages_actions_notices_or_events),
         cmocka_unit_test(the_day_of_irc_goes_on_by_marks_and_by_times_that_fall),
         cmocka_unit_test(the_name_of_a_file_tells_the_conversation_unless_one_is_given),
+        cmocka_unit_test(a_name_that_says_nothing_needs_a_folder_that_does_or_the_option),
         cmocka_unit_test(a_nick_has_up_to_127_bytes),
     };
     return cmocka_run_group_tests(tests, make_folder, remove_folder);
