@@ -6,8 +6,9 @@
  *      "photo" | "file", "media_type", "actor", "action", …}, …]}
  *     {"chats": {"list": [a chat as above, …]}, …}
  *
- * It is read message by message. Of two people with one name the second is called by name and id,
- * as is the second of two chats. Service messages are of type system, their text is the action.
+ * It is read message by message. People and chats are called by name and id, "Ann (user7)": names
+ * alone are shared by strangers, who may stand in different files.
+ * Service messages are of type system, their text is the action.
  * Older exports tell local times only.
  */
 #include <inttypes.h>
@@ -20,6 +21,9 @@
 #include "client/tools/json_walk.h"
 
 #define NAME_BYTES (COLUMBA_NAME_MAX_BYTES + 1)
+/* Of a name that an id follows, and of that id: both fit. */
+#define NAME_KEPT_BYTES 400
+#define ID_BYTES_MAX 100
 
 struct telegram {
     struct chat_reading *reading;
@@ -27,30 +31,22 @@ struct telegram {
     char chat[NAME_BYTES];
     uint64_t number; /* of the message in the file */
     int64_t last_ms; /* of the message before, in this chat */
-    json_t *owners;  /* name of a person or chat: the id that came with it first */
     char *text;      /* of one message, put together */
     size_t text_bytes;
 };
 
-/* "Ann", or "Ann (user7)" where another one is Ann already. */
-static void unique_name(struct telegram *telegram, const char *kind, const char *name,
-                        const char *id, char *out_name)
+/* "Ann (user7)", or the one of the two that there is. */
+static void name_with_id(const char *name, const char *id, char *out_name)
 {
-    char clean[NAME_BYTES];
-    char key[NAME_BYTES + 16];
-    chat_name_clean(slice_of_text(name), clean);
-    snprintf(key, sizeof(key), "%s %s", kind, clean);
-    const char *owner = json_string_value(json_object_get(telegram->owners, key));
-    if (!owner) {
-        json_object_set_new(telegram->owners, key, json_string(id));
+    chat_name_clean(slice_of_text(name), out_name);
+    size_t size = strlen(out_name);
+    if (!id[0]) {
+        return;
     }
-    if (!clean[0]) {
-        snprintf(out_name, NAME_BYTES, "%s", id);
-    } else if (!owner || strcmp(owner, id) == 0) {
-        memcpy(out_name, clean, sizeof(clean));
-    } else {
-        snprintf(out_name, NAME_BYTES, "%.400s (%.100s)", clean, id);
+    while (size > NAME_KEPT_BYTES || ((uint8_t)out_name[size] & 0xc0u) == 0x80u) {
+        size--;
     }
+    snprintf(out_name + size, NAME_BYTES - size, size > 0 ? " (%.*s)" : "%.*s", ID_BYTES_MAX, id);
 }
 
 static const char *text_of(const json_t *object, const char *key)
@@ -152,6 +148,17 @@ static void tell_left_out(struct telegram *telegram, const json_t *message)
     }
 }
 
+/* Older exports have a number where newer ones have "user7". */
+static void sender_of(const json_t *message, bool is_service, char *out_name)
+{
+    const char *key = is_service ? "actor_id" : "from_id";
+    const json_t *id = json_object_get(message, key);
+    char number[32];
+    snprintf(number, sizeof(number), "user%" JSON_INTEGER_FORMAT, json_integer_value(id));
+    name_with_id(text_of(message, is_service ? "actor" : "from"),
+                 json_is_integer(id) ? number : text_of(message, key), out_name);
+}
+
 /* False: no memory. */
 static bool take_message(struct telegram *telegram, const json_t *message)
 {
@@ -166,8 +173,7 @@ static bool take_message(struct telegram *telegram, const json_t *message)
         return true;
     }
     telegram->last_ms = entry.ts_ms;
-    unique_name(telegram, "user", text_of(message, is_service ? "actor" : "from"),
-                text_of(message, is_service ? "actor_id" : "from_id"), sender);
+    sender_of(message, is_service, sender);
     const json_t *text = json_object_get(message, is_service ? "action" : "text");
     if (!text_collect(telegram, text)) {
         return chat_reading_fail(reading, "out of memory");
@@ -229,14 +235,16 @@ struct heading {
     char id[32];
 };
 
-static void name_chat(struct telegram *telegram, const struct heading *heading)
+/* A name that was asked for is taken as it is, unless the file is a list of chats. */
+static void name_chat(struct telegram *telegram, const struct heading *heading, bool is_listed)
 {
     const char *asked = telegram->reading->options->conversation;
     const char *name = asked ? asked : heading->name;
     if (!name[0]) {
         name = strcmp(heading->type, "saved_messages") == 0 ? "Saved Messages" : "";
     }
-    unique_name(telegram, "chat", name, heading->id[0] ? heading->id : "telegram", telegram->chat);
+    const char *id = asked && !is_listed ? "" : heading->id;
+    name_with_id(name[0] || id[0] ? name : "telegram", id, telegram->chat);
 }
 
 static bool take_member(struct telegram *telegram, const char *key, struct heading *heading)
@@ -267,7 +275,7 @@ static bool take_object(struct telegram *telegram, unsigned depth)
     while (is_good && (key = json_walk_key(&telegram->walk, &is_first)) != NULL) {
         const char *name = json_string_value(key);
         if (strcmp(name, "messages") == 0) {
-            name_chat(telegram, &heading);
+            name_chat(telegram, &heading, depth > 0);
             is_good = take_messages(telegram);
         } else if (depth == 0 && (strcmp(name, "chats") == 0 || strcmp(name, "left_chats") == 0)) {
             is_good = take_object(telegram, depth + 1);
@@ -288,7 +296,6 @@ bool chat_telegram_read(struct chat_reading *reading)
         return chat_reading_fail(reading, "out of memory");
     }
     telegram->reading = reading;
-    telegram->owners = json_object();
     bool is_read =
         json_walk_open(&telegram->walk, reading->options->path) && take_object(telegram, 0);
     if (telegram->walk.has_failed) {
@@ -297,7 +304,6 @@ bool chat_telegram_read(struct chat_reading *reading)
         is_read = chat_reading_fail(reading, "it has no \"messages\": it is no export of Telegram");
     }
     json_walk_close(&telegram->walk);
-    json_decref(telegram->owners);
     free(telegram->text);
     free(telegram);
     return is_read;

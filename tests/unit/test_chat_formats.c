@@ -191,9 +191,9 @@ static void a_chat_of_telegram(void **state)
         "  {\"id\": 4, \"type\": \"message\", \"date\": \"2024-05-01T00:00:02\", \"from\": null, "
         "\"from_id\": \"user3\", \"file\": \"(File not included.)\", \"media_type\": "
         "\"voice_message\", \"text\": \"gone\"}\n ]\n}\n");
-    has(0, "Garden",
-        "Ann@" MAY_1 ":create_group|Ann@1714521601:see http://x!|Ann (user2)@1714521601:|"
-        "user3@1714521602:gone|");
+    has(0, "Garden (99)",
+        "Ann (user1)@" MAY_1 ":create_group|Ann (user1)@1714521601:see http://x!|"
+        "Ann (user2)@1714521601:|user3@1714521602:gone|");
     const struct chat_message *messages = chat.conversations[0].messages;
     assert_int_equal(messages[0].type, COLUMBA_TYPE_SYSTEM);
     assert_string_equal(messages[2].media_url, "photos/1.jpg");
@@ -221,15 +221,16 @@ static void all_chats_of_telegram(void **state)
         "{`name`: `A`, `id`: 4, `x`: 5, `messages`: [" SMALL("1", "three") "]}]},"
         "`left_chats`: {`list`: [{`name`: `Ann`, `messages`: [" SMALL("1", "four") "]}]}}");
     /* clang-format on */
-    has(3, "Ann", "Ann@" MAY_1 ":four|");
-    has(0, "A", "Ann@" MAY_1 ":one|");
-    has(1, "Saved Messages", "Ann@" MAY_1 ":two|");
-    has(2, "A (4)", "Ann@" MAY_1 ":three|");
+    has(3, "Ann", "Ann (user1)@" MAY_1 ":four|");
+    has(0, "A (1)", "Ann (user1)@" MAY_1 ":one|");
+    has(1, "Saved Messages (2)", "Ann (user1)@" MAY_1 ":two|");
+    has(2, "A (4)", "Ann (user1)@" MAY_1 ":three|");
+    assert_true(read_log("telegram", "all.json", (struct chat_log_options){.conversation = "B"}));
+    has(0, "B (1)", "Ann (user1)@" MAY_1 ":one|");
 }
 
 #define NO_DATE "b 1 it is no message with a date\n"
-#define TELEGRAM_FRAME                                                                             \
-    "{`name`:`log`,`messages`:[{`from`:`a`,`from_id`:`u`,`date`:`2024-05-01T01:02:03`,%s}]}"
+#define TELEGRAM_FRAME "{`name`:`log`,`messages`:[{`from`:`a`,`date`:`2024-05-01T01:02:03`,%s}]}"
 
 static void messages_of_telegram_have_times_and_media(void **state)
 {
@@ -246,7 +247,7 @@ static void messages_of_telegram_have_times_and_media(void **state)
          {"`file`:`f`,`media_type`:`animation`", "01:02:03 a:  {video f}|"},
          {"`file`:`f.tgs`,`media_type`:`sticker`", "01:02:03 a:  {image f.tgs}|"},
          {"`file`:`f.png`", "01:02:03 a:  {image f.png}|"},
-         {"`file`:`f.pdf`", "01:02:03 a:  {file f.pdf}|"},
+         {"`from_id`:7", "01:02:03 a (user7): |"}, {"`file`:`f.pdf`", "01:02:03 a:  {file f.pdf}|"},
          {"`type`:`service`,`actor_id`:`v`,`action`:`pin`,`photo`:`p`",
           "01:02:03 v: pin {system -}|"},
          {"`poll`:1,`location_information`:1,`contact_information`:1,`forwarded_from`:1,"
@@ -260,11 +261,16 @@ static void a_chat_of_telegram_has_a_name_in_any_case(void **state)
 {
     (void)state;
     ROWS("telegram", "{%s`messages`\t:\r\n[" SMALL("1", "x") "],`n`:1}",
-         {"", "[telegram] 00:00:00 Ann: x|"},
-         {"`name`:null,`type`:null,`id`:`7`,", "[telegram] 00:00:00 Ann: x|"},
-         {"`id`:7\b,`type`:`personal_chat`,", "[7] 00:00:00 Ann: x|"});
+         {"", "[telegram] 00:00:00 Ann (user1): x|"},
+         {"`name`:null,`type`:null,`id`:`7`,", "[telegram] 00:00:00 Ann (user1): x|"},
+         {"`id`:7\b,`type`:`personal_chat`,", "[7] 00:00:00 Ann (user1): x|"});
     assert_true(read_log("telegram", "log", (struct chat_log_options){.conversation = "yard"}));
-    has(0, "yard", "Ann@" MAY_1 ":x|");
+    has(0, "yard", "Ann (user1)@" MAY_1 ":x|");
+    char content[1024];
+    snprintf(content, sizeof(content),
+             "{`name`:`%0399d€€`,`id`:7,`messages`:[" SMALL("1", "x") "]}", 0);
+    read_text("telegram", "log", content);
+    assert_string_equal(chat.conversations[0].name + 398, "0 (7)");
 }
 
 #define BROKEN "f 0 the JSON document is damaged or breaks off\n"
