@@ -118,6 +118,7 @@ bool chat_options_read(struct chat_options *options, struct tool *tool, const ch
     if (!choose_formats(options, &format) || !set_timezone(options) || !check_date(options)) {
         return false;
     }
+    options->makes_names = format && strcmp(format, "jsonl") != 0;
     const struct chat_log_options how = {.path = path,
                                          .format = format,
                                          .conversation = options->conversation,

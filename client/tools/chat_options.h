@@ -22,6 +22,7 @@ struct chat_options {
     const char *path;
     const char *unit;
     uint64_t bad_lines;
+    bool makes_names; /* the file is another program's: what is what here is our choice */
 };
 
 #define CHAT_OPTIONS(options)                                                                      \

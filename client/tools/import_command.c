@@ -1,6 +1,7 @@
 /*
  * import FILE: {"messages", "conversations", "members", "bad_lines", "failed", "differing"}, and
- * "dry_run" where nothing was to be written
+ * "dry_run" where nothing was to be written, and "names" of the first conversations then, or where
+ * they were made of another program's file
  *
  * For the whole file, one step after the other, each with many calls under way:
  *   0. what is stored already at the times of the file (chat_alignment.h)
@@ -26,6 +27,7 @@
 #include "client/tools/columba_commands.h"
 #include "client/tools/flight.h"
 #include "client/tools/live_import.h"
+#include "client/tools/printable.h"
 #include "client/tools/progress.h"
 
 /* Enough to keep three nodes busy while each waits for its disk. */
@@ -36,6 +38,8 @@
 #define BATCH_BYTES (256u << 10)
 /* Of each message beside body and sender, as COLUMBA_IMPORT_MAX_BYTES counts. */
 #define ROW_OVERHEAD_BYTES 160u
+/* Conversations that the outcome names; the rest is counted. */
+#define NAMES_SHOWN 20u
 
 struct import {
     struct tool *tool;
@@ -48,6 +52,7 @@ struct import {
     uint64_t members;
     uint64_t differing; /* messages that are stored otherwise, which was kept */
     bool is_aborted;
+    bool tells_names;
     struct columba_import_inbox rows[BATCH_ROWS]; /* of step 4, not yet sent */
     size_t row_owners[BATCH_ROWS];
     size_t row_count;
@@ -318,6 +323,34 @@ static size_t count_failed(const struct import *import)
     return failed;
 }
 
+static size_t count_named(const struct import *import)
+{
+    size_t count = import->tells_names ? import->log.conversation_count : 0;
+    return count < NAMES_SHOWN ? count : NAMES_SHOWN;
+}
+
+static json_t *names_json(const struct import *import)
+{
+    json_t *names = json_array();
+    for (size_t i = 0; i < count_named(import); i++) {
+        json_array_append_new(names, json_string(import->log.conversations[i].name));
+    }
+    return names;
+}
+
+static void print_names(const struct import *import)
+{
+    size_t count = count_named(import);
+    for (size_t i = 0; i < count; i++) {
+        fputs("  ", stdout);
+        printable_put(stdout, import->log.conversations[i].name);
+        putchar('\n');
+    }
+    if (count > 0 && count < import->log.conversation_count) {
+        printf("  … %zu more\n", import->log.conversation_count - count);
+    }
+}
+
 static void print_outcome(struct import *import, size_t failed, bool is_dry)
 {
     if (import->tool->is_json) {
@@ -329,6 +362,9 @@ static void print_outcome(struct import *import, size_t failed, bool is_dry)
         if (is_dry) {
             json_object_set_new(outcome, "dry_run", json_true());
         }
+        if (import->tells_names) {
+            json_object_set_new(outcome, "names", names_json(import));
+        }
         tool_print_json(import->tool, outcome);
         return;
     }
@@ -336,6 +372,7 @@ static void print_outcome(struct import *import, size_t failed, bool is_dry)
            " bad lines, %zu conversations failed%s\n",
            import->log.message_count, import->log.conversation_count, import->members,
            import->log.bad_lines, failed, is_dry ? "; nothing was written (--dry-run)" : "");
+    print_names(import);
 }
 
 static enum tool_exit finish(struct import *import)
@@ -417,6 +454,7 @@ static enum tool_exit run(struct import *import, struct chat_options *options,
     if (!chat_options_read(options, tool, tool->arguments[0], &import->log, &result)) {
         return result;
     }
+    import->tells_names = way->is_dry || options->makes_names;
     if (way->is_dry) {
         return tell_only(import);
     }
@@ -437,7 +475,8 @@ enum tool_exit import_command(struct tool *tool, int argc, const char **argv)
     struct import_way way = {0};
     const struct poptOption table[] = {
         CHAT_OPTIONS(&options),
-        {"dry-run", 0, POPT_ARG_NONE, &way.is_dry, 0, "read and check FILE, write nothing", NULL},
+        {"dry-run", 0, POPT_ARG_NONE, &way.is_dry, 0,
+         "read and check FILE, name its conversations, write nothing", NULL},
         {"live", 0, POPT_ARG_NONE, &way.is_live, 0,
          "a test with real input: send the messages anew, now, while a device of every user "
          "listens and some come and go; then hold what each was told against what was sent",

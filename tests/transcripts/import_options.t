@@ -5,27 +5,35 @@
   >   echo '{"conversation":"a","members":["ann","ben","dan","fay"],"members_are_all":true}'; } >log
   $ columba import log --dry-run
   5 messages in 2 conversations with 6 members; 0 bad lines, 0 conversations failed; nothing was written (--dry-run)
+    a
+    b
   ! columba: log: line 2: this message is older than one before it in its conversation
   ! columba: log: 1 messages in 1 conversations are not in the order of their times: they were sorted (--sort expects that)
   $ gzip <log | columba import - --dry-run --sort --format jsonl --format json
-  {"messages":5,"conversations":2,"members":6,"bad_lines":0,"failed":0,"differing":0,"dry_run":true}
+  {"messages":5,"conversations":2,"members":6,"bad_lines":0,"failed":0,"differing":0,"dry_run":true,"names":["a","b"]}
+
+It names twenty conversations.
+
+  $ for i in $(seq 22); do said c$i ann 1 x; done | command columba import - --dry-run | tail -n 2
+    c20
+    \xe2\x80\xa6 2 more (esc)
 
 Bad lines are named, twenty of them, and fail it. What is left out is said all the same.
 
   $ (said a ann 1 x '"mood":1'; yes 1 | head -n 22) >bad
   $ fewer columba import bad --dry-run
   1 messages in 1 conversations with 1 members; 22 bad lines, 0 conversations failed; nothing was written (--dry-run)
-  20:! columba: bad: line 20: not JSON: '[' or '{' expected near '1' at column 1
-  21:! columba: bad: line 21: not JSON: '[' or '{' expected near '1' at column 1
-  22:! columba: bad: "mood" is left out 1 times, first in line 1
-  23:! columba: bad: \xe2\x80\xa6 2 more bad lines (esc)
+  21:! columba: bad: line 20: not JSON: '[' or '{' expected near '1' at column 1
+  22:! columba: bad: line 21: not JSON: '[' or '{' expected near '1' at column 1
+  23:! columba: bad: "mood" is left out 1 times, first in line 1
+  24:! columba: bad: \xe2\x80\xa6 2 more bad lines (esc)
   [2]
   $ head -n 21 bad | fewer columba import - --dry-run --format json --format text
   1 messages in 1 conversations with 1 members; 20 bad lines, 0 conversations failed; nothing was written (--dry-run)
-  19:! columba: -: line 19: not JSON: '[' or '{' expected near '1' at column 1
-  20:! columba: -: line 20: not JSON: '[' or '{' expected near '1' at column 1
-  21:! columba: -: line 21: not JSON: '[' or '{' expected near '1' at column 1
-  22:! columba: -: "mood" is left out 1 times, first in line 1
+  20:! columba: -: line 19: not JSON: '[' or '{' expected near '1' at column 1
+  21:! columba: -: line 20: not JSON: '[' or '{' expected near '1' at column 1
+  22:! columba: -: line 21: not JSON: '[' or '{' expected near '1' at column 1
+  23:! columba: -: "mood" is left out 1 times, first in line 1
   [2]
   $ columba import --dry-run - <<<'12:00 <ann> hello'
   0 messages in 0 conversations with 0 members; 1 bad lines, 0 conversations failed; nothing was written (--dry-run)
@@ -100,8 +108,10 @@ They tell what a log does not: its name, its day, its zone. The zone of this mac
   $ up; echo '12:00 <ann> hello' >irc
   $ columba import irc --format irc --conversation yard --date 2024-02-29 --timezone Asia/Tokyo
   1 messages in 1 conversations with 1 members; 0 bad lines, 0 conversations failed
+    yard
   $ TZ=Asia/Tokyo columba import irc --format irc --conversation yard --date 2024-02-29
   1 messages in 1 conversations with 1 members; 0 bad lines, 0 conversations failed
+    yard
   ! columba: irc: its times have no zone and are taken as UTC; --timezone Europe/Berlin, say, tells another
   $ columba history yard
   2024-02-29 03:00:00Z  <id1>  ann: hello
