@@ -10,6 +10,7 @@
  * left out. Lines that are not UTF-8 are taken for Latin-1.
  */
 #include <ctype.h>
+#include <fnmatch.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -29,6 +30,7 @@ struct irc {
     char conversation[COLUMBA_NAME_MAX_BYTES + 1];
     struct chat_time day; /* year 0: not known yet */
     int last_second;
+    int64_t last_ms;
     char *converted; /* a line of Latin-1 as UTF-8 */
 };
 
@@ -184,7 +186,11 @@ static bool find_time(struct irc *irc, const struct chat_time *stamp, int64_t *o
     }
     irc->last_second = stamp->second;
     irc->day.second = stamp->second;
-    return irc->day.year > 0 && chat_time_ms(&irc->day, out_ms);
+    if (irc->day.year <= 0 || !chat_time_ms(&irc->day, irc->last_ms, out_ms)) {
+        return false;
+    }
+    irc->last_ms = *out_ms;
+    return true;
 }
 
 /* What a nick may look like, without the mark of its mode. False: this is none. */
@@ -202,14 +208,29 @@ static bool take_nick(const char *text, size_t size, char *out_nick)
     return true;
 }
 
+/* Some clients write events as they write actions. `text` stands behind the nick; only the whole of
+ * it, in a client's own words, is an event. */
 static bool is_event(const char *text)
 {
-    static const char *const ends[] = {
-        " has joined",       " has quit",  " has left",   " has changed",
-        " is now known as",  " sets mode", " has kicked", " gives channel operator",
-        " has set the topic"};
-    for (size_t i = 0; i < sizeof(ends) / sizeof(ends[0]); i++) {
-        if (strstr(text, ends[i])) {
+    static const char *const forms[] = {"has joined",
+                                        "has joined [#&(]*",
+                                        "has left",
+                                        "has left [#&(]*",
+                                        "has quit",
+                                        "has quit [[(]*",
+                                        "has quit IRC*",
+                                        "has changed the topic*",
+                                        "has set the topic*",
+                                        "is now known as *",
+                                        "sets mode[: ]*",
+                                        "has kicked * from [#&]*",
+                                        "gives channel operator status to *"};
+    size_t size = strcspn(text, " ");
+    if (text[0] == '(' && text[size] == ' ' && memchr(text, '@', size)) {
+        text += size + 1; /* (user@host) */
+    }
+    for (size_t i = 0; i < sizeof(forms) / sizeof(forms[0]); i++) {
+        if (fnmatch(forms[i], text, 0) == 0) {
             return true;
         }
     }
@@ -231,7 +252,7 @@ static bool take_message(const char *text, char *out_nick, const char **out_text
         end = nick + strcspn(nick, " \t");
         *out_action = true;
         *out_text = *end ? end + 1 : end;
-        return !is_event(text) && take_nick(nick, (size_t)(end - nick), out_nick);
+        return !is_event(*out_text) && take_nick(nick, (size_t)(end - nick), out_nick);
     }
     if (*text == '-' && (end = strstr(text + 1, "- ")) != NULL) {
         const char *colon = memchr(text, ':', (size_t)(end - text)); /* -nick:#channel- */
@@ -351,38 +372,67 @@ static bool take_line(struct irc *irc, uint64_t number, char *line, size_t size)
     return true;
 }
 
-/* The conversation and the day, as the file's name tells them: "#garden_2024-05-01.log". */
-static void begin(struct irc *irc)
+/* Where a day stands in a name; NULL: nowhere. */
+static const char *find_date(const char *name, struct chat_time *out_day)
 {
-    const struct chat_log_options *options = irc->reading->options;
-    chat_conversation_name(irc->reading, irc->conversation);
-    char *channel = strchr(irc->conversation, '#');
-    if (channel && !options->conversation) {
-        memmove(irc->conversation, channel, strlen(channel) + 1);
-    }
-    for (char *at = irc->conversation; *at && !options->conversation; at++) {
-        const char *end = take_date(at, &irc->day);
+    for (; *name; name++) {
+        struct chat_time day;
+        const char *end = take_date(name, &day);
         if (end && !isdigit((unsigned char)*end)) {
-            while (at > irc->conversation + 1 && strchr("_-. ", at[-1])) {
-                at--;
-            }
-            at > irc->conversation ? (void)(*at = '\0') : (void)0;
-            break;
+            *out_day = day;
+            return name;
         }
     }
-    if (options->date) {
-        irc->day = (struct chat_time){0};
-        take_date(options->date, &irc->day);
+    return NULL;
+}
+
+/* "#garden" of "libera.#garden_2024-05-01". */
+static void keep_channel(char *name)
+{
+    struct chat_time unused;
+    char *channel = strchr(name, '#');
+    if (channel) {
+        memmove(name, channel, strlen(channel) + 1);
     }
+    const char *date = find_date(name, &unused);
+    size_t size = date ? (size_t)(date - name) : 0;
+    while (size > 1 && strchr("_-. ", name[size - 1])) {
+        size--;
+    }
+    if (size > 0) {
+        name[size] = '\0';
+    }
+}
+
+/* The conversation and the day, as the file's name tells them. False: it tells no conversation
+ * (said). */
+static bool begin(struct irc *irc)
+{
+    const struct chat_log_options *options = irc->reading->options;
+    const char *slash = strrchr(options->path, '/');
+    if (!chat_conversation_name(irc->reading, irc->conversation)) {
+        return false;
+    }
+    if (!options->conversation) {
+        keep_channel(irc->conversation);
+    }
+    if (options->date) {
+        take_date(options->date, &irc->day);
+    } else {
+        find_date(slash ? slash + 1 : options->path, &irc->day);
+    }
+    return true;
 }
 
 bool chat_irc_read(struct chat_reading *reading)
 {
     struct irc irc = {.reading = reading};
     struct line_reader lines;
+    if (!begin(&irc)) {
+        return false;
+    }
     bool goes_on = line_reader_open(&lines, reading->options->path) == 0;
     bool is_failed = !goes_on;
-    begin(&irc);
     while (goes_on) {
         char *line;
         size_t size;

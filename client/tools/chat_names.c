@@ -1,6 +1,7 @@
 #include "client/tools/chat_names.h"
 
 #include <ctype.h>
+#include <fnmatch.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
@@ -11,7 +12,24 @@
 
 #define DAY_SECONDS 86400
 
-bool chat_time_ms(const struct chat_time *time, int64_t *out_ms)
+static long offset_at(time_t seconds)
+{
+    struct tm parts = {0};
+    localtime_r(&seconds, &parts);
+    return parts.tm_gmtoff;
+}
+
+/* The other moment at which clocks show the same, around their being set back; else this one. */
+static time_t twin_of(time_t seconds)
+{
+    long offset = offset_at(seconds);
+    long before = offset_at(seconds - DAY_SECONDS);
+    long other = before != offset ? before : offset_at(seconds + DAY_SECONDS);
+    time_t twin = seconds + offset - other;
+    return offset_at(twin) == other ? twin : seconds;
+}
+
+bool chat_time_ms(const struct chat_time *time, int64_t last_ms, int64_t *out_ms)
 {
     struct tm parts = {.tm_year = time->year - 1900,
                        .tm_mon = time->month - 1,
@@ -29,7 +47,10 @@ bool chat_time_ms(const struct chat_time *time, int64_t *out_ms)
     if (parts.tm_mon != time->month - 1) {
         return false;
     }
-    *out_ms = (int64_t)seconds * 1000;
+    time_t twin = twin_of(seconds);
+    int64_t first_ms = (int64_t)(twin < seconds ? twin : seconds) * 1000;
+    int64_t second_ms = (int64_t)(twin < seconds ? seconds : twin) * 1000;
+    *out_ms = first_ms >= last_ms ? first_ms : second_ms;
     return true;
 }
 
@@ -95,18 +116,13 @@ void chat_name_clean(struct slice name, char *out_name)
     out_name[used] = '\0';
 }
 
-void chat_conversation_name(const struct chat_reading *reading, char *out_name)
+/* A part of a path, without what programs put around the name of a chat. */
+static void name_of_part(struct slice part, char *out_name)
 {
     static const char *const prefixes[] = {"WhatsApp Chat with ", "WhatsApp Chat - "};
     static const char *const endings[] = {".gz", ".txt", ".log", ".weechatlog", ".json"};
     char name[COLUMBA_NAME_MAX_BYTES + 1];
-    const char *path = reading->options->path;
-    if (reading->options->conversation) {
-        chat_name_clean(slice_of_text(reading->options->conversation), out_name);
-        return;
-    }
-    const char *base = strrchr(path, '/');
-    snprintf(name, sizeof(name), "%s", base ? base + 1 : path);
+    snprintf(name, sizeof(name), "%.*s", (int)part.size, (const char *)part.data);
     for (size_t i = 0; i < sizeof(endings) / sizeof(endings[0]); i++) {
         size_t size = strlen(name);
         size_t ending = strlen(endings[i]);
@@ -120,6 +136,58 @@ void chat_conversation_name(const struct chat_reading *reading, char *out_name)
         begin = strncmp(begin, prefixes[i], size) == 0 ? begin + size : begin;
     }
     chat_name_clean(slice_of_text(begin), out_name);
+}
+
+static bool is_any(const char *text, const char *const *patterns)
+{
+    while (*patterns && fnmatch(*patterns, text, 0) != 0) {
+        patterns++;
+    }
+    return *patterns != NULL;
+}
+
+/* The part of the path that ends at `end`. */
+static struct slice part_before(const char *path, const char *end)
+{
+    const char *begin = end;
+    while (begin > path && begin[-1] != '/') {
+        begin--;
+    }
+    return slice_of(begin, (size_t)(end - begin));
+}
+
+bool chat_conversation_name(struct chat_reading *reading, char *out_name)
+{
+    static const char *const streams[] = {"-", "/dev/stdin", "/dev/fd/*", "/proc/*/fd/*", NULL};
+    /* Files of different chats have these names, which would make one conversation of them. */
+    static const char *const common[] = {"",
+                                         ".",
+                                         "..",
+                                         "_chat",
+                                         "_chat[ (-]*",
+                                         "[12][0-9][0-9][0-9]-[01][0-9]-[0-3][0-9]",
+                                         "[12][09][0-9][0-9][01][0-9][0-3][0-9]",
+                                         NULL};
+    const char *path = reading->options->path;
+    if (reading->options->conversation) {
+        chat_name_clean(slice_of_text(reading->options->conversation), out_name);
+        return true;
+    }
+    struct slice file = part_before(path, path + strlen(path));
+    name_of_part(file, out_name);
+    if (is_any(out_name, common)) {
+        /* Only a folder that is named: the current one is where anything may have been unpacked. */
+        const char *end = (const char *)file.data;
+        while (end > path && end[-1] == '/') {
+            end--;
+        }
+        name_of_part(part_before(path, end), out_name);
+    }
+    if (is_any(path, streams) || is_any(out_name, common)) {
+        return chat_reading_fail(
+            reading, "its name does not tell which conversation it is: --conversation NAME does");
+    }
+    return true;
 }
 
 uint8_t chat_type_of_file(const char *name)

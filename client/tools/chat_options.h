@@ -22,6 +22,7 @@ struct chat_options {
     const char *path;
     const char *unit;
     uint64_t bad_lines;
+    bool makes_names; /* the file is another program's: what is what here is our choice */
 };
 
 #define CHAT_OPTIONS(options)                                                                      \
@@ -38,7 +39,8 @@ struct chat_options {
          POPT_ARG_STRING,                                                                          \
          &(options)->conversation,                                                                 \
          0,                                                                                        \
-         "its name, where the file has none (whatsapp, irc; else made of the file's name)",        \
+         "its name, where the file has none (whatsapp, irc; else the file's name, or its "         \
+         "folder's for _chat.txt or a day)",                                                       \
          "NAME"},                                                                                  \
         {"date",           0, POPT_ARG_STRING,                                                     \
          &(options)->date, 0, "the day of the first line of an irc log that tells only times",     \

@@ -7,7 +7,7 @@
  * and goes on over the lines that begin with no stamp. Whether the day or the month comes first is
  * not told: it follows from numbers above 12, else from the order of the lines, else from am and
  * pm, which go with the month first. A line without "name:" is one of WhatsApp's own, and left
- * out.
+ * out; so is one whose colon stands within quotation marks, and on iOS a notice in the chat's name.
  */
 #include <ctype.h>
 #include <stdio.h>
@@ -21,12 +21,18 @@
 #include "client/tools/line_reader.h"
 
 enum { PARTS = 3 };
+/* A time with seconds and a word for the half of the day, in any script. */
+#define CLOCK_MAX_BYTES 40
+
+/* iOS puts it before words of its own, and before the stamp too where they stand for a medium. */
+#define OWN_MARK "\u200e"
 
 struct whatsapp_message {
     int parts[PARTS]; /* of the date, as they stand */
     int second;
     bool is_year_first;
-    bool has_half; /* am or pm */
+    bool has_half;      /* am or pm */
+    bool may_be_notice; /* of iOS, and no medium */
     uint64_t line;
     size_t name_end; /* of the sender in the text; 0: nobody's */
     size_t body;
@@ -39,6 +45,8 @@ struct whatsapp {
     struct whatsapp_message *messages;
     size_t count;
     size_t capacity;
+    int64_t last_ms;    /* of the last one that was handed over */
+    bool is_in_message; /* a line without a stamp belongs to the last one */
 };
 
 /* ---- stamps ------------------------------------------------------------------------------------
@@ -147,6 +155,8 @@ static const char *take_stamp(const char *line, struct whatsapp_message *message
 {
     const char *text = skip_marks(line);
     bool is_bracketed = *text == '[';
+    message->may_be_notice =
+        is_bracketed && !memmem(line, (size_t)(text - line), OWN_MARK, strlen(OWN_MARK));
     text = take_date(text + is_bracketed, message);
     text = text ? take_clock(text, message) : NULL;
     if (!text) {
@@ -158,8 +168,47 @@ static const char *take_stamp(const char *line, struct whatsapp_message *message
     return strncmp(text, " - ", 3) == 0 ? text + 3 : NULL;
 }
 
+/* A date, something short with a time in it, the end of a stamp, and a name. */
+static bool looks_stamped(const char *line)
+{
+    struct whatsapp_message unused = {0};
+    const char *text = skip_marks(line);
+    bool is_bracketed = *text == '[';
+    text = take_date(text + is_bracketed, &unused);
+    const char *end = text ? strstr(text, is_bracketed ? "] " : " - ") : NULL;
+    if (!end || end - text > CLOCK_MAX_BYTES || !strstr(end, ": ")) {
+        return false;
+    }
+    for (; text < end; text++) {
+        if (isdigit((unsigned char)text[0]) && strchr(":.", text[1]) &&
+            isdigit((unsigned char)text[2])) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* ---- messages ----------------------------------------------------------------------------------
  */
+
+static size_t count_quotes(const char *text)
+{
+    static const char *const quotes[] = {"\"", "“", "”", "„", "«", "»", "「", "」"};
+    size_t count = 0;
+    for (size_t i = 0; i < sizeof(quotes) / sizeof(quotes[0]); i++) {
+        for (const char *at = text; (at = strstr(at, quotes[i])) != NULL; at++) {
+            count++;
+        }
+    }
+    return count;
+}
+
+/* Ann changed the subject to "Trip: Rome". The words differ by language, the marks hardly. */
+static bool is_quoted(const char *text, const char *at)
+{
+    size_t behind = count_quotes(at);
+    return behind % 2 == 1 && (count_quotes(text) - behind) % 2 == 1;
+}
 
 static bool message_begin(struct whatsapp *chat, struct whatsapp_message *message, const char *text)
 {
@@ -178,7 +227,7 @@ static bool message_begin(struct whatsapp *chat, struct whatsapp_message *messag
     if (!colon && size > 1 && text[size - 1] == ':') {
         colon = &text[size - 1]; /* an empty message */
     }
-    if (colon) {
+    if (colon && !is_quoted(text, colon)) {
         message->name_end = (size_t)(colon - text);
         message->body = message->name_end + (colon[1] == ' ' ? 2 : 1);
     }
@@ -213,10 +262,11 @@ static bool take_line(struct whatsapp *chat, uint64_t number, char *line, size_t
         line[size - 1] = '\0';
     }
     const char *text = take_stamp(line, &message);
+    chat->is_in_message = text || (chat->is_in_message && !looks_stamped(line));
     if (text) {
         return message_begin(chat, &message, text);
     }
-    if (chat->count > 0) {
+    if (chat->is_in_message) {
         return message_go_on(&chat->messages[chat->count - 1], line);
     }
     if (*skip_marks(line) != '\0') {
@@ -252,7 +302,7 @@ static size_t count_falls(const struct whatsapp *chat, bool is_day_first)
     for (size_t i = 0; i < chat->count; i++) {
         struct chat_time time = time_of(&chat->messages[i], is_day_first);
         int64_t ms = 0;
-        falls += !chat_time_ms(&time, &ms) || ms < last_ms;
+        falls += !chat_time_ms(&time, last_ms, &ms) || ms < last_ms;
         last_ms = ms;
     }
     return falls;
@@ -305,6 +355,23 @@ static bool find_file(const char *text, char *out_name, size_t out_bytes)
     return true;
 }
 
+/* A place and a file are marked as notices are, but somebody has sent them. */
+static bool is_notice(const struct whatsapp_message *message)
+{
+    const char *body = message->text + message->body;
+    return message->may_be_notice && strncmp(body, OWN_MARK, strlen(OWN_MARK)) == 0 &&
+           !strstr(body, "<attached: ") && !strstr(body, "://");
+}
+
+/* iOS begins with a notice in the name of the chat, and gives more of them that name. */
+static bool is_own(const struct whatsapp *chat, const struct whatsapp_message *message)
+{
+    const struct whatsapp_message *first = &chat->messages[0];
+    return message->name_end == 0 ||
+           (is_notice(message) && is_notice(first) && message->name_end == first->name_end &&
+            memcmp(message->text, first->text, first->name_end) == 0);
+}
+
 /* False: no memory. */
 static bool hand_over(struct whatsapp *chat, const char *conversation,
                       const struct whatsapp_message *message, bool day_first)
@@ -315,14 +382,15 @@ static bool hand_over(struct whatsapp *chat, const char *conversation,
     char file[256] = "";
     struct chat_entry entry = {.conversation = slice_of_text(conversation), .line = message->line};
     COLUMBA_ASSERT(message->body <= message->text_bytes);
-    if (message->name_end == 0) {
+    if (is_own(chat, message)) {
         chat_reading_leave_out(reading, message->line, "a line of WhatsApp's own");
         return true;
     }
-    if (!chat_time_ms(&time, &entry.ts_ms)) {
+    if (!chat_time_ms(&time, chat->last_ms, &entry.ts_ms)) {
         chat_reading_bad(reading, message->line, "there is no such day");
         return true;
     }
+    chat->last_ms = entry.ts_ms;
     chat_name_clean(slice_of(message->text, message->name_end), sender);
     entry.sender = slice_of_text(sender);
     entry.text = slice_of_text(message->text + message->body);
@@ -337,7 +405,9 @@ static bool hand_over_all(struct whatsapp *chat)
 {
     char conversation[COLUMBA_NAME_MAX_BYTES + 1];
     bool day_first = is_day_first(chat);
-    chat_conversation_name(chat->reading, conversation);
+    if (chat->count > 0 && !chat_conversation_name(chat->reading, conversation)) {
+        return false;
+    }
     for (size_t i = 0; i < chat->count; i++) {
         if (!hand_over(chat, conversation, &chat->messages[i], day_first)) {
             return false;

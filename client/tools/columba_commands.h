@@ -15,13 +15,16 @@
       "bring the messages of a chat log into the cluster; - is standard input. May be run\n"           \
       "again: what is there already stays. FILE may be gzip; its format is jsonl (an object\n"         \
       "a line: conversation, sender, ts_ms, text), slack (a folder), telegram (result.json),\n"        \
-      "whatsapp or irc.")                                                                              \
+      "whatsapp or irc. Import files that overlap one after the other, not at once.")                  \
     X("verify", verify_command, "FILE [--format FORMAT]",                                              \
       "read back every conversation of FILE and compare it with the file")                             \
     X("export", export_command, "CONVERSATION … [--user USER] [--output FILE]",                        \
       "write conversations as JSON Lines, which import reads: importing an export changes\n"           \
-      "nothing. With --user all conversations of that user. Messages are written as they are\n"        \
-      "now; reactions, columns, pins, roles and settings are not")                                     \
+      "nothing. With --user all conversations of that user; of those and of the named ones\n"          \
+      "only what that user may read, and no members of one that the user has left. Messages are\n"     \
+      "written as they are now; reactions, columns, pins, roles and settings are not. So after\n"      \
+      "an import into a fresh keyspace every member reads everything, also one who had joined\n"       \
+      "a conversation of --history joining late")                                                      \
     X("conversation", conversation_command,                                                            \
       "create|leave|title|set|show|members NAME … | list USER",                                        \
       "create NAME [--by USER] --member USER …: make a conversation, or add members to it;\n"        \
@@ -146,7 +149,11 @@ bool command_message_id(struct tool *tool, const char *option, const char *text,
                         struct columba_id *out_id);
 /* An id as a JSON text; null for none. */
 json_t *command_id_json(const struct columba_id *id);
-/* Bytes as "text"; what is not UTF-8 cannot be a JSON text and is null, with "text_hex". */
+/* Bytes as NAME; what is not UTF-8 cannot be a JSON text and is null, with NAME_hex. */
+void command_add_named_bytes(json_t *object, const char *name, const void *bytes, size_t count);
+/* The same as "media_url", where the message has one. */
+void command_add_media_url(json_t *object, const struct columba_message *message);
+/* The same as "text". */
 void command_add_bytes(json_t *object, const void *bytes, size_t count);
 /* The same of a message's body. */
 void command_add_body(json_t *object, const struct columba_message *message);

@@ -9,12 +9,16 @@
  *   {"conversation", "id", "sender", "ts_ms", "text" or "text_hex", "type", "media_url", and what
  *    envelope.h says}
  *
+ * With --user everything is read as that user. Who has left is not told the members: the list is
+ * empty then, so that an import makes nobody one.
+ *
  * Reactions and columns are left out, and counted. Pages are written as they come. A message that
  * cannot be opened is left out and counted, and the export has failed then: it is not all there.
  */
 #include <errno.h>
 #include <inttypes.h>
 #include <limits.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -30,6 +34,7 @@
 struct export
 {
     struct tool *tool;
+    const char *reader; /* NULL: whoever the identity is */
     FILE *out;
     char beside[PATH_MAX]; /* where it is written until it is whole; empty: in its place */
     uint64_t messages;
@@ -41,6 +46,7 @@ struct export
 
 static void write_line(struct export *export, json_t *object)
 {
+    export->tool->has_printed |= export->out == stdout;
     tool_json_line(export->out, object);
     json_decref(object);
 }
@@ -73,9 +79,7 @@ static void write_message(struct export *export, const char *conversation,
     if (message->type != COLUMBA_TYPE_TEXT) {
         json_object_set_new(object, "type", type ? json_string(type) : json_integer(message->type));
     }
-    if (message->media_url[0]) {
-        json_object_set_new(object, "media_url", json_string(message->media_url));
-    }
+    command_add_media_url(object, message);
     envelope_add_json(object, message->envelope);
     write_line(export, object);
     export->messages++;
@@ -89,13 +93,38 @@ static bool add_member(struct tool *tool, void *user, const struct columba_membe
                                                  command_id_json(&member->read_up_to))) == 0;
 }
 
+/* Whatever else goes wrong here is said by the calls that follow. */
+static bool reader_has_left(const struct export *export, const char *name)
+{
+    if (!export->reader) {
+        return false;
+    }
+    struct columba_client *client = export->tool->client;
+    const struct columba_members_read members = {
+        .conversation = name, .limit = 1, .reader = export->reader};
+    const struct columba_history_read history = {
+        .conversation = name, .limit = 1, .reader = export->reader};
+    struct columba_future *is_in = columba_members(client, &members, NULL);
+    struct columba_future *was_in = columba_history(client, &history, NULL);
+    bool has_left = is_in && was_in && columba_future_wait(is_in) == COLUMBA_ERROR_NOT_A_MEMBER &&
+                    columba_future_wait(was_in) == COLUMBA_ERROR_OK;
+    columba_future_destroy(is_in);
+    columba_future_destroy(was_in);
+    return has_left;
+}
+
 static bool write_conversation(struct export *export, const char *name)
 {
     struct tool *tool = export->tool;
+    if (reader_has_left(export, name)) {
+        write_line(export, json_pack("{s:s, s:[], s:b}", "conversation", name, "members",
+                                     "members_are_all", true));
+        return true;
+    }
     struct columba_future *got = columba_conversation_get(tool->client, name, NULL);
     json_t *members = json_array();
     bool is_good = tool_wait(tool, got, "reading conversation %s", name) &&
-                   command_each_member(tool, name, NULL, add_member, members);
+                   command_each_member(tool, name, export->reader, add_member, members);
     if (is_good) {
         write_line(export,
                    json_pack("{s:s, s:o, s:O, s:b}", "conversation", name, "created_at_ms",
@@ -116,6 +145,7 @@ static bool write_messages(struct export *export, const char *name)
         const struct columba_history_read read = {.conversation = name,
                                                   .after = has_after ? &after : NULL,
                                                   .limit = COLUMBA_PAGE_MAX_ROWS,
+                                                  .reader = export->reader,
                                                   .oldest_first = true};
         struct columba_future *future = columba_history(export->tool->client, &read, NULL);
         bool is_read = tool_wait(export->tool, future, "reading %s", name);
@@ -197,16 +227,54 @@ static enum tool_exit export_all(struct export *export, const char *user)
     return finish(export, is_good);
 }
 
-/* A file that is there may be the last export that went well: it stays until the new one is whole.
- */
+/* What a signal that ends the program takes away; a handler has no other way to know. */
+static const char *volatile unfinished;
+
+static void interrupted(int number)
+{
+    if (unfinished) {
+        unlink(unfinished);
+    }
+    raise(number);
+}
+
+/* mkstemp, of a file that no signal leaves behind which could be caught. */
+static int unfinished_create(char *path)
+{
+    static const int numbers[] = {SIGINT, SIGTERM, SIGHUP};
+    const struct sigaction action = {.sa_handler = interrupted, .sa_flags = (int)SA_RESETHAND};
+    unfinished = path;
+    for (size_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++) {
+        struct sigaction before;
+        /* What nohup has had ignored stays so. */
+        if (sigaction(numbers[i], NULL, &before) == 0 && before.sa_handler != SIG_IGN) {
+            sigaction(numbers[i], &action, NULL);
+        }
+    }
+    return mkstemp(path);
+}
+
+static mode_t usual_mode(void)
+{
+    mode_t mask = umask(0077);
+    umask(mask);
+    return 0666 & ~mask;
+}
+
+/* A part of an export looks like a whole one, and a file that is there may be the last that went
+ * well: so the name is given at the end. Links, pipes and devices are written as they are. */
 static FILE *output_open(struct export *export, const char *path)
 {
     struct stat about;
-    if (lstat(path, &about) != 0 || !S_ISREG(about.st_mode)) {
+    if (lstat(path, &about) != 0) {
+        about.st_mode = usual_mode();
+    } else if (!S_ISREG(about.st_mode)) {
         return fopen(path, "w");
+    } else if (access(path, W_OK) != 0) {
+        return NULL;
     }
     snprintf(export->beside, sizeof(export->beside), "%s.XXXXXX", path);
-    int file = access(path, W_OK) == 0 ? mkstemp(export->beside) : -1;
+    int file = unfinished_create(export->beside);
     FILE *out = file >= 0 && fchmod(file, about.st_mode & 0777) == 0 ? fdopen(file, "w") : NULL;
     if (file >= 0 && !out) {
         close(file);
@@ -226,7 +294,8 @@ static enum tool_exit output_close(struct export *export, const char *path, enum
     }
     if (replaces && result != TOOL_DONE) {
         unlink(export->beside);
-        tool_say(export->tool, "%s is left as it was", path);
+        tool_say(export->tool, "%s is %s", path,
+                 access(path, F_OK) == 0 ? "left as it was" : "not written");
     }
     return result;
 }
@@ -247,7 +316,6 @@ static enum tool_exit run(struct export *export, const char *user, const char *p
         tool_say(tool, "%s: %s", path, strerror(errno));
         return TOOL_FAILED;
     }
-    tool->has_printed = !path; /* its lines are what standard output gets */
     result = export_all(export, user);
     if (path) {
         result = output_close(export, path, result);
@@ -268,14 +336,18 @@ enum tool_exit export_command(struct tool *tool, int argc, const char **argv)
     char *path = NULL;
     struct export export = {.tool = tool};
     const struct poptOption table[] = {
-        {"user", 0, POPT_ARG_STRING, &user, 0, "all conversations of this user", "USER"},
-        {"output", 'o', POPT_ARG_STRING, &path, 0, "write there (standard output)", "FILE"},
+        {"user", 0, POPT_ARG_STRING, &user, 0,
+         "all conversations of this user, and of each only what this user may read", "USER"},
+        {"output", 'o', POPT_ARG_STRING, &path, 0,
+         "write there (standard output); a plain file gets its name when it is whole", "FILE"},
         POPT_TABLEEND,
     };
     enum tool_exit result;
     if (tool_parse(tool, argc, argv, table, 0, (size_t)argc, &result)) {
+        export.reader = user;
         result = run(&export, user, path);
     }
+    unfinished = NULL;
     free(user);
     free(path);
     return result;

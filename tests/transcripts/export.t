@@ -59,6 +59,38 @@ Another cluster has the same afterwards: ids, times, members and what they have 
   $ node_stop 1; up; columba import all; command columba export hall garden | cmp - all
   6 messages in 2 conversations with 3 members; 0 bad lines, 0 conversations failed
 
+A sender may have said any time. What counts for the future, and for a lifetime, is that in the id.
+
+  $ quietly columba conversation create clock --member ann; quietly columba send --from ann --to clock x
+  $ command columba export clock | tail -n 1 >line
+  $ for change in .ts_ms=253402300799999 '.ts_ms=1|.lifetime_s=3600' .ts_ms=253402300800000; do
+  >   gojq -c "$change" line | columba import - --dry-run --format json | grep -o '"messages":.\|lies in the future'
+  > done
+  "messages":1
+  "messages":1
+  "messages":0
+  lies in the future
+
+Bytes that are not UTF-8 are shown in hexadecimal, wherever they stand, and come back from that.
+
+  $ quietly columba conversation create bytes --member ann
+  $ quietly columba send --from ann --to bytes --type file --media-url $'u\xff' x
+  $ command columba export bytes >bytes; grep -o '"media.*' bytes; columba verify bytes
+  "media_url":null,"media_url_hex":"75ff"}
+  1 messages, 0 missing, 0 extra, 0 different
+  $ of_x="--from ann --to bytes --message $(id_of bytes x)"
+  $ quietly columba react $of_x $'\xfe'; quietly columba column set $of_x c $'\xfd'
+  $ command columba history bytes --format json | grep -o '"[a-z_]*_hex":"[^"]*"'
+  "text_hex":"fe"
+  "value_hex":"fd"
+  "media_url_hex":"75ff"
+  $ command columba history bytes | grep -o 'ann: .*'
+  ann: [file (not text: --format json shows the bytes)] x {?}
+  $ quietly columba inbox-set --user ann --conversation bytes --draft $'\xfc'
+  $ eventually says '"draft_hex":"fc"' columba inbox ann --format json
+  $ mkdir -m 700 $'\xfb'; command columbactl keys init --in $'\xfb' --format json
+  {"file":"\\xfb/cluster.key"}
+
 What cannot be opened is left out, and then the export has failed: the one before it stays.
 
   $ printf %032d 1 >key; chmod 600 key; cp all before
@@ -91,6 +123,27 @@ It is replaced only by who may write it, and only once the new one is on the dis
   columba: all is left as it was
   all
 
+With `--user` it has what that user may read, whoever asks: nothing from before a late one came,
+nothing from after one left, and then no members, so that importing it brings nobody back.
+
+  $ quietly columba conversation create club --member kim --member lea
+  $ quietly columba conversation set club --history joining
+  $ quietly columba send --from kim --to club early; quietly columba members add club max
+  $ quietly columba send --from kim --to club both; quietly columba members remove club lea
+  $ eventually says club columba conversation list max; eventually says club columba inbox lea
+  $ quietly columba send --from kim --to club late
+  $ for user in kim lea max; do
+  >   command columba export --user $user | tee $user | gojq -c '.text // (.members | map(.name) | sort)' | xargs
+  > done
+  [kim,max] early both late
+  [] early both
+  [kim,max] both late
+  $ command columba export club --user max | cmp - max
+  $ quietly columba import lea; columba conversation members club | sort | xargs
+  kim max
+  $ columba export club --user ann | cut -d ';' -f 1
+  ! columba: reading the members of club: NOT_A_MEMBER: the user is not a member of the conversation
+
 What else may go wrong:
 
   $ columba export
@@ -104,7 +157,10 @@ What else may go wrong:
   $ columba export nowhere --user ann -o new --format json
   {"error":{"code":"UNKNOWN_CONVERSATION","text":"there is no such conversation","doing":"reading conversation nowhere","retryable":false,"outcome_unknown":false,"needed":0,"received":0,"retry_after_ms":0}}
   ! {"program":"columba","message":"reading conversation nowhere: UNKNOWN_CONVERSATION: there is no such conversation; make it with: columba conversation create NAME --member USER \xe2\x80\xa6"} (esc)
+  ! {"program":"columba","message":"new is not written"}
   [2]
+  $ command columba export nowhere --format json 2>/dev/null | gojq -r .error.code
+  UNKNOWN_CONVERSATION
   $ columba export garden -o no/folder
   ! columba: no/folder: No such file or directory
   [2]
@@ -130,3 +186,18 @@ A link stays one.
   $ ln -s all link; columba export garden -o link; test -L link && wc -l <all
   5 messages in 1 conversations
   6
+
+A new file appears when it is whole, with the usual mode. An export that fails or is ended leaves nothing.
+
+  $ mkdir to; (umask 027; quietly columba export garden -o to/old); stat -c %a to/old
+  640
+  $ columba export garden nowhere -o to/new | tail -n 1
+  ! columba: to/new is not written
+  $ kill -STOP ${node_pids[1]}; is_begun() { test "$(ls to)" != old; }
+  $ for case in INT:new TERM:old HUP:new; do
+  >   env --default-signal columba export garden -o to/${case#*:} --timeout 20000 &
+  >   eventually is_begun; kill -s ${case%:*} $!; wait $!; echo $? $(ls to)
+  > done 2>/dev/null
+  130 old
+  143 old
+  129 old

@@ -27,11 +27,11 @@ static void both_kinds_of_whatsapp_files_are_read(void **state)
     assert_int_equal(chat.conversations[0].messages[1].type, COLUMBA_TYPE_IMAGE);
     assert_true(was_said("a line of WhatsApp's own is left out 1 times"));
 
-    read_text("whatsapp", "_chat.txt",
+    read_text("whatsapp", "WhatsApp Chat - Cy/_chat.txt",
               "\ufeff[31.12.23, 23:59:01] Ann: one\r\n"
               "\u200e[31.12.23, 23:59:02] \u202a+49 171\u00a0000\u202c: \u200e<attached: "
               "2-AUDIO.opus>\r\n");
-    has(0, "_chat", "Ann@1704067141:one|+49 171 000@1704067142:\u200e<attached: 2-AUDIO.opus>|");
+    has(0, "Cy", "Ann@1704067141:one|+49 171 000@1704067142:\u200e<attached: 2-AUDIO.opus>|");
     assert_int_equal(chat.conversations[0].messages[1].type, COLUMBA_TYPE_AUDIO);
 }
 
@@ -103,6 +103,39 @@ static void a_message_of_whatsapp_may_be_empty_or_tell_of_a_file(void **state)
     assert_true(was_said("its times have no zone and are taken as UTC"));
 }
 
+static void what_whatsapp_says_itself_has_no_sender(void **state)
+{
+    (void)state;
+#define OWN ONCE("a line of WhatsApp's own", "line")
+    ROWS("whatsapp", "2024-5-1 0:00 - %s\n", {"a changed the subject from `x` to `b: c`", OWN},
+         {"a hat den Betreff zu „b: c“ geändert", OWN}, {"a a créé le groupe « b: c »", OWN},
+         {"a `b` c: `x`", "00:00:00 a `b` c: `x`|"}, {"a 6`: x", "00:00:00 a 6`: x|"});
+    ROWS("whatsapp", "%s\n",
+         {"[2024-5-1 0:00] g: \u200eEncrypted.\n[2024-5-1 0:01] a: \u200eLocation: x",
+          "00:01:00 a: \u200eLocation: x|" OWN},
+         {"[2024-5-1 0:00] a: \u200eEncrypted.\n[2024-5-1 0:01] a: x\n[2024-5-1 0:02] a: \u200eAt: "
+          "http://x",
+          "00:01:00 a: x|00:02:00 a: \u200eAt: http://x|" OWN},
+         {"\u200e[2024-5-1 0:00] a: \u200eimage omitted", "00:00:00 a: \u200eimage omitted|"},
+         {"[2024-5-1 0:00] a: \u200e<attached: b>", "00:00:00 a: \u200e<attached: b> {file b}|"});
+    read_text("whatsapp", "log",
+              "[2024-5-1 0:00] g: \u200eEncrypted.\n[2024-5-1 0:01] g: \u200ea added b\n");
+    assert_int_equal(chat.message_count, 0);
+}
+
+static void a_stamp_that_is_not_understood_is_no_part_of_the_message_before(void **state)
+{
+    (void)state;
+#define LOST(line) "b " line " no message of WhatsApp begins like this\n"
+    ROWS(
+        "whatsapp", "2024-5-1 0:00 - a: x\n%s\n2024-5-1 0:01 - a: y\nz\n",
+        {"1.5.24, 10:00 nachm. - b: c\nd", "00:00:00 a: x|00:01:00 a: y\nz|" LOST("2") LOST("3")},
+        {"2024/5/1 下午10:00 - b: c", "00:00:00 a: x|00:01:00 a: y\nz|" LOST("2")},
+        {"[2024/5/1 下午10.00.01] b: c", "00:00:00 a: x|00:01:00 a: y\nz|" LOST("2")},
+        {"1.5.24 from 10:00 - 12:00", "00:00:00 a: x\n1.5.24 from 10:00 - 12:00|00:01:00 a: y\nz|"},
+        {"1.5.24 - b: 10:00", "00:00:00 a: x\n1.5.24 - b: 10:00|00:01:00 a: y\nz|"});
+}
+
 static void a_message_of_many_lines_may_be_as_long_as_a_body_and_is_never_cut(void **state)
 {
     (void)state;
@@ -158,9 +191,9 @@ static void a_chat_of_telegram(void **state)
         "  {\"id\": 4, \"type\": \"message\", \"date\": \"2024-05-01T00:00:02\", \"from\": null, "
         "\"from_id\": \"user3\", \"file\": \"(File not included.)\", \"media_type\": "
         "\"voice_message\", \"text\": \"gone\"}\n ]\n}\n");
-    has(0, "Garden",
-        "Ann@" MAY_1 ":create_group|Ann@1714521601:see http://x!|Ann (user2)@1714521601:|"
-        "user3@1714521602:gone|");
+    has(0, "Garden (99)",
+        "Ann (user1)@" MAY_1 ":create_group|Ann (user1)@1714521601:see http://x!|"
+        "Ann (user2)@1714521601:|user3@1714521602:gone|");
     const struct chat_message *messages = chat.conversations[0].messages;
     assert_int_equal(messages[0].type, COLUMBA_TYPE_SYSTEM);
     assert_string_equal(messages[2].media_url, "photos/1.jpg");
@@ -188,15 +221,16 @@ static void all_chats_of_telegram(void **state)
         "{`name`: `A`, `id`: 4, `x`: 5, `messages`: [" SMALL("1", "three") "]}]},"
         "`left_chats`: {`list`: [{`name`: `Ann`, `messages`: [" SMALL("1", "four") "]}]}}");
     /* clang-format on */
-    has(3, "Ann", "Ann@" MAY_1 ":four|");
-    has(0, "A", "Ann@" MAY_1 ":one|");
-    has(1, "Saved Messages", "Ann@" MAY_1 ":two|");
-    has(2, "A (4)", "Ann@" MAY_1 ":three|");
+    has(3, "Ann", "Ann (user1)@" MAY_1 ":four|");
+    has(0, "A (1)", "Ann (user1)@" MAY_1 ":one|");
+    has(1, "Saved Messages (2)", "Ann (user1)@" MAY_1 ":two|");
+    has(2, "A (4)", "Ann (user1)@" MAY_1 ":three|");
+    assert_true(read_log("telegram", "all.json", (struct chat_log_options){.conversation = "B"}));
+    has(0, "B (1)", "Ann (user1)@" MAY_1 ":one|");
 }
 
 #define NO_DATE "b 1 it is no message with a date\n"
-#define TELEGRAM_FRAME                                                                             \
-    "{`name`:`log`,`messages`:[{`from`:`a`,`from_id`:`u`,`date`:`2024-05-01T01:02:03`,%s}]}"
+#define TELEGRAM_FRAME "{`name`:`log`,`messages`:[{`from`:`a`,`date`:`2024-05-01T01:02:03`,%s}]}"
 
 static void messages_of_telegram_have_times_and_media(void **state)
 {
@@ -213,7 +247,7 @@ static void messages_of_telegram_have_times_and_media(void **state)
          {"`file`:`f`,`media_type`:`animation`", "01:02:03 a:  {video f}|"},
          {"`file`:`f.tgs`,`media_type`:`sticker`", "01:02:03 a:  {image f.tgs}|"},
          {"`file`:`f.png`", "01:02:03 a:  {image f.png}|"},
-         {"`file`:`f.pdf`", "01:02:03 a:  {file f.pdf}|"},
+         {"`from_id`:7", "01:02:03 a (user7): |"}, {"`file`:`f.pdf`", "01:02:03 a:  {file f.pdf}|"},
          {"`type`:`service`,`actor_id`:`v`,`action`:`pin`,`photo`:`p`",
           "01:02:03 v: pin {system -}|"},
          {"`poll`:1,`location_information`:1,`contact_information`:1,`forwarded_from`:1,"
@@ -229,11 +263,16 @@ static void a_chat_of_telegram_has_a_name_in_any_case(void **state)
 {
     (void)state;
     ROWS("telegram", "{%s`messages`\t:\r\n[" SMALL("1", "x") "],`n`:1}",
-         {"", "[telegram] 00:00:00 Ann: x|"},
-         {"`name`:null,`type`:null,`id`:`7`,", "[telegram] 00:00:00 Ann: x|"},
-         {"`id`:7\b,`type`:`personal_chat`,", "[7] 00:00:00 Ann: x|"});
+         {"", "[telegram] 00:00:00 Ann (user1): x|"},
+         {"`name`:null,`type`:null,`id`:`7`,", "[telegram] 00:00:00 Ann (user1): x|"},
+         {"`id`:7\b,`type`:`personal_chat`,", "[7] 00:00:00 Ann (user1): x|"});
     assert_true(read_log("telegram", "log", (struct chat_log_options){.conversation = "yard"}));
-    has(0, "yard", "Ann@" MAY_1 ":x|");
+    has(0, "yard", "Ann (user1)@" MAY_1 ":x|");
+    char content[1024];
+    snprintf(content, sizeof(content),
+             "{`name`:`%0399d€€`,`id`:7,`messages`:[" SMALL("1", "x") "]}", 0);
+    read_text("telegram", "log", content);
+    assert_string_equal(chat.conversations[0].name + 398, "0 (7)");
 }
 
 #define BROKEN "f 0 the JSON document is damaged or breaks off\n"
@@ -354,7 +393,8 @@ static void slack_write(void)
         "team/users.json",
         "[{`id`:`U1`,`real_name`:`Ann A`},{`id`:`U2`},{`id`:`U3`,`name`:`c`,`real_name`:`C`}]");
     write_file("team/groups.json",
-               "[{`name`:`g`,`members`:[`U1`,`U2`]},{`name`:`idle`,`members`:[`U1`]}]");
+               "[{`name`:`g`,`members`:[`U1`,`U2`]},{`name`:`idle`,`members`:[`U1`]},"
+               "{`name`:`quiet`,`members`:[`U1`,`U2`]},{`name`:`void`}]");
     write_file("team/mpims.json", "[{`id`:`M`,`members`:[`U3`,`U1`,`U2`]},{`id`:`N`}]");
     static const char *const days[] = {"team/M/1.json",     "team/N/1.json",   "team/g/1.json",
                                        "team/other/1.json", "team/idle/1.txt", "team/.git/1.json"};
@@ -363,13 +403,15 @@ static void slack_write(void)
     }
 }
 
-static void every_folder_of_slack_that_has_days_is_a_conversation(void **state)
+static void what_has_days_or_members_in_slack_is_a_conversation(void **state)
 {
     (void)state;
     slack_write();
     assert_true(read_log("slack", "team", (struct chat_log_options){0}));
-    assert_string_equal(outcome(), "[c, Ann A, U2] 00:00:00 c: @Ann A|[N] 00:00:00 c: @Ann A|"
-                                   "[g] 00:00:00 c: @Ann A|[other] 00:00:00 c: @Ann A|");
+    assert_string_equal(outcome(),
+                        "[c, Ann A, U2] 00:00:00 c: @Ann A|[N] 00:00:00 c: @Ann A|"
+                        "[g] 00:00:00 c: @Ann A|[other] 00:00:00 c: @Ann A|[idle] [quiet] ");
+    assert_true(chat.conversations[4].member_count == 1 && chat.conversations[5].member_count == 2);
     assert_int_equal(chat.conversations[2].member_count, 3);
     assert_string_equal(chat.conversations[2].members[1].name, "Ann A");
     write_file("odd/g/1.json", "{}");
@@ -399,6 +441,19 @@ static void a_time_without_a_zone_is_of_the_zone_that_is_set(void **state)
     read_text("whatsapp", "zone.txt",
               "[2024-07-01, 08:00:00] Ann: a\n[2024-12-01, 08:00:00] Ann: b\n");
     has(0, "zone", "Ann@1719813600:a|Ann@1733036400:b|");
+    /* The hour that is there twice. */
+    static const char *const logs[][2] = {
+        {"whatsapp", "25/10/2020, 02:50 - a: 1\n25/10/2020, 02:50 - a: 2\n25/10/2020, 02:10 - a: "
+                     "3\n25/10/2020, 02:55 - a: 4\n"},
+        {"irc", "2020-10-25 02:50 <a> 1\n02:50 <a> 2\n02:10 <a> 3\n02:55 <a> 4\n"},
+#define AT(time, text)                                                                             \
+    "{`from`:`a`,`date`:`2020-10-25T" time ":00`,`id`:" text ",`text`:`" text "`}"
+        {"telegram", "{`name`:`zone`,`messages`:[" AT("02:50", "1") "," AT("02:50", "2") "," AT(
+                         "02:10", "3") "," AT("02:55", "4") "]}"}};
+    for (size_t i = 0; i < sizeof(logs) / sizeof(logs[0]); i++) {
+        read_text(logs[i][0], "zone", logs[i][1]);
+        has(0, "zone", "a@1603587000:1|a@1603587000:2|a@1603588200:3|a@1603590900:4|");
+    }
     setenv("TZ", "UTC", 1);
     tzset();
 }
@@ -510,11 +565,13 @@ int main(void)
         cmocka_unit_test(a_time_without_a_zone_is_of_the_zone_that_is_set),
         cmocka_unit_test(stamps_of_whatsapp_are_read_in_all_their_forms_and_no_others),
         cmocka_unit_test(a_message_of_whatsapp_may_be_empty_or_tell_of_a_file),
+        cmocka_unit_test(what_whatsapp_says_itself_has_no_sender),
+        cmocka_unit_test(a_stamp_that_is_not_understood_is_no_part_of_the_message_before),
         cmocka_unit_test(a_message_of_many_lines_may_be_as_long_as_a_body_and_is_never_cut),
         cmocka_unit_test(messages_of_telegram_have_times_and_media),
         cmocka_unit_test(a_chat_of_telegram_has_a_name_in_any_case),
         cmocka_unit_test(a_day_of_slack_has_senders_references_and_files),
-        cmocka_unit_test(every_folder_of_slack_that_has_days_is_a_conversation),
+        cmocka_unit_test(what_has_days_or_members_in_slack_is_a_conversation),
         cmocka_unit_test(a_folder_of_slack_that_cannot_be_read_is_not_passed_over),
         cmocka_unit_test(what_is_too_long_for_a_link_or_a_file_stays_text),
         cmocka_unit_test(the_kind_of_a_file_follows_from_its_ending),
