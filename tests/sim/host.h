@@ -181,6 +181,7 @@ struct host {
     uint64_t orphaned;
     uint64_t takeovers; /* of earlier lives, as is the next */
     uint64_t pushes_dropped;
+    uint32_t pushes_noted; /* at its last crash: no other disk has these */
 };
 
 struct host *host_create(struct world *world, uint16_t index);
@@ -212,6 +213,8 @@ void host_disk_return(struct host *host);
 /* The host falls, and some of the commits that it had synced since its tables were written are
  * gone. There must be some. */
 void host_log_lose(struct host *host);
+/* It is down, and its disk will not tell whom it still had to wake. */
+void host_pushes_lose(struct host *host);
 /* Every other host remembers the directory that is on its disk. */
 bool host_directory_is_known(const struct host *host);
 

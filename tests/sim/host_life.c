@@ -1,4 +1,5 @@
 /* The host's life: starts, crashes, pauses. */
+#include "node/core/state.h"
 #include "tests/sim/host.h"
 
 #include <stdlib.h>
@@ -109,6 +110,13 @@ static void check_memory(const struct host *host)
     }
 }
 
+void host_pushes_lose(struct host *host)
+{
+    COLUMBA_ASSERT(host->state == HOST_DOWN);
+    host->pushes_dropped += host->pushes_noted;
+    host->pushes_noted = 0;
+}
+
 void host_crash(struct host *host, bool silent)
 {
     COLUMBA_ASSERT(host->state != HOST_DOWN);
@@ -119,6 +127,7 @@ void host_crash(struct host *host, bool silent)
     core_counters_get(host->core, &counters);
     host->takeovers += counters.takeovers;
     host->pushes_dropped += counters.pushes_dropped;
+    host->pushes_noted = host->core->outbox.pushes;
     core_destroy(host->core);
     host->core = NULL;
     check_memory(host);

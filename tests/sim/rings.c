@@ -651,6 +651,7 @@ void rings_replace(struct world *world)
     world->dead_host = rings->gone;
     host_crash(world->hosts[rings->gone], true);
     model_weak_forget(world->model);
+    host_pushes_lose(world->hosts[rings->gone]);
     rings->goal = GOAL_REPLACE;
     schedule_after(&world->schedule, random_under(&rings->random, 30000000u), operator_acts, world,
                    0);

@@ -373,6 +373,7 @@ static void run_loss(struct world *world)
         audit_run(world, world->sweep);
     }
     model_weak_forget(world->model);
+    host_pushes_lose(host);
     host_disk_replace(host, false);
     world->lost_host = NODE_NONE;
     host_start(host);
@@ -423,6 +424,7 @@ static void log_loss_due(void *context, uint64_t argument)
     } else {
         world->log_lost_us = world_now_us(world);
         host_log_lose(host);
+        host_pushes_lose(host);
         nemesis_host_fell(world->nemesis, host->index);
         model_weak_forget(world->model);
         schedule_after(&world->schedule, ACKNOWLEDGED_US, weak_forget_due, world->model, 0);
@@ -453,6 +455,7 @@ static void run_rebuild(struct world *world)
         host_crash(host, true);
     }
     model_weak_forget(world->model);
+    host_pushes_lose(host);
     if (world->plan.rebuild_kind == REBUILD_ROTTED) {
         host_disk_salvage(host);
     } else if (world->plan.rebuild_kind == REBUILD_RESTORED) {
