@@ -25,7 +25,7 @@ if [ "$1" = run ]; then
         fi
         ;;
     scene) "$program" "$5" >"$program.out" 2>&1 || code=$? ;;
-    with) "$program" --seed 1 --seeds 900 --with "$5" --stop >"$program.out" 2>&1 || code=$? ;;
+    with) "$program" --seed 1 --seeds 1500 --with "$5" --stop >"$program.out" 2>&1 || code=$? ;;
     *) "$program" --seed 1 --seeds "$4" --nodes "$5" --stop >"$program.out" 2>&1 || code=$? ;;
     esac
     if [ "$code" -eq "$found" ]; then
