@@ -93,6 +93,13 @@ static bool add_member(struct tool *tool, void *user, const struct columba_membe
                                                  command_id_json(&member->read_up_to))) == 0;
 }
 
+static bool ends_with(struct columba_future *future, enum columba_error_code code)
+{
+    bool does = columba_future_wait(future) == code;
+    columba_future_destroy(future);
+    return does;
+}
+
 /* Whatever else goes wrong here is said by the calls that follow. */
 static bool reader_has_left(const struct export *export, const char *name)
 {
@@ -104,13 +111,8 @@ static bool reader_has_left(const struct export *export, const char *name)
         .conversation = name, .limit = 1, .reader = export->reader};
     const struct columba_history_read history = {
         .conversation = name, .limit = 1, .reader = export->reader};
-    struct columba_future *is_in = columba_members(client, &members, NULL);
-    struct columba_future *was_in = columba_history(client, &history, NULL);
-    bool has_left = is_in && was_in && columba_future_wait(is_in) == COLUMBA_ERROR_NOT_A_MEMBER &&
-                    columba_future_wait(was_in) == COLUMBA_ERROR_OK;
-    columba_future_destroy(is_in);
-    columba_future_destroy(was_in);
-    return has_left;
+    return ends_with(columba_members(client, &members, NULL), COLUMBA_ERROR_NOT_A_MEMBER) &&
+           ends_with(columba_history(client, &history, NULL), COLUMBA_ERROR_OK);
 }
 
 static bool write_conversation(struct export *export, const char *name)
