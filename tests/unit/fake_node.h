@@ -615,8 +615,8 @@ static inline void fake_frames(struct fake_node *node, struct fake_connection *c
             codec_decode(frame.type, payload, &arena, &request) != COLUMBA_OK) {
             abort();
         }
-        node->asked[frame.type]++;
         pthread_mutex_lock(&node->lock);
+        node->asked[frame.type]++; /* who sees it and takes the lock finds the request done */
         fake_asked(node, connection, &frame, &request);
         pthread_mutex_unlock(&node->lock);
         arena_clear(&arena);

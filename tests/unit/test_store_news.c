@@ -118,7 +118,9 @@ static void unread_messages_are_counted_as_the_nodes_count_them(void **state)
     while (node->asked[MESSAGE_MARK_READ] == 0) {
         columba_dispatch(client, 1000);
     }
+    pthread_mutex_lock(&node->lock);
     assert_true(id_equal(&node->last_up_to, &node->rows[9].message));
+    pthread_mutex_unlock(&node->lock);
     columba_list_destroy(all);
     store_end();
 }
