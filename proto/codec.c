@@ -66,13 +66,15 @@ static void put_bytes(struct tail *tail, const void *bytes, size_t size)
 
 static void put_long_varint(struct tail *tail, uint64_t value)
 {
-    uint8_t bytes[VARINT_MAX_BYTES];
-    size_t size = 0;
-    for (; value >= 0x80; value >>= 7) {
-        bytes[size++] = (uint8_t)(value | 0x80);
+    tail->size += (unsigned)(64 - __builtin_clzll(value) + 6) / 7;
+    if (tail->end == NULL) {
+        return;
     }
-    bytes[size++] = (uint8_t)value;
-    put_bytes(tail, bytes, size);
+    uint8_t *out = tail->end - tail->size;
+    for (; value >= 0x80; value >>= 7) {
+        *out++ = (uint8_t)(value | 0x80);
+    }
+    *out = (uint8_t)value;
 }
 
 static inline void put_varint(struct tail *tail, uint64_t value)

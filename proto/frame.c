@@ -1,10 +1,10 @@
 #include "proto/frame.h"
 
 #include <stddef.h>
-#include <xxhash.h>
 
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "base/hash.h"
 #include "base/limits.h"
 
 #define OFFSET_FORMAT 4

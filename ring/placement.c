@@ -5,17 +5,13 @@
 #include "ring/ring.h"
 #include "ring/token.h"
 
-/* The first entry that does not lie before it; behind the last one comes the first again. */
+/* The first entry that does not lie before it; behind the last one comes the first again. Tokens
+ * are random, so a branch on one would be guessed wrongly every other time. */
 static uint32_t entry_find(const struct topology_ring *ring, uint64_t token)
 {
-    uint32_t low = 0, high = ring->count;
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (ring->tokens[middle] < token) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
+    uint32_t low = 0;
+    for (uint32_t left = ring->count; left > 0; left /= 2) {
+        low += (ring->tokens[low + left / 2] < token) * (left - left / 2);
     }
     return low;
 }

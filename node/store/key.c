@@ -34,21 +34,28 @@ struct key_bytes row_key_encode(const struct row_key *key)
     return encoded;
 }
 
-bool row_key_decode(struct slice bytes, struct row_key *out_key)
+bool row_key_clustering(struct slice bytes, struct slice *out_clustering)
 {
-    struct row_key key = {0};
-    struct reader reader = reader_of(bytes);
-    key.token = reader_u64(&reader);
-    key.partition = reader_id(&reader);
-    key.table = reader_u8(&reader);
-    if (reader.failed || !table_clustering_fits(key.table, reader_left(&reader))) {
+    if (bytes.size < KEY_PREFIX_BYTES ||
+        !table_clustering_fits(row_key_table(bytes), bytes.size - KEY_PREFIX_BYTES)) {
         return false;
     }
-    key.clustering_size = (uint8_t)reader_left(&reader);
-    if (key.clustering_size > 0) {
-        memcpy(key.clustering, reader.at, key.clustering_size);
+    *out_clustering = slice_of(bytes.data + KEY_PREFIX_BYTES, bytes.size - KEY_PREFIX_BYTES);
+    return true;
+}
+
+bool row_key_decode(struct slice bytes, struct row_key *out_key)
+{
+    struct slice clustering;
+    if (!row_key_clustering(bytes, &clustering)) {
+        return false;
     }
-    *out_key = key;
+    struct reader reader = reader_of(bytes);
+    *out_key = (struct row_key){.clustering_size = (uint8_t)clustering.size};
+    out_key->token = reader_u64(&reader);
+    out_key->partition = reader_id(&reader);
+    out_key->table = reader_u8(&reader);
+    memcpy(out_key->clustering, clustering.data, clustering.size);
     return true;
 }
 

@@ -44,6 +44,8 @@ static inline struct slice key_slice(const struct key_bytes *key)
 struct key_bytes row_key_encode(const struct row_key *key);
 /* False: not a key of the rows space (table unknown, or a clustering of another size). */
 bool row_key_decode(struct slice bytes, struct row_key *out_key);
+/* Only a view of the clustering; false where it would not decode. */
+bool row_key_clustering(struct slice bytes, struct slice *out_clustering);
 /* Only the table, without decoding the rest; 0 if too short. */
 uint8_t row_key_table(struct slice bytes);
 

@@ -70,21 +70,17 @@ size_t scan_buffer_bytes(const struct read_query *query)
 
 static void row_append(struct scan_state *state, struct slice key, struct slice value)
 {
-    struct row_key decoded;
     if (state->query->space == SPACE_LOCAL || state->query->is_chunk) {
         writer_sized(&state->out, key);
         writer_sized(&state->out, value);
         return;
     }
-    if (!row_key_decode(key, &decoded)) {
+    struct packed_row row = {.table = row_key_table(key), .row = value};
+    if (!row_key_clustering(key, &row.clustering)) {
         state->damaged = true;
         return;
     }
-    packed_row_write(
-        &state->out,
-        &(struct packed_row){.table = decoded.table,
-                             .clustering = slice_of(decoded.clustering, decoded.clustering_size),
-                             .row = value});
+    packed_row_write(&state->out, &row);
 }
 
 static bool scan_visit(void *context, struct slice key, struct slice value)

@@ -1,8 +1,7 @@
 #include "node/core/coordinator/read.h"
 
-#include <xxhash.h>
-
 #include "base/assert.h"
+#include "base/hash.h"
 #include "base/sm.h"
 #include "node/core/coordinator/peer_answer.h"
 #include "node/core/coordinator/read_merge.h"

@@ -1,9 +1,8 @@
 #include "node/core/replica/read.h"
 
-#include <xxhash.h>
-
 #include "base/assert.h"
 #include "base/cursor.h"
+#include "base/hash.h"
 #include "node/core/machine/answer.h"
 #include "node/core/machine/partition.h"
 #include "node/core/replica/fold.h"

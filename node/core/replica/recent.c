@@ -1,8 +1,7 @@
 #include "node/core/replica/recent.h"
 
-#include <xxhash.h>
-
 #include "base/assert.h"
+#include "base/hash.h"
 #include "base/prefetch.h"
 
 /* At most half full, so that a search ends soon. */
