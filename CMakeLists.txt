@@ -15,6 +15,8 @@ if(NOT CMAKE_BUILD_TYPE)
 endif()
 
 option(COLUMBA_ROCKSDB "Build the RocksDB engine (off: in-memory engine only)" ON)
+option(COLUMBA_ROCKSDB_STATIC
+    "Link RocksDB into the node: faster, but a new RocksDB then takes a new build" ON)
 option(COLUMBA_TESTS "Build the tests" ON)
 set(COLUMBA_FUZZ "" CACHE STRING
     "Build the fuzz targets (needs clang), guided by \"edges\", or by \"comparisons\" too")
@@ -48,7 +50,6 @@ pkg_check_modules(QRENCODE REQUIRED IMPORTED_TARGET libqrencode)
 pkg_check_modules(NCURSES REQUIRED IMPORTED_TARGET ncursesw)
 find_library(UNISTRING_LIBRARY unistring REQUIRED)
 if(COLUMBA_ROCKSDB)
-    find_library(ROCKSDB_LIBRARY rocksdb REQUIRED)
     # The glue to RocksDB is C++ (node/store/*.cc). Its compiler goes with that of C, for they share
     # the sanitizers, and programs are linked as C all the same.
     if(CMAKE_C_COMPILER_ID MATCHES Clang)

@@ -15,13 +15,14 @@ if(COLUMBA_ROCKSDB)
     list(APPEND shell_store columba_store_rocksdb)
 endif()
 columba_library(columba_shell
-    SOURCES account.c admin.c admin_alter.c admin_call.c admin_data.c admin_keyspace.c admin_ring.c admission.c audit.c audit_chain.c backup.c backup_check.c backup_set.c buffer.c check_data.c clock_watch.c cluster.c committer.c connection.c copying.c directory.c disk.c drain.c gossiper.c greeting.c
+    SOURCES account.c admin.c admin_alter.c admin_call.c admin_data.c admin_keyspace.c admin_ring.c admission.c audit.c audit_chain.c backup.c backup_check.c backup_set.c buffer.c check_data.c clock_watch.c cluster.c committer.c connection.c copying.c core_memory.c directory.c disk.c drain.c gossiper.c greeting.c
             handshake.c hints.c job.c job_note.c journal.c key_source.c key_use.c latencies.c listener.c log_limit.c log_stderr.c manifest.c mending.c node.c node_file.c open_files.c ownership.c pace.c passport.c path.c peer.c push_command.c push_url.c pusher.c readers.c repair_watch.c report.c resuming.c ring_history.c ring_join.c ring_plan.c ring_proposal.c ring_record.c ring_watch.c
             report_info.c report_net.c requests.c restore.c runner.c sandbox.c snapshots.c storage.c store_mark.c stream.c stream_channel.c stream_input.c stream_output.c
             stream_state.c task_report.c tree.c turn.c verify.c
     LIBS columba_config columba_core columba_gossip columba_proto columba_ring columba_trust ${shell_store}
          PkgConfig::UV PkgConfig::JANSSON PkgConfig::CURL Threads::Threads)
 columba_program(columbad SOURCES main.c LIBS columba_shell PkgConfig::POPT)
+set_property(TARGET columbad PROPERTY HAS_OWN_ROCKSDB ON)
 
 columba_unit_test(shell_directory LIBS columba_shell LABELS threads)
 columba_unit_test(committer LIBS columba_shell -Wl,--wrap=pthread_cond_timedwait LABELS threads)

@@ -271,7 +271,9 @@ static enum columba_error state_open(struct node *node, const struct node_option
         return error;
     }
     struct core_config core_config = config_for_core(node);
-    node->core = core_create(memory_system(), &core_config, node->topology);
+    core_memory_init(&node->core_memory);
+    node->core = core_create(&node->core_memory.memory, &core_config, node->topology);
+    node->core_memory.has_tables = true;
     error = node->core == NULL ? ERR_NO_MEMORY
                                : tasks_load(core_tasks(node->core), node->engine, wall_clock_ms());
     return error != COLUMBA_OK ? error : greeting_prepare(node);

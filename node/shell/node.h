@@ -28,6 +28,7 @@
 #include "node/shell/committer.h"
 #include "node/shell/config.h"
 #include "node/shell/connection.h"
+#include "node/shell/core_memory.h"
 #include "node/shell/counters.h"
 #include "node/shell/directory.h"
 #include "node/shell/disk.h"
@@ -94,6 +95,7 @@ struct node {
     uint16_t self;
     struct directory directory;
     struct engine *engine;
+    struct core_memory core_memory;
     struct core *core;
 
     uv_loop_t loop;

@@ -12,10 +12,11 @@ columba_library(columba_store_files
     SOURCES disk_space.c file_cipher.c log_frames.c store_files.c
     LIBS columba_store)
 if(COLUMBA_ROCKSDB)
+    include(rocksdb.cmake)
     columba_library(columba_store_rocksdb
         SOURCES engine_rocksdb.c rocksdb_compact.c rocksdb_options.c rocksdb_gap.c rocksdb_log.c rocksdb_merge.c rocksdb_reader.c rocksdb_snapshot.c rocksdb_status.c rocksdb_waits.c data_format.c
                 deep_rows.c durable_mark.c rocksdb_files.cc rocksdb_replay.c rocksdb_room.c rocksdb_sums.c rocksdb_upkeep.cc write_rate.c
-        LIBS columba_store_files ${ROCKSDB_LIBRARY})
+        LIBS columba_store_files columba_rocksdb)
     # These checks need a library which clang does not give to programs that are linked as C.
     if(CMAKE_CXX_COMPILER_ID MATCHES Clang)
         set_property(SOURCE rocksdb_files.cc rocksdb_upkeep.cc PROPERTY COMPILE_OPTIONS -fno-sanitize=vptr,function)

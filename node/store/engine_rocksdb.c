@@ -147,6 +147,7 @@ static enum columba_error writes_commit(struct rocksdb_engine *rocksdb,
         rocksdb_log_date(writes);
     }
     char *errptr = NULL;
+    rocksdb_counting_stop();
     rocksdb_write(rocksdb->database, rocksdb->write_options[sync], writes, &errptr);
     return commit_done(rocksdb, errptr);
 }

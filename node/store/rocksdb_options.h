@@ -40,4 +40,11 @@ void rocksdb_setup_to_read(struct rocksdb_setup *setup, const char *directory,
 /* After the database is closed. */
 void rocksdb_setup_clear(struct rocksdb_setup *setup);
 
+/* RocksDB counts every comparison for a profile that nobody asks for, in each thread that has not
+ * said this. */
+static inline void rocksdb_counting_stop(void)
+{
+    rocksdb_set_perf_level(rocksdb_disable);
+}
+
 #endif

@@ -56,6 +56,7 @@ void rocksdb_reader_damage(struct rocksdb_reader *reader, struct engine_damage *
 
 static rocksdb_readoptions_t *read_options_create(enum engine_tier tier)
 {
+    rocksdb_counting_stop();
     rocksdb_readoptions_t *options = rocksdb_readoptions_create();
     rocksdb_readoptions_set_background_purge_on_iterator_cleanup(options, 1);
     /*
