@@ -167,6 +167,8 @@ static void each_node_is_asked_once_for_all_of_its_members(void **state)
     unsigned requests = asked(seen, &members);
     assert_in_range(requests, NODES / 2, NODES - 1);
     assert_int_equal(members, FACTOR * MEMBERS);
+    /* Room for every member on every node would be 16 MB. */
+    assert_in_range(core->ops.arenas.held_bytes + core->effects.arena.used_bytes, 1, 1 * MIB);
 }
 
 static double cpu_us(void)
@@ -183,11 +185,29 @@ static int by_value(const void *a, const void *b)
     return left < right ? -1 : left > right;
 }
 
+/* Until the last node has answered. */
 static double fanout_us(const struct id *to, uint64_t number)
 {
+    static const struct message written = {.type = MESSAGE_WRITTEN};
+    struct event event = {.type = EVENT_ANSWER, .answer.message = &written};
+    struct effect effect;
+    uint16_t nodes[NODES];
+    unsigned count = 0;
+    const uint64_t done = core->counters.fanouts;
     double before_us = cpu_us();
     fanout_once(to, number);
-    effects_skip();
+    while (core_effect_next(core, &effect)) {
+        if (effect.type == EFFECT_SEND && effect.send.message->type == MESSAGE_FANOUT) {
+            nodes[count++] = effect.send.node;
+            event.answer.request_id = effect.send.request_id;
+        }
+    }
+    for (unsigned i = 0; i < count; i++) {
+        event.answer.node = nodes[i * 7919 % count]; /* a prime: each once, in no order */
+        core_step(core, &event);
+        effects_skip();
+    }
+    assert_int_equal(core->counters.fanouts, done + 1);
     return cpu_us() - before_us;
 }
 

@@ -84,7 +84,7 @@ struct op_question {
 /* A write's and a fan-out's, of three replicas: they take no memory. */
 #define OP_QUESTIONS_FEW 4u
 
-/* In no order. */
+/* Ascending by node: a large fan-out has a question for each of a thousand. */
 struct op_questions {
     union {
         struct op_question few[OP_QUESTIONS_FEW];

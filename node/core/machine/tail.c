@@ -122,23 +122,37 @@ bool answer_expect(struct op *op, uint16_t node, uint16_t by)
     if (questions_are_full(questions) && !questions_grow(op)) {
         return false;
     }
-    questions_open(questions)[questions->count++] =
-        (struct op_question){.node = node, .by = by, .phase = op->phase};
+    struct op_question *open = questions_open(questions);
+    uint32_t at = questions->count++;
+    for (; at > 0 && open[at - 1].node > node; at--) {
+        open[at] = open[at - 1];
+    }
+    open[at] = (struct op_question){.node = node, .by = by, .phase = op->phase};
     return true;
+}
+
+/* Where those to this node begin, or would. */
+static uint32_t questions_find(const struct op_question *all, uint32_t count, uint16_t node)
+{
+    uint32_t low = 0;
+    for (uint32_t left = count; left > 0; left /= 2) {
+        low += (all[low + left / 2].node < node) * (left - left / 2);
+    }
+    return low;
 }
 
 /* False: it was not asked, or has been answered. */
 static bool question_close(struct op_questions *questions, const struct op_question *question)
 {
     struct op_question *all = questions_open(questions);
-    for (uint32_t i = 0; i < questions->count; i++) {
+    for (uint32_t i = questions_find(all, questions->count, question->node);
+         i < questions->count && all[i].node == question->node; i++) {
         struct op_question *open = &all[i];
 #ifdef COLUMBA_BUG_anybody_relays
-        open->by = open->node == question->node ? question->by : open->by;
+        open->by = question->by;
 #endif
-        if (open->node == question->node && open->by == question->by &&
-            open->phase == question->phase) {
-            *open = all[--questions->count];
+        if (open->by == question->by && open->phase == question->phase) {
+            memmove(open, open + 1, (--questions->count - i) * sizeof(*open));
             return true;
         }
     }
