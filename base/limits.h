@@ -40,6 +40,8 @@
 #define PUSH_TOKEN_MAX_BYTES 1024u
 /* Names of users and conversations, and titles. */
 #define NAME_MAX_BYTES 512u
+/* The end of the year 9999: dates have no form for what is later, nor has an export. */
+#define TIME_MAX_MS 253402300799999u
 
 #define PAGE_MAX_ROWS 1000u
 #define PAGE_MAX_BYTES (768u * KIB)

@@ -8,6 +8,7 @@
 /* The parts of the interface that need no client. */
 
 _Static_assert(sizeof(struct columba_id) == sizeof(struct id), "ids are copied as they are");
+_Static_assert(COLUMBA_TIME_MAX_MS == TIME_MAX_MS, "the public limits are the limits");
 _Static_assert(COLUMBA_NAME_MAX_BYTES == NAME_MAX_BYTES, "the public limits are the limits");
 _Static_assert(COLUMBA_KEYSPACE_MAX_BYTES == NODE_NAME_MAX_BYTES, "likewise");
 _Static_assert(COLUMBA_BODY_MAX_BYTES == PLAINTEXT_MAX_BYTES, "the public limits are the limits");

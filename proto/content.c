@@ -195,3 +195,17 @@ enum columba_error content_decode(struct slice bytes, struct content *out_conten
     }
     return error;
 }
+
+enum columba_error content_decode_new(struct slice bytes, struct content *out_content)
+{
+    struct content content;
+    enum columba_error error = content_decode(bytes, &content);
+    if (error != COLUMBA_OK) {
+        return error;
+    }
+    if (content.created_at_ms > TIME_MAX_MS) {
+        return ERR_MALFORMED;
+    }
+    *out_content = content;
+    return COLUMBA_OK;
+}

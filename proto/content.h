@@ -75,5 +75,7 @@ void content_encode(const struct content *content, uint8_t *out_bytes);
 /* Views into `bytes`. ERR_MALFORMED; ERR_TOO_LARGE for a body or a name over its limit; ERR_INVALID
  * for a sender's name that is none (base/name.h). */
 enum columba_error content_decode(struct slice bytes, struct content *out_content);
+/* Of what a client wants to have stored: ERR_MALFORMED also for a time beyond TIME_MAX_MS. */
+enum columba_error content_decode_new(struct slice bytes, struct content *out_content);
 
 #endif

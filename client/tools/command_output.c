@@ -12,8 +12,6 @@
 
 /* Longer than any key of our own objects. */
 #define KEY_BYTES 64
-/* 31 December 9999. */
-#define TIME_SHOWN_MAX_MS UINT64_C(253402300799999)
 
 bool command_message_id(struct tool *tool, const char *option, const char *text,
                         struct columba_id *out_id)
@@ -44,7 +42,7 @@ void command_time_text(uint64_t unix_ms, char *out_text)
 {
     time_t seconds = (time_t)(unix_ms / 1000);
     struct tm parts;
-    if (unix_ms > TIME_SHOWN_MAX_MS || !gmtime_r(&seconds, &parts) ||
+    if (unix_ms > COLUMBA_TIME_MAX_MS || !gmtime_r(&seconds, &parts) ||
         strftime(out_text, COMMAND_TIME_BYTES, "%Y-%m-%d %H:%M:%SZ", &parts) == 0) {
         snprintf(out_text, COMMAND_TIME_BYTES, "%" PRIu64 " ms", unix_ms);
     }

@@ -343,7 +343,9 @@ struct message setting(const char *name, const char *by, struct message_conversa
 static struct slice content_of(const char *sender, struct content content)
 {
     content.type = CONTENT_TYPE_TEXT;
-    content.created_at_ms = stage_unix_ms(world.stage);
+    if (content.created_at_ms == 0) {
+        content.created_at_ms = stage_unix_ms(world.stage);
+    }
     content.sender = slice_of_text(sender);
     uint8_t *bytes = room_for(content_size(&content));
     content_encode(&content, bytes);

@@ -159,6 +159,34 @@ static void a_conversations_kind_follows_from_its_members_unless_it_is_said(void
         done(N1, sending(name_of(i), "u1", "hello"));
         assert_int_equal(unread_of("u0", name_of(i)), 1);
     }
+    done(N1, creating("twice", "", "u0 u1 u0 u1 u0"));
+    assert_int_equal(conversation_get("twice", true)->kind, KIND_DIRECT);
+}
+
+/* Else one member could write what makes the import of everybody's export fail. */
+static void no_time_is_stored_that_has_no_date(void **state)
+{
+    (void)state;
+    world_begin();
+    for (uint64_t at_ms = TIME_MAX_MS; at_ms <= TIME_MAX_MS + 1; at_ms++) {
+        const enum columba_error expected = at_ms == TIME_MAX_MS ? COLUMBA_OK : ERR_MALFORMED;
+        struct message create = creating("club", "", "ann ben");
+        create.conversation_create.created_at_ms = at_ms;
+        assert_answered(expected == COLUMBA_OK ? COLUMBA_OK : ERR_INVALID, N1, create);
+        const struct message late =
+            sending_content("club", "ann", (struct content){.created_at_ms = at_ms});
+        assert_answered(expected, N1, late);
+        const struct message_history_row row = {.message = late.send.message,
+                                                .content = late.send.content};
+        const struct message import = {
+            .type = MESSAGE_HISTORY_IMPORT,
+            .history_import = {.conversation = conversation("club"), .rows = &row, .row_count = 1}};
+        assert_answered(expected, N1, import);
+        const struct message sent = done(N1, sending("club", "ann", "hello"));
+        struct message edit = changing(CHANGE_EDIT, &sent, "ann");
+        edit.change.content = late.send.content;
+        assert_answered(expected, N1, edit);
+    }
 }
 
 static void an_import_adds_newcomers_and_puts_nobody_back(void **state)
@@ -454,6 +482,7 @@ int test_coordinator_acts(void)
         WORLD_TEST(an_act_that_is_refused_says_why_and_writes_nothing),
         WORLD_TEST(what_is_so_already_gets_a_new_version_only_while_others_may_have_missed_it),
         WORLD_TEST(a_conversations_kind_follows_from_its_members_unless_it_is_said),
+        WORLD_TEST(no_time_is_stored_that_has_no_date),
         WORLD_TEST(an_import_adds_newcomers_and_puts_nobody_back),
         WORLD_TEST(where_only_admins_send_the_others_still_read_and_react),
         WORLD_TEST(who_is_blocked_still_reads_and_the_other_one_still_sends),

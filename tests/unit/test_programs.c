@@ -458,7 +458,7 @@ static void the_end_of_its_line_is_no_part_of_a_passphrase(void **state)
     directory_destroy(folder);
 }
 
-/* Whoever writes to a conversation can say any time. */
+/* A node can say any time. */
 static void a_time_that_cannot_be_is_shown_as_a_number(void **state)
 {
     (void)state;

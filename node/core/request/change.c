@@ -534,7 +534,7 @@ static void change_admitted(struct core *core, struct op *op)
 static enum columba_error edit_check(const struct message_change *request)
 {
     struct content content;
-    enum columba_error error = content_decode(request->content, &content);
+    enum columba_error error = content_decode_new(request->content, &content);
     if (error != COLUMBA_OK) {
         return error;
     }

@@ -50,6 +50,9 @@ static const char *create_problem(const struct message_conversation_create *requ
     if (request->kind > KIND_BROADCAST) {
         return "the kind is 1 direct, 2 group or 3 broadcast";
     }
+    if (request->created_at_ms > TIME_MAX_MS) {
+        return "created_at lies after the year 9999; it is in milliseconds since 1970";
+    }
     if (request->by.size > 0 && name_problem(request->by) != NULL) {
         return "the name of who makes it " NAME_RULE;
     }

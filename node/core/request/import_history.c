@@ -46,7 +46,7 @@ static enum columba_error import_row_check(const struct core *core,
                                            const struct message_history_row *row)
 {
     struct content content;
-    enum columba_error error = content_decode(row->content, &content);
+    enum columba_error error = content_decode_new(row->content, &content);
     if (error != COLUMBA_OK) {
         return error;
     }

@@ -185,7 +185,7 @@ static void send_admitted(struct core *core, struct op *op)
 static enum columba_error send_check(const struct core *core, const struct message_send *request,
                                      struct content *out_content, struct id *out_sender)
 {
-    enum columba_error error = content_decode(request->content, out_content);
+    enum columba_error error = content_decode_new(request->content, out_content);
     if (error != COLUMBA_OK) {
         return error;
     }
