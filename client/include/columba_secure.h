@@ -220,6 +220,7 @@ struct columba_secure_file {
     const char *url;
     const char *path; /* where it was, or was saved */
     struct columba_attachment about;
+    uint64_t reserved[2]; /* for later versions */
 };
 
 /* Seals a file and puts it where its readers find it. Where that was broken off, the same call goes

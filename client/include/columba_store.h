@@ -334,6 +334,7 @@ struct columba_list_change {
     enum columba_list_change_type type;
     uint32_t from;
     uint32_t to;
+    uint32_t reserved[3]; /* for later versions */
 };
 
 /* Brings the list up to date; *out_changes (which may be NULL) leads from what it was to what it
