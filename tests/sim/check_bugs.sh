@@ -30,7 +30,7 @@ if [ "$1" = run ]; then
     esac
     if [ "$code" -eq "$found" ]; then
         echo "$3: found, $(grep -m 1 -E 'seed|expected' "$program.out")"
-    elif [ "$code" -ge 128 ]; then
+    elif [ "$code" -eq 134 ] || [ "$code" -eq 139 ]; then # not what another process has killed
         echo "$3: found, it crashes"
     else
         echo "$3: NOT found by $4 $5 (exit code $code)"
