@@ -99,6 +99,16 @@ function(columba_unit_test noun)
     endif()
 endfunction()
 
+# columba_tests_compute(TEST…): these keep a core busy for long. They run first and one after the
+# other, beside the clusters, which mostly wait.
+function(columba_tests_compute)
+    foreach(test IN LISTS ARGN)
+        if(TEST ${test})
+            set_tests_properties(${test} PROPERTIES COST 100 RESOURCE_LOCK core)
+        endif()
+    endforeach()
+endfunction()
+
 # columba_fuzz_target(NOUN LIBS …): tests/fuzz/fuzz_NOUN.c under libFuzzer, built with COLUMBA_FUZZ.
 function(columba_fuzz_target noun)
     if(NOT COLUMBA_FUZZ)

@@ -31,6 +31,6 @@ columba_unit_test(programs LIBS columba_tool columba_proto LABELS threads
             ${CMAKE_SOURCE_DIR}/tests/unit/test_programs_pages.c)
 if(COLUMBA_TESTS)
     add_dependencies(test_programs columba_cli columbactl)
-    set_tests_properties(programs PROPERTIES
+    set_tests_properties(programs PROPERTIES COST 30
         ENVIRONMENT "COLUMBA_PROGRAM=$<TARGET_FILE:columba_cli>;COLUMBA_BUILD_DIR=${CMAKE_BINARY_DIR};COLUMBA_TRANSCRIPTS=${CMAKE_SOURCE_DIR}/tests/transcripts")
 endif()

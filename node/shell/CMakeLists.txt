@@ -95,5 +95,6 @@ if(COLUMBA_TESTS)
         add_test(NAME shell_${noun}_sealed COMMAND test_shell_${noun})
         set_tests_properties(shell_${noun}_sealed PROPERTIES LABELS threads TIMEOUT 120
             ENVIRONMENT COLUMBA_TEST_SEALED=1)
+        set_tests_properties(shell_${noun} shell_${noun}_sealed PROPERTIES COST 5)
     endforeach()
 endif()

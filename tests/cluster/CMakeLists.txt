@@ -26,7 +26,7 @@ function(columba_cluster_test name)
     add_test(NAME cluster_${name}
         COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${ARG_SCRIPT} ${ARG_ARGUMENTS})
     set_tests_properties(cluster_${name} PROPERTIES
-        LABELS "cluster;${ARG_LABELS}" TIMEOUT ${ARG_TIMEOUT} SKIP_RETURN_CODE 77
+        LABELS "cluster;${ARG_LABELS}" TIMEOUT ${ARG_TIMEOUT} SKIP_RETURN_CODE 77 COST 10
         ENVIRONMENT COLUMBA_BUILD_DIR=${CMAKE_BINARY_DIR})
 endfunction()
 

@@ -134,6 +134,18 @@ gets() {
     must_equal "$3" "$(xargs -n 1 <<<"$came" | sort -V | xargs)" "what device $2 of $1 was told"
 }
 
+# Sends until it is told to stop; what was acknowledged stands in a file, and what was not as well.
+sender() {
+    local n=0
+    while [[ ! -e $work/stop ]]; do
+        n=$((n + 1))
+        if columba --timeout 20000 send --from ann --to club "live $n" >/dev/null 2>>"$work/failures"; then
+            echo "live $n" >>"$work/acknowledged"
+        fi
+        sleep 0.02 # else starting programs takes a core from the nodes
+    done
+}
+
 # cut_power FOLDER: from now on nothing reaches the disk that is mounted there (EXT4_IOC_SHUTDOWN
 # with EXT4_GOING_FLAGS_NOLOGFLUSH).
 cut_power() {

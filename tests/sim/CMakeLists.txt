@@ -63,8 +63,7 @@ columba_sim_test(sim_together 1 4 2 --with together)
 columba_sim_test(sim_short_logs 9 5 1 --with short-logs)
 columba_sim_test(sim_unlinking 1 4 1 --with unlinking)
 add_test(NAME sim_usage COMMAND columba-sim --seeds none)
-# The longest first: it is done when the others are.
-set_tests_properties(sim PROPERTIES COST 100)
+columba_tests_compute(sim sim_seeds sim_healing)
 set_tests_properties(sim_usage PROPERTIES WILL_FAIL TRUE)
 add_test(NAME sim_bugs COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check_bugs.sh
     ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR}/bugs)

@@ -3,6 +3,7 @@ foreach(check includes format shell words long-functions)
     add_test(NAME tidy_${check} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${check})
     set_tests_properties(tidy_${check} PROPERTIES LABELS tidy TIMEOUT 300 SKIP_RETURN_CODE 77)
 endforeach()
+columba_tests_compute(tidy_shell tidy_format)
 # Sanitizers and unoptimised code import symbols of their own.
 if(NOT COLUMBA_SANITIZE AND NOT CMAKE_BUILD_TYPE STREQUAL Debug)
     add_test(NAME tidy_symbols COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/symbols ${CMAKE_BINARY_DIR})

@@ -464,7 +464,9 @@ static inline struct message fake_answer(struct fake_node *node, const struct me
                              .retention_s = 86400}};
     case MESSAGE_MEMBERS_READ:
         return (struct message){.type = MESSAGE_MEMBERS,
-                                .members = {.rows = members, .row_count = 2}};
+                                .members = {.rows = members,
+                                            .row_count = request->members_read.limit == 1 ? 1 : 2,
+                                            .more = request->members_read.limit == 1}};
     case MESSAGE_INBOX_READ:
         return fake_inbox(node, &request->inbox_read);
     case MESSAGE_MARK_READ:
