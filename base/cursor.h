@@ -24,8 +24,10 @@ static inline struct reader reader_of(struct slice bytes)
 {
     /* An empty slice may have no pointer, to which not even 0 may be added. */
     static const uint8_t nothing[1];
-    const uint8_t *at = bytes.size == 0 && bytes.data == NULL ? nothing : bytes.data;
-    return (struct reader){.at = at, .end = at + bytes.size};
+    if (bytes.data == NULL) {
+        return (struct reader){.at = nothing, .end = nothing, .failed = bytes.size > 0};
+    }
+    return (struct reader){.at = bytes.data, .end = bytes.data + bytes.size};
 }
 
 static inline size_t reader_left(const struct reader *reader)

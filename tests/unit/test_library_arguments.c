@@ -220,7 +220,7 @@ static void a_session_takes_no_null(void **state)
     const struct columba_session_new nameless = {.user = "alice"};
     assert_null(columba_session_open(client, &nameless, NULL));
     const struct columba_session_new hollow = {
-        .user = "alice", .device = "phone", .cursor_bytes = 1};
+        .user = "alice", .device = "phone", .cursor_bytes = 100};
     assert_null(columba_session_open(client, &hollow, NULL));
     const struct columba_session_new open = {.user = "alice", .device = "phone"};
     struct columba_session *session = columba_session_open(client, &open, NULL);
