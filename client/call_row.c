@@ -473,6 +473,11 @@ struct columba_future *columba_row_delete_range(struct columba_client *client,
     if (!call_is_begun(future) || !call_arguments(future, given, &range, sizeof(range))) {
         return call_end(future);
     }
+    /* A failed allocation of the caller's must not remove more than was meant. */
+    if ((range.from == NULL && range.from_bytes > 0) || (range.to == NULL && range.to_bytes > 0)) {
+        future_refuse(future, ERR_INVALID, "a bound is NULL, but has a length");
+        return call_end(future);
+    }
     struct message *message =
         read_begin(future, range.table, slice_of(range.partition, range.partition_bytes));
     if (message != NULL &&

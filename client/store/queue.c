@@ -286,8 +286,11 @@ static enum columba_error_code change_make(struct columba_store *store, uint64_t
     if (!is_writable(store, &code)) {
         return code;
     }
-    if (value.size > most_bytes || (value.data == NULL && value.size > 0)) {
-        return call_over(store, ERR_TOO_LARGE, "it is too long, or there is none");
+    if (value.data == NULL && value.size > 0) {
+        return call_over(store, ERR_INVALID, "the body is NULL, but has a length");
+    }
+    if (value.size > most_bytes) {
+        return call_over(store, ERR_TOO_LARGE, "it is too long");
     }
     database_begin(&store->database, DATABASE_MAKE_SURE);
     if (post_of_number(store, number, &post)) {

@@ -299,14 +299,16 @@ static void a_range_is_removed_page_by_page_with_one_stamp(void **state)
     const uint64_t stamp = columba_future_stamp(future);
     columba_future_destroy(future);
     /* Whoever means a part of it must not lose all. */
-    struct columba_row_range parts[] = {range, range, range, range};
+    struct columba_row_range parts[] = {range, range, range, range, range, range};
     parts[0].limit = 1;
     parts[1].backwards = true;
     parts[2].cursor = "c";
     parts[2].cursor_bytes = 1;
     parts[3].columns = &column.name;
     parts[3].column_count = 1;
-    for (size_t i = 0; i < 4; i++) {
+    parts[4].from = NULL;
+    parts[5].to = NULL;
+    for (size_t i = 0; i < 6; i++) {
         refused_as_invalid(columba_row_delete_range(client, &parts[i], NULL));
     }
     end();

@@ -583,7 +583,7 @@ static void a_call_that_is_refused_says_why(void **state)
     assert_int_equal(ground.commits, commits);
     REFUSED(columba_store_edit(store, his, "x", 1), NOT_THE_SENDER, path);
     REFUSED(columba_store_delete(store, his, false), NOT_THE_SENDER, path);
-    REFUSED(columba_store_edit(store, own, NULL, 1), TOO_LARGE, "there is none");
+    REFUSED(columba_store_edit(store, own, NULL, 1), INVALID, "is NULL");
     memset(name, 'a', COLUMBA_NAME_MAX_BYTES + 1);
     REFUSED(columba_store_react(store, own, name), TOO_LARGE, "too long");
     REFUSED(columba_store_block(store, name, true), INVALID, "no other user's name");
