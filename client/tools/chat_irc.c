@@ -343,7 +343,8 @@ static const char *as_utf8(struct irc *irc, const char *line, size_t size, uint6
         *grown++ = (char)byte;
     }
     *grown = '\0';
-    chat_reading_leave_out(irc->reading, number, "the bytes of a line that is Latin-1, not UTF-8,");
+    chat_reading_leave_out(irc->reading, number,
+                           "the encoding of a line in Latin-1 (its text is kept)");
     return irc->converted;
 }
 

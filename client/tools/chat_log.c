@@ -306,6 +306,10 @@ static bool find_members(struct chat_reading *reading)
         }
     }
     free(places);
+    for (size_t i = reading->member_count; i-- > 0;) {
+        const struct chat_draft_member *named = &reading->members[i];
+        log->conversations[named->conversation].owner = log->senders.names[named->member];
+    }
     return log->members != NULL;
 }
 

@@ -70,6 +70,7 @@ struct chat_conversation {
     size_t message_count;
     struct chat_member *members; /* its senders and those the file names, each once */
     size_t member_count;
+    const char *owner; /* the `name` of the member that the file names first; NULL: it names none */
     bool members_are_all;   /* that the file names: who else has written has left */
     uint64_t created_at_ms; /* 0: not said */
     size_t unordered;       /* messages that stood after a later one */

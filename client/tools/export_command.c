@@ -86,11 +86,14 @@ static void write_message(struct export *export, const char *conversation,
     progress_set(export->messages);
 }
 
+/* An import makes the first one the owner. */
 static bool add_member(struct tool *tool, void *user, const struct columba_member *member)
 {
     (void)tool;
-    return json_array_append_new(user, json_pack("{s:s, s:o}", "name", member->name, "read_up_to",
-                                                 command_id_json(&member->read_up_to))) == 0;
+    size_t at = member->role == COLUMBA_ROLE_OWNER ? 0 : json_array_size(user);
+    return json_array_insert_new(user, at,
+                                 json_pack("{s:s, s:o}", "name", member->name, "read_up_to",
+                                           command_id_json(&member->read_up_to))) == 0;
 }
 
 static bool ends_with(struct columba_future *future, enum columba_error_code code)

@@ -168,9 +168,13 @@ static void create_conversation(struct import *import, size_t number, const char
 {
     const struct chat_conversation *conversation = &import->log.conversations[number];
     size_t count = 0;
+    if (conversation->owner) {
+        names[count++] = conversation->owner;
+    }
     for (size_t i = 0; i < conversation->member_count; i++) {
-        if (!conversation->members[i].has_left) {
-            names[count++] = conversation->members[i].name;
+        const struct chat_member *member = &conversation->members[i];
+        if (!member->has_left && member->name != conversation->owner) {
+            names[count++] = member->name;
         }
     }
     const struct columba_conversation_new create = {

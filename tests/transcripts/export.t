@@ -71,6 +71,14 @@ A sender may have said any time. What counts for the future, and for a lifetime,
   "messages":0
   lies in the future
 
+Each conversation comes back with its own owner, whoever the file has named before.
+
+  $ for by in eva ida; do quietly columba conversation create of-$by --by $by --member eva --member ida --member oda; done
+  $ command columba export of-eva of-ida | sed 's/"of-/"again-/' | quietly columba import -
+  $ for by in eva ida; do command columba conversation members again-$by --format json | gojq -r '.members[] | select(.role == "owner").name'; done
+  eva
+  ida
+
 Bytes that are not UTF-8 are shown in hexadecimal, wherever they stand, and come back from that.
 
   $ quietly columba conversation create bytes --member ann

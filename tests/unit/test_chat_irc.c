@@ -116,7 +116,7 @@ static void lines_of_irc_are_messages_actions_notices_or_events(void **state)
          {" * a (sadly) has left", "00:00:00 a: /me (sadly) has left|"},
          {" * a thinks b has joined", "00:00:00 a: /me thinks b has joined|"},
          {" <a> \xbf\x80\xff", "00:00:00 a: ¿\xc2\x80ÿ|" ONCE(
-                                   "the bytes of a line that is Latin-1, not UTF-8,", "line")},
+                                   "the encoding of a line in Latin-1 (its text is kept)", "line")},
          {" <a\x01> x", "b 1 the name in `sender` contains a control character\n"});
 }
 
