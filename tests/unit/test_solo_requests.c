@@ -145,11 +145,19 @@ static void a_user_does_nothing_in_the_name_or_the_conversation_of_another(void 
     (void)state;
     samples_make(0);
     solo.user = BEN;
+    bool is_tried[256] = {false};
     for (const struct sample *sample = samples; sample->request != NULL; sample++) {
+        is_tried[sample->request->type] = true;
         const enum request_may may = request_kind_of(sample->request->type)->may;
         sample_ask(sample, may == REQUEST_MAY_ANYBODY  ? COLUMBA_OK
                            : may == REQUEST_MAY_MEMBER ? ERR_NOT_A_MEMBER
                                                        : ERR_FORBIDDEN);
+    }
+    /* Who is a member each request has to ask itself, so a new one must not be forgotten here. */
+    for (uint8_t type = 0; type < UINT8_MAX; type++) {
+        if (request_kind_of(type) != NULL && !is_tried[type]) {
+            fail_msg("samples_make has no %s", message_type_name(type));
+        }
     }
 }
 
