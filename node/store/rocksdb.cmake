@@ -2,9 +2,12 @@
 # (docs/decisions/cost.md). Tests keep the shared one: it links at once, and the calls that they
 # stand in front of stay Columba's own.
 find_library(ROCKSDB_LIBRARY rocksdb REQUIRED)
-find_library(ROCKSDB_ARCHIVE librocksdb.a)
 add_library(columba_rocksdb INTERFACE)
-if(COLUMBA_ROCKSDB_STATIC AND ROCKSDB_ARCHIVE AND NOT COLUMBA_SANITIZE)
+if(COLUMBA_ROCKSDB_STATIC AND NOT COLUMBA_SANITIZE)
+    find_library(ROCKSDB_ARCHIVE librocksdb.a)
+    if(NOT ROCKSDB_ARCHIVE)
+        message(FATAL_ERROR "there is no librocksdb.a: install it, or say -DCOLUMBA_ROCKSDB_STATIC=OFF")
+    endif()
     pkg_check_modules(ISAL REQUIRED IMPORTED_TARGET libisal)
     columba_library(columba_store_rocksdb_archive SOURCES rocksdb_crc.c
         LIBS ${ROCKSDB_ARCHIVE} snappy z bz2 lz4 zstd PkgConfig::ISAL)
