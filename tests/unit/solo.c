@@ -35,6 +35,7 @@ static struct {
     struct read *reads;
     struct op *ops[TABLE_ROWS];
     unsigned op_count;
+    uint16_t handles[REPLICAS_MAX];
     uint64_t requests, ids;
     unsigned served;         /* of what was said: peers have had it */
     unsigned arenas_entered; /* an arena's own chunk is no second allocation */
@@ -434,6 +435,22 @@ enum columba_error error_of(const struct message *answer)
 
 /* ---- its life ---- */
 
+/* No node's handle is its position in the ring: who takes one for the other is found out. */
+static uint16_t position_of(unsigned node, unsigned count)
+{
+    return (uint16_t)((node + 1) % count);
+}
+
+uint16_t solo_position(uint16_t node)
+{
+    return position_of(node, solo.topology->node_count);
+}
+
+struct id solo_host(uint16_t node)
+{
+    return solo.topology->nodes[solo_position(node)].host_id;
+}
+
 static struct topology *topology_of(unsigned nodes, unsigned factor)
 {
     uint64_t tokens[REPLICAS_MAX];
@@ -446,6 +463,7 @@ static struct topology *topology_of(unsigned nodes, unsigned factor)
     for (unsigned i = 0; i < count; i++) {
         tokens[i] = nodes == 0 ? (UINT64_C(1) << 63) + i : UINT64_MAX / count * (i + 1);
         ring_cluster_tokens(cluster, i, &tokens[i], 1);
+        bytes_put_u16_be(cluster->nodes[i].host_id.bytes, (uint16_t)(1 + position_of(i, count)));
     }
     ring_cluster_factor(cluster, "dc1", factor);
     cluster->spec.version = 2;
@@ -471,6 +489,10 @@ void solo_open(unsigned nodes, unsigned factor)
     arena_init(&solo.arena, memory_system(), 256u * MIB);
     struct core_config *config = &solo.config;
     core_config_defaults(config);
+    for (uint16_t node = 0; node < solo.topology->node_count; node++) {
+        own.handles[solo_position(node)] = node;
+    }
+    config->handles = own.handles;
     config->self = SELF;
     config->log_incarnation = 1;
     config->operations_max = config->sessions_max = config->conversations_cached_max = TABLE_ROWS;
@@ -752,7 +774,7 @@ struct id id_placed(enum partition_kind kind, bool is_here, unsigned nth)
             placement_replicas(solo.topology, token_of_partition(kind, &id));
         bool has_self = false;
         for (unsigned i = 0; i < set->count; i++) {
-            has_self = has_self || set->node[i] == SELF;
+            has_self = has_self || set->node[i] == solo_position(SELF);
         }
         if (has_self == is_here && nth-- == 0) {
             return id;

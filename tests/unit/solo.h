@@ -74,6 +74,9 @@ int solo_tear_down(void **state);
 #define TEST(name) cmocka_unit_test_setup_teardown(name, solo_set_up, solo_tear_down)
 /* The test's node is given up for one of another ring, which is not started yet. */
 void solo_reopen(unsigned nodes, unsigned factor);
+/* Tests name nodes by handle, as events and effects do. */
+uint16_t solo_position(uint16_t node);
+struct id solo_host(uint16_t node);
 
 void solo_step(const struct event *event);
 /* Reads and commits, until none is left that is not held. */

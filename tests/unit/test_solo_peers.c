@@ -246,7 +246,7 @@ static void what_came_of_a_write_that_was_handed_on_goes_to_who_asked(void **sta
     solo_start();
     struct id hosts[6];
     for (uint16_t i = 0; i < COUNT_OF(hosts); i++) {
-        hosts[i] = solo.topology->nodes[2 + i].host_id;
+        hosts[i] = solo_host((uint16_t)(2 + i));
     }
     struct message *write = message_write_of(hosts[0], id_at(solo.unix_ms, "ann"), "hello");
     write->write.relay = hosts;

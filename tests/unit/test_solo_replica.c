@@ -206,18 +206,13 @@ static void of_many_replicas_each_takes_a_smaller_share_of_a_row(void **state)
     assert_peer_asked(city_put("home", WIDE_VALUE_MAX_BYTES), ERR_TOO_LARGE);
 }
 
-static struct id host_of(uint16_t node)
-{
-    return solo.topology->nodes[node].host_id;
-}
-
 static void a_write_is_handed_on_to_those_who_can_take_it_and_not_for_ever(void **state)
 {
     (void)state;
     solo_reopen(4, 4);
     solo_start();
     solo_peer_is(3, false);
-    const struct id hosts[] = {host_of(SELF), host_of(PEER), host_of(2), host_of(3), CLUB};
+    const struct id hosts[] = {solo_host(SELF), solo_host(PEER), solo_host(2), solo_host(3), CLUB};
     struct message *write = message_write_of(CLUB, id_at(solo.unix_ms, "ann"), "hello");
     write->write.relay = hosts;
     write->write.relay_count = COUNT_OF(hosts);

@@ -399,8 +399,8 @@ static void what_makes_no_sense_is_told_why(void **state)
 {
     (void)state;
     const struct message_member two[] = {{TEXT("ann")}, {NO_NAME}};
-    const struct message_position ahead = {solo.topology->nodes[SELF].host_id,
-                                           solo.config.log_incarnation, .sequence = UINT64_MAX / 2};
+    const struct message_position ahead = {solo_host(SELF), solo.config.log_incarnation,
+                                           .sequence = UINT64_MAX / 2};
     const struct slice ann = two[0].name;
     const struct {
         const struct message *request;
@@ -576,8 +576,7 @@ static void a_session_is_opened_at_a_replica_and_is_the_devices_newest(void **st
     const uint64_t latest = (solo.unix_ms + CLOCK_AHEAD_MAX_MS + 1) << SESSION_MS_SHIFT;
     const struct id here = id_placed(PARTITION_USER, true, 0),
                     there = id_placed(PARTITION_USER, false, 0);
-    const struct message_position of_lost_log = {solo.topology->nodes[SELF].host_id,
-                                                 solo.config.log_incarnation + 1,
+    const struct message_position of_lost_log = {solo_host(SELF), solo.config.log_incarnation + 1,
                                                  .sequence = UINT64_MAX / 2};
     assert_asked(MESSAGE(SYNC, .sync = {there, here, .session = 1}), ERR_NOT_A_REPLICA);
     assert_asked(MESSAGE(SYNC, .sync = {here, there, .session = latest}), ERR_CLOCK_AHEAD);

@@ -93,7 +93,7 @@ static void look_judge(const struct read_query *query)
     }
     const uint64_t first = bytes_get_u64_be(query->begin.data);
     const struct ring_range range = placement_range_at(solo.topology, first);
-    assert_int_equal(range.replicas->node[0], SELF);
+    assert_int_equal(range.replicas->node[0], solo_position(SELF));
     assert_int_equal(token_before_key(query->end), range.up_to);
     /* All replicas have it, by a clock that nobody has contradicted. */
     const uint64_t all_ms =
@@ -158,7 +158,7 @@ static struct id rows_are_removed(unsigned count, size_t key_bytes)
 {
     struct id partition = {{0}};
     while (placement_replicas(solo.topology, token_of_partition(PARTITION_WIDE, &partition))
-               ->node[0] != SELF) {
+               ->node[0] != solo_position(SELF)) {
         partition.bytes[0]++;
     }
     for (unsigned i = 0; i < count; i++) {
@@ -351,7 +351,7 @@ static void who_stays_where_replicas_get_fewer_gains_what_the_others_had(void **
     (void)state;
     for (unsigned i = 0; i < 4; i++) {
         const bool is_thinned = i >= 2, stays = i % 2 == 1;
-        const struct replica_set both = {.node = {PEER, SELF},
+        const struct replica_set both = {.node = {solo_position(PEER), solo_position(SELF)},
                                          .count = 2,
                                          .settled = 2,
                                          .after = stays ? 2 : 1,

@@ -170,7 +170,7 @@ static void device_confirms(unsigned device, uint64_t seen_ms, uint16_t host, ui
     writer_u64(&seen, 1);
     writer_u8(&seen, 1);
     writer_u64(&confirmed, 1);
-    writer_id(&confirmed, &solo.topology->nodes[host].host_id);
+    writer_bytes(&confirmed, id_bytes(solo_host(host)));
     writer_u64(&confirmed, incarnation);
     writer_u64(&confirmed, sequence);
     writer_u32(&confirmed, 0);
