@@ -47,6 +47,7 @@ if(COLUMBA_ROCKSDB)
     columba_unit_test(engine_damage LIBS columba_store_rocksdb)
     columba_unit_test(engine_files LIBS columba_store_rocksdb)
     if(COLUMBA_TESTS)
+        target_link_options(test_rocksdb_waits PRIVATE -Wl,--wrap=pthread_cond_clockwait)
         target_link_options(test_engine_files PRIVATE
             -Wl,--wrap=open,--wrap=fsync,--wrap=fdatasync,--wrap=pread,--wrap=aligned_alloc)
     endif()

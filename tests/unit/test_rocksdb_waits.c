@@ -13,6 +13,19 @@
 
 #define WAIT_MS 30
 
+static clockid_t waited_by;
+
+int __real_pthread_cond_clockwait(pthread_cond_t *, pthread_mutex_t *, clockid_t,
+                                  const struct timespec *);
+int __wrap_pthread_cond_clockwait(pthread_cond_t *, pthread_mutex_t *, clockid_t,
+                                  const struct timespec *);
+int __wrap_pthread_cond_clockwait(pthread_cond_t *condition, pthread_mutex_t *mutex,
+                                  clockid_t clock, const struct timespec *until)
+{
+    waited_by = clock;
+    return __real_pthread_cond_clockwait(condition, mutex, clock, until);
+}
+
 static int64_t now_ms(clockid_t clock)
 {
     struct timespec now;
@@ -32,7 +45,9 @@ static int64_t waited_ms(clockid_t clock, int64_t wait_ms)
     struct timespec until = {.tv_sec = until_ms / 1000, .tv_nsec = until_ms % 1000 * 1000000};
     int64_t began_ms = now_ms(CLOCK_MONOTONIC);
     pthread_mutex_lock(&mutex);
+    waited_by = CLOCK_REALTIME;
     assert_int_equal(pthread_cond_timedwait(&condition, &mutex, &until), ETIMEDOUT);
+    assert_int_equal(waited_by, CLOCK_MONOTONIC); /* which nobody can set back meanwhile */
     pthread_mutex_unlock(&mutex);
     pthread_cond_destroy(&condition);
     pthread_condattr_destroy(&attributes);
