@@ -67,7 +67,7 @@ static struct message written_make(char letter, const struct message *asked)
                                                    ['c'] = ERR_ID_CONFLICT,
                                                    ['d'] = ERR_DISCONNECTED,
                                                    ['b'] = ERR_BAD_ANSWER};
-    assert_int_equal(asked->type, MESSAGE_WRITE);
+    assert_true(asked->type == MESSAGE_WRITE || asked->type == MESSAGE_FANOUT);
     return *MESSAGE(WRITTEN, .written = {.error = errors[(uint8_t)letter],
                                          .membership_version = letter == 'N' ? 9 : 8});
 }
@@ -152,6 +152,41 @@ static void the_newest_members_that_any_replica_knows_count(void **state)
     }
 }
 
+/* ---- fan-outs ---- */
+
+static const struct message *fanouts_follow_script(const struct said *asked)
+{
+    return asked->message.type == MESSAGE_FANOUT ? follows_script(asked) : peers_alike(asked);
+}
+
+/* This node is one of three, whatever the factor. */
+static void a_message_stays_in_the_outbox_until_a_quorum_of_the_factor_has_told_of_it(void **state)
+{
+    (void)state;
+    static const struct {
+        unsigned factor;
+        const char *script;
+        bool is_done;
+    } cases[] = {{3, "+.", true},  {3, "o+", true},  {3, "oo", false},
+                 {3, "??", false}, {3, "d.", false}, {5, "++", true},
+                 {5, "+.", false}, {5, "2.", false}, {5, "+?", false}};
+    answer_make = written_make;
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        solo_reopen(3, cases[i].factor);
+        solo_start();
+        solo.peers = peers_alike;
+        const struct id club = conversation_make("club", "ann", NULL);
+        const uint64_t fanouts = solo_counters().fanouts;
+        script = cases[i].script;
+        solo.peers = fanouts_follow_script;
+        send_text(club, "ann", "hello");
+        solo.peers = peers_alike;
+        assert_string_equal(script, "");
+        assert_int_equal(solo_counters().fanouts - fanouts, cases[i].is_done);
+        assert_int_equal(solo_counters().outbox_entries, !cases[i].is_done);
+    }
+}
+
 /* ---- reads ---- */
 
 /* `A`: one row; `B`: another one; `M`: as A, and more; `h`: as A, but for its digest's last byte.
@@ -218,6 +253,43 @@ static void a_read_asks_whom_it_must_and_answers_when_a_quorum_has_the_newest(vo
         assert_true(wide_column_next(&columns, &column));
         assert_int_equal(column.stamp, strchr(cases[i].script, 'B') != NULL ? 9 : 8);
         assert_int_equal(answer->wide_page.more, strchr(cases[i].script, 'M') != NULL);
+    }
+}
+
+static struct id disputed;
+
+static const struct message *peers_have_b(const struct said *asked)
+{
+    if (asked->message.type != MESSAGE_READ) {
+        return message_kept(MESSAGE(WRITTEN, .written.error = COLUMBA_OK));
+    }
+    if (asked->message.read.table != TABLE_MESSAGE) {
+        return peers_alike(asked);
+    }
+    struct message answer = rows_make('A', &asked->message); /* a digest differs in any case */
+    if (answer.rows.digest.size == 0) {
+        answer.rows.packed = message_write_of(partition, disputed, "b")->write.packed;
+    }
+    return message_kept(&answer);
+}
+
+/* Two of three nodes are no quorum of five: their body was never acknowledged. */
+static void of_two_bodies_that_of_a_quorum_of_the_factor_stays_or_else_the_lesser(void **state)
+{
+    (void)state;
+    for (unsigned factor = 3; factor <= 5; factor += 2) {
+        solo_reopen(3, factor);
+        solo_start();
+        solo.peers = peers_alike;
+        partition = conversation_make("club", "ann", NULL);
+        disputed = id_at(solo.unix_ms, "ann");
+        assert_peer_asked(message_write_of(partition, disputed, "a"), COLUMBA_OK);
+        solo.peers = peers_have_b;
+        assert_asked(MESSAGE(HISTORY_READ, .history_read.conversation = partition), COLUMBA_OK);
+        const struct cell stored = stored_cell(PARTITION_CONVERSATION, partition, TABLE_MESSAGE,
+                                               message_key(disputed), COLUMN_MESSAGE_CONTENT);
+        assert_int_equal(stored.timestamp, CONTENT_SETTLED);
+        assert_bytes_equal(stored.value, text_of("ann", factor == 3 ? "b" : "a"));
     }
 }
 
@@ -342,6 +414,33 @@ static void a_register_is_told_as_a_quorum_has_it_for_good(void **state)
     }
 }
 
+static enum ballot_step outbid_at;
+
+static const struct message *rival_outbids(const struct said *asked)
+{
+    const struct message vote =
+        vote_make(asked->message.ballot.step == outbid_at ? 'l' : 'g', &asked->message);
+    return message_kept(&vote);
+}
+
+static void who_is_outbid_at_either_step_tries_for_the_time_of_a_write_and_no_longer(void **state)
+{
+    (void)state;
+    elsewhere_begin(PARTITION_REGISTER, NULL);
+    promised_far = 0;
+    solo.peers = rival_outbids;
+    for (outbid_at = BALLOT_PREPARE; outbid_at <= BALLOT_ACCEPT; outbid_at++) {
+        const uint64_t asked =
+            solo_post(NODE_NONE, MESSAGE(REGISTER_CHANGE,
+                                         .register_change = {.id = partition, .operation = {{1}}}));
+        solo_wait(solo.config.write_timeout_ms - 1);
+        assert_null(solo_answer(asked));
+        solo_wait(solo.config.write_timeout_ms / 4); /* its last pause */
+        assert_int_equal(error_of(solo_answer(asked)), ERR_TIMEOUT);
+        assert_int_equal(solo_counters().operations, 0);
+    }
+}
+
 static enum columba_error taking_back_ends(const char *letters)
 {
     const struct message change = {.type = MESSAGE_REGISTER_CHANGE,
@@ -391,9 +490,12 @@ int test_solo_answers(void)
     const struct CMUnitTest tests[] = {
         TEST(a_failed_write_says_whether_it_may_be_there_and_only_then_leaves_hints),
         TEST(the_newest_members_that_any_replica_knows_count),
+        TEST(a_message_stays_in_the_outbox_until_a_quorum_of_the_factor_has_told_of_it),
         TEST(a_read_asks_whom_it_must_and_answers_when_a_quorum_has_the_newest),
+        TEST(of_two_bodies_that_of_a_quorum_of_the_factor_stays_or_else_the_lesser),
         TEST(a_read_serves_only_those_who_ask_for_just_the_same),
         TEST(a_register_is_told_as_a_quorum_has_it_for_good),
+        TEST(who_is_outbid_at_either_step_tries_for_the_time_of_a_write_and_no_longer),
         TEST(who_takes_a_change_of_the_ring_back_proposes_nothing_else),
         TEST(a_ballot_that_is_granted_after_its_taking_back_was_given_up_just_ends),
     };
