@@ -192,9 +192,32 @@ static void rows_of_an_application_wait_for_nobody_but_themselves(void **state)
     solo.holds_commits = true;
     solo_post(PEER, city_put("home", 1));
     solo_post(PEER, city_put("work", 1));
+    solo_play();
+    assert_int_equal(solo.reads, reads + 2);
     solo_post(PEER, city_put("home", 2));
     solo_play();
     assert_int_equal(solo.reads, reads + 2);
+}
+
+static void who_is_one_too_many_to_wait_for_a_row_is_refused_and_leaves_nothing(void **state)
+{
+    (void)state;
+    const struct message *const requests[] = {
+        message_write_of(CLUB, id_at(solo.unix_ms - DAY_MS, "ann"), "old"), city_put("home", 1),
+        MESSAGE(
+            BALLOT,
+            .ballot = {.partition_kind = PARTITION_REGISTER, .step = BALLOT_PREPARE, .number = 1})};
+    assert_peer_asked(requests[0], COLUMBA_OK);
+    solo_start(); /* it has to look the message up */
+    for (size_t i = 0; i < COUNT_OF(requests); i++) {
+        uint64_t last = 0;
+        for (unsigned waiting = 0; waiting <= LATCH_WAITERS_MAX; waiting++) {
+            last = solo_post(PEER, requests[i]);
+        }
+        assert_peer_asked(requests[i], ERR_OVERLOADED);
+        assert_int_equal(error_of(solo_answer(last)), COLUMBA_OK);
+        assert_int_equal(solo_counters().operations, 0);
+    }
 }
 
 static void of_many_replicas_each_takes_a_smaller_share_of_a_row(void **state)
@@ -441,6 +464,7 @@ int test_solo_replica(void)
         TEST(as_many_messages_are_looked_up_as_can_be_remembered),
         TEST(another_body_that_comes_during_the_commit_is_answered_after_it),
         TEST(rows_of_an_application_wait_for_nobody_but_themselves),
+        TEST(who_is_one_too_many_to_wait_for_a_row_is_refused_and_leaves_nothing),
         TEST(of_many_replicas_each_takes_a_smaller_share_of_a_row),
         TEST(a_write_is_handed_on_to_those_who_can_take_it_and_not_for_ever),
         TEST(a_read_names_tables_and_keys_that_can_be),
