@@ -156,7 +156,7 @@ static void scan_measure(const struct read_query *query)
     rows_in_the_way += found_view(solo.engine, &all).row_count;
 }
 
-static const struct message_rows *page_of(uint32_t flags, struct slice begin)
+static const struct message_rows *page_at(uint64_t unix_ms, uint32_t flags, struct slice begin)
 {
     rows_in_the_way = 0;
     solo.before_read = scan_measure;
@@ -169,10 +169,15 @@ static const struct message_rows *page_of(uint32_t flags, struct slice begin)
                                          .limit_bytes = PAGE_MAX_BYTES,
                                          .flags = flags,
                                          .passes = PASSES_DEAD,
-                                         .unix_ms = solo.unix_ms}));
+                                         .unix_ms = unix_ms}));
     solo.before_read = NULL;
     assert_int_equal(error_of(answer), COLUMBA_OK);
     return &answer->rows;
+}
+
+static const struct message_rows *page_of(uint32_t flags, struct slice begin)
+{
+    return page_at(solo.unix_ms, flags, begin);
 }
 
 /* Deleted ones from 1 to 199, but for the place 100; two that live around them. */
@@ -210,6 +215,20 @@ static void a_run_that_was_found_is_jumped_over_either_way_until_a_message_comes
     solo_start();
     assert_int_equal(page_of(0, NOTHING)->row_count, 3);
     assert_int_equal(rows_in_the_way, 3);
+}
+
+static void what_is_over_is_so_by_the_time_of_who_asks_though_a_run_is_known(void **state)
+{
+    (void)state;
+    struct kept room;
+    const struct cell fleeting = kept_cell(text_of("ann", "hello"), 60, &room);
+    gap_make();
+    living_put(100);
+    assert_peer_asked(write_of(PARTITION_CONVERSATION, CLUB,
+                               packed_of(TABLE_MESSAGE, message_key(message_at(100)), fleeting)),
+                      COLUMBA_OK);
+    assert_int_equal(page_of(0, NOTHING)->row_count, 2);
+    assert_int_equal(page_at(BEGIN_MS + SECOND_MS, 0, NOTHING)->row_count, 3);
 }
 
 static void a_run_is_not_believed_while_a_message_is_on_its_way_to_the_disk(void **state)
@@ -347,6 +366,7 @@ int test_solo_runs(void)
         TEST(one_run_too_many_takes_the_place_of_the_first),
         TEST(runs_are_stored_now_and_then_and_read_back_when_the_disk_works),
         TEST(a_run_that_was_found_is_jumped_over_either_way_until_a_message_comes_into_it),
+        TEST(what_is_over_is_so_by_the_time_of_who_asks_though_a_run_is_known),
         TEST(a_run_is_not_believed_while_a_message_is_on_its_way_to_the_disk),
         TEST(nothing_lies_behind_the_last_key),
         TEST(a_page_passes_over_so_many_rows_and_the_next_goes_on_from_there),
