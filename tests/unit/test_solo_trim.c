@@ -73,6 +73,17 @@ static void each_round_goes_through_all_logs_however_long_they_are(void **state)
     }
 }
 
+static void a_row_goes_once_though_the_disk_is_slower_than_the_steps(void **state)
+{
+    (void)state;
+    trimming_start();
+    for (unsigned i = 1; i <= 600; i++) {
+        user_row_put(ANN, i, solo.unix_ms);
+    }
+    solo.holds_commits = true;
+    assert_int_equal(trimmed_in_a_round(), 600);
+}
+
 static void rows_stay_while_a_linked_device_may_need_them(void **state)
 {
     (void)state;
@@ -225,6 +236,7 @@ int test_solo_trim(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(each_round_goes_through_all_logs_however_long_they_are),
+        TEST(a_row_goes_once_though_the_disk_is_slower_than_the_steps),
         TEST(rows_stay_while_a_linked_device_may_need_them),
         TEST(rows_stay_where_not_all_devices_can_be_read),
         TEST(a_row_without_a_time_is_as_old_as_the_one_behind_it),
