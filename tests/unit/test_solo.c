@@ -585,6 +585,22 @@ static void an_id_that_an_import_names_twice_is_one_message(void **state)
     assert_int_equal(solo_counters().replica_writes, 2); /* the club, and the first round */
 }
 
+static void an_import_brings_what_is_new_beside_what_is_stored_otherwise(void **state)
+{
+    (void)state;
+    const struct id club = club_make(), sent = send_text(club, "ann", "as it was sent");
+    const struct message_history_row rows[] = {
+        {.message = sent, .content = text_of("ann", "another")},
+        {.message = id_at(solo.unix_ms - DAY_MS, "ann"), .content = text_of("ann", "new")}};
+    const struct message_status *status = import(club, rows, COUNT_OF(rows));
+    assert_int_equal(status->error, COLUMBA_OK);
+    assert_int_equal(status->differing, 1);
+    assert_bytes_equal(newest_of(club)->content, text_of("ann", "as it was sent"));
+    const struct cell brought = stored_cell(PARTITION_CONVERSATION, club, TABLE_MESSAGE,
+                                            message_key(rows[1].message), COLUMN_MESSAGE_CONTENT);
+    assert_bytes_equal(brought.value, rows[1].content);
+}
+
 static void an_import_has_so_many_messages_and_bytes(void **state)
 {
     (void)state;
@@ -679,6 +695,7 @@ int main(void)
         TEST(what_a_user_does_in_a_keyspace_stays_there),
         TEST(a_device_that_is_unlinked_is_not_listed_and_has_no_token),
         TEST(an_id_that_an_import_names_twice_is_one_message),
+        TEST(an_import_brings_what_is_new_beside_what_is_stored_otherwise),
         TEST(an_import_has_so_many_messages_and_bytes),
         TEST(an_import_is_compared_with_more_than_a_page_holds),
         TEST(an_import_of_inboxes_has_so_many_rows_all_of_the_past),
