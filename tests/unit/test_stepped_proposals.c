@@ -384,6 +384,18 @@ static void a_change_waits_until_all_who_are_there_work_by_the_version_before(vo
           "INVALID: ~is part of the cluster already");
 }
 
+static void a_node_that_is_there_is_waited_for_though_the_change_names_it(void **state)
+{
+    (void)state;
+    static const uint8_t zero[8];
+    stepped_cluster(2, 2, "");
+    (void)gossip_state_set(stepped.nodes[1].node->gossiper.gossip, GOSSIP_TOPOLOGY_REFUSES,
+                           slice_of(zero, 8));
+    await(0, "topology show", "{'nodes': ['among', {'name': 'node1', 'refuses': 0}]}");
+    expect(0, "topology join node1 127.0.0.1 9 dc1 r1 4",
+           "UNAVAILABLE: the ring cannot be changed now: node1 still takes");
+}
+
 int test_stepped_proposals(void)
 {
     const struct CMUnitTest tests[] = {
@@ -398,6 +410,7 @@ int test_stepped_proposals(void)
         STEPPED_TEST(only_a_newer_version_of_its_own_cluster_is_news_to_a_node),
         STEPPED_TEST(a_node_that_is_out_stays_with_those_who_do_not_know_it_yet),
         STEPPED_TEST(a_change_waits_until_all_who_are_there_work_by_the_version_before),
+        STEPPED_TEST(a_node_that_is_there_is_waited_for_though_the_change_names_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
