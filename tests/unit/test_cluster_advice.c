@@ -52,6 +52,22 @@ static void several_nodes_and_one_copy_are_told(void **state)
                               "alter replication dc1=3` keeps more");
 }
 
+static void the_first_ring_has_the_keyspace_that_is_configured(void **state)
+{
+    (void)state;
+    struct cluster cluster;
+    struct config config = configured(TWO "keyspace: {name: talk, replication: {dc1: 2},"
+                                          " read_consistency: ONE, write_consistency: ALL}\n",
+                                      &cluster);
+    const struct topology_keyspace *keyspace = cluster.topology->keyspaces;
+    assert_true(slice_equal(keyspace->name, slice_of_text("talk")));
+    assert_int_equal(cluster.topology->factor_total, 2);
+    assert_int_equal(keyspace->read_consistency, CONSISTENCY_ONE);
+    assert_int_equal(keyspace->write_consistency, CONSISTENCY_ALL);
+    cluster_clear(&cluster);
+    config_clear(&config);
+}
+
 static void a_number_of_replicas_that_counts_no_more_is_told(void **state)
 {
     (void)state;
@@ -215,6 +231,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(several_nodes_and_one_copy_are_told),
+        cmocka_unit_test(the_first_ring_has_the_keyspace_that_is_configured),
         cmocka_unit_test(fewer_nodes_than_replicas_are_told),
         cmocka_unit_test(a_list_that_makes_no_ring_is_refused_for_its_reason),
         cmocka_unit_test(a_list_gives_the_tokens_that_it_always_gave),
