@@ -226,14 +226,20 @@ static void a_token_takes_what_lies_ready_for_it_as_it_was_laid_and_changes_noth
 }
 
 /* Role 0: it does not greet. */
+static void come_as(struct shell_client *caller, const struct identity *identity,
+                    enum peer_role role)
+{
+    const struct message hello = shell_hello(role, 1);
+    shell_client_open_plainly(caller, cluster.nodes[0].port);
+    caller->sealed = sealed_begin(caller->socket, identity);
+    assert_true(role == 0 || shell_client_ask(caller, &hello).type == MESSAGE_WELCOME);
+}
+
 static void come(struct shell_client *caller, enum certificate_kind kind, const char *name,
                  enum peer_role role)
 {
     const struct identity identity = trust_somebody(&signer, kind, name, 0);
-    const struct message hello = shell_hello(role, 1);
-    shell_client_open_plainly(caller, cluster.nodes[0].port);
-    caller->sealed = sealed_begin(caller->socket, &identity);
-    assert_true(role == 0 || shell_client_ask(caller, &hello).type == MESSAGE_WELCOME);
+    come_as(caller, &identity, role);
 }
 
 /* What it is told first, after a ping. */
@@ -275,6 +281,23 @@ static void in_every_role_who_is_revoked_goes_and_the_others_stay(void **state)
     }
     assert_int_equal(node->counters.channels_refused, LENGTH_OF(callers) + 1);
     assert_int_equal(connections_of_node(node, !node->self), 0);
+}
+
+static void a_user_whose_certificate_ends_is_sent_off_and_counted_once(void **state)
+{
+    (void)state;
+    node_begin("");
+    held_turn();
+    const uint64_t lasts_ms = 10 * NODE_SWEEP_MAX_MS;
+    const struct identity ada =
+        trust_somebody(&signer, CERTIFICATE_USER, "ada", node->turn.unix_ms + lasts_ms);
+    come_as(&client, &ada, ROLE_CLIENT);
+    held_leap(NODE_SWEEP_MAX_MS);
+    assert_int_equal(ping_error(&client), COLUMBA_OK);
+    held_leap(lasts_ms);
+    assert_int_equal(ping_error(&client), ERR_UNTRUSTED);
+    held_leap(NODE_SWEEP_MAX_MS);
+    assert_int_equal(node->counters.channels_refused, 1);
 }
 
 static uint32_t bucket_of(const char *name)
@@ -338,6 +361,7 @@ int test_shell_node_passports(void)
         TEST(each_kind_of_certificate_is_what_it_is_and_no_more),
         TEST(a_token_takes_what_lies_ready_for_it_as_it_was_laid_and_changes_nothing),
         TEST(in_every_role_who_is_revoked_goes_and_the_others_stay),
+        TEST(a_user_whose_certificate_ends_is_sent_off_and_counted_once),
         TEST(only_a_users_own_connections_and_tokens_make_its_oldest_give_way),
         TEST(what_was_remembered_under_an_identity_goes_with_it),
     };

@@ -235,12 +235,16 @@ static void what_a_node_tells_is_not_refused(void **state)
 static void a_node_that_comes_anew_replaces_its_oldest_connection(void **state)
 {
     (void)state;
-    struct shell_client clients[INTAKE_CONNECTIONS_OF_NODE + 1];
+    struct shell_client clients[INTAKE_CONNECTIONS_OF_NODE + 1], of_another;
     struct message answer;
-    shell_cluster_start_first(&cluster, 2, 1, "");
+    shell_cluster_start_first(&cluster, 3, 1, "");
+    assert_int_equal(greets_as_node(INADDR_LOOPBACK, 2, &of_another), COLUMBA_OK);
     for (unsigned i = 0; i <= INTAKE_CONNECTIONS_OF_NODE; i++) {
         assert_int_equal(greets_as_node(INADDR_LOOPBACK, 1, &clients[i]), COLUMBA_OK);
     }
+    answer = shell_client_ask(&of_another, &(struct message){.type = MESSAGE_PING});
+    assert_int_equal(answer.type, MESSAGE_PING);
+    shell_client_close(&of_another);
     assert_false(shell_client_receive(&clients[0], &answer, NULL));
     for (unsigned i = 1; i <= INTAKE_CONNECTIONS_OF_NODE; i++) {
         struct message ping = {.type = MESSAGE_PING, .ping = {.token = i}};
