@@ -468,6 +468,11 @@ static void a_snapshot_does_not_take_the_place_of_what_is_there(void **state)
     struct engine *engine = opened();
     assert_int_equal(engine->table->snapshot(engine, path_in("copy"), text), COLUMBA_OK);
     assert_int_equal(engine->table->snapshot(engine, path_in("copy"), text), ERR_IO);
+    /* Nor does what an earlier attempt has left pass for one. */
+    assert_int_equal(mkdir(path_in("next" SNAPSHOT_UNFINISHED), 0700), 0);
+    assert_int_equal(engine->table->snapshot(engine, path_in("next"), text), ERR_IO);
+    assert_said("cannot make the snapshot");
+    assert_int_equal(access(path_in("next"), F_OK), -1);
     engine->table->close(engine);
 }
 
