@@ -489,6 +489,36 @@ static void credentials_are_whole_and_nothing_stands_behind_them(void **state)
     }
 }
 
+static void the_answer_to_an_ik_says_nothing_early(void **state)
+{
+    (void)state;
+    for (size_t early_bytes = 0; early_bytes <= 1; early_bytes++) {
+        uint8_t prologue[9 + NOISE_KEY_BYTES] = "COLUMBA\2\2", first[CHANNEL_GREETING_MAX_BYTES];
+        struct noise_handshake responder;
+        struct noise_pair fresh;
+        struct line line;
+        size_t size;
+        line_prepare(&line, LINE_IK);
+        line_begin(&line);
+        memcpy(prologue + 9, line.server.identity.cluster.name, NOISE_KEY_BYTES);
+        noise_pair_init(&fresh, line.server.fresh);
+        noise_begin(&responder,
+                    &(struct noise_setup){.pattern = NOISE_IK,
+                                          .prologue = slice_of(prologue, sizeof prologue),
+                                          .own = &line.server.identity.pair,
+                                          .fresh = &fresh});
+        const struct slice heard =
+            slice_of(line.bytes + PATTERN_AT + 1, line.size - PATTERN_AT - 1);
+        assert_true(noise_read(&responder, heard, first, &size));
+        const struct slice said = slice_of("\0\0x", 2 + early_bytes); /* no credentials */
+        line.size = 3 + noise_write_size(&responder, said.size);
+        memcpy(line.bytes, (const uint8_t[]){0x80, (uint8_t)(line.size - 2), prologue[8]}, 3);
+        assert_true(noise_write(&responder, said, line.bytes + 3));
+        line.passed = 1;
+        assert_int_equal(line_pass(&line), early_bytes == 0 ? CHANNEL_FINE : CHANNEL_NOT_GENUINE);
+    }
+}
+
 static void a_key_serves_its_number_of_records_and_no_other(void **state)
 {
     (void)state;
@@ -580,6 +610,7 @@ int main(void)
         cmocka_unit_test(a_first_message_is_bounded_and_in_an_xx_says_nothing),
         cmocka_unit_test(a_responder_need_not_hear_what_is_said_early),
         cmocka_unit_test(credentials_are_whole_and_nothing_stands_behind_them),
+        cmocka_unit_test(the_answer_to_an_ik_says_nothing_early),
         cmocka_unit_test(a_key_serves_its_number_of_records_and_no_other),
         cmocka_unit_test(a_first_message_of_another_kind_is_unknown_and_a_bad_key_is_not_answered),
         cmocka_unit_test(a_certificate_is_of_the_whole_key_and_a_greeting_is_no_record),
