@@ -84,6 +84,21 @@ static const ProtobufCMessageDescriptor *schema_of(enum message_type type)
     return NULL;
 }
 
+/* A field that no sample has is in no golden bytes. */
+static void assert_complete(const ProtobufCMessage *form)
+{
+    for (unsigned i = 0; i < form->descriptor->n_fields; i++) {
+        const ProtobufCFieldDescriptor *field = &form->descriptor->fields[i];
+        const void *count = (const char *)form + field->quantifier_offset;
+        const bool is_there = field->label == PROTOBUF_C_LABEL_REPEATED
+                                  ? *(const size_t *)count > 0
+                                  : *(const protobuf_c_boolean *)count != 0;
+        if (!is_there) {
+            fail_msg("the sample of %s lacks %s", form->descriptor->name, field->name);
+        }
+    }
+}
+
 static void protobuf_reads_and_writes_the_same_bytes(void **state)
 {
     (void)state;
@@ -99,6 +114,7 @@ static void protobuf_reads_and_writes_the_same_bytes(void **state)
                                       encoding.payload_bytes, frame + FRAME_HEADER_BYTES);
         assert_non_null(form);
         assert_int_equal(form->n_unknown_fields, 0);
+        assert_complete(form);
         assert_int_equal(protobuf_c_message_get_packed_size(form), encoding.payload_bytes);
         protobuf_c_message_pack(form, again);
         assert_memory_equal(again, frame + FRAME_HEADER_BYTES, encoding.payload_bytes);
