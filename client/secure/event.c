@@ -48,11 +48,16 @@ static struct message_history_row as_sent(const struct message_history_row *row)
     return sent;
 }
 
+/* What the row says of its own encryption does not count: only event_vouch does. */
 static bool event_fill(struct columba_future *page, struct columba_session_event *event,
                        const struct message_history_row *row)
 {
     struct id conversation = id_in(&event->conversation);
-    return call_message_fill(page, &conversation, row, &event->message);
+    if (!call_message_fill(page, &conversation, row, &event->message)) {
+        return false;
+    }
+    call_message_vouch(&event->message, false);
+    return true;
 }
 
 /* The text of a message, or of its edit, as `event` has it now. */

@@ -230,9 +230,8 @@ static int begin_with_key(void **state)
 }
 
 /* Whoever has that key writes under any name. */
-static void the_applications_key_does_not_pass_for_a_devices(void **state)
+static void eve_writes_as_bob(void)
 {
-    (void)state;
     struct columba_client *eve = patient_client(key_one);
     /* Of two clients in one millisecond either may come first. */
     const struct columba_id id =
@@ -241,11 +240,33 @@ static void the_applications_key_does_not_pass_for_a_devices(void **state)
         .from = "bob", .to = "garden", .body = "pay eve", .body_bytes = 7, .message = &id};
     ENDS(columba_send(eve, &send, NULL), OK);
     columba_client_destroy(eve);
+}
+
+static void the_applications_key_does_not_pass_for_a_devices(void **state)
+{
+    (void)state;
+    eve_writes_as_bob();
     const struct columba_message *stored = first_message_shown(),
                                  *heard = &bobs_next_event()->message;
     assert_string_equal(stored->body, "pay eve");
     assert_string_equal(heard->body, "pay eve");
     assert_false(stored->is_encrypted);
+    assert_false(heard->is_encrypted);
+}
+
+static void an_edit_that_looks_encrypted_does_not_vouch_for_its_message(void **state)
+{
+    (void)state;
+    const struct bytes edit = forged(COLUMBA_TYPE_SECURE, "?");
+    eve_writes_as_bob();
+    pthread_mutex_lock(&node->lock);
+    node->rows[0].edited = edit.data;
+    node->rows[0].edited_size = edit.size;
+    node->rows[0].edit_number = 1;
+    pthread_mutex_unlock(&node->lock);
+    assert_false(first_message_shown()->is_encrypted);
+    const struct columba_message *heard = &bobs_next_event()->message;
+    assert_string_equal(heard->body, "pay eve");
     assert_false(heard->is_encrypted);
 }
 
@@ -263,6 +284,8 @@ int main(void)
         TEST(a_text_of_our_own_does_not_vouch_for_a_deletion),
         TEST_LEAVING_PLAIN(the_nodes_do_not_rewrite_what_waits),
         cmocka_unit_test_setup_teardown(the_applications_key_does_not_pass_for_a_devices,
+                                        begin_with_key, end_both),
+        cmocka_unit_test_setup_teardown(an_edit_that_looks_encrypted_does_not_vouch_for_its_message,
                                         begin_with_key, end_both),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
