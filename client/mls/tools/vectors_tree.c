@@ -172,11 +172,11 @@ static bool member_load(struct vector_case *v, const struct mls_tree *tree, cons
     for (size_t i = 0; i < json_array_size(secrets); i++) {
         const json_t *entry = json_array_get(secrets, i);
         uint32_t node = (uint32_t)vector_number(entry, "node");
+        VECTOR_EXPECT(v, mls_tree_node_at(tree, node) != NULL);
         uint32_t level = mls_node_level(node);
         uint8_t secret[MLS_HASH_MAX_BYTES];
         struct slice path_secret = vector_hex(v, entry, "path_secret");
         VECTOR_EXPECT(v, path_secret.size == v->suite->hash_bytes && level <= MLS_DEPTH_MAX);
-        VECTOR_EXPECT(v, mls_tree_node_at(tree, node) != NULL);
         mls_derive_secret(v->suite, path_secret.data, "node", secret);
         mls_hpke_derive_keys(v->suite, slice_of(secret, v->suite->hash_bytes), out->keys[level],
                              public_key);
