@@ -60,15 +60,17 @@ bool vector_fail(struct vector_case *vector, const char *reason, const char *fun
     return false;
 }
 
+/* Keys are taken by their address alone: behind one that is too short come zeros. */
 struct slice vector_hex_value(struct vector_case *vector, const json_t *value)
 {
+    static const uint8_t zeros[MLS_SIGNATURE_KEY_MAX_BYTES];
     const char *text = json_string_value(value);
     size_t size = text == NULL ? 0 : strlen(text) / 2;
-    uint8_t *bytes = arena_allocate(&vector->arena, size + 1);
+    uint8_t *bytes = arena_allocate_zero(&vector->arena, size + sizeof(zeros));
     size_t written = 0;
     if (text == NULL || bytes == NULL ||
         sodium_hex2bin(bytes, size + 1, text, strlen(text), NULL, &written, NULL) != 0) {
-        return slice_of("", 0);
+        return slice_of(zeros, 0);
     }
     return slice_of(bytes, written);
 }

@@ -74,7 +74,7 @@ static bool check_encryption(struct vector_case *v)
     struct slice context = vector_hex(v, o, "context");
     struct slice expected = vector_hex(v, o, "plaintext");
     size_t size = expected.size + v->suite->aead_tag_bytes;
-    VECTOR_EXPECT(v, size <= sizeof(sealed));
+    VECTOR_EXPECT(v, size <= sizeof(sealed) && size == vector_hex(v, o, "ciphertext").size);
     VECTOR_EXPECT(v, mls_decrypt_with_label(v->suite, priv.data, text_of(o, "label"), context,
                                             vector_hex(v, o, "kem_output"),
                                             vector_hex(v, o, "ciphertext"), plain));
