@@ -151,6 +151,21 @@ static void keys_that_nothing_can_be_sealed_to(void **state)
     }
 }
 
+/* Should one be in the tree all the same: the others would refuse a path that leaves it out. */
+static void no_commit_is_made_past_a_key_that_nothing_can_be_sealed_to(void **state)
+{
+    (void)state;
+    uint8_t kept[MLS_KEM_MAX_BYTES];
+    struct mls_commit_bundle bundle;
+    const struct slice key = mls_tree_leaf(ann->group->current->tree, 1)->encryption_key;
+    memcpy(kept, key.data, key.size);
+    memcpy((void *)key.data, unusable_key(0).data, key.size);
+    const enum mls_error error = mls_group_commit(ann->group, NULL, &bundle);
+    memcpy((void *)key.data, kept, key.size);
+    assert_int_equal(error, MLS_ERR_MALFORMED);
+    assert_false(mls_group_has_staged(ann->group, MLS_STAGED_OWN));
+}
+
 static void a_sender_minds_the_lifetime(void **state)
 {
     (void)state;
@@ -406,6 +421,7 @@ int main(void)
         T(leaf_nodes),
         T(a_key_is_usable_if_it_gives_a_secret),
         T(keys_that_nothing_can_be_sealed_to),
+        T(no_commit_is_made_past_a_key_that_nothing_can_be_sealed_to),
         T(a_sender_minds_the_lifetime),
         T(members_are_there_once),
         T(the_application_may_refuse_a_credential),
