@@ -68,15 +68,19 @@ static void options_say_what_is_wrong(void **state)
     }
     for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
         assert_int_equal(columba_options_set_contacts(options, bad[i]), COLUMBA_ERROR_INVALID);
-        assert_true(strlen(columba_options_error(options)) > 0);
+        char quoted[32];
+        snprintf(quoted, sizeof(quoted), "contacts \"%s\": ", bad[i]);
+        assert_non_null(strstr(columba_options_error(options), quoted));
     }
     assert_int_equal(columba_options_set_timeout_ms(options, 0), COLUMBA_ERROR_INVALID);
+    assert_string_equal(columba_options_error(options), "a timeout is at least 1 ms");
     for (unsigned number = 0; number < 100; number++) {
         bool is_level =
             number <= COLUMBA_CONSISTENCY_EACH_QUORUM || number == COLUMBA_CONSISTENCY_LOCAL_ONE;
         assert_int_equal(columba_options_set_consistency(options, (enum columba_consistency)number),
                          is_level ? COLUMBA_ERROR_OK : COLUMBA_ERROR_INVALID);
     }
+    assert_string_equal(columba_options_error(options), "there is no such consistency level");
     columba_options_destroy(options);
 
     enum columba_consistency level;

@@ -478,6 +478,21 @@ static void what_was_kept_of_a_message_is_plain_and_gets_the_time_of_its_id(void
     garden_end();
 }
 
+/* Without a connection nothing leaves before the call has returned. */
+static void what_was_kept_of_a_message_is_the_callers_again_at_once(void **state)
+{
+    (void)state;
+    char kept[] = "as it was kept";
+    const struct id garden = id_from(columba_conversation_id("garden"));
+    const struct id id = id_from(columba_message_id_make(5000, 0, "alice"));
+    begin_unconnected(FAKE_WELL, NULL);
+    struct columba_future *sent = send_sealed(client, &garden, &id, slice_of_text(kept));
+    memset(kept, '?', sizeof(kept));
+    ends(sent, COLUMBA_ERROR_OK, "");
+    assert_true(was_heard("as it was kept"));
+    end();
+}
+
 /* --- sessions --------------------------------------------------------------------------------- */
 
 static size_t next_count(void)
@@ -749,6 +764,7 @@ int main(void)
         cmocka_unit_test(each_token_is_new_and_opens_what_lies_ready_for_it),
         cmocka_unit_test(arguments_of_an_earlier_version_are_filled_up_and_ids_carry_over),
         cmocka_unit_test(what_was_kept_of_a_message_is_plain_and_gets_the_time_of_its_id),
+        cmocka_unit_test(what_was_kept_of_a_message_is_the_callers_again_at_once),
         cmocka_unit_test(a_page_waits_for_ever_unless_its_call_says_otherwise),
         cmocka_unit_test(who_is_watched_is_asked_for_now_and_then_and_told_when_it_changes),
         cmocka_unit_test(the_newest_that_was_delivered_is_told_until_a_node_has_heard_it),

@@ -11,15 +11,29 @@ static bool alice_encrypts_in_the_garden(struct text_guard *guard, struct slice 
     return slice_equal(user, slice_of_text("alice")) && id_equal(conversation, &garden);
 }
 
+static bool encrypts_nowhere(struct text_guard *guard, struct slice user,
+                             const struct id *conversation)
+{
+    (void)guard;
+    (void)user;
+    (void)conversation;
+    return false;
+}
+
+/* Whichever other devices are open on the client. */
 static void texts_are_kept_back_and_what_has_none_is_not(void **state)
 {
     (void)state;
-    struct text_guard guard = {.encrypts = alice_encrypts_in_the_garden};
+    struct text_guard guards[] = {{.encrypts = encrypts_nowhere},
+                                  {.encrypts = alice_encrypts_in_the_garden},
+                                  {.encrypts = encrypts_nowhere}};
     const struct columba_id id = columba_message_id_make(5000, 0, "alice");
     begin(FAKE_WELL, NULL);
     answer_with(MESSAGE_CHANGE, (struct message){.type = MESSAGE_STATUS});
-    list_init(&guard.link);
-    list_append(&client->guards, &guard.link);
+    for (size_t i = 0; i < sizeof(guards) / sizeof(guards[0]); i++) {
+        list_init(&guards[i].link);
+        list_append(&client->guards, &guards[i].link);
+    }
 #define CALL(name, type, ...) columba_##name(client, &(struct columba_##type){__VA_ARGS__}, NULL)
 #define KEPT(...)                                                                                  \
     ends(CALL(__VA_ARGS__), COLUMBA_ERROR_NOT_ALLOWED, "use those of columba_secure.h")

@@ -217,6 +217,26 @@ static void each_kind_is_told_with_who_did_it(void **state)
     close_all();
 }
 
+static void a_change_that_only_newer_nodes_know_is_told_as_other(void **state)
+{
+    (void)state;
+    messages_make();
+    const struct change_record change = {
+        .kind = 250, .message = messages[0], .actor = slice_of_text("alice")};
+    change_record_encode(&change, record);
+    struct message_sync_event event = told(HAPPENED_CHANGE, 1, 1);
+    event.record = slice_of(record, change_record_size(&change));
+    const struct message_sync_events answers[] = {
+        {POSITION(5), .events = &event, .event_count = 1, .rows = rows, .row_count = 1}};
+    struct columba_future *future;
+    open_with(answers, 1);
+    const struct columba_session_page *page = page_next(&future);
+    assert_int_equal(page->count, 1);
+    assert_int_equal(page->events[0].type, COLUMBA_SESSION_OTHER);
+    columba_future_destroy(future);
+    close_all();
+}
+
 static void a_gap_comes_first_and_once(void **state)
 {
     (void)state;
@@ -563,6 +583,7 @@ int main(void)
         cmocka_unit_test(what_comes_twice_comes_out_once),
         cmocka_unit_test(a_message_that_did_not_come_along_is_asked_for),
         cmocka_unit_test(each_kind_is_told_with_who_did_it),
+        cmocka_unit_test(a_change_that_only_newer_nodes_know_is_told_as_other),
         cmocka_unit_test(a_gap_comes_first_and_once),
         cmocka_unit_test(where_a_session_began_is_said_with_each_question),
         cmocka_unit_test(more_channels_than_are_followed_are_told_once),
