@@ -418,6 +418,24 @@ static void a_text_that_was_opened_and_never_given_is_missed(void **state)
     assert_int_equal(bob_misses(), 1);
 }
 
+static void a_text_with_rubbish_in_its_place_is_missed(void **state)
+{
+    (void)state;
+    const struct content rubbish = {
+        .type = COLUMBA_TYPE_SECURE,
+        .is_encrypted = true,
+        .sender = slice_of_text("alice"),
+        .body = slice_of_text("it only says of itself that it is encrypted")};
+    alice_tells_bob("one");
+    alice_tells_bob("two");
+    alice_tells_bob("three");
+    fake_alter(node, 1, &rubbish);
+    assert_string_equal(bob_hears(), "message one");
+    assert_int_equal(bob_gets(COLUMBA_SESSION_MESSAGE)->message.problem, COLUMBA_ERROR_WRONG_KEY);
+    assert_string_equal(bob_hears(), "message three");
+    assert_int_equal(bob_misses(), 1);
+}
+
 /* ---- what a sender takes for sent ---- */
 
 static bool sends_are_taken_and_denied(struct fake_node *whose, const struct message *request,
@@ -548,6 +566,7 @@ int main(void)
         TEST(nobody_deletes_a_text_whose_id_fits_them_too),
         TEST(a_text_of_a_page_that_failed_comes_with_a_later_one),
         TEST(a_text_that_was_opened_and_never_given_is_missed),
+        TEST(a_text_with_rubbish_in_its_place_is_missed),
         TEST(a_message_that_comes_back_to_its_sender_is_named),
         TEST(noise_under_its_id_makes_no_message_a_sent_one),
         TEST(a_text_leaves_the_keys_when_it_is_in_the_store),

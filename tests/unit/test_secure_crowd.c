@@ -486,6 +486,27 @@ static void a_text_waits_for_sixteen_old_rosters_and_the_next_look_for_others(vo
     }
 }
 
+/* Though those of the look before are old again by then. */
+static void who_writes_seldom_comes_round_to_every_roster(void **state)
+{
+    (void)state;
+    struct mls_credential_view member;
+    struct known known;
+    clock_stops(ann);
+    crowd_come(18);
+    say(ann, "first");
+    const uint64_t first_s = still_s;
+    for (unsigned look = 0; look < 2; look++) {
+        still_s += KNOWN_FRESH_S;
+        say(ann, "later");
+    }
+    assert_int_equal(mls_group_member_count(ann->group->mls), 20);
+    for (uint32_t leaf = 0; mls_group_next_member(ann->group->mls, &leaf, &member); leaf++) {
+        assert_true(known_read(ann, credential_user(member.identity), &known));
+        assert_true(known.looked_s > first_s);
+    }
+}
+
 static void a_reference_has_its_mark_its_form_and_a_size_that_may_be(void **state)
 {
     (void)state;
@@ -569,6 +590,7 @@ int main(void)
         TEST(packages_that_rule_each_other_out_keep_nobody_from_sending),
         TEST(from_64_devices_on_a_commit_is_announced),
         TEST(a_text_waits_for_sixteen_old_rosters_and_the_next_look_for_others),
+        TEST(who_writes_seldom_comes_round_to_every_roster),
         TEST(a_reference_has_its_mark_its_form_and_a_size_that_may_be),
         TEST(parts_are_held_to_all_of_their_hash),
         TEST(a_sweep_takes_the_group_infos_of_sixteen_epochs_and_may_fail),

@@ -451,6 +451,26 @@ static void a_copy_of_a_file_that_was_restored_before_takes_new_keys_again(void 
     assert_string_equal(doing.said, NOT_IN_TEXT);
 }
 
+static void ann_restarts_after(const char *copying)
+{
+    char command[160];
+    device_close(ann);
+    snprintf(command, sizeof(command), "cd %s && %s", folder, copying);
+    assert_int_equal(system(command), 0);
+    ann = device_of("ann", "phone");
+}
+
+static void an_old_copy_blames_nobody_for_a_commit_that_it_has_made_since(void **state)
+{
+    (void)state;
+    hear(bob, say(ann, "first"));
+    ann_restarts_after("cp -p ann-phone copy");
+    assert_string_equal(change(ann, members_add, "carl"), "");
+    ann_restarts_after("mv copy ann-phone");
+    assert_string_equal(hear(bob, say(ann, "back")), "back");
+    assert_int_equal(refusals_of(ann)[REFUSED_COMMIT], '0');
+}
+
 /* ---- forms ---- */
 
 static void a_label_is_as_short_as_what_it_says(void **state)
@@ -728,6 +748,7 @@ int test_secure_keeping(void)
         TEST(who_may_claim_no_more_asks_no_more),
         TEST(a_package_serves_from_its_first_second_to_its_last),
         TEST(a_copy_of_a_file_that_was_restored_before_takes_new_keys_again),
+        TEST(an_old_copy_blames_nobody_for_a_commit_that_it_has_made_since),
         TEST(a_label_is_as_short_as_what_it_says),
         TEST(a_file_ends_with_the_chunk_that_was_sealed_as_its_last),
         TEST(a_credential_names_a_user_and_a_device_or_nobody),

@@ -78,8 +78,13 @@ WRAP(int, arena_copy, (struct arena * arena, struct slice bytes, struct slice *o
     return happens(MISHAP_MEMORY) ? -1 : __real_arena_copy(arena, bytes, out);
 }
 
+static const char *failing_sql; /* a part of it; NULL: none */
+
 WRAP(int, sqlite3_step, (sqlite3_stmt * statement))
 {
+    if (failing_sql != NULL && strstr(sqlite3_sql(statement), failing_sql) != NULL) {
+        return SQLITE_IOERR;
+    }
     return strcmp(sqlite3_sql(statement), "COMMIT") == 0 && happens(MISHAP_FILE)
                ? SQLITE_IOERR
                : __real_sqlite3_step(statement);
@@ -284,6 +289,18 @@ static void whichever_question_fails_nothing_is_lost(void **state)
     life_goes_on(MISHAP_NONE);
 }
 
+static void an_update_of_a_group_that_cannot_be_noted_fails_and_stays_due(void **state)
+{
+    (void)state;
+    say(ann, "first");
+    failing_sql = "SET roster_bytes";
+    const struct doing doing = person_do(ann, members_update, "", NULL);
+    failing_sql = NULL;
+    assert_int_equal(doing.code, COLUMBA_ERROR_IO);
+    ann->updated = 0;
+    assert_true(person_do(ann, members_update, "", NULL).task.has_more);
+}
+
 /* ---- the disk ---- */
 
 static unsigned syncs_to_say(struct device *device)
@@ -355,6 +372,7 @@ int main(void)
         TEST(wherever_memory_runs_out_nothing_is_lost),
         TEST(wherever_the_file_fails_nothing_is_lost),
         TEST(whichever_question_fails_nothing_is_lost),
+        TEST(an_update_of_a_group_that_cannot_be_noted_fails_and_stays_due),
         TEST(the_disk_is_waited_for_once_for_each_text_that_leaves_and_each_commit),
         TEST(the_disk_is_waited_for_where_a_known_roster_changes_and_before_keys_leave),
     };
