@@ -27,6 +27,19 @@ static char plain[96];
 static char saved[96];
 static struct columba_secure *ann;
 
+/* A bit for each that is open. */
+static inline uint64_t descriptors_open(void)
+{
+    uint64_t bits = 0;
+    for (int file = 0; file < 64; file++) {
+        bits |= (uint64_t)(fcntl(file, F_GETFD) >= 0) << file;
+    }
+    return bits;
+}
+
+/* None of the application's gets closed, and none of the library's stays open. */
+static uint64_t descriptors_before;
+
 static inline int begin_ann(void **state)
 {
     char keys[96];
@@ -39,6 +52,7 @@ static inline int begin_ann(void **state)
     snprintf(saved, sizeof(saved), "%s/saved", folder);
     assert_int_equal(mkdir(saved, 0700), 0);
     snprintf(saved, sizeof(saved), "%s/saved/heron.jpg", folder);
+    descriptors_before = descriptors_open();
     group_node_begin();
     client = patient_client(NULL);
     ann = columba_secure_open(
@@ -56,7 +70,9 @@ static inline int end_ann(void **state)
     columba_client_destroy(client);
     group_node_end();
     snprintf(command, sizeof(command), "rm -r %s", folder);
-    return system(command);
+    assert_int_equal(system(command), 0);
+    assert_int_equal(descriptors_open(), descriptors_before);
+    return 0;
 }
 
 /* No two parts of it are alike. */
