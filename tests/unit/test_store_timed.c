@@ -361,10 +361,30 @@ static void whichever_write_or_allocation_fails(void **state)
     sweep(*state, &ground.allocations_left);
 }
 
+static void a_receipt_reaches_a_list_though_another_one_of_its_conversation_ends(void **state)
+{
+    (void)state;
+    const struct id own = says("alice", "hi");
+    device_opens_unseen();
+    struct columba_list *before = columba_store_messages(store, "garden", 1);
+    device_shows();
+    struct columba_list *behind = columba_store_messages(store, "garden", 1);
+    node->bob_read = own;
+    happens(HAPPENED_READ, "bob", &own);
+    settle();
+    columba_list_destroy(before);
+    columba_list_destroy(behind);
+    SHOWS("hello< hiv ");
+    pass(100);
+    SHOWS("hello< hir ");
+}
+
 int main(void)
 {
     static char names[2 * COUNT(errands)][100];
-    struct CMUnitTest tests[COUNT(names)];
+    struct CMUnitTest tests[COUNT(names) + 1] = {
+        [COUNT(names)] =
+            TIMED_TEST(a_receipt_reaches_a_list_though_another_one_of_its_conversation_ends)};
     for (size_t i = 0; i < COUNT(names); i++) {
         const struct errand *errand = &errands[i / 2];
         snprintf(names[i], sizeof(names[i]), "%s: %s", errand->name,

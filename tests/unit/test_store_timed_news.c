@@ -50,9 +50,12 @@ static void a_device_goes_on_where_it_was_in_the_cluster_that_it_was_in(void **s
     assert_int_equal(world.begun_at, 2);
     assert_int_equal(status_now().state, COLUMBA_STORE_LIVE);
     device_closes();
-    for (unsigned is_longer = 0; is_longer < 2; is_longer++) {
-        file_do(is_longer ? "UPDATE owner SET cluster = 'tests'"
-                          : "UPDATE owner SET cluster = 'tes' WHERE cluster = 'test'");
+    static const char *const moves[] = {"UPDATE owner SET cluster = 'tes' WHERE cluster = 'test'",
+                                        "UPDATE owner SET cluster = 'tests'",
+                                        "UPDATE owner SET cluster = 'tesT'",
+                                        "UPDATE owner SET cluster = 'test\nkeyspace'"};
+    for (size_t i = 0; i < COUNT(moves); i++) {
+        file_do(moves[i]);
         device_opens_unseen();
         assert_int_equal(status_now().state, COLUMBA_STORE_STOPPED);
         assert_int_equal(status_now().error.code, COLUMBA_ERROR_WRONG_CLUSTER);
