@@ -21,13 +21,16 @@ columba_program(columbactl
 columba_unit_test(chat_log LIBS columba_tool
     SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/test_chat_log_bytes.c)
 columba_unit_test(chat_places LIBS columba_tool)
-columba_unit_test(printable SOURCES qr_code.c LIBS columba_tool PkgConfig::QRENCODE)
+columba_unit_test(printable SOURCES qr_code.c
+    LIBS columba_tool PkgConfig::QRENCODE -Wl,--wrap=clock_gettime)
 columba_unit_test(chat_formats LIBS columba_tool ${COLUMBA_FAULTY_CALLS} -Wl,--wrap=reallocarray
     SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/call_faults.c
             ${CMAKE_SOURCE_DIR}/tests/unit/test_chat_irc.c)
 columba_fuzz_target(chat_log LIBS columba_tool)
-columba_unit_test(programs LIBS columba_tool columba_proto LABELS threads
-    SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/test_programs_ctl.c
+columba_unit_test(programs LIBS columba_tool columba_proto -Wl,--wrap=time LABELS threads
+    SOURCES live_devices.c live_import.c
+            ${CMAKE_SOURCE_DIR}/tests/unit/test_programs_ctl.c
+            ${CMAKE_SOURCE_DIR}/tests/unit/test_programs_live.c
             ${CMAKE_SOURCE_DIR}/tests/unit/test_programs_pages.c)
 if(COLUMBA_TESTS)
     add_dependencies(test_programs columba_cli columbactl)

@@ -19,6 +19,16 @@
   $ refusal send eve garden text --for-me
   ! columba: --for-me goes with delete
   [1]
+  $ id=00000000-0000-0000-0000-000000000001
+  $ for change in edit react; do for option in --for-me "--reply-to $id" '--attach file'
+  > do refusal $change eve garden $id text $option; done; done
+  ! columba: --for-me goes with delete
+  ! columba: --reply-to and --attach go with send
+  ! columba: --reply-to and --attach go with send
+  ! columba: --for-me goes with delete
+  ! columba: --reply-to and --attach go with send
+  ! columba: --reply-to and --attach go with send
+  [1]
   $ refusal send eve garden text --reply-to 12
   ! columba: --reply-to: '12' is not a message id (8-4-4-4-12 hexadecimal digits)
   [1]

@@ -35,6 +35,13 @@ static void weechat_logs_have_tabs(void **state)
         "ann@1714521602:hello\tthere|ann@1714521603:/me waves|ben@1714521605:* not an action|");
 }
 
+static void a_channels_name_keeps_all_its_hashes(void **state)
+{
+    (void)state;
+    read_text("irc", "libera.##c#_2024-05-01.log", "[00:00:01] <ann> hello\n");
+    has(0, "##c#", "ann@1714521601:hello|");
+}
+
 static void hexchat_logs_tell_the_year_once(void **state)
 {
     (void)state;
@@ -208,6 +215,7 @@ int chat_irc_tests(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(irssi_logs_tell_the_day_in_lines_of_their_own),
         cmocka_unit_test(weechat_logs_have_tabs),
+        cmocka_unit_test(a_channels_name_keeps_all_its_hashes),
         cmocka_unit_test(hexchat_logs_tell_the_year_once),
         cmocka_unit_test(bracketed_times_take_the_day_from_the_files_name_and_go_past_midnight),
         cmocka_unit_test(a_time_without_a_day_needs_one),

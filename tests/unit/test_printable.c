@@ -12,9 +12,11 @@
 #include <qrencode.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "client/tools/printable.h"
+#include "client/tools/progress.h"
 #include "client/tools/qr_code.h"
 #include "client/tools/tool.h"
 
@@ -166,6 +168,52 @@ static void no_text_of_the_manual_steers_roff(void **state)
     assert_string_equal(page, ".TP\n\\fB\\-\\-a\\-b\\fR \\fI\\&'X'\\fR\n\\&.keys\\en .it's\n");
 }
 
+static long clock_ms = 5000;
+
+int __wrap_clock_gettime(clockid_t clock, struct timespec *out);
+int __wrap_clock_gettime(clockid_t clock, struct timespec *out)
+{
+    (void)clock;
+    *out = (struct timespec){.tv_sec = clock_ms / 1000, .tv_nsec = clock_ms % 1000 * 1000000};
+    return 0;
+}
+
+static void progress_after(long passed_ms, uint64_t done)
+{
+    clock_ms += passed_ms;
+    progress_set(done);
+}
+
+static void progress_is_drawn_ten_times_a_second_and_at_its_end_with_its_rate(void **state)
+{
+    (void)state;
+    char shown[300] = "";
+    int reader, writer;
+    const int kept = dup(STDERR_FILENO);
+    assert_int_equal(openpty(&reader, &writer, NULL, NULL, NULL), 0);
+    dup2(writer, STDERR_FILENO);
+    progress_begin("rows", 0);
+    progress_after(0, 1);
+    progress_after(99, 2);
+    progress_after(1, 3);
+    progress_total(600);
+    progress_after(1850, 390);
+    progress_after(50, 600);
+    progress_end();
+    progress_after(1000, 600);
+    dup2(kept, STDERR_FILENO);
+    assert_int_equal(write(writer, ".", 1), 1);
+    for (size_t size = 0; strchr(shown, '.') == NULL; size++) {
+        assert_true(size + 1 < sizeof(shown) && read(reader, &shown[size], 1) == 1);
+    }
+    assert_string_equal(shown, "\rrows 1  0/s\033[K"
+                               "\rrows 3  30/s\033[K"
+                               "\rrows [###################           ] 390/600  200/s\033[K"
+                               "\rrows [##############################] 600/600  300/s\033[K"
+                               "\r\033[K.");
+    assert_true(close(kept) == 0 && close(writer) == 0 && close(reader) == 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -176,6 +224,7 @@ int main(void)
         cmocka_unit_test(json_stays_json),
         cmocka_unit_test(a_qr_code_has_the_digits_and_nothing_between_them),
         cmocka_unit_test(no_text_of_the_manual_steers_roff),
+        cmocka_unit_test(progress_is_drawn_ten_times_a_second_and_at_its_end_with_its_rate),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
