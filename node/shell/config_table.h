@@ -82,7 +82,8 @@
     X(DURATION, read_timeout_ms, "read_timeout", "5s", 10, 600000, "",                              \
       "The same for reads.")                                                                        \
     X(DURATION, speculative_read_ms, "speculative_read", "50ms", 1, 600000, "",                     \
-      "A read that lacks an answer for this long asks one more replica.")                           \
+      "A read that lacks an answer for this long asks one more replica. Where that one is slow " \
+      "too, as under overload, it waits up to five times as long.") \
     X(DURATION, takeover_delay_ms, "takeover_delay", "5s", 100, 3600000, "",                        \
       "A replica takes over an outbox entry this old, times its rank; or 200 ms after it has lost a node.") \
     X(DURATION, hint_window_ms, "hints.window", "3h", 0, 30 * CONFIG_DAY_MS, "",                     \

@@ -256,6 +256,45 @@ static void a_read_asks_whom_it_must_and_answers_when_a_quorum_has_the_newest(vo
     }
 }
 
+static uint64_t slowness_ms;
+
+/* `S` keeps all answers waiting. */
+static struct message rows_make_slowly(char letter, const struct message *asked)
+{
+    solo.now_ms += letter == 'S' ? slowness_ms : 0;
+    return rows_make(letter, asked);
+}
+
+static void where_all_replicas_are_slow_a_silent_one_is_raced_later(void **state)
+{
+    (void)state;
+    static const struct {
+        uint32_t timeout_ms, slowness_ms, reads, raced_after_ms;
+    } cases[] = {{2000, 20, 30, 50},
+                 {2000, 150, 1, 50},
+                 {2000, 70, 30, 150},
+                 {2000, 900, 30, 250},
+                 {300, 200, 30, 150}};
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        elsewhere_begin(PARTITION_WIDE, rows_make_slowly);
+        solo.core->config.read_timeout_ms = cases[i].timeout_ms;
+        struct message *read =
+            MESSAGE(WIDE_READ, .wide_read = {.partition = partition, .limit = 1});
+        struct message of_all = *read;
+        of_all.wide_read.consistency = CONSISTENCY_ALL;
+        slowness_ms = cases[i].slowness_ms;
+        for (unsigned k = 0; k < cases[i].reads; k++) {
+            answer_after(0, "SAA", &of_all);
+        }
+        assert_int_equal(error_of(answer_after(cases[i].raced_after_ms, "A.A", read)), COLUMBA_OK);
+        assert_int_equal(error_of(answer_after(0, "AoA", read)), COLUMBA_OK);
+        for (unsigned k = 0; k < 30; k++) { /* they are quick again */
+            answer_after(0, "AAA", &of_all);
+        }
+        assert_int_equal(error_of(answer_after(50, "A.A", read)), COLUMBA_OK);
+    }
+}
+
 static struct id disputed;
 
 static const struct message *peers_have_b(const struct said *asked)
@@ -491,6 +530,7 @@ int test_solo_answers(void)
         TEST(a_failed_write_says_whether_it_may_be_there_and_only_then_leaves_hints),
         TEST(the_newest_members_that_any_replica_knows_count),
         TEST(a_message_stays_in_the_outbox_until_a_quorum_of_the_factor_has_told_of_it),
+        TEST(where_all_replicas_are_slow_a_silent_one_is_raced_later),
         TEST(a_read_asks_whom_it_must_and_answers_when_a_quorum_has_the_newest),
         TEST(of_two_bodies_that_of_a_quorum_of_the_factor_stays_or_else_the_lesser),
         TEST(a_read_serves_only_those_who_ask_for_just_the_same),

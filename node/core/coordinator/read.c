@@ -21,6 +21,9 @@ static const uint16_t moves[] = {[READ_ASKING] = SM_TO(READ_ASKING_IN_FULL) | SM
  * itself that counts, longer. */
 #define DECISION_PATIENCE 4u
 #define DECISION_PATIENCE_STRICT 20u
+/* After so many times speculative_read_ms a silent replica is raced, however slow the others are.
+ */
+#define RACE_PATIENCE 5u
 
 static uint16_t bit_of(unsigned position)
 {
@@ -135,6 +138,8 @@ static void read_begin_asking(struct core *core, struct op *op, uint16_t alive)
     COLUMBA_ASSERT(chosen != 0 && (chosen & ~alive) == 0);
     op_deadline_set(core, op, DEADLINE_READ, read_timed_out);
     read_watch(core, read);
+    read->chosen = chosen;
+    read->begun_ms = core->now_ms;
     bool digest = false;
     for (unsigned i = 0; i < count; i++) {
         if ((chosen & bit_of(preference[i])) != 0) {
@@ -144,19 +149,38 @@ static void read_begin_asking(struct core *core, struct op *op, uint16_t alive)
     }
 }
 
+/* The position of the replica that would be asked next; -1: there is none left. */
+static int read_another(const struct core *core, const struct coordinated_read *read)
+{
+    return __builtin_ffs(partition_alive(&core->cluster, &read->partition) & ~read->asked) - 1;
+}
+
 /* One more replica, for its whole rows. False: there is none left. */
 static bool read_ask_another(struct core *core, struct op *op)
 {
-    struct coordinated_read *read = op->read;
-    COLUMBA_ASSERT(read->state != READ_DONE);
-    uint16_t candidates = partition_alive(&core->cluster, &read->partition);
-    candidates &= (uint16_t)~read->asked;
-    if (candidates == 0) {
+    COLUMBA_ASSERT(op->read->state != READ_DONE);
+    const int another = read_another(core, op->read);
+    if (another < 0) {
         return false;
     }
     core->counters.speculative_reads++;
-    read_ask(core, op, (unsigned)__builtin_ctz(candidates), false);
+    read_ask(core, op, (unsigned)another, false);
     return true;
+}
+
+/* Where all replicas are slow they have too much to do, and a race would only add to it. It is not
+ * put off into the second half of the read's time. */
+static bool race_is_early(const struct core *core, const struct coordinated_read *read)
+{
+    const int another = read_another(core, read);
+    const uint64_t waited_ms = core->now_ms - read->begun_ms;
+    const uint64_t step_ms = core->config.speculative_read_ms;
+    if (another < 0 || waited_ms >= RACE_PATIENCE * step_ms ||
+        waited_ms + step_ms > core->config.read_timeout_ms / 2) {
+        return false;
+    }
+    const uint16_t node = partition_node(&core->cluster, &read->partition, (unsigned)another);
+    return waited_ms < 2 * core->cluster.peers[node].read_ms;
 }
 
 static void read_stalls(struct core *core, struct op *op);
@@ -174,7 +198,7 @@ void read_speculate(struct core *core)
             return;
         }
         list_remove(&read->awaiting);
-        if (!read->ballots && read_ask_another(core, read->op)) {
+        if (!read->ballots && (race_is_early(core, read) || read_ask_another(core, read->op))) {
             read_watch(core, read);
         } else {
             read_stalls(core, read->op);
@@ -596,6 +620,10 @@ static void read_answered(struct core *core, struct op *op, uint16_t node,
         return; /* never asked, or it has answered already */
     }
     read->awaited &= (uint16_t)~bit;
+    if (read->state == READ_ASKING && (read->chosen & bit) != 0) {
+        struct peer *peer = &core->cluster.peers[node];
+        peer->read_ms = (7 * peer->read_ms + core->now_ms - read->begun_ms) / 8;
+    }
     bool is_repair = (read->repaired & bit) != 0;
     struct message_read query = read->query;
     query.flags |= (read->digests & bit) != 0 ? READ_DIGEST : 0;

@@ -9,11 +9,11 @@
  *                                                         of one id differ (settle.h)
  *
  * In every state a replica that is silent for speculative_read_ms is raced by another one, which
- * sends whole rows; one that refuses is replaced at once. One that alone could decide between two
- * bodies is waited for a little longer, then taken as down. `done` is called once with op->status;
- * on OK the result is in op->read: packed, row_count and more (the page may be shorter than the
- * limit with `more` set: a replica's own page ended there). The result's bytes live until the
- * step's effects are taken.
+ * sends whole rows (a little later, where that one has been as slow of late); one that refuses is
+ * replaced at once. One that alone could decide between two bodies is waited for a little longer,
+ * then taken as down. `done` is called once with op->status; on OK the result is in op->read:
+ * packed, row_count and more (the page may be shorter than the limit with `more` set: a replica's
+ * own page ended there). The result's bytes live until the step's effects are taken.
  */
 #ifndef COLUMBA_NODE_CORE_COORDINATOR_READ_H
 #define COLUMBA_NODE_CORE_COORDINATOR_READ_H
@@ -45,7 +45,8 @@ struct coordinated_read {
     struct partition partition;
     struct consistency_plan plan;
     struct message_read query;
-    uint8_t state; /* enum read_state */
+    uint8_t state;   /* enum read_state */
+    uint16_t chosen; /* asked at begun_ms */
     uint16_t asked;
     uint16_t awaited;  /* of them, not answered yet */
     uint16_t digests;  /* asked for a digest */
@@ -59,6 +60,7 @@ struct coordinated_read {
     bool is_last_round;   /* what cannot be decided now is shown as undecided */
     uint16_t current;     /* after the merge: those that have all of it, or have voted */
     struct list awaiting; /* in core.speculation, until one more replica was asked */
+    uint64_t begun_ms;
     uint64_t speculate_at_ms;
     op_next *done;
     bool shows_undecided;
