@@ -4,7 +4,7 @@ columba_library(columba_core
     SOURCES config.c core.c keeper.c report.c state.c
         machine/answer.c machine/batch.c machine/clock.c machine/cluster.c machine/effects.c machine/mail.c
         machine/intake.c machine/latch.c machine/op.c machine/partition.c machine/peer_status.c machine/parts.c machine/quota.c machine/recovery.c machine/tail.c machine/tasks.c
-        replica/acceptor.c replica/collect.c replica/compare.c replica/fanout.c replica/fold.c replica/fold_for.c replica/follow.c replica/growth.c replica/ids_bound.c replica/interest.c replica/log_read.c replica/log_recovery.c replica/logs_read.c
+        replica/acceptor.c replica/collect.c replica/committed.c replica/compare.c replica/fanout.c replica/fold.c replica/fold_for.c replica/follow.c replica/growth.c replica/ids_bound.c replica/interest.c replica/log_read.c replica/log_recovery.c replica/logs_read.c
         replica/log_rows.c replica/log_tail.c replica/session.c replica/signal.c replica/inbox_page.c replica/dead_runs.c replica/dead_runs_kept.c replica/living_page.c replica/newest.c replica/news.c
         replica/outbox.c replica/read.c replica/recent.c replica/relay.c replica/user_log.c replica/version_cache.c replica/look.c replica/write.c
         coordinator/act.c coordinator/act_rows.c coordinator/act_rules.c coordinator/act_tell.c coordinator/contact.c coordinator/invitation.c coordinator/maker.c coordinator/throttle.c

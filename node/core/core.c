@@ -1,7 +1,6 @@
 #include "node/core/core.h"
 
 #include "base/assert.h"
-#include "base/sm.h"
 #include "node/core/coordinator/done.h"
 #include "node/core/coordinator/read.h"
 #include "node/core/coordinator/sync.h"
@@ -10,6 +9,7 @@
 #include "node/core/machine/tail.h"
 #include "node/core/replica/acceptor.h"
 #include "node/core/replica/collect.h"
+#include "node/core/replica/committed.h"
 #include "node/core/replica/compare.h"
 #include "node/core/replica/dead_runs_kept.h"
 #include "node/core/replica/fanout.h"
@@ -34,9 +34,6 @@
 #define IDLE_TICK_MS 1000u
 /* In one step of a node that stops: their rows must find room in a batch. */
 #define FOLD_USERS 256u
-
-static const uint16_t mode_moves[] = {
-    [NODE_SERVING] = SM_TO(NODE_FAILED), [NODE_FAILED] = SM_TO(NODE_FAILED)};
 
 void core_now(struct core *core, uint64_t monotonic_ms, uint64_t unix_ms)
 {
@@ -120,34 +117,6 @@ static void event_request(struct core *core, const struct event *event)
     request_from_node(core, event->request.message, event->request.node, &to);
 }
 
-static void event_committed(struct core *core, const struct event *event)
-{
-    struct waiter waiter;
-    enum columba_error error = event->committed.error;
-    COLUMBA_ASSERT(event->committed.batch < core->batch.open);
-    if (error == COLUMBA_OK) {
-        COLUMBA_ASSERT(event->committed.batch > core->batch.durable);
-        core->batch.durable = event->committed.batch;
-        recent_committed(&core->recent, event->committed.batch);
-        sessions_batch_durable(core, event->committed.batch);
-    } else {
-        sm_move(&core->mode, mode_moves, NODE_FAILED);
-    }
-    while (batch_waiter_take(&core->batch, event->committed.batch, &waiter)) {
-        if (waiter.kind == WAITER_WRITE) {
-            replica_write_committed(core, &waiter, error);
-            continue;
-        }
-        struct op *op = op_find(core, waiter.to.op);
-        COLUMBA_ASSERT(op == NULL || op->committed != NULL);
-        if (op != NULL) {
-            op->status = (struct message_status){.error = error};
-            op->committed(core, op);
-        }
-    }
-    sync_go_on(core);
-}
-
 static void event_read_done(struct core *core, const struct event *event)
 {
     struct op *op = op_find(core, event->read_done.read_id);
@@ -221,7 +190,8 @@ void core_step(struct core *core, const struct event *event)
         answer_deliver(core, event->answer.node, event->answer.request_id, event->answer.message);
         break;
     case EVENT_COMMITTED:
-        event_committed(core, event);
+        replica_committed(core, event);
+        sync_go_on(core);
         break;
     case EVENT_READ_DONE:
         event_read_done(core, event);

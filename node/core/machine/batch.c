@@ -82,7 +82,7 @@ void batch_wait(struct batch *batch, const struct waiter *waiter)
 
 void batch_wait_op(struct batch *batch, struct op *op, op_next *committed)
 {
-    COLUMBA_ASSERT(committed != NULL); /* event_committed calls it */
+    COLUMBA_ASSERT(committed != NULL); /* replica_committed calls it */
     batch->has_writes = true;          /* even if it has none: it ends the wait */
     op->committed = committed;
     batch_wait(batch, &(struct waiter){.kind = WAITER_OP, .to = {.op = op_reference(op)}});
