@@ -44,11 +44,21 @@ function(columba_bug_define)
     endforeach()
 endfunction()
 
+# To optimise code that is full of a sanitizer's checks takes longer than all the rest of compiling it.
+# That pays only for what the simulator and the long tests compute with.
+function(columba_optimisation_choose target)
+    if(COLUMBA_SANITIZE MATCHES address AND NOT COLUMBA_FUZZ STREQUAL comparisons AND NOT target MATCHES
+       "^columba_(base|proto|ring|gossip|core|store|client_core|sim_parts|stage)$")
+        target_compile_options(${target} PRIVATE -O0)
+    endif()
+endfunction()
+
 # columba_library(NAME SOURCES … LIBS …): a static library of one folder.
 function(columba_library name)
     cmake_parse_arguments(ARG "" "" "SOURCES;LIBS" ${ARGN})
     add_library(${name} STATIC ${ARG_SOURCES})
     columba_bug_define(${ARG_SOURCES})
+    columba_optimisation_choose(${name})
     target_link_libraries(${name} PUBLIC ${ARG_LIBS} PRIVATE columba_options)
     target_include_directories(${name} PUBLIC ${CMAKE_SOURCE_DIR})
 endfunction()
@@ -58,6 +68,7 @@ function(columba_program name)
     cmake_parse_arguments(ARG "" "" "SOURCES;LIBS" ${ARGN})
     add_executable(${name} ${ARG_SOURCES})
     columba_bug_define(${ARG_SOURCES})
+    columba_optimisation_choose(${name})
     target_link_libraries(${name} PRIVATE columba_options ${ARG_LIBS})
 endfunction()
 
@@ -72,6 +83,15 @@ endif()
 set(COLUMBA_FAULTY_CALLS calloc close fdopen fopen fsync ftruncate malloc mkdir open open_memstream
     pwrite read realloc remove rename renameat2 scandir statvfs symlink write)
 list(TRANSFORM COLUMBA_FAULTY_CALLS PREPEND -Wl,--wrap=)
+
+# Where each unit test runs only once (cluster-scripts/test), it runs with sanitizers; but these run as
+# released.
+set(COLUMBA_UNITS_RELEASED
+    # They play many histories, each of which takes sanitizers several times as long.
+    allocation devices first_wins garbage living_page mls_crash reconcile registers removed_member
+    request_bounds ring_gather row_changes row_growth secure_crowd streaming sync taken_back
+    # They check what a build with sanitizers does not have.
+    gossip_scale mls_records rocksdb_crc sandbox)
 
 # columba_unit_test(NOUN LIBS … [LABELS …] [TIMEOUT s]): tests/unit/test_NOUN.c as a cmocka program.
 function(columba_unit_test noun)
@@ -88,6 +108,12 @@ function(columba_unit_test noun)
     # Most of a test's own lines run once: to optimise them takes longer than all their runs.
     target_compile_options(test_${noun} PRIVATE -O0)
     add_test(NAME ${noun} COMMAND test_${noun})
+    if(noun IN_LIST COLUMBA_UNITS_RELEASED)
+        list(APPEND ARG_LABELS released)
+    else()
+        list(APPEND ARG_LABELS sanitized)
+    endif()
+    set_target_properties(test_${noun} PROPERTIES LABELS "${ARG_LABELS}")
     set_tests_properties(${noun} PROPERTIES LABELS "${ARG_LABELS}" TIMEOUT ${ARG_TIMEOUT}
         SKIP_RETURN_CODE 77)
     # All that the thread sanitizer's build needs.
@@ -97,6 +123,25 @@ function(columba_unit_test noun)
         endif()
         add_dependencies(threads_tests test_${noun})
     endif()
+endfunction()
+
+# columba_all_but(LABEL): the target all_but_LABEL, of everything but the unit tests with that label.
+function(columba_all_but label)
+    add_custom_target(all_but_${label})
+    set(folders ${CMAKE_SOURCE_DIR})
+    while(folders)
+        list(POP_FRONT folders folder)
+        get_directory_property(below DIRECTORY ${folder} SUBDIRECTORIES)
+        get_directory_property(targets DIRECTORY ${folder} BUILDSYSTEM_TARGETS)
+        list(APPEND folders ${below})
+        foreach(target IN LISTS targets)
+            get_target_property(labels ${target} LABELS)
+            get_target_property(is_on_demand ${target} EXCLUDE_FROM_ALL)
+            if(NOT is_on_demand AND NOT label IN_LIST labels)
+                add_dependencies(all_but_${label} ${target})
+            endif()
+        endforeach()
+    endwhile()
 endfunction()
 
 # columba_tests_compute(TEST…): these keep a core busy for long. They run first and one after the

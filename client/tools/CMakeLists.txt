@@ -8,6 +8,7 @@ columba_library(columba_tool
 add_executable(columba_cli columba.c command_output.c conversation_command.c edit_command.c export_command.c history_command.c
     cas_command.c contacts_command.c devices_command.c enrol_command.c import_command.c live_devices.c live_import.c inbox_command.c listen_command.c mark_read_command.c members_command.c ping_command.c search_command.c send_command.c set_command.c typing_command.c push_token_command.c qr_code.c row_command.c row_given.c row_output.c secure_command.c secure_device.c secure_change.c secure_file.c secure_person.c verify_command.c inbox_set_command.c receipts_command.c)
 set_target_properties(columba_cli PROPERTIES OUTPUT_NAME columba)
+columba_optimisation_choose(columba_cli)
 target_link_libraries(columba_cli PRIVATE columba_options columba_tool PkgConfig::SMARTCOLS PkgConfig::QRENCODE)
 
 # The terminal chat.

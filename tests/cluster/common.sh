@@ -30,6 +30,7 @@ cluster() { "$root/cluster-scripts/columba-cluster" "$@"; }
 # Debian's jq takes 35 ms to start, a sixth of all that these tests compute. This one speaks the same
 # language, and always sorts an object's keys.
 jq() { gojq "$@"; }
+export -f jq
 
 # Run at the end, before the cluster goes: processes and mounts a test has made besides.
 cleanup_more() { :; }
