@@ -220,6 +220,25 @@ static void what_waits_in_the_queue_is_not_passed_with_what_was_told(void **stat
     assert_true(heard != NULL && heard->row != NULL);
 }
 
+static void what_has_just_come_is_told_in_answers_of_the_size_that_is_asked_for(void **state)
+{
+    (void)state;
+    for (uint32_t round = 0; round < 4; round++) {
+        struct message sends[SESSION_QUEUE_MAX - 1];
+        ben_pauses_in("club", round % 2 == 0 ? "ann ben" : "ann ben cid dan");
+        for (size_t i = 0; i < COUNT_OF(sends); i++) {
+            sends[i] = done(N1, sending("club", "ann", "hello"));
+        }
+        ben.limit = 1 + round / 2;
+        device_listen(&ben);
+        assert_int_equal(ben.count, COUNT_OF(sends));
+        for (size_t i = 0; i < COUNT_OF(sends); i++) {
+            assert_true(id_equal(&ben.heard[i].row->message, &sends[i].send.message));
+        }
+        world_renew();
+    }
+}
+
 int test_coordinator_sessions(void)
 {
     const struct CMUnitTest tests[] = {
@@ -233,6 +252,7 @@ int test_coordinator_sessions(void)
         WORLD_TEST(a_channel_that_was_left_and_told_is_done_with_on_every_node),
         WORLD_TEST(what_was_told_as_it_came_is_not_told_to_a_later_session),
         WORLD_TEST(what_waits_in_the_queue_is_not_passed_with_what_was_told),
+        WORLD_TEST(what_has_just_come_is_told_in_answers_of_the_size_that_is_asked_for),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -136,6 +136,8 @@ static void items_loaded(struct core *core, struct op *op)
     COLUMBA_ASSERT(sync->reading < log->position_count);
     struct session_position *position = &log->positions[sync->reading];
     COLUMBA_ASSERT(sync->wanted <= sync->item_count);
+    /* The queue may have had more than the device asks for. */
+    sync->wanted = sync->wanted < session->limit ? sync->wanted : session->limit;
     if (op->status.error != COLUMBA_OK) {
         log->unread |= bit_of(sync->reading); /* the queue's are taken: from the log, then */
         sync_refuse(core, op, session, op->status.error);
