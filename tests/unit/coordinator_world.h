@@ -8,6 +8,7 @@
 
 #include "rows.h"
 
+#include "base/hlc.h"
 #include "proto/act.h"
 #include "proto/change.h"
 #include "proto/content.h"
@@ -155,5 +156,6 @@ int test_coordinator_node(void);
 int test_coordinator_reads(void);
 int test_coordinator_rows(void);
 int test_coordinator_sessions(void);
+int test_coordinator_following(void);
 
 #endif

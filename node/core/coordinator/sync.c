@@ -122,6 +122,15 @@ static void sync_answer(struct core *core, struct op *op, struct session *sessio
 
 /* ---- events with their bodies ---- */
 
+/* Of a channel that the user has left all was read, but not all is told. */
+static void follow_reopen(struct follow *follow)
+{
+    if (follow->is_done) {
+        follow->is_done = false;
+        session_log_restart(&follow->log);
+    }
+}
+
 static void items_loaded(struct core *core, struct op *op)
 {
     struct sync *sync = op->request;
@@ -138,6 +147,9 @@ static void items_loaded(struct core *core, struct op *op)
     COLUMBA_ASSERT(sync->wanted <= sync->item_count);
     /* The queue may have had more than the device asks for. */
     sync->wanted = sync->wanted < session->limit ? sync->wanted : session->limit;
+    if (sync->is_channel && sync->wanted < sync->item_count) {
+        follow_reopen(container_of(log, struct follow, log));
+    }
     if (op->status.error != COLUMBA_OK) {
         log->unread |= bit_of(sync->reading); /* the queue's are taken: from the log, then */
         sync_refuse(core, op, session, op->status.error);
