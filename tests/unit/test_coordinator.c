@@ -547,6 +547,33 @@ static void an_heir_who_is_found_afterwards_is_made_one_by_nobody(void **state)
     assert_noted(world.note_count - 1, ACT_ROLE, nobody, nobody);
 }
 
+/* A client goes on behind the last member that it was shown. */
+static void members_are_found_behind_pages_of_such_as_have_left(void **state)
+{
+    (void)state;
+    world_begin();
+    done(N1, creating("club", "", crowd(24)));
+    done(N1, acting(ACT_REMOVE, "club", "", crowd(19)));
+    for (uint32_t round = 0; round < 6; round++) {
+        struct message read = {.type = MESSAGE_MEMBERS_READ,
+                               .members_read = {conversation("club"), .limit = 1 + round / 2}};
+        uint32_t seen = 0;
+        world.page_rows = round % 2 * 2;
+        for (bool more = true; more;) {
+            counts_reset();
+            const struct message_members *page = &told(N2, read)->members;
+            assert_in_range(page->row_count, page->more, read.members_read.limit);
+            assert_true(world.page_rows > 0 || world.reads_of[TABLE_MEMBER] <= 2);
+            for (uint32_t i = 0; i < page->row_count; i++, seen++) {
+                assert_true(id_compare(&read.members_read.after, &page->rows[i].user) < 0);
+                read.members_read.after = page->rows[i].user;
+            }
+            more = page->more;
+        }
+        assert_int_equal(seen, 5);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -577,6 +604,7 @@ int main(void)
         WORLD_TEST(only_who_adds_beyond_half_the_limit_looks_at_the_members_again),
         WORLD_TEST(an_act_that_could_not_be_told_is_counted),
         WORLD_TEST(an_heir_who_is_found_afterwards_is_made_one_by_nobody),
+        WORLD_TEST(members_are_found_behind_pages_of_such_as_have_left),
     };
     return cmocka_run_group_tests(tests, NULL, NULL) + test_coordinator_acts() +
            test_coordinator_channels() + test_coordinator_devices() + test_coordinator_node() +

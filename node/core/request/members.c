@@ -2,6 +2,7 @@
  * MEMBERS_READ: a page of a conversation's members, with what they have read. Where a user reads,
  * it has to be one of them.
  */
+#include "base/assert.h"
 #include "node/core/coordinator/admission.h"
 #include "node/core/coordinator/levels.h"
 #include "node/core/coordinator/member_row.h"
@@ -39,28 +40,60 @@ static bool member_row(const struct packed_row *packed, void *out_row)
     return true;
 }
 
-static void members_read(struct core *core, struct op *op)
+static void rows_ask(struct core *core, struct op *op, uint32_t limit_rows);
+
+/* Those who have left keep their rows, and a client goes on behind the last member that it was
+ * shown: so a page that is not the last one has one. */
+static void rows_pass(struct core *core, struct op *op)
 {
-    struct page page;
-    if (page_make(core, op, MESSAGE_MEMBERS, sizeof(struct message_member_row), member_row,
-                  &page)) {
-        page.message->members = (struct message_members){
-            .rows = page.rows, .row_count = page.row_count, .more = page.more};
-        page_reply(core, op, &page);
+    struct message_members_read *asked = op->request;
+    struct packed_reader reader;
+    struct packed_row row;
+    COLUMBA_ASSERT(op->read->row_count > 0); /* peer_rows_check: each page gets further */
+    packed_reader_init(&reader, op->read->packed);
+    while (packed_reader_next(&reader, &row)) {
+        id_from_slice(row.clustering, &asked->after);
     }
+    rows_ask(core, op, PAGE_MAX_ROWS);
 }
 
-static void page_start(struct core *core, struct op *op)
+static void members_read(struct core *core, struct op *op)
+{
+    const struct message_members_read *asked = op->request;
+    struct page page;
+    if (!page_make(core, op, MESSAGE_MEMBERS, sizeof(struct message_member_row), member_row,
+                   &page)) {
+        return;
+    }
+    if (page.row_count == 0 && page.more) {
+        rows_pass(core, op);
+        return;
+    }
+    const bool is_cut = page.row_count > asked->limit;
+    page.message->members =
+        (struct message_members){.rows = page.rows,
+                                 .row_count = is_cut ? asked->limit : page.row_count,
+                                 .more = page.more || is_cut};
+    page_reply(core, op, &page);
+}
+
+static void rows_ask(struct core *core, struct op *op, uint32_t limit_rows)
 {
     const struct message_members_read *asked = op->request;
     uint8_t begin[ID_BYTES + 1];
-    struct message_read query = {.table = TABLE_MEMBER,
-                                 .limit_rows = page_limit(asked->limit, PAGE_MAX_ROWS),
-                                 .limit_bytes = PAGE_MAX_BYTES};
+    struct message_read query = {
+        .table = TABLE_MEMBER, .limit_rows = limit_rows, .limit_bytes = PAGE_MAX_BYTES};
     page_begin_after(&query, &asked->after, begin);
     struct partition partition = partition_conversation(&core->cluster, &asked->conversation);
     read_start(core, op, &partition, &query, level_for_reading(core, op, &asked->conversation),
                members_read);
+}
+
+static void page_start(struct core *core, struct op *op)
+{
+    struct message_members_read *asked = op->request;
+    asked->limit = page_limit(asked->limit, PAGE_MAX_ROWS);
+    rows_ask(core, op, asked->limit);
 }
 
 static void reader_admitted(struct core *core, struct op *op)
