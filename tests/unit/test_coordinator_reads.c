@@ -689,6 +689,21 @@ static void a_merged_page_is_no_longer_than_any_other(void **state)
     assert_history_is(at_level(CONSISTENCY_ALL, history_of("club")), ids, COUNT_OF(ids));
 }
 
+static void a_page_of_rows_that_says_more_and_not_where_stops_no_node(void **state)
+{
+    (void)state;
+    const struct id partition = id_of_name(ID_WIDE, filler(1));
+    world_begin();
+    const uint64_t stamp = hlc_of_unix_ms(stage_unix_ms(world.stage));
+    const struct message requests[] = {
+        {.type = MESSAGE_WIDE_READ, .wide_read.partition = partition},
+        {.type = MESSAGE_WIDE_CLEAR, .wide_clear = {partition, .stamp = stamp}}};
+    lies_begin(TABLE_WIDE, false, (struct message_rows){.more = true});
+    for (size_t i = 0; i < COUNT_OF(requests); i++) {
+        assert_answered(ERR_BAD_ANSWER, N1, requests[i]);
+    }
+}
+
 int test_coordinator_reads(void)
 {
     const struct CMUnitTest tests[] = {
@@ -718,6 +733,7 @@ int test_coordinator_reads(void)
         WORLD_TEST(an_undecided_message_holds_up_neither_pins_nor_previews_nor_marks),
         WORLD_TEST(a_message_that_one_replica_knows_to_be_deleted_needs_no_decision),
         WORLD_TEST(a_merged_page_is_no_longer_than_any_other),
+        WORLD_TEST(a_page_of_rows_that_says_more_and_not_where_stops_no_node),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

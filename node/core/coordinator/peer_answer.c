@@ -67,8 +67,8 @@ static enum columba_error page_check(const struct message_rows *rows,
         }
         before = row;
     }
-    /* A page that passes over rows says with its last one where it ended. */
-    bool has_end = query->passes == 0 || count > 0 || !rows->more;
+    /* A page says with its last row where it ended. */
+    bool has_end = count > 0 || !rows->more;
     bool is_whole = !packed_reader_failed(&reader) && count == rows->row_count && has_end;
     return is_whole ? COLUMBA_OK : ERR_BAD_ANSWER;
 }
