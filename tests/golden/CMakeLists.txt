@@ -16,7 +16,7 @@ columba_unit_test(signals LIBS columba_stage)
 columba_unit_test(any_request LIBS columba_stage)
 columba_unit_test(channels LIBS columba_stage)
 file(GLOB parts CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/tests/unit/test_coordinator_*.c)
-columba_unit_test(coordinator LIBS columba_stage
+columba_unit_test(coordinator LIBS columba_stage columba_client_core
     SOURCES mishap.c ${CMAKE_SOURCE_DIR}/tests/unit/coordinator_world.c ${parts})
 columba_unit_test(outsiders LIBS columba_stage)
 file(GLOB scenes CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/scenes/*.txt)
@@ -32,6 +32,9 @@ columba_program(columba-mishaps
 foreach(name arena_allocate arena_allocate_array arena_allocate_zero arena_copy core_batch_close
         core_create core_step)
     target_link_options(columba-mishaps PRIVATE -Wl,--wrap=${name})
+    target_link_options(test_coordinator PRIVATE -Wl,--wrap=${name})
+endforeach()
+foreach(name arena_reset read_start write_start)
     target_link_options(test_coordinator PRIVATE -Wl,--wrap=${name})
 endforeach()
 target_link_options(columba-mishaps PRIVATE -Wl,--wrap=stage_ask -Wl,--wrap=stage_destroy)

@@ -4,6 +4,7 @@
 #include <xxhash.h>
 
 #include "base/arena.h"
+#include "base/limits.h"
 #include "tests/golden/stage.h"
 
 /* Who allocates is mostly a helper, or the helper of one. */
@@ -48,7 +49,9 @@ static void *block_allocate(struct memory *memory, size_t size)
         return NULL;
     }
     blocks_out++;
-    return memory_allocate(memory_system(), size);
+    void *block = memory_allocate(memory_system(), size);
+    /* Nothing is zero by luck; but to fill the large tables takes too long. */
+    return block == NULL || size > 2 * ARENA_CHUNK_BYTES ? block : memset(block, 0xa5, size);
 }
 
 static void block_release(struct memory *memory, void *block)

@@ -322,6 +322,9 @@ static bool turn(struct stage *stage, uint16_t node)
     {
         struct delivery *delivery = container_of(node_link, struct delivery, node);
         step_delivery(stage, node, delivery);
+        if (stage->out != NULL || stage->limits.watch != NULL) { /* else instructions are counted */
+            explicit_bzero(delivery->bytes, delivery->size);     /* they go with their step */
+        }
         free(delivery);
     }
     if (is_due) {

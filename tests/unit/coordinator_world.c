@@ -2,10 +2,12 @@
 
 #include <stdlib.h>
 
+#include "client/core/answer.h"
 #include "node/core/state.h"
 #include "proto/codec.h"
 #include "ring/token.h"
 #include "tests/golden/mishap.h"
+#include "tests/golden/stage_parts.h"
 
 #define REQUESTS_MAX 4096u
 #define PLACES_MAX 1024u
@@ -14,7 +16,9 @@
 struct world world;
 struct core_config settings;
 static const struct message *answers[REQUESTS_MAX];
+static const struct message *questions[REQUESTS_MAX];
 static uint64_t requests;
+static uint64_t blocks_before; /* that a test has left which failed */
 
 static struct {
     enum { TROUBLE_NONE, TROUBLE_MISHAP, TROUBLE_REFUSAL, TROUBLE_SILENCE } kind;
@@ -95,18 +99,45 @@ void trouble_sweep(void (*story)(void))
 
 /* ---- life ---- */
 
-static void answer_keep(uint64_t request, const struct message *message)
+void *__real_arena_allocate(struct arena *arena, size_t size);
+void __real_arena_reset(struct arena *arena);
+void __wrap_arena_reset(struct arena *arena);
+
+/* The linker leads here: who keeps something beyond its step or operation finds it spoiled. */
+void __wrap_arena_reset(struct arena *arena)
+{
+    const size_t used = arena->used_bytes;
+    __real_arena_reset(arena);
+    if (used > 0 && arena->newest != NULL) {
+        const size_t size = used < ARENA_CHUNK_BYTES ? used : ARENA_CHUNK_BYTES;
+        memset(__real_arena_allocate(arena, size), 0xa5, size);
+        __real_arena_reset(arena);
+    }
+}
+
+static const struct message *message_kept(const struct message *message)
 {
     struct codec_encoding encoding;
-    assert_in_range(request, 1, requests);
-    assert_null(answers[request]);
     assert_int_equal(codec_prepare(message, &encoding), COLUMBA_OK);
     uint8_t *frame = room_for(FRAME_HEADER_BYTES + encoding.payload_bytes);
     struct message *kept = room_for(sizeof *kept);
-    codec_encode(&encoding, request, 0, frame);
+    codec_encode(&encoding, 0, 0, frame);
     const struct slice payload = slice_of(frame + FRAME_HEADER_BYTES, encoding.payload_bytes);
     assert_int_equal(codec_decode((uint8_t)message->type, payload, &world.arena, kept), COLUMBA_OK);
-    answers[request] = kept;
+    return kept;
+}
+
+/* A page is one that the library believes; which gets ids without their keyspace. */
+static void answer_keep(uint64_t request, const struct message *message)
+{
+    assert_in_range(request, 1, requests);
+    assert_null(answers[request]);
+    answers[request] = message_kept(message);
+    const bool is_page = message->type != MESSAGE_STATUS && message->type != MESSAGE_REGISTER_STATE;
+    const char *problem = is_page && world.stage->keyspace == 0
+                              ? answer_problem(questions[request], answers[request])
+                              : NULL;
+    assert_string_equal(problem == NULL ? "" : problem, "");
 }
 
 static void assert_in_order(struct slice keys, bool backwards)
@@ -168,6 +199,7 @@ int world_prepare(void **state)
     (void)state;
     memset(answers, 0, (requests + 1) * sizeof answers[0]);
     requests = 0;
+    blocks_before = mishap_blocks_out();
     trouble.kind = TROUBLE_NONE;
     world = (struct world){.stage = NULL};
     arena_init(&world.arena, memory_system(), 256 * MIB);
@@ -213,18 +245,26 @@ void world_restart(void)
     }
 }
 
+static void assert_at_rest(const struct core *core)
+{
+    assert_int_equal(core_in_flight(core), 0);
+    assert_int_equal(core->outbox.count, 0);
+    assert_int_equal(core->takeovers.under_way, 0); /* only so many may be */
+    assert_int_equal(core->ops.parting + core->ops.parting_bytes, 0);
+    assert_int_equal(core->hints.messages + core->hints.bytes + core->hints.pending, 0);
+    assert_true(list_is_empty(&core->admissions) && list_is_empty(&core->speculation));
+}
+
 int world_end(void **state)
 {
     (void)state;
     if (world.stage != NULL) {
         world_mend();
         for (uint16_t node = 0; node < STAGE_NODES; node++) {
-            assert_int_equal(core_in_flight(stage_core(world.stage, node)), 0);
-            assert_int_equal(counted(node).outbox_entries, 0);
-            /* Only so many may be. */
-            assert_int_equal(stage_core(world.stage, node)->takeovers.under_way, 0);
+            assert_at_rest(stage_core(world.stage, node));
         }
         stage_destroy(world.stage);
+        assert_int_equal(mishap_blocks_out(), blocks_before);
     }
     arena_clear(&world.arena);
     return 0;
@@ -254,6 +294,41 @@ bool loses_fanouts(uint16_t node, struct effect *effect)
     return request_in(effect, MESSAGE_FANOUT) == NULL;
 }
 
+static enum table refused_table;
+
+static bool refuses_reads(uint16_t node, struct effect *effect)
+{
+    const struct message *read = request_in(effect, MESSAGE_READ);
+    return read == NULL || read->read.table != refused_table ||
+           peer_says(node, effect, REQUEST(ROWS, .rows.error = ERR_IO));
+}
+
+void reads_refuse(enum table table)
+{
+    refused_table = table;
+    world.meddle = refuses_reads;
+}
+
+static unsigned stale_left;
+
+static bool says_stale(uint16_t node, struct effect *effect)
+{
+    static const struct message stale = {.type = MESSAGE_WRITTEN,
+                                         .written.error = ERR_STALE_MEMBERS};
+    const struct message *write = request_in(effect, MESSAGE_WRITE);
+    if (write == NULL || write->write.membership_version == 0 || stale_left == 0) {
+        return true;
+    }
+    stale_left--;
+    return peer_says(node, effect, stale);
+}
+
+void members_change_meanwhile(unsigned times)
+{
+    stale_left = 2 * times;
+    world.meddle = says_stale;
+}
+
 void counts_reset(void)
 {
     memset(world.sent, 0, sizeof world.sent);
@@ -279,6 +354,11 @@ struct slice text_kept(const char *format, ...)
     vsnprintf(text, 64, format, arguments);
     va_end(arguments);
     return slice_of_text(text);
+}
+
+const char *name_of(unsigned number)
+{
+    return (const char *)text_kept("u%u", number).data;
 }
 
 const char *crowd(unsigned count)
@@ -383,6 +463,27 @@ struct message changing(enum change_kind kind, const struct message *send, const
     return request;
 }
 
+struct message mentioning(const char *name, const char *sender, const char *mentioned)
+{
+    const struct id id = user(mentioned);
+    return sending_content(name, sender,
+                           (struct content){.mentions = slice_of(id.bytes, ID_BYTES)});
+}
+
+struct message marking(const char *name, const struct message *send)
+{
+    return (struct message){.type = MESSAGE_MARK_READ,
+                            .mark_read = {.user = user(name),
+                                          .conversation = send->send.conversation,
+                                          .up_to = send->send.message,
+                                          .name = slice_of_text(name)}};
+}
+
+struct message ruling(enum contact_rule rule, const char *name, const char *other)
+{
+    return REQUEST(CONTACT_SET, .contact_set = {TEXT(name), TEXT(other), .rule = rule});
+}
+
 struct message history_of(const char *name)
 {
     return (struct message){.type = MESSAGE_HISTORY_READ,
@@ -411,9 +512,19 @@ struct message at_level(enum consistency level, struct message request)
         LEVEL(MARK_READ, mark_read);
         LEVEL(WIDE_WRITE, wide_write);
         LEVEL(WIDE_READ, wide_read);
+        LEVEL(WIDE_CLEAR, wide_clear);
+        LEVEL(CONVERSATION_CREATE, conversation_create);
+        LEVEL(CONVERSATION_SET, conversation_set);
+        LEVEL(CONVERSATION_GET, conversation_get);
+        LEVEL(MEMBERS_READ, members_read);
+        LEVEL(INBOX_SET, inbox_set);
+        LEVEL(MARK_DELIVERED, mark_delivered);
+        LEVEL(DEVICE_SET, device_set);
+        LEVEL(CONTACT_SET, contact_set);
+        LEVEL(CONTACTS_READ, contacts_read);
 #undef LEVEL
     default:
-        fail();
+        break; /* it has none */
     }
     return request;
 }
@@ -421,7 +532,8 @@ struct message at_level(enum consistency level, struct message request)
 uint64_t post(uint16_t node, struct message request)
 {
     assert_true(++requests < REQUESTS_MAX);
-    stage_post(world.stage, node, &request);
+    questions[requests] = message_kept(&request);
+    stage_deliver(world.stage, NODE_NONE, node, DELIVERY_REQUEST, requests, world.clock, &request);
     return requests;
 }
 
@@ -539,6 +651,14 @@ const struct message_inbox_row *row_in(const struct message_inbox *inbox, const 
         }
     }
     return NULL;
+}
+
+const struct message_conversation *conversation_get(const char *name, bool only_row)
+{
+    const struct message get = {
+        .type = MESSAGE_CONVERSATION_GET,
+        .conversation_get = {.conversation = conversation(name), .only_row = only_row}};
+    return &told(N3, get)->conversation;
 }
 
 uint32_t unread_of(const char *user_name, const char *name)

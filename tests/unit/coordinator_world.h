@@ -20,6 +20,9 @@
 #define CALM_MS (30 * SECOND)
 #define NOTES_MAX 16u
 
+#define REQUEST(TYPE, ...) ((struct message){.type = MESSAGE_##TYPE, __VA_ARGS__})
+#define TEXT(text) slice_of_text(text)
+
 enum { N1, N2, N3 };
 
 struct world {
@@ -27,6 +30,7 @@ struct world {
     struct arena arena; /* of requests and answers */
     /* Disks end each page after so many rows, as they do where rows are large; 0: they do not. */
     uint32_t page_rows;
+    uint64_t clock;                                       /* on the frames of clients */
     bool (*meddle)(uint16_t node, struct effect *effect); /* as stage_limits.watch */
     /* Requests between nodes: by type, reads by their first table, writes by their partition. */
     unsigned sent[256], reads_of[256], writes_to[8];
@@ -56,9 +60,15 @@ bool loses_fanouts(uint16_t node, struct effect *effect);
 const struct message *request_in(const struct effect *effect, enum message_type type);
 /* … who never gets it, and says this. Returns false. */
 bool peer_says(uint16_t node, const struct effect *effect, struct message answer);
+/* Sets world.meddle: peers answer reads of this table with IO. */
+void reads_refuse(enum table table);
+/* … or say of so many writes that their members are stale. */
+void members_change_meanwhile(unsigned times);
 void counts_reset(void);
 struct core_counters counted(uint16_t node);
 struct slice text_kept(const char *format, ...) __attribute__((format(printf, 1, 2)));
+/* "u7" */
+const char *name_of(unsigned number);
 /* "u0 u1 …" */
 const char *crowd(unsigned count);
 struct slice filler(size_t size);
@@ -72,6 +82,9 @@ struct message setting(const char *name, const char *by, struct message_conversa
 struct message sending_content(const char *name, const char *sender, struct content content);
 struct message sending(const char *name, const char *sender, const char *text);
 struct message changing(enum change_kind kind, const struct message *send, const char *actor);
+struct message mentioning(const char *name, const char *sender, const char *mentioned);
+struct message marking(const char *name, const struct message *send);
+struct message ruling(enum contact_rule rule, const char *name, const char *other);
 struct message history_of(const char *name);
 struct message inbox_of(const char *name);
 struct message at_level(enum consistency level, struct message request);
@@ -99,6 +112,7 @@ struct message done(uint16_t node, struct message request);
 struct message done_alone(uint16_t node, struct message request);
 /* The conversation's row; NULL: the page has none. */
 const struct message_inbox_row *row_in(const struct message_inbox *inbox, const char *name);
+const struct message_conversation *conversation_get(const char *name, bool only_row);
 uint32_t unread_of(const char *user_name, const char *name);
 /* 0: no member. */
 uint32_t role_of(const char *user_name, const char *name);
@@ -157,5 +171,6 @@ int test_coordinator_reads(void);
 int test_coordinator_rows(void);
 int test_coordinator_sessions(void);
 int test_coordinator_following(void);
+int test_coordinator_steps(void);
 
 #endif

@@ -10,14 +10,6 @@
 #include "proto/happening.h"
 #include "ring/token.h"
 
-static const struct message_conversation *conversation_get(const char *name, bool only_row)
-{
-    const struct message get = {
-        .type = MESSAGE_CONVERSATION_GET,
-        .conversation_get = {.conversation = conversation(name), .only_row = only_row}};
-    return &told(N3, get)->conversation;
-}
-
 static void a_conversation_and_its_members_say_since_when_they_are(void **state)
 {
     (void)state;
@@ -205,27 +197,6 @@ static void members_count_on_whichever_page_they_are(void **state)
     }
 }
 
-static unsigned stale_left;
-
-static bool says_stale(uint16_t node, struct effect *effect)
-{
-    static const struct message stale = {.type = MESSAGE_WRITTEN,
-                                         .written.error = ERR_STALE_MEMBERS};
-    const struct message *write = request_in(effect, MESSAGE_WRITE);
-    if (write == NULL || write->write.membership_version == 0 || stale_left == 0) {
-        return true;
-    }
-    stale_left--;
-    return peer_says(node, effect, stale);
-}
-
-/* Both peers say so of so many writes. */
-static void members_change_meanwhile(unsigned times)
-{
-    stale_left = 2 * times;
-    world.meddle = says_stale;
-}
-
 static void who_is_always_overtaken_by_other_acts_gives_up(void **state)
 {
     (void)state;
@@ -362,14 +333,6 @@ static void senders_who_come_at_once_share_one_look_at_the_members(void **state)
         }
         assert_int_equal(counted(N2).reads - reads, 2);
     }
-}
-
-static struct message marking(const char *name, const struct message *send)
-{
-    return (struct message){.type = MESSAGE_MARK_READ,
-                            .mark_read = {.user = user(name),
-                                          .conversation = send->send.conversation,
-                                          .up_to = send->send.message}};
 }
 
 static void a_replica_that_is_behind_refuses_nobody_on_its_own_word(void **state)
@@ -609,5 +572,5 @@ int main(void)
     return cmocka_run_group_tests(tests, NULL, NULL) + test_coordinator_acts() +
            test_coordinator_channels() + test_coordinator_devices() + test_coordinator_node() +
            test_coordinator_reads() + test_coordinator_rows() + test_coordinator_sessions() +
-           test_coordinator_following();
+           test_coordinator_following() + test_coordinator_steps();
 }

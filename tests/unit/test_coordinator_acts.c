@@ -10,36 +10,6 @@
 
 #define PAIR "direct:ann,ben"
 
-static const char *name_of(unsigned number)
-{
-    return (const char *)text_kept("u%u", number).data;
-}
-
-static const struct message_conversation *conversation_get(const char *name, bool only_row)
-{
-    const struct message get = {
-        .type = MESSAGE_CONVERSATION_GET,
-        .conversation_get = {.conversation = conversation(name), .only_row = only_row}};
-    return &told(N3, get)->conversation;
-}
-
-static struct message blocking(const char *name, const char *other)
-{
-    return (struct message){.type = MESSAGE_CONTACT_SET,
-                            .contact_set = {.user = slice_of_text(name),
-                                            .other = slice_of_text(other),
-                                            .rule = CONTACT_BLOCKED}};
-}
-
-static struct message marking(const char *name, const struct message *send)
-{
-    return (struct message){.type = MESSAGE_MARK_READ,
-                            .mark_read = {.user = user(name),
-                                          .conversation = send->send.conversation,
-                                          .up_to = send->send.message,
-                                          .name = slice_of_text(name)}};
-}
-
 static const struct message_history *history_for(const char *reader, const char *name)
 {
     struct message read = history_of(name);
@@ -88,8 +58,8 @@ static void an_act_that_is_refused_says_why_and_writes_nothing(void **state)
     world_begin();
     done(N1, creating(PAIR, "ann", "ann ben"));
     done(N1, creating("club", "ann", "ann ben cid dan gus"));
-    done(N1, blocking("ben", "ann"));
-    done(N1, blocking("hal", "ann"));
+    done(N1, ruling(CONTACT_BLOCKED, "ben", "ann"));
+    done(N1, ruling(CONTACT_BLOCKED, "hal", "ann"));
     done(N1, giving(MEMBER_ADMIN, "club", "ben gus"));
     done(N1, setting("club", "ben", strict));
     done(N1, acting(ACT_REMOVE, "club", "dan", "dan"));
@@ -236,7 +206,7 @@ static void who_is_blocked_still_reads_and_the_other_one_still_sends(void **stat
     done(N1, creating(PAIR, "ann", "ann ben"));
     for (unsigned i = 0; i < 2; i++) {
         const char *blocked = i == 0 ? "ann" : "ben", *other = i == 0 ? "ben" : "ann";
-        struct message rule = done(N1, blocking(other, blocked));
+        struct message rule = done(N1, ruling(CONTACT_BLOCKED, other, blocked));
         const struct message word = done(N2, sending(PAIR, other, "the last word"));
         assert_text(ask(N2, sending(PAIR, blocked, "but"))->status.text,
                     "the other user takes no messages from this one");
@@ -354,7 +324,7 @@ static void a_node_without_audit_log_and_contacts_looks_after_neither(void **sta
     settings.notes_acts = false;
     settings.ignores_contacts = true;
     world_begin();
-    done(N1, blocking("ben", "ann"));
+    done(N1, ruling(CONTACT_BLOCKED, "ben", "ann"));
     assert_done(N1, creating("club", "ann", "ann ben"));
     assert_int_equal(world.note_count, 0);
 }

@@ -34,13 +34,6 @@ static bool loses_fanouts_to_n2(uint16_t node, struct effect *effect)
     return loses_fanouts(node, effect) || effect->send.node != N2;
 }
 
-static bool refuses_reads_of_messages(uint16_t node, struct effect *effect)
-{
-    const struct message *read = request_in(effect, MESSAGE_READ);
-    return read == NULL || read->read.table != TABLE_MESSAGE ||
-           peer_says(node, effect, (struct message){.type = MESSAGE_ROWS, .rows.error = ERR_IO});
-}
-
 /* They cannot be read, or are too large for one answer. */
 static void a_channel_that_was_left_is_not_done_with_before_its_last_messages_are_told(void **state)
 {
@@ -55,7 +48,9 @@ static void a_channel_that_was_left_is_not_done_with_before_its_last_messages_ar
         }
         world.meddle = NULL;
         done(N1, acting(ACT_REMOVE, "news", "ann", "ben"));
-        world.meddle = are_large ? NULL : refuses_reads_of_messages;
+        if (!are_large) {
+            reads_refuse(TABLE_MESSAGE);
+        }
         while (device_heard(&ben, HAPPENED_MESSAGE, NULL) == NULL && device_step(&ben)) {
         }
         assert_int_equal(ben.error, are_large ? COLUMBA_OK : ERR_IO);
