@@ -326,6 +326,7 @@ static void hinted_read(struct core *core, struct op *op, const struct event *ev
     struct reader reader = reader_of(event->read_done.packed);
     hints->is_reading = false;
     hints->are_known = event->read_done.error == COLUMBA_OK;
+    hints->due_ms = hints->are_known ? core->now_ms : hints->due_ms;
     while (hints->are_known && reader_left(&reader) > 0) {
         struct slice key = reader_sized(&reader);
         struct slice value = reader_sized(&reader);
@@ -374,6 +375,7 @@ static void first_read(struct core *core, struct op *op, const struct event *eve
 void hints_recover(struct core *core)
 {
     struct hints *hints = &core->hints;
+    hints->due_ms = core->now_ms + HINT_PAUSE_MS; /* should this come to nothing */
     struct op *op = hints->are_known || hints->is_reading ? NULL : op_begin(core);
     if (op == NULL) {
         return;
