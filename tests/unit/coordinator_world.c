@@ -5,7 +5,6 @@
 #include "client/core/answer.h"
 #include "node/core/state.h"
 #include "proto/codec.h"
-#include "ring/token.h"
 #include "tests/golden/mishap.h"
 #include "tests/golden/stage_parts.h"
 
@@ -588,6 +587,25 @@ struct message done_alone(uint16_t node, struct message request)
     told(node, at_level(CONSISTENCY_ONE, request));
     world.meddle = NULL;
     return request;
+}
+
+struct slice packed_of(enum table table, struct slice clustering, struct cell cell)
+{
+    struct writer packed = writer_of(room_for(KIB), KIB);
+    packed_row_write(&packed, &(struct packed_row){.table = (uint8_t)table,
+                                                   .clustering = clustering,
+                                                   .row = row_build(&world.arena, &cell, 1)});
+    return writer_done(&packed);
+}
+
+void cell_put(uint16_t node, enum partition_kind kind, struct id partition, enum table table,
+              struct id key, struct cell cell)
+{
+    uint8_t clustering[ID_BYTES];
+    clustering_of_id(table, &key, clustering);
+    const struct slice packed = packed_of(table, slice_of(clustering, ID_BYTES), cell);
+    stage_peer_asks(world.stage, node == N1 ? N2 : N1, node,
+                    &REQUEST(WRITE, .write = {1, kind, partition, packed, .is_repair = true}));
 }
 
 bool trouble_is_of_memory(void)

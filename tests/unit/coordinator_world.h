@@ -13,6 +13,7 @@
 #include "proto/change.h"
 #include "proto/content.h"
 #include "ring/consistency.h"
+#include "ring/token.h"
 #include "tests/golden/script.h"
 
 #define SECOND UINT64_C(1000)
@@ -110,6 +111,10 @@ const struct message *told(uint16_t node, struct message request);
 struct message done(uint16_t node, struct message request);
 /* Written to this node's replica alone. There must be no hints. */
 struct message done_alone(uint16_t node, struct message request);
+/* … as a peer's repair. */
+void cell_put(uint16_t node, enum partition_kind kind, struct id partition, enum table table,
+              struct id key, struct cell cell);
+struct slice packed_of(enum table table, struct slice clustering, struct cell cell);
 /* The conversation's row; NULL: the page has none. */
 const struct message_inbox_row *row_in(const struct message_inbox *inbox, const char *name);
 const struct message_conversation *conversation_get(const char *name, bool only_row);
@@ -172,5 +177,8 @@ int test_coordinator_rows(void);
 int test_coordinator_sessions(void);
 int test_coordinator_following(void);
 int test_coordinator_steps(void);
+int test_coordinator_owners(void);
+int test_coordinator_messages(void);
+int test_coordinator_replicas(void);
 
 #endif

@@ -5,6 +5,7 @@
 #include "node/core/coordinator/register_state.h"
 #include "node/core/coordinator/registers.h"
 #include "node/core/coordinator/wide_row.h"
+#include "proto/sharing.h"
 #include "proto/wide.h"
 #include "ring/token.h"
 
@@ -494,6 +495,150 @@ static void a_state_that_contradicts_itself_is_refused(void **state)
     }
 }
 
+static void rounds_of_many_registers_at_once_are_each_their_own(void **state)
+{
+    (void)state;
+    enum { COUNT = 100 };
+    world_begin();
+    for (unsigned i = 0; i < 2 * COUNT; i++) {
+        struct message change = swapping(i / COUNT, i);
+        change.register_change.id = id_of_name(ID_REGISTER, text_kept("%u", i % COUNT));
+        post(N1, change);
+    }
+    for (unsigned i = 0; i < 2 * COUNT; i++) {
+        assert_true(await(i + 1)->register_state.was_changed);
+    }
+}
+
+static void a_value_is_told_to_who_has_taken_it_and_to_nobody_who_came_too_late(void **state)
+{
+    (void)state;
+    world_begin();
+    done(N1, swapping(0, 7));
+    for (unsigned i = 0; i < 3; i++) {
+        struct message take = swapping(1, i % 2);
+        take.register_change.takes = true;
+        take.register_change.value.size = 0;
+        assert_text(told(N2, take)->register_state.value, i % 2 == 0 ? "7" : "");
+    }
+}
+
+static void who_comes_with_a_revision_of_long_ago_is_told_that_nobody_knows(void **state)
+{
+    (void)state;
+    world_begin();
+    for (unsigned i = 0; i <= REGISTER_OPERATIONS_MAX; i++) {
+        post(N1, swapping(i, i));
+    }
+    const struct message_register_state *found = &told(N1, swapping(0, 999))->register_state;
+    assert_true(found->is_unsure && !found->was_changed);
+}
+
+static void a_roster_is_written_by_its_user_and_read_by_all_without_its_name(void **state)
+{
+    (void)state;
+    const struct id ann = user("ann"), ben = user("ben");
+    char name[64] = "mls roster ";
+    id_to_text(&ann, name + strlen(name));
+    struct message change = swapping(0, 1), read = looking();
+    change.register_change.id = read.register_read.id = sharing_id(ID_REGISTER, TEXT(name));
+    world_begin();
+    stage_user(world.stage, &ann);
+    assert_done(N1, change);
+    stage_user(world.stage, &ben);
+    assert_answered(ERR_FORBIDDEN, N1, change);
+    assert_text(told(N1, read)->register_state.value, "1");
+}
+
+static struct message putting(const char *key)
+{
+    const struct wide_column column = column_of(WIDE_LAST, "n", key);
+    return REQUEST(WIDE_WRITE,
+                   .wide_write = {lock(), TEXT(key), .columns = columns_of(&column, 1)});
+}
+
+static void assert_keys(struct message_wide_read read, const char *keys)
+{
+    read.partition = lock();
+    const struct message_wide_page *page =
+        &told(N2, REQUEST(WIDE_READ, .wide_read = read))->wide_page;
+    assert_int_equal(page->row_count, strlen(keys));
+    for (uint32_t i = 0; i < page->row_count; i++) {
+        assert_bytes_equal(page->rows[i].key, slice_of(keys + i, 1));
+    }
+}
+
+static void a_range_is_cleared(void)
+{
+    world_begin();
+    for (char key[] = "a"; key[0] <= 'f'; key[0]++) {
+        done(N1, putting(key));
+    }
+    stage_wait(world.stage, SECOND);
+    struct message clear =
+        REQUEST(WIDE_CLEAR, .wide_clear = {lock(), TEXT("b"), TEXT("f"),
+                                           .stamp = hlc_of_unix_ms(stage_unix_ms(world.stage))});
+    done(N1, putting("c"));
+    world.page_rows = 3;
+    const struct message_wide_page *page = &told_despite_trouble(N1, clear)->wide_page;
+    assert_text(page->next, "d");
+    clear.wide_clear.from = page->next;
+    assert_false(told(N1, clear)->wide_page.more);
+    world.page_rows = 0;
+    assert_keys((struct message_wide_read){.backwards = true}, "fca");
+    assert_keys((struct message_wide_read){.from = TEXT("d"), .to = TEXT("f"), .limit = 1}, "");
+    assert_keys(
+        (struct message_wide_read){
+            .from = TEXT("d"), .to = TEXT("f"), .limit = 1, .backwards = true},
+        "");
+}
+
+static void a_clearing_spares_what_is_outside_its_range_or_later_whatever_goes_wrong(void **state)
+{
+    (void)state;
+    trouble_sweep(a_range_is_cleared);
+}
+
+static void what_is_no_change_in_the_register_of_a_row_holds_up_none(void **state)
+{
+    (void)state;
+    const struct message_wide_write put = putting("a").wide_write;
+    struct message junk = swapping(0, 1), read = looking();
+    junk.register_change.id = read.register_read.id = sharing_row_id(&put.partition, put.key);
+    world_begin();
+    done(N1, junk);
+    assert_true(
+        told(N1, REQUEST(WIDE_CHANGE, .wide_change = {lock(), put.key, .columns = put.columns}))
+            ->wide_page.was_changed);
+    assert_false(told(N2, read)->register_state.is_set);
+}
+
+static void each_of_several_conditions_counts(void **state)
+{
+    (void)state;
+    const struct wide_column has[] = {
+        column_of(WIDE_LAST, "a", "1"), column_of(WIDE_LAST, "c", "2"),
+        column_of(WIDE_FIRST, "a", "3"), column_of(WIDE_ELEMENT, "s", "x")};
+    const struct wide_column lacks[] = {
+        column_of(WIDE_LAST, "b", "1"), column_of(WIDE_LAST, "d", "2"),
+        column_of(WIDE_GREATEST, "a", "3"), column_of(WIDE_ELEMENT, "s", "y")};
+    const struct slice row =
+        wide_row_make(&(struct message_wide_write){.key = filler(1), .columns = columns_of(has, 4)},
+                      100, &world.arena);
+    for (unsigned lacking = 0; lacking < 16; lacking++) {
+        struct wide_column mixed[4];
+        for (unsigned i = 0; i < 4; i++) {
+            mixed[i] = (lacking >> i & 1) != 0 ? lacks[i] : has[i];
+        }
+        assert_int_equal(
+            wide_row_meets(row, 1, &(struct message_wide_change){.has = columns_of(mixed, 4)}),
+            lacking == 0);
+        assert_int_equal(
+            wide_row_meets(row, 1, &(struct message_wide_change){.lacks = columns_of(mixed, 4)}),
+            lacking == 15);
+    }
+}
+
 int test_coordinator_rows(void)
 {
     const struct CMUnitTest tests[] = {
@@ -516,6 +661,13 @@ int test_coordinator_rows(void)
         WORLD_TEST(a_row_shows_the_columns_that_are_asked_for_while_they_last),
         WORLD_TEST(who_shares_a_round_finds_the_register_as_those_before_have_left_it),
         WORLD_TEST(a_state_that_contradicts_itself_is_refused),
+        WORLD_TEST(rounds_of_many_registers_at_once_are_each_their_own),
+        WORLD_TEST(a_value_is_told_to_who_has_taken_it_and_to_nobody_who_came_too_late),
+        WORLD_TEST(who_comes_with_a_revision_of_long_ago_is_told_that_nobody_knows),
+        WORLD_TEST(a_roster_is_written_by_its_user_and_read_by_all_without_its_name),
+        WORLD_TEST(a_clearing_spares_what_is_outside_its_range_or_later_whatever_goes_wrong),
+        WORLD_TEST(what_is_no_change_in_the_register_of_a_row_holds_up_none),
+        WORLD_TEST(each_of_several_conditions_counts),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
