@@ -150,6 +150,18 @@ static void assert_in_order(struct slice keys, bool backwards)
     }
 }
 
+static void fanout_check(const struct message_fanout *fanout)
+{
+    const bool is_of_coming = fanout->kind == HAPPENED_JOINED || fanout->kind == HAPPENED_CHANNEL;
+    assert_int_equal(fanout->members_version != 0, fanout->is_channel && !is_of_coming);
+    assert_true(fanout->kind == HAPPENED_MESSAGE || fanout->mentioned_count == 0);
+    for (uint32_t i = 0; i < fanout->user_count; i++) {
+        for (uint32_t k = 0; k < i; k++) {
+            assert_false(id_equal(&fanout->users[k], &fanout->users[i]));
+        }
+    }
+}
+
 static void request_count(const struct message *message)
 {
     world.sent[message->type]++;
@@ -159,6 +171,8 @@ static void request_count(const struct message *message)
         world.reads_of[message->read.table]++;
     } else if (message->type == MESSAGE_WRITE) {
         world.writes_to[message->write.partition_kind]++;
+    } else if (message->type == MESSAGE_FANOUT) {
+        fanout_check(&message->fanout);
     }
 }
 
@@ -169,6 +183,7 @@ static bool watch(uint16_t node, struct effect *effect)
         return true;
     }
     if (effect->type == EFFECT_SEND) {
+        assert_false(world.stage->players[effect->send.node].is_dead);
         request_count(effect->send.message);
         if (trouble.is_on && trouble.kind != TROUBLE_MISHAP && !step_passes(effect)) {
             return false;

@@ -180,5 +180,6 @@ int test_coordinator_steps(void);
 int test_coordinator_owners(void);
 int test_coordinator_messages(void);
 int test_coordinator_replicas(void);
+int test_coordinator_races(void);
 
 #endif

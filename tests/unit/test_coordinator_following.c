@@ -201,7 +201,9 @@ static void channels_that_were_left_leave_their_room_to_others_on_whichever_page
         const struct message hello = done(N1, sending("u0", "ann", "hello"));
         assert_true(ben_has(&hello));
     }
+    counts_reset();
     assert_int_equal(unread_of("ben", "u0"), 2);
+    assert_int_equal(world.reads_of[TABLE_RECENT], 1);
 }
 
 static void channels_are_found_behind_the_row_of_a_device_with_the_last_id(void **state)
@@ -284,6 +286,9 @@ static void a_silent_replica_is_passed_over_and_waited_for_only_where_no_quorum_
         stage_node_release(world.stage, N3);
         device_listen(&ben);
         assert_true(session->is_complete && ben.error == COLUMBA_OK);
+        counts_reset();
+        stage_wait(world.stage, SESSION_WAIT_MS);
+        assert_int_equal(world.sent[MESSAGE_LOG_READ], 2 * 2); /* each is asked again */
         world_renew();
     }
 }
@@ -478,6 +483,137 @@ static void who_came_by_a_clock_that_was_ahead_has_what_lies_before_some_deleted
     }
 }
 
+static void a_message_whose_body_was_settled_counts_as_sent_at_the_time_in_its_id(void **state)
+{
+    (void)state;
+    ben_pauses();
+    done(N1,
+         setting("news", "", (struct message_conversation_set){.history = HISTORY_FROM_JOINING}));
+    done(N1, acting(ACT_ADD, "news", "", "dan"));
+    ben = (struct device){.user = "dan", .node = N2};
+    assert_true(device_step(&ben));
+    stage_wait(world.stage, SECOND);
+    struct message send = done_alone(N1, sending("news", "ann", "one"));
+    send.send.content = sending("news", "ann", "another").send.content;
+    done_alone(N2, send);
+    stage_wait(world.stage, CALM_MS);
+    assert_true(ben_has(&send));
+    const struct message read =
+        REQUEST(HISTORY_READ, .history_read = {conversation("news"), .reader = user("dan")});
+    assert_int_equal(told(N1, read)->history.row_count, 1);
+}
+
+static void a_message_that_is_undecided_holds_up_no_count_of_a_channel(void **state)
+{
+    (void)state;
+    ben_pauses();
+    stage_node_dies(world.stage, N2);
+    struct message send = done(N1, sending("news", "ann", "one"));
+    stage_node_returns(world.stage, N2);
+    stage_node_dies(world.stage, N3);
+    send.send.content = sending("news", "ann", "another").send.content;
+    done_alone(N2, send);
+    assert_int_equal(unread_of("ben", "news"), 2);
+}
+
+static void a_message_of_a_clock_that_is_ahead_stays_unread_for_who_leaves_right_after_it(
+    void **state)
+{
+    (void)state;
+    ben_pauses();
+    stage_clocks_jump(world.stage, CALM_MS);
+    const struct message send = sending("news", "ann", "hello");
+    stage_clocks_jump(world.stage, -9 * (int64_t)SECOND);
+    done(N1, send);
+    done(N1, acting(ACT_REMOVE, "news", "", "ben"));
+    assert_int_equal(unread_of("ben", "news"), 2);
+}
+
+static void the_end_of_a_channel_that_was_left_is_told_on_whichever_page_the_devices_row_is(
+    void **state)
+{
+    (void)state;
+    ben_pauses();
+    const struct message last = done(N1, sending("news", "ann", "farewell"));
+    done(N1, acting(ACT_REMOVE, "news", "", "ben"));
+    ben_moves_to(N3);
+    world.page_rows = 1;
+    assert_true(ben_has(&last));
+}
+
+static bool refuses_the_channels_log(uint16_t node, struct effect *effect)
+{
+    const struct id news = conversation("news");
+    const struct message *read = request_in(effect, MESSAGE_LOG_READ);
+    return read == NULL || !id_equal(&read->log_read.user, &news) ||
+           peer_says(node, effect, REQUEST(LOG, .log.error = ERR_IO));
+}
+
+static void a_channel_that_was_left_keeps_no_device_from_being_complete_and_is_told_when_it_can_be(
+    void **state)
+{
+    (void)state;
+    ben_pauses();
+    world.meddle = loses_fanouts_to_n2;
+    const struct message last = done(N1, sending("news", "ann", "farewell"));
+    world.meddle = refuses_the_channels_log;
+    done(N1, acting(ACT_REMOVE, "news", "", "ben"));
+    ben_moves_to(N2);
+    assert_true(!ben_has(&last) && ben.last->is_complete);
+    world_mend();
+    assert_true(ben_has(&last));
+}
+
+static unsigned places_written;
+
+static bool counts_places(uint16_t node, struct effect *effect)
+{
+    places_written += node == N3 && effect->type == EFFECT_MERGE &&
+                      row_key_table(effect->write.key) == TABLE_FOLLOWED;
+    return true;
+}
+
+static void a_place_in_a_channel_is_written_down_once_a_minute_and_only_if_it_has_moved(
+    void **state)
+{
+    (void)state;
+    ben_pauses();
+    world.meddle = counts_places;
+    for (unsigned second = 0; second < 240; second++) {
+        if (second < 40) {
+            done(N1, sending("news", "ann", "hello"));
+        }
+        assert_true(second != 40 || places_written == 0);
+        places_written = second == 0 || second == 150 ? 0 : places_written;
+        device_listen(&ben);
+        stage_wait(world.stage, SECOND);
+    }
+    assert_int_equal(places_written, 0);
+}
+
+static void a_place_in_a_channels_log_that_was_lost_gives_way_to_the_one_that_is_kept(void **state)
+{
+    (void)state;
+    struct message_position positions[2 * STAGE_NODES];
+    ben_pauses();
+    struct message_sync_events cursor = *ben.last;
+    assert_int_equal(cursor.position_count, COUNT_OF(positions));
+    cursor.positions = memcpy(positions, cursor.positions, sizeof positions);
+    for (unsigned i = 0; i < 3; i++) {
+        device_listen(&ben);
+        stage_wait(world.stage, SESSION_WAIT_MS);
+    }
+    device_listen(&ben);
+    ben_says_goodbye();
+    for (unsigned i = STAGE_NODES; i < COUNT_OF(positions); i++) {
+        positions[i].incarnation += 100;
+        positions[i].sequence += 100;
+    }
+    ben.last = &cursor;
+    device_listen(&ben);
+    assert_int_equal(ben.count, 0);
+}
+
 int test_coordinator_following(void)
 {
     const struct CMUnitTest tests[] = {
@@ -503,6 +639,14 @@ int test_coordinator_following(void)
         WORLD_TEST(of_a_channel_that_was_left_long_ago_nothing_later_is_unread_or_the_newest),
         WORLD_TEST(a_channels_messages_are_looked_up_for_an_inbox_only_around_the_time_of_joining),
         WORLD_TEST(who_came_by_a_clock_that_was_ahead_has_what_lies_before_some_deleted_messages),
+        WORLD_TEST(a_message_whose_body_was_settled_counts_as_sent_at_the_time_in_its_id),
+        WORLD_TEST(a_message_that_is_undecided_holds_up_no_count_of_a_channel),
+        WORLD_TEST(a_message_of_a_clock_that_is_ahead_stays_unread_for_who_leaves_right_after_it),
+        WORLD_TEST(the_end_of_a_channel_that_was_left_is_told_on_whichever_page_the_devices_row_is),
+        WORLD_TEST(
+            a_channel_that_was_left_keeps_no_device_from_being_complete_and_is_told_when_it_can_be),
+        WORLD_TEST(a_place_in_a_channel_is_written_down_once_a_minute_and_only_if_it_has_moved),
+        WORLD_TEST(a_place_in_a_channels_log_that_was_lost_gives_way_to_the_one_that_is_kept),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

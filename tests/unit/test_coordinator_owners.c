@@ -172,6 +172,8 @@ static void an_act_is_told_to_the_same_users_by_its_coordinator_and_by_who_takes
             world_mend();
             for (unsigned k = 0; k < COUNT_OF(devices); k++) {
                 heard[k] = news_of(&devices[k]);
+                /* Who has joined is told by whom. */
+                assert_true(heard[k] != 'j' || devices[k].heard[0].event.record.size > 0);
             }
             assert_string_equal(heard, cases[i].heard);
         }

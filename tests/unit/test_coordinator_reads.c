@@ -704,6 +704,17 @@ static void a_page_of_rows_that_says_more_and_not_where_stops_no_node(void **sta
     }
 }
 
+static void a_change_waits_longer_than_a_page_for_the_replica_that_would_decide(void **state)
+{
+    (void)state;
+    const struct message send = two_bodies_begin();
+    stage_node_hold(world.stage, N3);
+    const uint64_t asked = post(N1, changing(CHANGE_REACTION, &send, "ben"));
+    stage_wait(world.stage, 15 * settings.speculative_read_ms);
+    stage_node_release(world.stage, N3);
+    assert_int_equal(error_of(answer_to(asked)), COLUMBA_OK);
+}
+
 int test_coordinator_reads(void)
 {
     const struct CMUnitTest tests[] = {
@@ -734,6 +745,7 @@ int test_coordinator_reads(void)
         WORLD_TEST(a_message_that_one_replica_knows_to_be_deleted_needs_no_decision),
         WORLD_TEST(a_merged_page_is_no_longer_than_any_other),
         WORLD_TEST(a_page_of_rows_that_says_more_and_not_where_stops_no_node),
+        WORLD_TEST(a_change_waits_longer_than_a_page_for_the_replica_that_would_decide),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -450,6 +450,7 @@ static void hints_that_are_kept_before_the_older_ones_are_counted_add_to_those(v
     stage_wait(world.stage, 5 * SECOND);
     assert_true(hinted_for(N3).messages == 3 && hinted_for(N3).since_ms == since_ms);
     world_mend();
+    assert_int_equal(counted(N1).hints_delivered, 3 + 2);
     stage_node_restarts(world.stage, N1);
     assert_int_equal(hinted_for(N3).since_ms + hinted_for(N3).messages, 0);
 }
@@ -508,6 +509,71 @@ static void a_hint_is_taken_though_the_members_have_changed_since(void **state)
     assert_int_equal(counted(N3).takeovers, 0);
 }
 
+static void a_start_delivers_its_hints_at_once(void **state)
+{
+    (void)state;
+    world_begin();
+    stage_node_full(world.stage, N3, true);
+    token_set();
+    stage_node_full(world.stage, N3, false);
+    stage_node_restarts(world.stage, N1);
+    assert_int_equal(counted(N1).hints_delivered, 1);
+}
+
+/* ---- a disk that does not keep up ---- */
+
+static void batch_fill(uint16_t node)
+{
+    struct batch *batch = &stage_core(world.stage, node)->batch;
+    stage_disk_stalls(world.stage, node, true);
+    batch->has_writes = true;
+    while (batch_has_room(batch)) {
+        batch_wait(batch, &(struct waiter){.kind = WAITER_OP, .to.op = UINT32_MAX});
+    }
+}
+
+static void a_node_on_whose_disk_too_much_waits_wakes_nobody_and_lets_no_unlinked_device_in(
+    void **state)
+{
+    (void)state;
+    const struct message sync = asking(&(struct device){.user = "ann"});
+    waking_begin();
+    done(N2, sync);
+    stage_disk_stalls(world.stage, N1, true);
+    done(N2, REQUEST(DEVICE_UNLINK, .device_unlink = {sync.sync.user, sync.sync.device}));
+    batch_fill(N1);
+    assert_answered(ERR_OVERLOADED, N1, sync);
+    done(N1, sending("club", "ann", "hello"));
+    assert_int_equal(counted(N1).pushes_dropped, 1);
+}
+
+static void devices_are_woken_by_another_node_where_the_coordinators_disk_fails(void **state)
+{
+    (void)state;
+    waking_begin();
+    stage_disk_stalls(world.stage, N1, true);
+    done(N1, sending("club", "ann", "hello"));
+    stage_commits_fail(world.stage, N1);
+    stage_disk_stalls(world.stage, N1, false);
+    stage_node_restarts(world.stage, N1);
+    stage_wait(world.stage, CALM_MS);
+    assert_int_equal(woken_by[N2] + woken_by[N3], 1);
+}
+
+static void a_device_that_was_unlinked_is_not_woken_by_a_later_token(void **state)
+{
+    (void)state;
+    const struct message sync = asking(&(struct device){.user = "ben"});
+    waking_begin();
+    done(N2, sync);
+    done(N2, REQUEST(DEVICE_UNLINK, .device_unlink = {sync.sync.user, sync.sync.device}));
+    done(N1,
+         REQUEST(DEVICE_SET, .device_set = {TEXT("ben"), TEXT("phone"), .push_token = filler(1)}));
+    done(N1, sending("club", "ann", "hello"));
+    stage_wait(world.stage, CALM_MS);
+    assert_int_equal(woken_by[N1], 0);
+}
+
 int test_coordinator_replicas(void)
 {
     const struct CMUnitTest tests[] = {
@@ -535,6 +601,10 @@ int test_coordinator_replicas(void)
         WORLD_TEST(
             hints_that_are_given_up_before_they_are_on_the_disk_go_too_and_their_window_with_them),
         WORLD_TEST(a_hint_is_taken_though_the_members_have_changed_since),
+        WORLD_TEST(a_start_delivers_its_hints_at_once),
+        WORLD_TEST(a_node_on_whose_disk_too_much_waits_wakes_nobody_and_lets_no_unlinked_device_in),
+        WORLD_TEST(devices_are_woken_by_another_node_where_the_coordinators_disk_fails),
+        WORLD_TEST(a_device_that_was_unlinked_is_not_woken_by_a_later_token),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

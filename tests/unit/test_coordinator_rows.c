@@ -58,6 +58,7 @@ static void who_comes_during_a_round_is_served_by_the_next_up_to_a_limit(void **
         post(N1, looking());
     }
     assert_answered(ERR_OVERLOADED, N1, looking());
+    assert_int_equal(counted(N1).overloaded, 1);
     assert_int_equal(error_of(answer_to(first + REGISTER_WAITING_MAX)), COLUMBA_OK);
     assert_int_equal(world.sent[MESSAGE_BALLOT], 2 * 2);
 }

@@ -239,6 +239,132 @@ static void what_has_just_come_is_told_in_answers_of_the_size_that_is_asked_for(
     }
 }
 
+/* He has the first of three messages that share a row of the log. */
+static void ben_is_within_a_row(struct message sends[3])
+{
+    ben_pauses_in("club", "ann ben");
+    ben_listens_for(2 * SESSION_WAIT_MS);
+    for (unsigned i = 0; i < 3; i++) {
+        sends[i] = done(N1, sending("club", "ann", "hello"));
+    }
+    ben = (struct device){.user = "ben", .node = N2, .limit = 1, .session = 1, .last = ben.last};
+    assert_true(device_step(&ben));
+    assert_true(id_equal(&ben.heard[0].event.message, &sends[0].send.message));
+}
+
+static void a_device_that_has_left_within_a_row_goes_on_there(void **state)
+{
+    (void)state;
+    struct message sends[3];
+    ben_is_within_a_row(sends);
+    struct message goodbye = asking(&ben);
+    goodbye.sync.is_last = true;
+    done(N2, goodbye);
+    ben_comes_back(N2, false);
+    assert_true(id_equal(&ben.heard[0].event.message, &sends[1].send.message));
+}
+
+static void a_place_in_a_log_that_was_lost_passes_nothing_of_the_new_one_and_is_no_gap(void **state)
+{
+    (void)state;
+    struct message sends[3];
+    struct message_position positions[STAGE_NODES];
+    ben_is_within_a_row(sends);
+    ben.limit = 0;
+    ben.session++;
+    struct message request = asking(&ben);
+    request.sync.was_placed = false;
+    request.sync.positions = memcpy(positions, request.sync.positions, sizeof positions);
+    for (unsigned i = 0; i < STAGE_NODES; i++) {
+        positions[i].incarnation += 100;
+        positions[i].sequence = positions[i].skip > 0 ? positions[i].sequence : 1;
+    }
+    const struct message_sync_events *news = &told(N2, request)->sync_events;
+    assert_true(news->event_count >= 3 && !news->has_gap);
+    assert_true(id_equal(&news->events[news->event_count - 3].message, &sends[0].send.message));
+}
+
+static void a_message_that_is_sent_again_is_told_once_and_its_lifetime_costs_no_read(void **state)
+{
+    (void)state;
+    ben_pauses_in("club", "ann ben");
+    const struct message send = sending_content("club", "ann", (struct content){.lifetime_s = 60});
+    counts_reset();
+    for (unsigned i = 0; i < 2; i++) {
+        done(N1, send);
+        device_listen(&ben);
+    }
+    assert_int_equal(ben.count, 1);
+    assert_int_equal(ben.heard[0].row->lifetime_s, 60);
+    assert_int_equal(world.reads_of[TABLE_MEMBER], 0);
+}
+
+static void a_group_that_is_joined_or_left_has_no_log_to_be_read(void **state)
+{
+    (void)state;
+    ben_pauses_in("club", "ann ben");
+    device_listen(&ben);
+    counts_reset();
+    done(N1, creating("other", "ann", "ben"));
+    done(N1, acting(ACT_REMOVE, "club", "", "ben"));
+    device_listen(&ben);
+    assert_int_equal(ben.count, 2);
+    assert_int_equal(world.sent[MESSAGE_LOG_READ], 0);
+}
+
+static void a_device_that_is_back_is_there_at_once(void **state)
+{
+    (void)state;
+    const struct message read = REQUEST(PRESENCE_READ, .presence_read.user = user("ben"));
+    ben_pauses_in("club", "ann ben");
+    struct message goodbye = asking(&ben);
+    goodbye.sync.is_last = true;
+    done(N2, goodbye);
+    ben_comes_back(N3, true);
+    assert_true(told(N1, read)->presence.is_online);
+}
+
+static void reactions_come_as_they_are_from_each_conversation_of_an_answer(void **state)
+{
+    (void)state;
+    ben_pauses_in("u0", "ann ben");
+    done(N1, creating("u1", "", "ann ben"));
+    for (unsigned i = 0; i < 2; i++) {
+        const struct message send = done(N1, sending(name_of(i), "ann", "hello"));
+        done(N1, changing(CHANGE_REACTION, &send, "ann"));
+        done(N1, changing(CHANGE_EDIT, &send, "ann"));
+    }
+    assert_true(device_step(&ben) && ben.last->row_count == 2);
+    const struct message_inbox *inbox =
+        &told(N1, REQUEST(INBOX_READ, .inbox_read = {user("ben"), .with_previews = true}))->inbox;
+    for (unsigned i = 0; i < 2; i++) {
+        const struct message_history_row *row = told(N1, history_of(name_of(i)))->history.rows;
+        assert_bytes_equal(ben.last->rows[i].marks, row->marks);
+        assert_bytes_equal(ben.last->rows[i].edited, row->edited);
+        assert_bytes_equal(inbox->previews[1 - i].edited, row->edited);
+    }
+}
+
+static void columns_count_for_what_an_answer_has_room_for(void **state)
+{
+    (void)state;
+    enum { COLUMNS = 8, COUNT = PAGE_MAX_BYTES / BODY_MAX_BYTES - 1 };
+    const struct content longest = {.body = filler(BODY_MAX_BYTES)};
+    ben_pauses_in("club", "ann ben");
+    for (unsigned i = 0; i < COUNT; i++) {
+        const struct message send = done(N1, sending_content("club", "ann", longest));
+        for (unsigned k = 1; i < 2 && k <= COLUMNS; k++) {
+            struct message column = changing(CHANGE_COLUMN, &send, "ann");
+            column.change.key = filler(k);
+            column.change.content = slice_of(
+                arena_allocate_zero(&world.arena, COLUMN_MARK_MAX_BYTES), COLUMN_MARK_MAX_BYTES);
+            done(N1, column);
+        }
+    }
+    assert_true(device_step(&ben));
+    assert_int_equal(ben.last->row_count, COUNT - 1);
+}
+
 int test_coordinator_sessions(void)
 {
     const struct CMUnitTest tests[] = {
@@ -253,6 +379,13 @@ int test_coordinator_sessions(void)
         WORLD_TEST(what_was_told_as_it_came_is_not_told_to_a_later_session),
         WORLD_TEST(what_waits_in_the_queue_is_not_passed_with_what_was_told),
         WORLD_TEST(what_has_just_come_is_told_in_answers_of_the_size_that_is_asked_for),
+        WORLD_TEST(a_device_that_has_left_within_a_row_goes_on_there),
+        WORLD_TEST(a_place_in_a_log_that_was_lost_passes_nothing_of_the_new_one_and_is_no_gap),
+        WORLD_TEST(a_message_that_is_sent_again_is_told_once_and_its_lifetime_costs_no_read),
+        WORLD_TEST(a_group_that_is_joined_or_left_has_no_log_to_be_read),
+        WORLD_TEST(a_device_that_is_back_is_there_at_once),
+        WORLD_TEST(reactions_come_as_they_are_from_each_conversation_of_an_answer),
+        WORLD_TEST(columns_count_for_what_an_answer_has_room_for),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -61,6 +61,18 @@ static bool step_begin(struct core *core, struct op *op, struct step step, op_ne
     return false;
 }
 
+__typeof__(arena_copy) __real_arena_copy;
+static op_next *readers[STAGE_NODES][4096];
+
+/* In all tests of the program a page goes with its step, as where the own disk answers last. */
+static void page_hand_on(struct core *core, struct op *op)
+{
+    if (op->status.error == COLUMBA_OK && op->read->packed.size > 0) {
+        (void)__real_arena_copy(&core->effects.arena, op->read->packed, &op->read->packed);
+    }
+    readers[core->config.self][op->index](core, op);
+}
+
 /* The linker leads here. */
 __typeof__(read_start) __real_read_start, __wrap_read_start;
 __typeof__(write_start) __real_write_start, __wrap_write_start;
@@ -69,7 +81,9 @@ void __wrap_read_start(struct core *core, struct op *op, const struct partition 
                        const struct message_read *query, enum consistency level, op_next *next)
 {
     if (step_begin(core, op, (struct step){query->table, false, level}, next)) {
-        __real_read_start(core, op, partition, query, level, next);
+        assert_true(op->index < COUNT_OF(readers[0]));
+        readers[core->config.self][op->index] = next;
+        __real_read_start(core, op, partition, query, level, page_hand_on);
     }
 }
 
