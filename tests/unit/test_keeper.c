@@ -441,6 +441,83 @@ static void to_hear_of_a_newer_version_changes_nothing_about_older_ones(void **s
     assert_false(cluster_takes(&core->cluster, 1));
 }
 
+static void who_parts_is_not_waited_for_if_it_is_gone_or_goes_on(void **state)
+{
+    (void)state;
+    for (unsigned is_gone = 0; is_gone <= 1; is_gone++) {
+        topology_destroy(two_part(0));
+        struct topology_node *away = (void *)(uintptr_t)&topology->nodes[3];
+        *(is_gone ? &away->is_gone : &away->goes_on) = true;
+        const struct member_view done = keeper_view(&keeper);
+        struct member_view views[NODES] = {done, done, done, {.is_there = false}};
+        assert_int_equal(keeper_look(&keeper, views, SECOND), KEEPER_REST);
+        assert_int_equal(keeper_look(&keeper, views, SECOND + KEEPER_GONE_MS), KEEPER_PROPOSE);
+        keeper_clear(NULL);
+    }
+}
+
+static void each_absence_goes_to_the_next_keeper_as_far_as_its_clock_reaches_back(void **state)
+{
+    (void)state;
+    static struct keeper_absences absences = {.count = 3, .for_ms = {1, 5 * SECOND, 20 * SECOND}};
+    keeper_make(0, NODES);
+    memset(&absences.hosts[0], 0xee, sizeof absences.hosts[0]); /* it has left */
+    absences.hosts[1] = topology->nodes[3].host_id;
+    absences.hosts[2] = topology->nodes[1].host_id;
+    keeper_absences_set(&keeper, &absences, 10 * SECOND);
+    keeper_absences_get(&keeper, 11 * SECOND, &absences);
+    assert_int_equal(absences.count, 2);
+    assert_true(id_equal(&absences.hosts[0], &topology->nodes[1].host_id));
+    assert_true(id_equal(&absences.hosts[1], &topology->nodes[3].host_id));
+    assert_int_equal(absences.for_ms[0], 11 * SECOND - 1);
+    assert_int_equal(absences.for_ms[1], 6 * SECOND);
+    keeper_clear(NULL);
+}
+
+#define MANY 20u
+
+/* `out`: a bit for each that has left. */
+static struct topology *ring_of_many(uint64_t version, uint32_t out)
+{
+    struct ring_cluster *cluster = ring_cluster_create(MANY);
+    uint64_t tokens[MANY];
+    for (unsigned i = 0; i < MANY; i++) {
+        tokens[i] = i;
+        ring_cluster_tokens(cluster, i, &tokens[i], 1);
+        cluster->nodes[i].state = (out >> i & 1) != 0 ? MEMBER_LEFT : MEMBER_NORMAL;
+    }
+    ring_cluster_factor(cluster, "dc1", 3);
+    cluster->spec.version = version;
+    struct topology *ring = ring_cluster_topology(cluster);
+    ring_cluster_destroy(cluster);
+    return ring;
+}
+
+/* One has not taken the version up; who is out itself sees only that one. */
+static void among_many_nodes_just_those_that_are_out_are_not_waited_for(void **state)
+{
+    (void)state;
+    const uint32_t out = 1u << 2 | 1u << 9 | 1u << 15 | 1u << 16;
+    struct topology *ring = ring_of_many(2, 0), *newer = ring_of_many(3, out);
+    keeper_make(0, NODES);
+    for (unsigned round = 0; round < 2 * (MANY - 1); round++) {
+        const unsigned late = round / 2, is_out = round % 2;
+        struct member_view views[MANY];
+        for (unsigned i = 0; i < MANY; i++) {
+            views[i] = (struct member_view){.is_there = !is_out || i == late,
+                                            .version = i == late ? 2 : 3};
+        }
+        keeper_init(&keeper, core, ring, is_out ? 9 : MANY - 1, 2, 2);
+        keeper_learn(&keeper, &(struct keeper_news){newer, false}, views, SECOND);
+        assert_int_equal(keeper_look(&keeper, views, SECOND), KEEPER_REST);
+        assert_int_equal(keeper_look(&keeper, views, 2 * SECOND),
+                         (out >> late & 1) != 0 ? KEEPER_TAKE_UP : KEEPER_REST);
+    }
+    topology_destroy(ring);
+    topology_destroy(newer);
+    keeper_clear(NULL);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -478,6 +555,9 @@ int main(void)
                                   keeper_clear),
         cmocka_unit_test_teardown(to_hear_of_a_newer_version_changes_nothing_about_older_ones,
                                   keeper_clear),
+        cmocka_unit_test(who_parts_is_not_waited_for_if_it_is_gone_or_goes_on),
+        cmocka_unit_test(each_absence_goes_to_the_next_keeper_as_far_as_its_clock_reaches_back),
+        cmocka_unit_test(among_many_nodes_just_those_that_are_out_are_not_waited_for),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

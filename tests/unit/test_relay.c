@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 #include "node/core/coordinator/fanout.h"
+#include "node/core/coordinator/position.h"
 #include "node/core/coordinator/read.h"
 #include "node/core/coordinator/write.h"
 #include "node/core/state.h"
@@ -381,6 +382,81 @@ static void a_write_at_one_is_not_left_to_the_replica_that_gives_the_range_up(vo
     end();
 }
 
+static void connection_lose(uint16_t node)
+{
+    core_step(core, &(struct event){.type = EVENT_PEER, .peer = {.node = node, .alive = true}});
+}
+
+/* Who is to hand it on, and how many others are sent it. */
+static unsigned relays_of_a_write(unsigned *out_others)
+{
+    const struct partition partition = partition_conversation(&core->cluster, &(struct id){{1}});
+    const struct message_write write = {.packed = slice_of_text("a row")};
+    struct effect effect;
+    struct letter letter;
+    unsigned relays = 0;
+    write_start(core, op_begin(core), &partition, &write, CONSISTENCY_LOCAL_QUORUM, passed_over);
+    assert_true(mail_take(&core->mail, &letter));
+    for (*out_others = 0; core_effect_next(core, &effect);) {
+        const bool hands_on = effect.send.message->write.relay_count > 0;
+        relays |= hands_on ? 1u << effect.send.node : 0;
+        *out_others += !hands_on;
+    }
+    return relays;
+}
+
+static void those_of_the_other_data_centre_take_turns_in_handing_on_while_they_can_be_reached(
+    void **state)
+{
+    (void)state;
+    static const unsigned in_turn[] = {07, 06, 0}, besides[] = {2, 3, 5};
+    make(4);
+    for (uint16_t lost = 0; lost < 3; lost++) {
+        unsigned relays = 0, others;
+        for (unsigned turn = 0; turn < 3; turn++) {
+            relays |= relays_of_a_write(&others);
+            assert_int_equal(others, besides[lost]);
+        }
+        assert_int_equal(relays, in_turn[lost]);
+        connection_lose(lost);
+    }
+    end();
+}
+
+static void a_read_goes_to_another_data_centre_rather_than_wait_for_a_connection(void **state)
+{
+    (void)state;
+    const struct replica_set all = {.count = 6, .settled = 6, .node = {0, 1, 2, 3, 4, 5}};
+    make(4);
+    assert_int_equal(asked_for_rows(op_begin(core), &all, CONSISTENCY_LOCAL_QUORUM) & 027, 020);
+    connection_lose(0);
+    connection_lose(1);
+    connection_lose(3);
+    for (unsigned turn = 0; turn < NODES; turn++) {
+        assert_int_equal(asked_for_rows(op_begin(core), &all, CONSISTENCY_TWO), 060);
+        assert_int_equal(asked_for_rows(op_begin(core), &all, CONSISTENCY_THREE), 064);
+        assert_int_equal(asked_for_rows(op_begin(core), &all, CONSISTENCY_QUORUM), 074);
+    }
+    end();
+}
+
+static void a_device_has_everything_with_the_logs_of_a_quorum_of_its_nodes_data_centre(void **state)
+{
+    (void)state;
+    const struct session_log log = {.owner = {{1}}, .position_count = NODES};
+    make(4);
+    const struct partition owner = partition_user(&core->cluster, &log.owner);
+    assert_int_equal(position_quorum(&core->cluster, &log), 2);
+    for (uint16_t positions = 0; positions < 1u << NODES; positions++) {
+        unsigned here = 0;
+        for (unsigned i = 0; i < NODES; i++) {
+            here += (positions >> i & 1) != 0 && partition_node(&core->cluster, &owner, i) >= 3;
+        }
+        assert_int_equal(position_are_quorum(&core->cluster, &log, positions), here >= 2);
+    }
+    end();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -394,6 +470,11 @@ int main(void)
         cmocka_unit_test(who_is_being_given_a_range_reads_it_from_the_others),
         cmocka_unit_test(who_hands_on_a_range_reads_its_own_rows_too_until_it_has_let_go),
         cmocka_unit_test(a_write_at_one_is_not_left_to_the_replica_that_gives_the_range_up),
+        cmocka_unit_test(
+            those_of_the_other_data_centre_take_turns_in_handing_on_while_they_can_be_reached),
+        cmocka_unit_test(a_read_goes_to_another_data_centre_rather_than_wait_for_a_connection),
+        cmocka_unit_test(
+            a_device_has_everything_with_the_logs_of_a_quorum_of_its_nodes_data_centre),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

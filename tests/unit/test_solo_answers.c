@@ -524,6 +524,51 @@ static void a_ballot_that_is_granted_after_its_taking_back_was_given_up_just_end
     assert_int_equal(solo_counters().operations, 0);
 }
 
+static char bodies[5]; /* by node; 0: none */
+static uint16_t refuser;
+
+/* Who has none takes the leading one, "a"; one of them only after another has. */
+static const struct message *peers_vote(const struct said *asked)
+{
+    const struct message *request = &asked->message;
+    char *body = &bodies[asked->to];
+    if (request->type == MESSAGE_WRITE) {
+        const bool takes = asked->to != refuser || memchr(bodies + 3, 'a', 2) != NULL;
+        *body = *body == 0 && takes ? 'a' : *body;
+        return message_kept(MESSAGE(WRITTEN, .written.error = takes ? COLUMBA_OK : ERR_OVERLOADED));
+    }
+    struct message answer = rows_make('A', request); /* a digest differs in any case */
+    if (answer.rows.digest.size == 0) {
+        answer.rows.row_count = *body != 0;
+        answer.rows.packed =
+            *body == 0 ? NOTHING
+                       : packed_of(TABLE_MESSAGE, message_key(disputed),
+                                   (struct cell){.column = COLUMN_MESSAGE_CONTENT,
+                                                 .timestamp = (uint64_t)*body,
+                                                 .value = text_of("ann", (char[]){*body, 0})});
+    }
+    return message_kept(&answer);
+}
+
+static void of_five_replicas_all_that_are_given_a_body_to_decide_are_heard(void **state)
+{
+    (void)state;
+    for (refuser = 3; refuser <= 4; refuser++) {
+        solo_reopen(5, 5);
+        solo_start();
+        disputed = id_at(solo.unix_ms, "ann");
+        memcpy(bodies, "\0ab\0", sizeof bodies);
+        solo.peers = peers_vote;
+        const struct message *answer =
+            ask(MESSAGE(HISTORY_READ,
+                        .history_read = {conversation_of("club"), .consistency = CONSISTENCY_ALL}));
+        assert_int_equal(error_of(answer), COLUMBA_OK);
+        assert_bytes_equal(answer->history.rows->content, text_of("ann", "a"));
+        /* Digests, rows, and rows once more. */
+        assert_int_equal(solo_sent_count(MESSAGE_READ), 3 * 4);
+    }
+}
+
 int test_solo_answers(void)
 {
     const struct CMUnitTest tests[] = {
@@ -538,6 +583,7 @@ int test_solo_answers(void)
         TEST(who_is_outbid_at_either_step_tries_for_the_time_of_a_write_and_no_longer),
         TEST(who_takes_a_change_of_the_ring_back_proposes_nothing_else),
         TEST(a_ballot_that_is_granted_after_its_taking_back_was_given_up_just_ends),
+        TEST(of_five_replicas_all_that_are_given_a_body_to_decide_are_heard),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
