@@ -186,9 +186,9 @@ static void channels_that_were_left_leave_their_room_to_others_on_whichever_page
     settings.fanout_members_max = 1;
     settings.followed_max = 3;
     world_begin();
-    for (unsigned i = 0; i < 8; i++) {
+    for (unsigned i = 0; i < 12; i++) {
         done(N1, creating(name_of(i), "", "ann ben"));
-        if (i > 0) {
+        if (i >= 3) {
             done(N1, acting(ACT_REMOVE, name_of(i), "", "ben"));
         }
     }
@@ -203,7 +203,7 @@ static void channels_that_were_left_leave_their_room_to_others_on_whichever_page
     }
     counts_reset();
     assert_int_equal(unread_of("ben", "u0"), 2);
-    assert_int_equal(world.reads_of[TABLE_RECENT], 1);
+    assert_int_equal(world.reads_of[TABLE_RECENT], 3);
 }
 
 static void channels_are_found_behind_the_row_of_a_device_with_the_last_id(void **state)

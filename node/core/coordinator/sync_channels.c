@@ -46,24 +46,6 @@ static void positions_take(struct core *core, const struct sync *sync, struct se
                                          follow->positions[0].sequence == SESSION_POSITION_DONE);
 }
 
-/* The user's own row comes before those of the devices. False: no room. */
-static bool row_take(struct core *core, const struct sync *sync, struct session *session,
-                     const struct followed_row *row)
-{
-    bool is_users = id_is_zero(&row->device);
-    if (is_users && !session_follow(core, session, &row->channel, row->version, row->is_in)) {
-        return false;
-    }
-    struct follow *follow = is_users || id_equal(&row->device, &session->device)
-                                ? follow_find(&session->follows, &row->channel)
-                                : NULL;
-    if (follow != NULL) {
-        positions_take(core, sync, session, follow, row->confirmed);
-        follow->has_moved = (row->confirmed.size == 0 || is_new(sync, session)) && !follow->is_done;
-    }
-    return true;
-}
-
 /* Those of which there is nothing left to tell: rows stay, and there may be many. Where others
  * follow, they may say more of the last one. */
 static void done_forget(struct core *core, struct session *session, bool more)
@@ -75,6 +57,27 @@ static void done_forget(struct core *core, struct session *session, bool more)
             session_unfollow(core, session, follow);
         }
     }
+}
+
+/* The user's own row comes before those of the devices. False: no room. */
+static bool row_take(struct core *core, const struct sync *sync, struct session *session,
+                     const struct followed_row *row)
+{
+    bool is_users = id_is_zero(&row->device);
+    if (is_users && session->follow_count >= core->config.followed_max) {
+        done_forget(core, session, false); /* all their rows were seen */
+    }
+    if (is_users && !session_follow(core, session, &row->channel, row->version, row->is_in)) {
+        return false;
+    }
+    struct follow *follow = is_users || id_equal(&row->device, &session->device)
+                                ? follow_find(&session->follows, &row->channel)
+                                : NULL;
+    if (follow != NULL) {
+        positions_take(core, sync, session, follow, row->confirmed);
+        follow->has_moved = (row->confirmed.size == 0 || is_new(sync, session)) && !follow->is_done;
+    }
+    return true;
 }
 
 static void page_read(struct core *core, struct op *op)
