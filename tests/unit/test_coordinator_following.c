@@ -184,7 +184,7 @@ static void channels_that_were_left_leave_their_room_to_others_on_whichever_page
 {
     (void)state;
     settings.fanout_members_max = 1;
-    settings.followed_max = 3;
+    settings.followed_max = 4;
     world_begin();
     for (unsigned i = 0; i < 12; i++) {
         done(N1, creating(name_of(i), "", "ann ben"));

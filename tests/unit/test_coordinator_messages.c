@@ -567,6 +567,121 @@ static void at_a_weak_level_a_message_needs_no_replica_but_one(void **state)
     assert_int_equal(unread_of("ben", "club"), 3);
 }
 
+/* ---- what waits for further reads ---- */
+
+static void signals_name_their_user_though_the_members_had_to_be_read(void **state)
+{
+    (void)state;
+    struct message_delivered_mark marks[10];
+    struct device ann = {.user = "ann", .node = N2};
+    const struct message hello = club_begin();
+    for (size_t i = 0; i < COUNT_OF(marks); i++) { /* the last one waits for its turn */
+        marks[i] = (struct message_delivered_mark){i < 9 ? conversation("others") : CLUB,
+                                                   hello.send.message};
+    }
+    const struct message requests[] = {
+        REQUEST(TYPING, .typing = {CLUB, TEXT("ben")}), marking("ben", &hello),
+        REQUEST(MARK_DELIVERED,
+                .mark_delivered = {BEN, marks, COUNT_OF(marks), .name = TEXT("ben")})};
+    done(N1, creating("others", "", "cid"));
+    for (size_t i = 0; i < COUNT_OF(requests); i++) {
+        device_listen(&ann);
+        stage_node_restarts(world.stage, N1);
+        stage_wait(world.stage, SECOND);
+        done(N1, requests[i]);
+        assert_true(device_step(&ann) && ann.last->event_count == 1);
+        assert_text(ann.last->events->record, "ben");
+    }
+}
+
+static void a_mark_for_a_message_that_has_just_come_costs_no_read(void **state)
+{
+    (void)state;
+    const struct message_delivered_mark mark = {CLUB, club_begin().send.message};
+    counts_reset();
+    done(N1, REQUEST(MARK_DELIVERED, .mark_delivered = {BEN, &mark, .mark_count = 1}));
+    assert_int_equal(world.sent[MESSAGE_READ], 0);
+}
+
+static void who_has_left_is_told_the_title_that_he_knew_or_that_it_cannot_be_said(void **state)
+{
+    (void)state;
+    const struct id ben = BEN;
+    club_begin();
+    done(N1, setting("club", "", (struct message_conversation_set){.title = TEXT("Club")}));
+    stage_user(world.stage, &ben);
+    reads_refuse(TABLE_MEMBER);
+    assert_answered(ERR_IO, N3, REQUEST(CONVERSATION_GET, .conversation_get.conversation = CLUB));
+    world.meddle = NULL;
+    done(N3, acting(ACT_REMOVE, "club", "ben", "ben"));
+    assert_text(conversation_get("club", false)->title, "Club");
+}
+
+static void one_conversation_of_an_inbox_has_what_has_just_come(void **state)
+{
+    (void)state;
+    club_begin();
+    const struct message_inbox *page = INBOX(.conversation = CLUB);
+    assert_true(page->row_count == 1 && page->rows->unread == 1);
+    assert_int_equal(INBOX(.conversation = conversation("none"))->row_count, 0);
+}
+
+static void previews_of_deleted_messages_name_their_senders_and_none_is_read_where_there_is_none(
+    void **state)
+{
+    (void)state;
+    world_begin();
+    for (unsigned i = 0; i < 4; i++) {
+        done(N1, creating(name_of(i), name_of(i), "ben"));
+        if (i < 2) {
+            const struct message send = done(N1, sending(name_of(i), name_of(i), "hello"));
+            done(N1, changing(CHANGE_DELETION, &send, name_of(i)));
+        }
+    }
+    counts_reset();
+    const struct message_inbox *page = INBOX(.limit = 3, .with_previews = true);
+    assert_true(page->more && page->preview_count == 3);
+    assert_text(page->previews[0].deleted_sender, "u1");
+    assert_text(page->previews[1].deleted_sender, "u0");
+    assert_int_equal(world.reads_of[TABLE_MESSAGE], 2);
+}
+
+static void edits_and_drafts_count_for_what_a_page_with_previews_has_room_for(void **state)
+{
+    (void)state;
+    enum { COUNT = FRAME_PAYLOAD_MAX_BYTES / (2 * BODY_MAX_BYTES) };
+    const struct content content = {.body = filler(BODY_MAX_BYTES - KIB)};
+    world_begin();
+    for (unsigned i = 0; i < COUNT; i++) {
+        done(N1, creating(name_of(i), "", "ben"));
+        const struct message send = done(N1, sending_content(name_of(i), "ben", content));
+        struct message edit = changing(CHANGE_EDIT, &send, "ben");
+        edit.change.content = send.send.content;
+        done(N1, edit);
+        done(N1, REQUEST(INBOX_SET, .inbox_set = {BEN, send.send.conversation, INBOX_CHOICE_DRAFT,
+                                                  .draft = filler(DRAFT_MAX_BYTES)}));
+    }
+    assert_int_equal(INBOX(.with_previews = true)->row_count, COUNT - 1);
+}
+
+static void who_came_later_changes_no_message_of_before_and_learns_of_none_that_it_was_deleted(
+    void **state)
+{
+    (void)state;
+    const struct message before = club_begin(), gone = done(N1, sending("club", "ann", "gone"));
+    done(N1,
+         setting("club", "", (struct message_conversation_set){.history = HISTORY_FROM_JOINING}));
+    done(N1, acting(ACT_ADD, "club", "", "cid"));
+    stage_wait(world.stage, SECOND);
+    const struct message since = done(N1, sending("club", "ann", "since"));
+    done(N1, changing(CHANGE_DELETION, &gone, "ann"));
+    done(N1, changing(CHANGE_DELETION, &since, "ann"));
+    done(N1, acting(ACT_ADD, "club", "", "dan"));
+    assert_int_equal(verdict_on(changing(CHANGE_PIN, &before, "cid")), 'u');
+    assert_int_equal(verdict_on(changing(CHANGE_PIN, &gone, "cid")), 'u');
+    assert_int_equal(verdict_on(changing(CHANGE_PIN, &since, "cid")), 'd');
+}
+
 int test_coordinator_messages(void)
 {
     const struct CMUnitTest tests[] = {
@@ -595,6 +710,15 @@ int test_coordinator_messages(void)
         WORLD_TEST(each_limit_is_of_its_user_or_conversation_and_says_its_name_and_when_it_is_over),
         WORLD_TEST(what_is_judged_anew_is_paid_for_once),
         WORLD_TEST(at_a_weak_level_a_message_needs_no_replica_but_one),
+        WORLD_TEST(signals_name_their_user_though_the_members_had_to_be_read),
+        WORLD_TEST(a_mark_for_a_message_that_has_just_come_costs_no_read),
+        WORLD_TEST(who_has_left_is_told_the_title_that_he_knew_or_that_it_cannot_be_said),
+        WORLD_TEST(one_conversation_of_an_inbox_has_what_has_just_come),
+        WORLD_TEST(
+            previews_of_deleted_messages_name_their_senders_and_none_is_read_where_there_is_none),
+        WORLD_TEST(edits_and_drafts_count_for_what_a_page_with_previews_has_room_for),
+        WORLD_TEST(
+            who_came_later_changes_no_message_of_before_and_learns_of_none_that_it_was_deleted),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

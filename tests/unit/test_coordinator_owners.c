@@ -457,6 +457,34 @@ static void members_are_remembered_up_to_a_million(void **state)
     members_cache_clear(&cache);
 }
 
+static void a_full_group_stays_one_whatever_else_is_done_to_its_members(void **state)
+{
+    (void)state;
+    settings.fanout_members_max = 3;
+    world_begin();
+    done(N1, creating("club", "", crowd(3)));
+    done(N1, giving(MEMBER_ADMIN, "club", "u1"));
+    done(N1, acting(ACT_REMOVE, "club", "", "u2"));
+    assert_false(conversation_get("club", false)->is_channel);
+}
+
+static void who_is_brought_back_by_a_member_reads_what_he_could_before(void **state)
+{
+    (void)state;
+    world_begin();
+    done(N1, creating("club", "ann", crowd(20)));
+    done(N1, SETTING("club", .history = HISTORY_FROM_JOINING));
+    for (unsigned i = 0; i < READING_WINDOWS_MAX; i++) {
+        done(N1, acting(ACT_ADD, "club", "ann", crowd(20)));
+        done(N1, sending("club", "ann", "to all"));
+        done(N1, acting(ACT_REMOVE, "club", "ann", crowd(20)));
+        done(N1, sending("club", "ann", "to nobody"));
+    }
+    const struct message read =
+        REQUEST(HISTORY_READ, .history_read = {conversation("club"), .reader = user("u7")});
+    assert_int_equal(told(N2, read)->history.row_count, READING_WINDOWS_MAX);
+}
+
 int test_coordinator_owners(void)
 {
     const struct CMUnitTest tests[] = {
@@ -480,6 +508,8 @@ int test_coordinator_owners(void)
         WORLD_TEST(each_of_many_who_are_invited_is_asked),
         WORLD_TEST(to_block_somebody_makes_no_conversation_but_holds_for_one_that_is_made),
         WORLD_TEST(members_are_remembered_up_to_a_million),
+        WORLD_TEST(a_full_group_stays_one_whatever_else_is_done_to_its_members),
+        WORLD_TEST(who_is_brought_back_by_a_member_reads_what_he_could_before),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

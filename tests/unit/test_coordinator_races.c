@@ -330,6 +330,88 @@ static void members_stay_at_hand_whatever_was_delivered_and_whoever_is_mentioned
     assert_int_equal(world.sent[MESSAGE_READ], 0);
 }
 
+static void a_change_that_one_replica_has_acknowledged_reaches_all_members(void **state)
+{
+    (void)state;
+    struct device cid = {.user = "cid", .node = N2};
+    settings.hint_window_ms = 0;
+    world_begin();
+    done(N1, creating("club", "ann", "ben"));
+    const struct message hello = done(N1, sending("club", "ann", "hello"));
+    isolate(N1, true);
+    done(N2, acting(ACT_ADD, "club", "", "cid"));
+    isolate(N1, false);
+    device_listen(&cid);
+    done(N1, at_level(CONSISTENCY_ONE, changing(CHANGE_EDIT, &hello, "ann")));
+    device_listen(&cid);
+    assert_non_null(device_heard(&cid, HAPPENED_CHANGE, NULL));
+}
+
+static void a_message_that_is_sent_again_goes_to_those_whom_it_was_for(void **state)
+{
+    (void)state;
+    for (uint32_t most = 1; most <= 2; most++) { /* in a channel, and in what becomes one */
+        struct device ben = {.user = "ben", .node = N2};
+        settings.fanout_members_max = most;
+        world_begin();
+        done(N1, creating("club", "ann", "ben"));
+        stage_wait(world.stage, CALM_MS);
+        device_listen(&ben);
+        world.meddle = loses_fanouts;
+        const struct message send = done(N1, mentioning("club", "ann", "cid"));
+        world.meddle = NULL;
+        done(N3, acting(ACT_ADD, "club", "", "cid"));
+        const uint64_t before = counted(N3).log_events;
+        done(N3, send);
+        assert_int_equal(counted(N3).log_events - before, most); /* the channel's log, or theirs */
+        device_listen(&ben);
+        assert_non_null(device_heard(&ben, HAPPENED_MESSAGE, &send.send.message));
+        assert_int_equal(unread_of("cid", "club"), 0);
+        world_renew();
+    }
+}
+
+static void a_channels_message_that_is_taken_over_goes_to_its_log_alone_whatever_acts_came_since(
+    void **state)
+{
+    (void)state;
+    settings.fanout_members_max = 1;
+    world_begin();
+    done(N1, creating("club", "ann", "ben cid"));
+    world.meddle = loses_fanouts;
+    done(N1, sending("club", "ann", "hello"));
+    world.meddle = NULL;
+    done(N1, giving(MEMBER_ADMIN, "club", "ben"));
+    const uint64_t before = counted(N3).log_events;
+    stage_wait(world.stage, CALM_MS);
+    assert_int_equal(counted(N3).log_events - before, 1);
+    assert_int_equal(unread_of("ben", "club"), 1);
+}
+
+/* Its coordinator has found a channel when it read the members. */
+static void a_groups_message_that_came_into_the_channels_log_counts_for_who_was_in_the_group(
+    void **state)
+{
+    (void)state;
+    settings.fanout_members_max = 2;
+    world_begin();
+    done(N1, creating("club", "ann", "ben"));
+    const struct message_send send = sending("club", "ann", "hello").send;
+    const struct message_history_row row = {.message = send.message, .content = send.content};
+    done(N1, REQUEST(HISTORY_IMPORT, .history_import = {CLUB, &row, .row_count = 1}));
+    done(N1, acting(ACT_ADD, "club", "", "cid"));
+    const struct message fanout =
+        REQUEST(FANOUT, .fanout = {1, CLUB, send.message, user("ann"), HAPPENED_MESSAGE,
+                                   &send.conversation, 1, .is_channel = true});
+    stage_peer_asks(world.stage, N1, N2, &fanout);
+    stage_peer_asks(world.stage, N1, N3, &fanout);
+    for (unsigned has_left = 0; has_left <= 1; has_left++) {
+        assert_int_equal(unread_of("ben", "club"), 1);
+        assert_int_equal(unread_of("cid", "club"), 0);
+        done(N1, acting(ACT_REMOVE, "club", "", "ben cid"));
+    }
+}
+
 int test_coordinator_races(void)
 {
     const struct CMUnitTest tests[] = {
@@ -348,6 +430,12 @@ int test_coordinator_races(void)
         WORLD_TEST(who_has_sent_to_a_channel_reads_no_more_of_it_for_that),
         WORLD_TEST(no_more_members_are_read_than_it_takes_to_know_a_channel_or_an_owner),
         WORLD_TEST(members_stay_at_hand_whatever_was_delivered_and_whoever_is_mentioned),
+        WORLD_TEST(a_change_that_one_replica_has_acknowledged_reaches_all_members),
+        WORLD_TEST(a_message_that_is_sent_again_goes_to_those_whom_it_was_for),
+        WORLD_TEST(
+            a_channels_message_that_is_taken_over_goes_to_its_log_alone_whatever_acts_came_since),
+        WORLD_TEST(
+            a_groups_message_that_came_into_the_channels_log_counts_for_who_was_in_the_group),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

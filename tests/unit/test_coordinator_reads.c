@@ -710,6 +710,7 @@ static void a_change_waits_longer_than_a_page_for_the_replica_that_would_decide(
     const struct message send = two_bodies_begin();
     stage_node_hold(world.stage, N3);
     const uint64_t asked = post(N1, changing(CHANGE_REACTION, &send, "ben"));
+    stage_wait(world.stage, 1);
     stage_wait(world.stage, 15 * settings.speculative_read_ms);
     stage_node_release(world.stage, N3);
     assert_int_equal(error_of(answer_to(asked)), COLUMBA_OK);

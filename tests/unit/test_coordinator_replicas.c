@@ -179,12 +179,13 @@ static void several_wait_for_the_next_read(void)
     read.history_read.after = done(N1, sending("club", "ann", "a")).send.message;
     done(N1, sending("club", "ann", "b"));
     read.history_read.before = done(N1, sending("club", "ann", "c")).send.message;
-    for (size_t i = 0; i < COUNT_OF(asked); i++) {
-        asked[i] = post(N1, read);
-    }
     stage_node_hold(world.stage, N2);
     stage_node_hold(world.stage, N3);
-    stage_wait(world.stage, 1);
+    for (size_t i = 0; i < COUNT_OF(asked); i++) {
+        asked[i] = post(N1, read);
+        stage_wait(world.stage, 1);
+    }
+    assert_int_equal(counted(N1).reads_shared, COUNT_OF(asked) - 1);
     trouble_begin();
     stage_node_release(world.stage, N2);
     stage_node_release(world.stage, N3);

@@ -587,6 +587,7 @@ static void a_range_is_cleared(void)
     assert_false(told(N1, clear)->wide_page.more);
     world.page_rows = 0;
     assert_keys((struct message_wide_read){.backwards = true}, "fca");
+    assert_keys((struct message_wide_read){.from = TEXT("d"), .to = TEXT("g"), .limit = 1}, "f");
     assert_keys((struct message_wide_read){.from = TEXT("d"), .to = TEXT("f"), .limit = 1}, "");
     assert_keys(
         (struct message_wide_read){
@@ -640,6 +641,54 @@ static void each_of_several_conditions_counts(void **state)
     }
 }
 
+/* That he is one is read first. */
+static void a_member_clears_and_reads_the_range_of_his_groups_rows_that_he_names(void **state)
+{
+    (void)state;
+    const struct id club = conversation("club"), ann = user("ann");
+    uint8_t bytes[sizeof "mls changes" + ID_BYTES] = "mls changes";
+    memcpy(bytes + sizeof "mls changes", club.bytes, ID_BYTES);
+    const struct slice name = slice_of(bytes, sizeof bytes);
+    const struct id shared = sharing_id(ID_WIDE, name);
+    world_begin();
+    done(N1, creating("club", "", "ann"));
+    stage_user(world.stage, &ann);
+    for (char key[] = "a"; key[0] <= 'e'; key[0]++) {
+        done(N1,
+             REQUEST(WIDE_WRITE, .wide_write = {shared, TEXT(key), putting(key).wide_write.columns,
+                                                .name = name}));
+    }
+    done(N1, REQUEST(WIDE_CLEAR,
+                     .wide_clear = {shared, TEXT("c"), TEXT("d"),
+                                    hlc_of_unix_ms(stage_unix_ms(world.stage) + 1), .name = name}));
+    const struct message_wide_page *page =
+        &told(N1, REQUEST(WIDE_READ, .wide_read = {shared, TEXT("b"), TEXT("e"),
+                                                   .names = TEXT("\1n"), .name = name}))
+             ->wide_page;
+    assert_int_equal(page->row_count, 2);
+    assert_text(page->rows[0].key, "b");
+    assert_text(page->rows[1].key, "d");
+}
+
+static void of_those_who_want_a_row_at_once_one_gets_it_and_the_others_are_shown_it(void **state)
+{
+    (void)state;
+    const struct message_wide_write put = putting("a").wide_write;
+    unsigned winners = 0;
+    world_begin();
+    for (uint16_t node = N1; node <= N3; node++) {
+        post(node, REQUEST(WIDE_CHANGE, .wide_change = {lock(), put.key, put.columns,
+                                                        .presence = WIDE_IS_ABSENT}));
+    }
+    for (uint64_t asked = 1; asked <= STAGE_NODES; asked++) {
+        const struct message_wide_page *page = &await(asked)->wide_page;
+        assert_int_equal(page->row_count, 1);
+        assert_bytes_equal(page->rows->columns, answer_to(1)->wide_page.rows->columns);
+        winners += page->was_changed;
+    }
+    assert_int_equal(winners, 1);
+}
+
 int test_coordinator_rows(void)
 {
     const struct CMUnitTest tests[] = {
@@ -669,6 +718,8 @@ int test_coordinator_rows(void)
         WORLD_TEST(a_clearing_spares_what_is_outside_its_range_or_later_whatever_goes_wrong),
         WORLD_TEST(what_is_no_change_in_the_register_of_a_row_holds_up_none),
         WORLD_TEST(each_of_several_conditions_counts),
+        WORLD_TEST(a_member_clears_and_reads_the_range_of_his_groups_rows_that_he_names),
+        WORLD_TEST(of_those_who_want_a_row_at_once_one_gets_it_and_the_others_are_shown_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -335,6 +335,12 @@ static void reactions_come_as_they_are_from_each_conversation_of_an_answer(void 
         done(N1, changing(CHANGE_EDIT, &send, "ann"));
     }
     assert_true(device_step(&ben) && ben.last->row_count == 2);
+    for (unsigned i = 0; i < ben.count; i++) {
+        struct change_record record;
+        assert_true(i % 3 == 0 ||
+                    (change_record_decode(ben.heard[i].event.record, &record) == COLUMBA_OK &&
+                     id_equal(&record.message, &ben.heard[i].row->message)));
+    }
     const struct message_inbox *inbox =
         &told(N1, REQUEST(INBOX_READ, .inbox_read = {user("ben"), .with_previews = true}))->inbox;
     for (unsigned i = 0; i < 2; i++) {
@@ -365,6 +371,117 @@ static void columns_count_for_what_an_answer_has_room_for(void **state)
     assert_int_equal(ben.last->row_count, COUNT - 1);
 }
 
+static bool loses_fanouts_to_n2(uint16_t node, struct effect *effect)
+{
+    return loses_fanouts(node, effect) || effect->send.node != N2;
+}
+
+/* Its questions never wait for long. What comes from another replica comes without its message. */
+static void a_busy_device_too_gets_what_its_own_replica_has_missed(void **state)
+{
+    (void)state;
+    settings.hint_window_ms = 0;
+    ben_pauses_in("club", "ann ben");
+    world.meddle = loses_fanouts_to_n2;
+    const struct message missed = done(N1, sending("club", "ann", "missed"));
+    done(N1, changing(CHANGE_EDIT, &missed, "ann"));
+    world.meddle = NULL;
+    for (unsigned i = 0; i < 4; i++) {
+        ben_listens_for(SESSION_WAIT_MS / 3);
+        done(N1, sending("club", "ann", "hello"));
+    }
+    const struct heard *message = device_heard(&ben, HAPPENED_MESSAGE, &missed.send.message),
+                       *edit = device_heard(&ben, HAPPENED_CHANGE, NULL);
+    assert_true(message != NULL && message->row == NULL);
+    assert_true(edit != NULL && edit->row == NULL && edit->event.record.size > 0);
+}
+
+static void a_device_that_has_lost_an_answer_is_complete_only_when_it_has_that_again(void **state)
+{
+    (void)state;
+    ben_pauses_in("club", "ann ben");
+    const struct device before = ben;
+    done(N1, sending("club", "ann", "lost"));
+    assert_true(device_step(&ben));
+    ben = before;
+    stage_reads_fail(world.stage, N2, true);
+    device_listen(&ben);
+    assert_int_equal(ben.error, ERR_OVERLOADED);
+    assert_true(ben.last == before.last || !ben.last->is_complete);
+    stage_reads_fail(world.stage, N2, false);
+    device_listen(&ben);
+    assert_true(ben.error == COLUMBA_OK && ben.last->is_complete && ben.count > 0);
+}
+
+static void a_device_brings_its_place_in_a_channels_backlog_to_its_next_session(void **state)
+{
+    (void)state;
+    ben_pauses_in("news", "ann ben cid dan");
+    for (unsigned i = 0; i <= SESSION_QUEUE_MAX; i++) {
+        done(N1, sending("news", "ann", "hello"));
+    }
+    assert_true(device_step(&ben));
+    const struct message next = done(N1, sending("news", "ann", "next"));
+    ben_comes_back(N2, true);
+    assert_true(id_equal(&ben.heard[0].event.message, &next.send.message));
+}
+
+static void a_device_that_is_through_its_backlog_is_written_down_as_rarely_as_before(void **state)
+{
+    (void)state;
+    ben_pauses_in("news", "ann ben cid dan");
+    for (unsigned i = 0; i < 3; i++) {
+        done(N1, sending("news", "ann", "hello"));
+    }
+    ben.limit = 2;
+    assert_true(device_step(&ben));
+    for (unsigned i = 0; i < 3; i++) {
+        stage_wait(world.stage, SESSION_BACKLOG_STORE_MS);
+        counts_reset();
+        device_listen(&ben);
+        assert_int_equal(world.writes_to[PARTITION_USER] > 0, i == 0);
+        done(N1, sending("news", "ann", "hello"));
+    }
+}
+
+static void a_session_that_found_no_room_to_be_answered_in_ends_in_its_time(void **state)
+{
+    (void)state;
+    struct op *ops[16];
+    unsigned count = 0;
+    settings.operations_max = COUNT_OF(ops);
+    ben_pauses_in("club", "ann ben");
+    device_listen(&ben);
+    struct core *core = stage_core(world.stage, N2);
+    while ((ops[count] = op_begin_coordinated(core)) != NULL) {
+        count++;
+    }
+    stage_wait(world.stage, SESSION_WAIT_MS + SESSION_IDLE_MS);
+    stage_tell(world.stage, N2, &(struct event){.type = EVENT_TICK});
+    while (count > 0) {
+        op_end(core, ops[--count]);
+    }
+    assert_int_equal(error_of(answer_to(ben.asked)), ERR_OVERLOADED);
+    assert_int_equal(counted(N2).sessions, 0);
+}
+
+static void who_came_into_a_channel_later_is_not_told_of_deletions_of_before(void **state)
+{
+    (void)state;
+    ben_pauses_in("club", "ann ben");
+    done(N1, creating("news", "", "ann cid dan eve"));
+    const struct message gone = done(N1, sending("news", "ann", "gone"));
+    done(N1, changing(CHANGE_DELETION, &gone, "ann"));
+    done(N1, acting(ACT_ADD, "news", "", "ben"));
+    device_listen(&ben);
+    assert_int_equal(ben.count, 1);
+    const struct message hello = done(N1, sending("news", "ann", "hello"));
+    device_listen(&ben);
+    counts_reset();
+    done(N1, changing(CHANGE_EDIT, &hello, "ann"));
+    assert_int_equal(world.reads_of[TABLE_MEMBER], 1); /* for the message, not for the record */
+}
+
 int test_coordinator_sessions(void)
 {
     const struct CMUnitTest tests[] = {
@@ -386,6 +503,12 @@ int test_coordinator_sessions(void)
         WORLD_TEST(a_device_that_is_back_is_there_at_once),
         WORLD_TEST(reactions_come_as_they_are_from_each_conversation_of_an_answer),
         WORLD_TEST(columns_count_for_what_an_answer_has_room_for),
+        WORLD_TEST(a_busy_device_too_gets_what_its_own_replica_has_missed),
+        WORLD_TEST(a_device_that_has_lost_an_answer_is_complete_only_when_it_has_that_again),
+        WORLD_TEST(a_device_brings_its_place_in_a_channels_backlog_to_its_next_session),
+        WORLD_TEST(a_device_that_is_through_its_backlog_is_written_down_as_rarely_as_before),
+        WORLD_TEST(a_session_that_found_no_room_to_be_answered_in_ends_in_its_time),
+        WORLD_TEST(who_came_into_a_channel_later_is_not_told_of_deletions_of_before),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
