@@ -295,3 +295,23 @@ void session_logs_restart(struct session *session)
         }
     }
 }
+
+void session_follow_reopen(struct follow *follow)
+{
+    if (follow->is_done) {
+        follow->is_done = false;
+        session_log_restart(&follow->log);
+    }
+}
+
+void session_queue_forget(struct session *session, const struct session_log *log)
+{
+    uint8_t left = 0;
+    for (uint8_t i = 0; i < session->queue_count; i++) {
+        const struct session_event *event = &session->queue[i];
+        if (session_log_of(session, event) != log) {
+            session->queue[left++] = *event;
+        }
+    }
+    session->queue_count = left;
+}

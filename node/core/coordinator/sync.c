@@ -122,15 +122,6 @@ static void sync_answer(struct core *core, struct op *op, struct session *sessio
 
 /* ---- events with their bodies ---- */
 
-/* Of a channel that the user has left all was read, but not all is told. */
-static void follow_reopen(struct follow *follow)
-{
-    if (follow->is_done) {
-        follow->is_done = false;
-        session_log_restart(&follow->log);
-    }
-}
-
 static void items_loaded(struct core *core, struct op *op)
 {
     struct sync *sync = op->request;
@@ -148,7 +139,7 @@ static void items_loaded(struct core *core, struct op *op)
     /* The queue may have had more than the device asks for. */
     sync->wanted = sync->wanted < session->limit ? sync->wanted : session->limit;
     if (sync->is_channel && sync->wanted < sync->item_count) {
-        follow_reopen(container_of(log, struct follow, log));
+        session_follow_reopen(container_of(log, struct follow, log));
     }
     if (op->status.error != COLUMBA_OK) {
         log->unread |= bit_of(sync->reading); /* the queue's are taken: from the log, then */
@@ -241,19 +232,6 @@ static void queue_take(struct core *core, struct op *op, struct session *session
     COLUMBA_ASSERT(sync->item_count <= ready);
     session->queue_count = left;
     sync_content_load(core, op, true, items_loaded);
-}
-
-/* The log has them. */
-static void queue_forget(struct session *session, const struct session_log *log)
-{
-    uint8_t left = 0;
-    for (uint8_t i = 0; i < session->queue_count; i++) {
-        const struct session_event *event = &session->queue[i];
-        if (session_log_of(session, event) != log) {
-            session->queue[left++] = *event;
-        }
-    }
-    session->queue_count = left;
 }
 
 /* ---- a replica's log ---- */
@@ -422,7 +400,7 @@ static void log_ask(struct core *core, struct op *op, struct session *session,
                                             .since_ms = rows_since_ms(sync, from)};
     log->unread &= (uint16_t)~bit_of(position);
     if (node == core->config.self) {
-        queue_forget(session, log);
+        session_queue_forget(session, log);
     }
     struct message *message = effects_message(&core->effects, MESSAGE_LOG_READ);
     if (message != NULL) {
