@@ -536,7 +536,7 @@ static void the_end_of_a_channel_that_was_left_is_told_on_whichever_page_the_dev
     ben_pauses();
     const struct message last = done(N1, sending("news", "ann", "farewell"));
     done(N1, acting(ACT_REMOVE, "news", "", "ben"));
-    ben_moves_to(N3);
+    ben.session++;
     world.page_rows = 1;
     assert_true(ben_has(&last));
 }

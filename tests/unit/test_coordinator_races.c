@@ -412,6 +412,90 @@ static void a_groups_message_that_came_into_the_channels_log_counts_for_who_was_
     }
 }
 
+static void
+a_message_without_a_stamp_that_is_taken_over_reaches_the_channel_and_its_former_group_once(
+    void **state)
+{
+    (void)state;
+    settings.fanout_members_max = 2;
+    world_begin();
+    done(N1, creating("club", "ann", "ben"));
+    done(N1, acting(ACT_ADD, "club", "", "cid"));
+    stage_wait(world.stage, SECOND);
+    world.meddle = loses_fanouts;
+    const struct message_send send = done(N1, mentioning("club", "ann", "ben")).send;
+    for (uint16_t node = N1; node <= N3; node++) {
+        cell_put(node, PARTITION_CONVERSATION, CLUB, TABLE_MESSAGE, send.message,
+                 (struct cell){.column = COLUMN_MESSAGE_CONTENT,
+                               .timestamp = CONTENT_SETTLED,
+                               .value = send.content});
+    }
+    world_mend();
+    assert_int_equal(unread_of("ben", "club"), 1);
+    assert_int_equal(unread_of("cid", "club"), 1);
+}
+
+static void all_of_a_former_group_hear_of_its_change_on_whichever_page_they_are(void **state)
+{
+    (void)state;
+    settings.fanout_members_max = 5;
+    world_begin();
+    done(N1, creating("club", "ann", crowd(4)));
+    const struct message hello = done(N1, sending("club", "ann", "hello"));
+    world.meddle = loses_fanouts;
+    done(N1, changing(CHANGE_EDIT, &hello, "ann"));
+    world.meddle = NULL;
+    done(N1, acting(ACT_ADD, "club", "", "ben"));
+    world.page_rows = 2;
+    const uint64_t before = counted(N3).log_events;
+    stage_wait(world.stage, CALM_MS);
+    assert_int_equal(counted(N3).log_events - before, 5);
+}
+
+/* Of a channel from before his time, and of a group that he never was in. */
+static void a_preview_of_a_channels_message_or_of_an_edited_one_is_for_who_may_read_it(void **state)
+{
+    (void)state;
+    settings.fanout_members_max = 1;
+    world_begin();
+    done(N1, creating("news", "ann", "cid"));
+    done(N1,
+         setting("news", "", (struct message_conversation_set){.history = HISTORY_FROM_JOINING}));
+    done(N1, creating("club", "ann", ""));
+    const struct message sends[] = {done(N1, sending("news", "ann", "hello")),
+                                    done(N1, sending("club", "ann", "hello"))};
+    done(N1, changing(CHANGE_EDIT, &sends[1], "ann"));
+    done(N1, acting(ACT_ADD, "news", "", "ben"));
+    for (size_t i = 0; i < COUNT_OF(sends); i++) {
+        const struct message_inbox_import_row row = {BEN, sends[i].send.conversation,
+                                                     .last = sends[i].send.message};
+        done(N1, REQUEST(INBOX_IMPORT, .inbox_import = {&row, .row_count = 1}));
+        const struct message_inbox *page =
+            &told(N2, REQUEST(INBOX_READ, .inbox_read = {BEN, .with_previews = true}))->inbox;
+        assert_true(id_equal(&page->rows->last, &row.last) && page->previews->content.size == 0);
+    }
+}
+
+static void a_rule_is_stamped_above_an_attempt_of_a_faster_node_that_it_has_not_read(void **state)
+{
+    (void)state;
+    static const uint8_t allowed = CONTACT_ALLOWED;
+    const struct message written = {.type = MESSAGE_WRITTEN};
+    world_begin();
+    const uint64_t now_ms = stage_unix_ms(world.stage);
+    stage_tell(world.stage, N1,
+               &(struct event){.type = EVENT_ANSWER,
+                               .clock = hlc_of_unix_ms(now_ms + 4 * SECOND),
+                               .answer = {N3, 1, &written}});
+    stage_wait(world.stage, 2 * SECOND);
+    done(N1, ruling(CONTACT_BLOCKED, "ben", "ann"));
+    cell_put(N3, PARTITION_USER, BEN, TABLE_CONTACT, user("ann"),
+             (struct cell){.column = COLUMN_CONTACT_RULE,
+                           .timestamp = hlc_of_unix_ms(now_ms + 5 * SECOND),
+                           .value = slice_of(&allowed, 1)});
+    assert_answered(ERR_NOT_ALLOWED, N3, creating("club", "ann", "ben"));
+}
+
 int test_coordinator_races(void)
 {
     const struct CMUnitTest tests[] = {
@@ -436,6 +520,11 @@ int test_coordinator_races(void)
             a_channels_message_that_is_taken_over_goes_to_its_log_alone_whatever_acts_came_since),
         WORLD_TEST(
             a_groups_message_that_came_into_the_channels_log_counts_for_who_was_in_the_group),
+        WORLD_TEST(
+            a_message_without_a_stamp_that_is_taken_over_reaches_the_channel_and_its_former_group_once),
+        WORLD_TEST(all_of_a_former_group_hear_of_its_change_on_whichever_page_they_are),
+        WORLD_TEST(a_preview_of_a_channels_message_or_of_an_edited_one_is_for_who_may_read_it),
+        WORLD_TEST(a_rule_is_stamped_above_an_attempt_of_a_faster_node_that_it_has_not_read),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -432,10 +432,12 @@ static void a_read_goes_to_another_data_centre_rather_than_wait_for_a_connection
     connection_lose(0);
     connection_lose(1);
     connection_lose(3);
-    for (unsigned turn = 0; turn < NODES; turn++) {
-        assert_int_equal(asked_for_rows(op_begin(core), &all, CONSISTENCY_TWO), 060);
-        assert_int_equal(asked_for_rows(op_begin(core), &all, CONSISTENCY_THREE), 064);
-        assert_int_equal(asked_for_rows(op_begin(core), &all, CONSISTENCY_QUORUM), 074);
+    static const enum consistency levels[] = {CONSISTENCY_TWO, CONSISTENCY_THREE,
+                                              CONSISTENCY_QUORUM};
+    static const unsigned asked[] = {060, 064, 074};
+    for (unsigned turn = 0; turn < 3 * NODES; turn++) {
+        assert_int_equal(asked_for_rows(op_begin(core), &all, levels[turn / NODES]),
+                         asked[turn / NODES]);
     }
     end();
 }
