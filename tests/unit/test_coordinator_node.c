@@ -471,6 +471,78 @@ static void no_hint_is_kept_beyond_the_limit_for_all_nor_on_a_full_disk(void **s
     assert_int_equal(counted(N1).hints + counted(N1).hint_bytes, 0);
 }
 
+static unsigned blocks_left; /* the one at which it gets to 0 is refused, and no other */
+
+static void *one_block_lacks(struct memory *memory, size_t size)
+{
+    (void)memory;
+    return --blocks_left == 0 ? NULL : memory_allocate(memory_system(), size);
+}
+
+static void block_release(struct memory *memory, void *block)
+{
+    (void)memory;
+    memory_release(memory_system(), block);
+}
+
+__typeof__(core_create) __real_core_create;
+
+static void no_core_is_made_that_lacks_any_one_of_its_parts(void **state)
+{
+    (void)state;
+    struct memory memory = {one_block_lacks, block_release};
+    settings.quotas.rate[QUOTA_USER][QUOTA_BYTES] = 1;
+    world_begin();
+    struct core *made = NULL;
+    for (unsigned lacking = 1; made == NULL; lacking++) {
+        blocks_left = lacking;
+        made = __real_core_create(&memory, core_config_of(n1()), n1()->cluster.topology);
+    }
+    assert_int_equal(blocks_left, 1);
+    core_destroy(made);
+}
+
+static void a_node_is_not_drained_while_anything_waits_for_its_disk_but_with_hints_on_their_way(
+    void **state)
+{
+    (void)state;
+    world_begin();
+    done(N2, creating("club", "ann", "ben"));
+    assert_int_equal(counted(N1).log_unfolded, 2);
+    stage_disk_stalls(world.stage, N1, true);
+    done(N2, ruling(CONTACT_ASKS, "ben", ""));
+    assert_int_equal(core_in_flight(n1()), 2); /* the batch, and who waits for it */
+    stage_disk_stalls(world.stage, N1, false);
+    stage_node_dies(world.stage, N3);
+    done(N1, putting(0, 1));
+    stage_node_hold(world.stage, N3);
+    stage_node_returns(world.stage, N3);
+    stage_wait(world.stage, SECOND);
+    assert_true(counted(N1).operations > 0);
+    assert_int_equal(core_in_flight(n1()), 0);
+}
+
+static uint64_t last_asked;
+
+static bool notes_who_asks(uint16_t node, struct effect *effect)
+{
+    (void)node;
+    last_asked = effect->type == EFFECT_SEND ? effect->send.request_id : last_asked;
+    return effect->type != EFFECT_SEND;
+}
+
+static void a_read_of_the_disk_that_a_running_operation_has_not_asked_for_is_late_too(void **state)
+{
+    (void)state;
+    world_begin();
+    world.meddle = notes_who_asks;
+    post(N1, putting(0, 1));
+    stage_wait(world.stage, 1);
+    stage_tell(world.stage, N1,
+               &(struct event){.type = EVENT_READ_DONE, .read_done.read_id = last_asked});
+    assert_int_equal(counted(N1).late_answers, 1);
+}
+
 int test_coordinator_node(void)
 {
     const struct CMUnitTest tests[] = {
@@ -500,6 +572,10 @@ int test_coordinator_node(void)
         WORLD_TEST(hints_that_were_not_counted_are_not_taken_from_the_count),
         WORLD_TEST(a_hint_is_counted_as_kept_or_as_dropped_whatever_goes_wrong),
         WORLD_TEST(no_hint_is_kept_beyond_the_limit_for_all_nor_on_a_full_disk),
+        WORLD_TEST(no_core_is_made_that_lacks_any_one_of_its_parts),
+        WORLD_TEST(
+            a_node_is_not_drained_while_anything_waits_for_its_disk_but_with_hints_on_their_way),
+        WORLD_TEST(a_read_of_the_disk_that_a_running_operation_has_not_asked_for_is_late_too),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

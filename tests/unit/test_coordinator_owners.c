@@ -485,6 +485,16 @@ static void who_is_brought_back_by_a_member_reads_what_he_could_before(void **st
     assert_int_equal(told(N2, read)->history.row_count, READING_WINDOWS_MAX);
 }
 
+static void either_of_two_makes_their_direct_conversation_without_a_claim_to_its_name(void **state)
+{
+    (void)state;
+    const struct id ben = user("ben");
+    world_begin();
+    stage_user(world.stage, &ben);
+    done(N1, creating("direct:ann,ben", "ben", "ann"));
+    assert_int_equal(world.sent[MESSAGE_BALLOT], 0);
+}
+
 int test_coordinator_owners(void)
 {
     const struct CMUnitTest tests[] = {
@@ -510,6 +520,7 @@ int test_coordinator_owners(void)
         WORLD_TEST(members_are_remembered_up_to_a_million),
         WORLD_TEST(a_full_group_stays_one_whatever_else_is_done_to_its_members),
         WORLD_TEST(who_is_brought_back_by_a_member_reads_what_he_could_before),
+        WORLD_TEST(either_of_two_makes_their_direct_conversation_without_a_claim_to_its_name),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

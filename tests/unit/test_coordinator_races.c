@@ -496,6 +496,18 @@ static void a_rule_is_stamped_above_an_attempt_of_a_faster_node_that_it_has_not_
     assert_answered(ERR_NOT_ALLOWED, N3, creating("club", "ann", "ben"));
 }
 
+static void an_inbox_that_is_imported_again_is_written_just_as_before(void **state)
+{
+    (void)state;
+    world_begin();
+    const struct message_inbox_import_row row = {BEN, CLUB, sending("club", "ann", "").send.message,
+                                                 .is_channel = true};
+    const struct message import = REQUEST(INBOX_IMPORT, .inbox_import = {&row, .row_count = 1});
+    world.meddle = objects_once;
+    ask(N1, import);
+    assert_done(N1, import);
+}
+
 int test_coordinator_races(void)
 {
     const struct CMUnitTest tests[] = {
@@ -525,6 +537,7 @@ int test_coordinator_races(void)
         WORLD_TEST(all_of_a_former_group_hear_of_its_change_on_whichever_page_they_are),
         WORLD_TEST(a_preview_of_a_channels_message_or_of_an_edited_one_is_for_who_may_read_it),
         WORLD_TEST(a_rule_is_stamped_above_an_attempt_of_a_faster_node_that_it_has_not_read),
+        WORLD_TEST(an_inbox_that_is_imported_again_is_written_just_as_before),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,6 +4,7 @@
 #include "node/core/coordinator/contact.h"
 #include "node/core/coordinator/read.h"
 #include "node/core/state.h"
+#include "node/store/message_end.h"
 
 #define CLUB conversation("club")
 
@@ -575,6 +576,22 @@ static void a_device_that_was_unlinked_is_not_woken_by_a_later_token(void **stat
     assert_int_equal(woken_by[N1], 0);
 }
 
+static void a_message_is_over_for_all_where_one_replica_has_its_body_and_another_its_time(
+    void **state)
+{
+    (void)state;
+    struct kept room;
+    bodies_begin("a--");
+    const struct message_history_row *row =
+        told(N1, at_level(CONSISTENCY_ONE, history_of("club")))->history.rows;
+    cell_put(N2, PARTITION_CONVERSATION, CLUB, TABLE_MESSAGE, row->message,
+             kept_cell(row->content, 1, &room));
+    for (unsigned i = 0; i < 2; i++) {
+        assert_int_equal(body_in(told(N3, at_level(CONSISTENCY_ALL, history_of("club")))), '-');
+        assert_int_equal(counted(N3).digest_mismatches, 1);
+    }
+}
+
 int test_coordinator_replicas(void)
 {
     const struct CMUnitTest tests[] = {
@@ -606,6 +623,7 @@ int test_coordinator_replicas(void)
         WORLD_TEST(a_node_on_whose_disk_too_much_waits_wakes_nobody_and_lets_no_unlinked_device_in),
         WORLD_TEST(devices_are_woken_by_another_node_where_the_coordinators_disk_fails),
         WORLD_TEST(a_device_that_was_unlinked_is_not_woken_by_a_later_token),
+        WORLD_TEST(a_message_is_over_for_all_where_one_replica_has_its_body_and_another_its_time),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -689,6 +689,56 @@ static void of_those_who_want_a_row_at_once_one_gets_it_and_the_others_are_shown
     assert_int_equal(winners, 1);
 }
 
+static void a_column_that_is_over_by_a_clock_that_was_heard_is_neither_cleared_nor_in_the_way(
+    void **state)
+{
+    (void)state;
+    struct wide_column lease = column_of(WIDE_LAST, "owner", "ann");
+    lease.expires_ms = SECOND / 2;
+    const struct message take =
+        REQUEST(WIDE_CHANGE, .wide_change = {lock(), filler(1), columns_of(&lease, 1),
+                                             .presence = WIDE_IS_ABSENT});
+    world_begin();
+    done(N1, take);
+    world.clock = hlc_of_unix_ms(stage_unix_ms(world.stage) + SECOND / 2);
+    counts_reset();
+    done(N1, REQUEST(WIDE_CLEAR, .wide_clear = {lock(), .stamp = world.clock}));
+    assert_int_equal(world.sent[MESSAGE_WRITE], 0);
+    assert_true(told(N1, take)->wide_page.was_changed);
+}
+
+/* Its proposal is outbid, and the next ballot finds another's change done; then no row can be read.
+ */
+static bool outdoes_and_fails(uint16_t node, struct effect *effect)
+{
+    const unsigned step = (world.sent[MESSAGE_BALLOT] + 1) / 2;
+    if (request_in(effect, MESSAGE_READ) != NULL && step > 4) {
+        return peer_says(node, effect, REQUEST(ROWS, .rows.error = ERR_IO));
+    }
+    if (request_in(effect, MESSAGE_BALLOT) == NULL || step < 3 || step > 4) {
+        return true;
+    }
+    const uint64_t number = effect->send.message->ballot.number;
+    const struct register_state later = {.revision = 2, .operation_count = 2};
+    const struct message_vote vote = {.is_granted = true,
+                                      .promised = number,
+                                      .accepted = number - 1,
+                                      .state = register_state_write(&later, &world.arena)};
+    return step == 3 ? outbids(node, effect) : peer_says(node, effect, REQUEST(VOTE, .vote = vote));
+}
+
+static void a_change_of_a_row_whose_proposal_has_lost_for_good_fails_for_sure(void **state)
+{
+    (void)state;
+    world_begin();
+    world.meddle = outdoes_and_fails;
+    const struct message_status *refusal =
+        &ask(N1,
+             REQUEST(WIDE_CHANGE, .wide_change = {lock(), filler(1), .removal = WIDE_REMOVES_ROW}))
+             ->status;
+    assert_true(refusal->error == ERR_IO && !refusal->outcome_unknown);
+}
+
 int test_coordinator_rows(void)
 {
     const struct CMUnitTest tests[] = {
@@ -720,6 +770,9 @@ int test_coordinator_rows(void)
         WORLD_TEST(each_of_several_conditions_counts),
         WORLD_TEST(a_member_clears_and_reads_the_range_of_his_groups_rows_that_he_names),
         WORLD_TEST(of_those_who_want_a_row_at_once_one_gets_it_and_the_others_are_shown_it),
+        WORLD_TEST(
+            a_column_that_is_over_by_a_clock_that_was_heard_is_neither_cleared_nor_in_the_way),
+        WORLD_TEST(a_change_of_a_row_whose_proposal_has_lost_for_good_fails_for_sure),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

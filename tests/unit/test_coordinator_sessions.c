@@ -482,6 +482,39 @@ static void who_came_into_a_channel_later_is_not_told_of_deletions_of_before(voi
     assert_int_equal(world.reads_of[TABLE_MEMBER], 1); /* for the message, not for the record */
 }
 
+static void a_message_that_a_quorum_has_is_told_before_the_devices_node_has_it_on_its_disk(
+    void **state)
+{
+    (void)state;
+    ben_pauses_in("club", "ann ben");
+    device_listen(&ben);
+    stage_disk_stalls(world.stage, N2, true);
+    done(N1, sending("club", "ann", "hello"));
+    stage_wait(world.stage, SECOND);
+    assert_true(device_step(&ben) && ben.count == 1);
+}
+
+static bool asks_for_all_of_the_log(uint16_t node, struct effect *effect)
+{
+    static struct message read;
+    (void)node;
+    if (request_in(effect, MESSAGE_LOG_READ) != NULL) {
+        read = *effect->send.message;
+        read.log_read.only_end = false;
+        effect->send.message = &read;
+    }
+    return true;
+}
+
+static void a_new_device_is_not_told_the_past_by_a_replica_that_says_more_than_where_its_log_ends(
+    void **state)
+{
+    (void)state;
+    ben_pauses_in("club", "ann ben");
+    world.meddle = asks_for_all_of_the_log;
+    assert_answered(ERR_UNAVAILABLE, N2, asking(&(struct device){.user = "ann"}));
+}
+
 int test_coordinator_sessions(void)
 {
     const struct CMUnitTest tests[] = {
@@ -509,6 +542,9 @@ int test_coordinator_sessions(void)
         WORLD_TEST(a_device_that_is_through_its_backlog_is_written_down_as_rarely_as_before),
         WORLD_TEST(a_session_that_found_no_room_to_be_answered_in_ends_in_its_time),
         WORLD_TEST(who_came_into_a_channel_later_is_not_told_of_deletions_of_before),
+        WORLD_TEST(a_message_that_a_quorum_has_is_told_before_the_devices_node_has_it_on_its_disk),
+        WORLD_TEST(
+            a_new_device_is_not_told_the_past_by_a_replica_that_says_more_than_where_its_log_ends),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

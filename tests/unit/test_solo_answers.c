@@ -237,6 +237,7 @@ static void a_read_asks_whom_it_must_and_answers_when_a_quorum_has_the_newest(vo
         {"2..", end_ms, ERR_TIMEOUT, 1},    {"ABB..", end_ms, ERR_TIMEOUT, 1},
         {"Aoo", 0, ERR_OVERLOADED, 1},      {"??.", 0, ERR_BAD_ANSWER, 0},
         {"ABBoo", 0, ERR_OVERLOADED, 1},    {"ABBcBB.", 0, COLUMBA_OK, 2},
+        {"oABAcBoB", 0, COLUMBA_OK, 2},     {"oABAcoBB", 0, COLUMBA_OK, 2},
     };
     for (size_t i = 0; i < COUNT_OF(cases); i++) {
         const struct message *answer =
