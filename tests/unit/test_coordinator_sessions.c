@@ -220,6 +220,301 @@ static void what_waits_in_the_queue_is_not_passed_with_what_was_told(void **stat
     assert_true(heard != NULL && heard->row != NULL);
 }
 
+static void what_has_just_come_is_told_in_answers_of_the_size_that_is_asked_for(void **state)
+{
+    (void)state;
+    for (uint32_t round = 0; round < 4; round++) {
+        struct message sends[SESSION_QUEUE_MAX - 1];
+        ben_pauses_in("club", round % 2 == 0 ? "ann ben" : "ann ben cid dan");
+        for (size_t i = 0; i < COUNT_OF(sends); i++) {
+            sends[i] = done(N1, sending("club", "ann", "hello"));
+        }
+        ben.limit = 1 + round / 2;
+        device_listen(&ben);
+        assert_int_equal(ben.count, COUNT_OF(sends));
+        for (size_t i = 0; i < COUNT_OF(sends); i++) {
+            assert_true(id_equal(&ben.heard[i].row->message, &sends[i].send.message));
+        }
+        world_renew();
+    }
+}
+
+/* He has the first of three messages that share a row of the log. */
+static void ben_is_within_a_row(struct message sends[3])
+{
+    ben_pauses_in("club", "ann ben");
+    ben_listens_for(2 * SESSION_WAIT_MS);
+    for (unsigned i = 0; i < 3; i++) {
+        sends[i] = done(N1, sending("club", "ann", "hello"));
+    }
+    ben = (struct device){.user = "ben", .node = N2, .limit = 1, .session = 1, .last = ben.last};
+    assert_true(device_step(&ben));
+    assert_true(id_equal(&ben.heard[0].event.message, &sends[0].send.message));
+}
+
+static void a_device_that_has_left_within_a_row_goes_on_there(void **state)
+{
+    (void)state;
+    struct message sends[3];
+    ben_is_within_a_row(sends);
+    struct message goodbye = asking(&ben);
+    goodbye.sync.is_last = true;
+    done(N2, goodbye);
+    ben_comes_back(N2, false);
+    assert_true(id_equal(&ben.heard[0].event.message, &sends[1].send.message));
+}
+
+static void a_place_in_a_log_that_was_lost_passes_nothing_of_the_new_one_and_is_no_gap(void **state)
+{
+    (void)state;
+    struct message sends[3];
+    struct message_position positions[STAGE_NODES];
+    ben_is_within_a_row(sends);
+    ben.limit = 0;
+    ben.session++;
+    struct message request = asking(&ben);
+    request.sync.was_placed = false;
+    request.sync.positions = memcpy(positions, request.sync.positions, sizeof positions);
+    for (unsigned i = 0; i < STAGE_NODES; i++) {
+        positions[i].incarnation += 100;
+        positions[i].sequence = positions[i].skip > 0 ? positions[i].sequence : 1;
+    }
+    const struct message_sync_events *news = &told(N2, request)->sync_events;
+    assert_true(news->event_count >= 3 && !news->has_gap);
+    assert_true(id_equal(&news->events[news->event_count - 3].message, &sends[0].send.message));
+}
+
+static void a_message_that_is_sent_again_is_told_once_and_its_lifetime_costs_no_read(void **state)
+{
+    (void)state;
+    ben_pauses_in("club", "ann ben");
+    const struct message send = sending_content("club", "ann", (struct content){.lifetime_s = 60});
+    counts_reset();
+    for (unsigned i = 0; i < 2; i++) {
+        done(N1, send);
+        device_listen(&ben);
+    }
+    assert_int_equal(ben.count, 1);
+    assert_int_equal(ben.heard[0].row->lifetime_s, 60);
+    assert_int_equal(world.reads_of[TABLE_MEMBER], 0);
+}
+
+static void a_group_that_is_joined_or_left_has_no_log_to_be_read(void **state)
+{
+    (void)state;
+    ben_pauses_in("club", "ann ben");
+    device_listen(&ben);
+    counts_reset();
+    done(N1, creating("other", "ann", "ben"));
+    done(N1, acting(ACT_REMOVE, "club", "", "ben"));
+    device_listen(&ben);
+    assert_int_equal(ben.count, 2);
+    assert_int_equal(world.sent[MESSAGE_LOG_READ], 0);
+}
+
+static void a_device_that_is_back_is_there_at_once(void **state)
+{
+    (void)state;
+    const struct message read = REQUEST(PRESENCE_READ, .presence_read.user = user("ben"));
+    ben_pauses_in("club", "ann ben");
+    struct message goodbye = asking(&ben);
+    goodbye.sync.is_last = true;
+    done(N2, goodbye);
+    ben_comes_back(N3, true);
+    assert_true(told(N1, read)->presence.is_online);
+}
+
+static void reactions_come_as_they_are_from_each_conversation_of_an_answer(void **state)
+{
+    (void)state;
+    ben_pauses_in("u0", "ann ben");
+    done(N1, creating("u1", "", "ann ben"));
+    for (unsigned i = 0; i < 2; i++) {
+        const struct message send = done(N1, sending(name_of(i), "ann", "hello"));
+        done(N1, changing(CHANGE_REACTION, &send, "ann"));
+        done(N1, changing(CHANGE_EDIT, &send, "ann"));
+    }
+    assert_true(device_step(&ben) && ben.last->row_count == 2);
+    for (unsigned i = 0; i < ben.count; i++) {
+        struct change_record record;
+        assert_true(i % 3 == 0 ||
+                    (change_record_decode(ben.heard[i].event.record, &record) == COLUMBA_OK &&
+                     id_equal(&record.message, &ben.heard[i].row->message)));
+    }
+    const struct message_inbox *inbox =
+        &told(N1, REQUEST(INBOX_READ, .inbox_read = {user("ben"), .with_previews = true}))->inbox;
+    for (unsigned i = 0; i < 2; i++) {
+        const struct message_history_row *row = told(N1, history_of(name_of(i)))->history.rows;
+        assert_bytes_equal(ben.last->rows[i].marks, row->marks);
+        assert_bytes_equal(ben.last->rows[i].edited, row->edited);
+        assert_bytes_equal(inbox->previews[1 - i].edited, row->edited);
+    }
+}
+
+static void columns_count_for_what_an_answer_has_room_for(void **state)
+{
+    (void)state;
+    enum { COLUMNS = 8, COUNT = PAGE_MAX_BYTES / BODY_MAX_BYTES - 1 };
+    const struct content longest = {.body = filler(BODY_MAX_BYTES)};
+    ben_pauses_in("club", "ann ben");
+    for (unsigned i = 0; i < COUNT; i++) {
+        const struct message send = done(N1, sending_content("club", "ann", longest));
+        for (unsigned k = 1; i < 2 && k <= COLUMNS; k++) {
+            struct message column = changing(CHANGE_COLUMN, &send, "ann");
+            column.change.key = filler(k);
+            column.change.content = slice_of(
+                arena_allocate_zero(&world.arena, COLUMN_MARK_MAX_BYTES), COLUMN_MARK_MAX_BYTES);
+            done(N1, column);
+        }
+    }
+    assert_true(device_step(&ben));
+    assert_int_equal(ben.last->row_count, COUNT - 1);
+}
+
+static bool loses_fanouts_to_n2(uint16_t node, struct effect *effect)
+{
+    return loses_fanouts(node, effect) || effect->send.node != N2;
+}
+
+/* Its questions never wait for long. What comes from another replica comes without its message. */
+static void a_busy_device_too_gets_what_its_own_replica_has_missed(void **state)
+{
+    (void)state;
+    settings.hint_window_ms = 0;
+    ben_pauses_in("club", "ann ben");
+    world.meddle = loses_fanouts_to_n2;
+    const struct message missed = done(N1, sending("club", "ann", "missed"));
+    done(N1, changing(CHANGE_EDIT, &missed, "ann"));
+    world.meddle = NULL;
+    for (unsigned i = 0; i < 4; i++) {
+        ben_listens_for(SESSION_WAIT_MS / 3);
+        done(N1, sending("club", "ann", "hello"));
+    }
+    const struct heard *message = device_heard(&ben, HAPPENED_MESSAGE, &missed.send.message),
+                       *edit = device_heard(&ben, HAPPENED_CHANGE, NULL);
+    assert_true(message != NULL && message->row == NULL);
+    assert_true(edit != NULL && edit->row == NULL && edit->event.record.size > 0);
+}
+
+static void a_device_that_has_lost_an_answer_is_complete_only_when_it_has_that_again(void **state)
+{
+    (void)state;
+    ben_pauses_in("club", "ann ben");
+    const struct device before = ben;
+    done(N1, sending("club", "ann", "lost"));
+    assert_true(device_step(&ben));
+    ben = before;
+    stage_reads_fail(world.stage, N2, true);
+    device_listen(&ben);
+    assert_int_equal(ben.error, ERR_OVERLOADED);
+    assert_true(ben.last == before.last || !ben.last->is_complete);
+    stage_reads_fail(world.stage, N2, false);
+    device_listen(&ben);
+    assert_true(ben.error == COLUMBA_OK && ben.last->is_complete && ben.count > 0);
+}
+
+static void a_device_brings_its_place_in_a_channels_backlog_to_its_next_session(void **state)
+{
+    (void)state;
+    ben_pauses_in("news", "ann ben cid dan");
+    for (unsigned i = 0; i <= SESSION_QUEUE_MAX; i++) {
+        done(N1, sending("news", "ann", "hello"));
+    }
+    assert_true(device_step(&ben));
+    const struct message next = done(N1, sending("news", "ann", "next"));
+    ben_comes_back(N2, true);
+    assert_true(id_equal(&ben.heard[0].event.message, &next.send.message));
+}
+
+static void a_device_that_is_through_its_backlog_is_written_down_as_rarely_as_before(void **state)
+{
+    (void)state;
+    ben_pauses_in("news", "ann ben cid dan");
+    for (unsigned i = 0; i < 3; i++) {
+        done(N1, sending("news", "ann", "hello"));
+    }
+    ben.limit = 2;
+    assert_true(device_step(&ben));
+    for (unsigned i = 0; i < 3; i++) {
+        stage_wait(world.stage, SESSION_BACKLOG_STORE_MS);
+        counts_reset();
+        device_listen(&ben);
+        assert_int_equal(world.writes_to[PARTITION_USER] > 0, i == 0);
+        done(N1, sending("news", "ann", "hello"));
+    }
+}
+
+static void a_session_that_found_no_room_to_be_answered_in_ends_in_its_time(void **state)
+{
+    (void)state;
+    struct op *ops[16];
+    unsigned count = 0;
+    settings.operations_max = COUNT_OF(ops);
+    ben_pauses_in("club", "ann ben");
+    device_listen(&ben);
+    struct core *core = stage_core(world.stage, N2);
+    while ((ops[count] = op_begin_coordinated(core)) != NULL) {
+        count++;
+    }
+    stage_wait(world.stage, SESSION_WAIT_MS + SESSION_IDLE_MS);
+    stage_tell(world.stage, N2, &(struct event){.type = EVENT_TICK});
+    while (count > 0) {
+        op_end(core, ops[--count]);
+    }
+    assert_int_equal(error_of(answer_to(ben.asked)), ERR_OVERLOADED);
+    assert_int_equal(counted(N2).sessions, 0);
+}
+
+static void who_came_into_a_channel_later_is_not_told_of_deletions_of_before(void **state)
+{
+    (void)state;
+    ben_pauses_in("club", "ann ben");
+    done(N1, creating("news", "", "ann cid dan eve"));
+    const struct message gone = done(N1, sending("news", "ann", "gone"));
+    done(N1, changing(CHANGE_DELETION, &gone, "ann"));
+    done(N1, acting(ACT_ADD, "news", "", "ben"));
+    device_listen(&ben);
+    assert_int_equal(ben.count, 1);
+    const struct message hello = done(N1, sending("news", "ann", "hello"));
+    device_listen(&ben);
+    counts_reset();
+    done(N1, changing(CHANGE_EDIT, &hello, "ann"));
+    assert_int_equal(world.reads_of[TABLE_MEMBER], 1); /* for the message, not for the record */
+}
+
+static void a_message_that_a_quorum_has_is_told_before_the_devices_node_has_it_on_its_disk(
+    void **state)
+{
+    (void)state;
+    ben_pauses_in("club", "ann ben");
+    device_listen(&ben);
+    stage_disk_stalls(world.stage, N2, true);
+    done(N1, sending("club", "ann", "hello"));
+    stage_wait(world.stage, SECOND);
+    assert_true(device_step(&ben) && ben.count == 1);
+}
+
+static bool asks_for_all_of_the_log(uint16_t node, struct effect *effect)
+{
+    static struct message read;
+    (void)node;
+    if (request_in(effect, MESSAGE_LOG_READ) != NULL) {
+        read = *effect->send.message;
+        read.log_read.only_end = false;
+        effect->send.message = &read;
+    }
+    return true;
+}
+
+static void a_new_device_is_not_told_the_past_by_a_replica_that_says_more_than_where_its_log_ends(
+    void **state)
+{
+    (void)state;
+    ben_pauses_in("club", "ann ben");
+    world.meddle = asks_for_all_of_the_log;
+    assert_answered(ERR_UNAVAILABLE, N2, asking(&(struct device){.user = "ann"}));
+}
+
 int test_coordinator_sessions(void)
 {
     const struct CMUnitTest tests[] = {
@@ -233,6 +528,23 @@ int test_coordinator_sessions(void)
         WORLD_TEST(a_channel_that_was_left_and_told_is_done_with_on_every_node),
         WORLD_TEST(what_was_told_as_it_came_is_not_told_to_a_later_session),
         WORLD_TEST(what_waits_in_the_queue_is_not_passed_with_what_was_told),
+        WORLD_TEST(what_has_just_come_is_told_in_answers_of_the_size_that_is_asked_for),
+        WORLD_TEST(a_device_that_has_left_within_a_row_goes_on_there),
+        WORLD_TEST(a_place_in_a_log_that_was_lost_passes_nothing_of_the_new_one_and_is_no_gap),
+        WORLD_TEST(a_message_that_is_sent_again_is_told_once_and_its_lifetime_costs_no_read),
+        WORLD_TEST(a_group_that_is_joined_or_left_has_no_log_to_be_read),
+        WORLD_TEST(a_device_that_is_back_is_there_at_once),
+        WORLD_TEST(reactions_come_as_they_are_from_each_conversation_of_an_answer),
+        WORLD_TEST(columns_count_for_what_an_answer_has_room_for),
+        WORLD_TEST(a_busy_device_too_gets_what_its_own_replica_has_missed),
+        WORLD_TEST(a_device_that_has_lost_an_answer_is_complete_only_when_it_has_that_again),
+        WORLD_TEST(a_device_brings_its_place_in_a_channels_backlog_to_its_next_session),
+        WORLD_TEST(a_device_that_is_through_its_backlog_is_written_down_as_rarely_as_before),
+        WORLD_TEST(a_session_that_found_no_room_to_be_answered_in_ends_in_its_time),
+        WORLD_TEST(who_came_into_a_channel_later_is_not_told_of_deletions_of_before),
+        WORLD_TEST(a_message_that_a_quorum_has_is_told_before_the_devices_node_has_it_on_its_disk),
+        WORLD_TEST(
+            a_new_device_is_not_told_the_past_by_a_replica_that_says_more_than_where_its_log_ends),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
