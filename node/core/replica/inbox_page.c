@@ -10,6 +10,7 @@
 
 struct inbox_page {
     struct message_read query;
+    struct activity_place after; /* query.begin, which goes with its frame */
     uint64_t token;
     op_next *done;
     struct activity_page page;
@@ -49,13 +50,9 @@ static void page_clear(struct op *op)
     COLUMBA_ASSERT(op->inbox_page->query.limit_rows > 0); /* read_check */
     struct inbox_page *read = op->inbox_page;
     const struct message_read *query = &read->query;
-    struct activity_place after;
-    bool has_after = query->begin.size == sizeof(after.bytes);
-    if (has_after) {
-        memcpy(after.bytes, query->begin.data, sizeof(after.bytes));
-    }
+    const bool has_after = query->begin.size > 0;
     activity_page_init(&read->page, &op->arena, (enum activity_list)query->list,
-                       has_after ? &after : NULL, query->limit_rows, query->limit_bytes);
+                       has_after ? &read->after : NULL, query->limit_rows, query->limit_bytes);
 }
 
 static struct row_key key_in(const struct inbox_page *read, enum table table)
@@ -213,6 +210,9 @@ void inbox_page_begin(struct core *core, struct op *op, uint64_t token,
         return;
     }
     *read = (struct inbox_page){.query = *query, .token = token, .done = done};
+    if (query->begin.size > 0) {
+        memcpy(read->after.bytes, query->begin.data, sizeof(read->after.bytes));
+    }
     op->inbox_page = read;
     page_clear(op);
     /* The row of places, and behind it the first channel that the user follows. */

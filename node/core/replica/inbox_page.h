@@ -16,8 +16,7 @@
 /* Is this a query for such a page: of an inbox as a whole, from its first row or from behind a
  * place? */
 bool inbox_page_is_askable(const struct message_read *query);
-/* `done` is called with op->status; on OK the rows are in *inbox_page_rows(op). The query's bytes
- * must live until then. */
+/* `done` is called with op->status; on OK the rows are in *inbox_page_rows(op). */
 void inbox_page_begin(struct core *core, struct op *op, uint64_t token,
                       const struct message_read *query, op_next *done);
 struct message_rows inbox_page_rows(const struct op *op);
