@@ -179,6 +179,7 @@ static void newest_read(struct core *core, struct op *op, const struct event *ev
     struct packed_row row;
     struct slice places = slice_of(NULL, 0);
     uint32_t count;
+    read->has_channels = event->read_done.error != COLUMBA_OK; /* it may: whoever asked looks */
     packed_reader_init(&reader, event->read_done.packed);
     while (event->read_done.error == COLUMBA_OK && packed_reader_next(&reader, &row)) {
         places = row.table == TABLE_NEWEST ? newest_places(row.row) : places;
