@@ -239,7 +239,7 @@ static void logs_answered(struct core *core, struct op *op, uint16_t node,
     if (error == ERR_NO_MEMORY) {
         part_begin(core, take->token); /* what was seen may not have been taken */
     }
-    if (error != COLUMBA_OK) {
+    if (error != COLUMBA_OK || !batch_has_room(&core->batch)) {
         giver_fail(core, op);
         return;
     }
