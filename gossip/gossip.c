@@ -190,7 +190,8 @@ void gossip_receive(struct gossip *gossip, uint64_t now_ms, const struct gossip_
 static void stall_note(struct gossip *gossip)
 {
     uint32_t half_ms = gossip->config.probe_interval_ms / 2;
-    if (gossip->now_ms <= gossip_next_deadline(gossip) + half_ms) {
+    const uint64_t due_ms = gossip_next_deadline(gossip);
+    if (due_ms == GOSSIP_NEVER || gossip->now_ms <= due_ms + half_ms) {
         return;
     }
     gossip->counters.stalls++;
