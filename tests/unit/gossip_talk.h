@@ -75,6 +75,7 @@ static inline int destroy(void **state)
 {
     (void)state;
     gossip_destroy(gossip);
+    assert_int_equal(memory.out, 0);
     return 0;
 }
 
@@ -121,7 +122,8 @@ static inline void deliver(size_t from, const struct gossip_packet *packet)
     writer_u8(&writer, 0);
     body_write(&writer, packet);
     gossip_packet_seal(writer_done(&writer));
-    gossip_receive(gossip, now_ms, &sender.address, writer_done(&writer));
+    const struct gossip_address source = network_address(from);
+    gossip_receive(gossip, now_ms, &source, writer_done(&writer));
 }
 
 static inline void drain(void)

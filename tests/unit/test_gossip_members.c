@@ -6,6 +6,8 @@
 #include <cmocka.h>
 
 #include "gossip/members.h"
+#include "base/bytes.h"
+#include "base/random.h"
 
 static struct id host(uint8_t number)
 {
@@ -56,11 +58,33 @@ static void who_is_removed_is_found_no_more(void **state)
     gossip_members_clear(&table);
 }
 
+static void whoever_is_removed_all_others_are_still_found(void **state)
+{
+    (void)state;
+    static struct gossip_members table;
+    static struct id hosts[NODES_MAX];
+    struct random random;
+    random_init(&random, 1);
+    gossip_members_init(&table, memory_system(), UINT64_C(0x9e3779b97f4a7c15));
+    for (unsigned i = 0; i < 16 * NODES_MAX; i++) {
+        struct id *id = &hosts[i < NODES_MAX ? i : random_below(&random, NODES_MAX)];
+        if (i >= NODES_MAX) {
+            assert_int_not_equal(gossip_members_find(&table, id), GOSSIP_NONE);
+            gossip_members_remove(&table, gossip_members_find(&table, id));
+            assert_int_equal(gossip_members_find(&table, id), GOSSIP_NONE);
+        }
+        bytes_put_u64_be(id->bytes, random_next(&random));
+        assert_int_not_equal(gossip_members_add(&table, id), GOSSIP_NONE);
+    }
+    gossip_members_clear(&table);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(who_takes_a_forgotten_members_place_has_it_alone),
         cmocka_unit_test(who_is_removed_is_found_no_more),
+        cmocka_unit_test(whoever_is_removed_all_others_are_still_found),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

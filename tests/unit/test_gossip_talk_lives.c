@@ -254,6 +254,308 @@ static void addresses_differ_in_family_port_or_any_byte(void **state)
     assert_int_equal(gossip_create(&memory.memory, &config, now_ms, &gossip), ERR_INVALID);
 }
 
+/* ---- where room ends ---- */
+
+/* A state of so many bytes, under a key that is not known here. */
+static void large_state_tell(size_t node, uint8_t version, size_t bytes)
+{
+    uint8_t packed[GOSSIP_STATE_MAX_BYTES + 1] = {200, version};
+    struct writer size = writer_of(packed + 2, 2);
+    writer_varint(&size, bytes - 4);
+    SAY(1, GOSSIP_EXCHANGE, .deltas = {{host_of(node), BORN, 0, version, slice_of(packed, bytes)}},
+        .deltas_count = 1);
+}
+
+static void states_are_given_as_far_as_they_fit_and_records_leave_room_for_one(void **state)
+{
+    (void)state;
+    struct gossip_packet sync = {GOSSIP_SYNC, .begin = host_of(2), .end = host_of(6),
+                                 .records_count = 4};
+    struct gossip_packet requests = {GOSSIP_EXCHANGE, .requests = {{host_of(99), BORN, 0}},
+                                     .requests_count = 5};
+    meet(90);
+    for (size_t node = 2; node <= 5; node++) {
+        large_state_tell(node, 1, GOSSIP_STATE_MAX_BYTES + (node == 5));
+        sync.records[node - 2] = record_of(node, GOSSIP_ALIVE);
+        requests.requests[node - 1] = (struct gossip_request){host_of(node), BORN, 0};
+    }
+    assert_true(COUNTED(packets_malformed) == 1 && member(5).state_version == 0);
+    for (unsigned i = 0; i < 3; i++) {
+        sync.end = host_of(i == 2 ? 2 : 6); /* all the circle, of which it lacks most */
+        deliver(1, i == 0 ? &requests : &sync);
+        drain();
+        const struct gossip_packet *answer = &last(GOSSIP_EXCHANGE, 1)->packet;
+        assert_int_equal(answer->deltas_count, i == 2 ? 1 : 2);
+        assert_int_equal(answer->more, i > 0);
+    }
+}
+
+static void so_many_states_are_asked_for_at_once_the_senders_first(void **state)
+{
+    (void)state;
+    struct gossip_packet news = {GOSSIP_NACK, .sender = life_of(1, GOSSIP_ALIVE, BORN, 0, 1),
+                                 .records_count = 50};
+    for (size_t i = 0; i < news.records_count; i++) {
+        news.records[i] = life_of(2 + i, GOSSIP_ALIVE, BORN, 0, 1);
+    }
+    deliver(1, &news);
+    drain();
+    const struct gossip_packet *asked = &last(GOSSIP_EXCHANGE, 1)->packet;
+    assert_int_equal(asked->requests_count, GOSSIP_PACKET_REQUESTS_MAX);
+    for (size_t i = 0; i < asked->requests_count; i++) {
+        assert_int_equal(asked->requests[i].host.bytes[0], 1 + i);
+    }
+}
+
+static void queue_fill(void)
+{
+    for (uint32_t i = 0; i < GOSSIP_PACKETS_MAX; i++) {
+        deliver(1, &(struct gossip_packet){GOSSIP_PING, .sequence = i});
+    }
+}
+
+static void whatever_finds_the_queue_full_is_counted_and_harms_nothing_in_it(void **state)
+{
+    (void)state;
+    const struct gossip_packet packets[] = {
+        {.kind = GOSSIP_SYNC},
+        {GOSSIP_EXCHANGE, .requests_count = 1},
+        {GOSSIP_PING_REQUEST, ONE(record_of(2, GOSSIP_ALIVE))},
+        {GOSSIP_NACK, ONE(life_of(2, GOSSIP_ALIVE, BORN, 0, 1))}};
+    meet(2);
+    queue_fill();
+    for (size_t i = 0; i < sizeof packets / sizeof packets[0]; i++) {
+        deliver(1, &packets[i]);
+        assert_int_equal(COUNTED(packets_dropped), i + 1);
+    }
+    drain();
+    tell(1, packets[3].records[0]); /* what was not asked for is at the next occasion */
+    assert_int_equal(count(GOSSIP_EXCHANGE, 1), 1);
+
+    said_count = 0;
+    queue_fill();
+    for (unsigned i = 0; i < 4; i++) {
+        gossip_tick(gossip, now_ms += TIMEOUT_MS);
+    }
+    gossip_leave(gossip, now_ms);
+    drain();
+    assert_true(COUNTED(probes_indirect) > 0 && said_count == GOSSIP_PACKETS_MAX);
+    for (size_t i = 0; i < said_count; i++) {
+        assert_true(said[i].packet.kind == GOSSIP_ACK && said[i].packet.sequence == i);
+    }
+}
+
+static void a_packet_or_an_incarnation_that_is_one_too_large_is_malformed(void **state)
+{
+    (void)state;
+    static const uint8_t bytes[GOSSIP_PACKET_MAX_BYTES + 1] = {GOSSIP_FORMAT_VERSION};
+    gossip_receive(gossip, now_ms, &config.address, slice_of(bytes, sizeof bytes));
+    for (uint64_t raised = 1; raised <= 2; raised++) {
+        tell(1, life_of(2, GOSSIP_ALIVE, GOSSIP_INCARNATION_MAX - 1, raised, 0));
+        assert_int_equal(COUNTED(packets_malformed), raised);
+    }
+}
+
+static void there_are_so_many_seeds_and_hosts_and_each_is_one(void **state)
+{
+    (void)state;
+    static struct gossip_address seeds[GOSSIP_SEEDS_MAX + 1];
+    static struct id hosts[NODES_MAX + 1];
+    for (size_t i = 0; i <= NODES_MAX; i++) {
+        seeds[i % (GOSSIP_SEEDS_MAX + 1)] = network_address(1);
+        hosts[i] = (struct id){{(uint8_t)(i >> 8), (uint8_t)i, 1}};
+    }
+    config.seeds = seeds;
+    config.seeds_count = GOSSIP_SEEDS_MAX;
+    config.hosts = hosts;
+    restart();
+    for (unsigned i = 0; i < 4; i++) {
+        config.seeds_count = GOSSIP_SEEDS_MAX + (i == 0);
+        config.hosts_count = NODES_MAX + (i == 1);
+        seeds[GOSSIP_SEEDS_MAX - 1].port = i != 2;
+        hosts[NODES_MAX - 1].bytes[1] = i == 3 ? 0 : 0xff;
+        assert_int_equal(gossip_create(&memory.memory, &config, now_ms, &gossip), ERR_INVALID);
+    }
+}
+
+/* ---- who is gone ---- */
+
+static void who_is_forgotten_during_its_probe_is_neither_asked_for_nor_suspected_nor_told_of(
+    void **state)
+{
+    (void)state;
+    struct gossip_change change;
+    config.forget_ms = INTERVAL_MS;
+    config.probe_timeout_ms = INTERVAL_MS - 1;
+    restart();
+    meet(2);
+    tell(1, record_of(0, GOSSIP_SUSPECT)); /* so that it is patient */
+    is_silent[2] = true;
+    hint(2);
+    const uint32_t sequence = last(GOSSIP_PING, 2)->packet.sequence;
+    tell(1, record_of(2, GOSSIP_LEFT));
+    while (gossip_change_next(gossip, &change)) {
+    }
+    state_tell(2, 1);
+    run(INTERVAL_MS);
+    assert_int_equal(gossip_member_count(gossip), 3);
+    gossip_tick(gossip, ++now_ms);
+    run(2 * INTERVAL_MS);
+    SAY(2, GOSSIP_ACK, .sender = record_of(2, GOSSIP_LEFT), .sequence = sequence);
+    assert_true(COUNTED(probes_failed) == 1 && gossip_member_count(gossip) == 2);
+    assert_true(count(GOSSIP_PING_REQUEST, ANYBODY) == 0 && count(GOSSIP_PING, 2) == 1);
+    assert_false(gossip_change_next(gossip, &change));
+
+    SAY(2, GOSSIP_NACK, .sender = record_of(2, GOSSIP_LEFT), ONE(record_of(1, GOSSIP_DEAD)));
+    assert_int_equal(member(1).status, GOSSIP_DEAD);
+}
+
+static void a_round_passes_over_who_is_forgotten_and_has_room_however_often_one_comes_back(
+    void **state)
+{
+    (void)state;
+    config.forget_ms = INTERVAL_MS;
+    restart();
+    meet(20);
+    for (uint64_t raised = 0; raised <= 2 * NODES_MAX; raised++) {
+        tell(1, life_of(2, raised % 2 == 0 ? GOSSIP_LEFT : GOSSIP_ALIVE, BORN, raised, 0));
+    }
+    run(19 * INTERVAL_MS - 1);
+    for (size_t node = 1; node <= 20; node++) {
+        assert_int_equal(count(GOSSIP_PING, node), node != 2);
+    }
+}
+
+static void who_has_left_keeps_its_own_row_and_is_never_late(void **state)
+{
+    (void)state;
+    gossip_leave(gossip, now_ms);
+    assert_int_equal(gossip_next_deadline(gossip), UINT64_MAX);
+    gossip_tick(gossip, now_ms += 2 * config.forget_ms);
+    for (size_t i = 0; i < NODES_MAX - 1; i++) {
+        struct gossip_record other = record_of(2, GOSSIP_ALIVE);
+        bytes_put_u16_be(other.host.bytes + 1, (uint16_t)i);
+        tell(1, other);
+    }
+    assert_true(member(0).status == GOSSIP_LEFT && COUNTED(members_refused) == 1);
+    assert_int_equal(COUNTED(stalls), 0);
+}
+
+static void of_one_who_was_cut_off_a_farewell_is_believed_and_a_death_brings_nobody_back(
+    void **state)
+{
+    (void)state;
+    meet(4);
+    tell(2, record_of(1, GOSSIP_DEAD));
+    tell(2, record_of(3, GOSSIP_DEAD));
+    tell(2, record_of(2, GOSSIP_SUSPECT));
+    SAY(1, GOSSIP_NACK, .records_count = 4,
+        .records = {record_of(2, GOSSIP_DEAD), life_of(3, GOSSIP_DEAD, BORN, 1, 0),
+                    record_of(4, GOSSIP_LEFT), record_of(9, GOSSIP_DEAD)});
+    assert_true(member(2).status == GOSSIP_SUSPECT && member(3).status == GOSSIP_DEAD &&
+                member(4).status == GOSSIP_LEFT);
+    assert_int_equal(gossip_member_count(gossip), 5);
+}
+
+/* ---- what goes with a packet ---- */
+
+static void a_new_life_says_its_state_anew_also_one_that_is_empty_or_found_no_memory(void **state)
+{
+    (void)state;
+    meet(2);
+    SAY(1, GOSSIP_EXCHANGE, .deltas_count = 3,
+        .deltas = {delta_of(9, 3), delta_of(1, 3), delta_of(2, 3)});
+    assert_true(member(1).state_version == 3 && member(2).state_version == 3);
+    tell(1, life_of(2, GOSSIP_ALIVE, BORN + 1, 0, 0));
+    const uint8_t packed[40] = {GOSSIP_NAME, 1, sizeof packed - 3};
+    memory.left = 0;
+    SAY(1, GOSSIP_EXCHANGE, .deltas_count = 1,
+        .deltas = {{host_of(2), BORN + 1, 0, 1, slice_of(packed, sizeof packed)}});
+    assert_int_equal(member(2).state_version, 0);
+    SAY(1, GOSSIP_EXCHANGE, .deltas_count = 1, .deltas = {{host_of(2), BORN + 1, .version = 1}});
+    assert_true(member(2).state_version == 1 && member(2).state[GOSSIP_STATUS].data == NULL);
+}
+
+static void answers_go_to_where_the_question_came_from_and_tell_a_suspect_that_it_is_one(
+    void **state)
+{
+    (void)state;
+    const struct gossip_packet questions[] = {
+        {.kind = GOSSIP_PING},
+        {.kind = GOSSIP_SYNC},
+        {GOSSIP_EXCHANGE, .requests_count = 1},
+        {GOSSIP_PING_REQUEST, ONE(record_of(2, GOSSIP_ALIVE))},
+        {GOSSIP_PING_REQUEST, ONE(record_of(3, GOSSIP_ALIVE))},
+        {GOSSIP_PING_REQUEST, ONE(record_of(0, GOSSIP_ALIVE))},
+        {GOSSIP_NACK, ONE(life_of(2, GOSSIP_ALIVE, BORN, 0, 1))}};
+    for (size_t i = 0; i < sizeof questions / sizeof questions[0]; i++) {
+        struct gossip_packet question = questions[i];
+        size_t answers = 0;
+        restart();
+        tell(2, record_of(1, GOSSIP_SUSPECT));
+        is_silent[3] = true;
+        question.sender = record_of(1, GOSSIP_ALIVE);
+        deliver(77, &question);
+        drain();
+        run(TIMEOUT_MS);
+        for (size_t k = 0; k < said_count; k++) {
+            answers += said[k].to == 77 && said[k].packet.has_receiver;
+        }
+        assert_int_equal(answers, 1);
+    }
+}
+
+static void each_interval_is_its_own_parameter(void **state)
+{
+    (void)state;
+    config.sync_interval_ms = 300;
+    config.reconnect_interval_ms = 700;
+    config.indirect_probes = 1;
+    restart();
+    meet(5);
+    tell(1, record_of(4, GOSSIP_DEAD));
+    tell(1, record_of(5, GOSSIP_LEFT));
+    run(3 * INTERVAL_MS - 1);
+    assert_true(count(GOSSIP_SYNC, 4) == 4 && last(GOSSIP_SYNC, 4)->at_ms == START_MS + 2800);
+    assert_true(count(GOSSIP_SYNC, ANYBODY) == 10 + 4 && count(GOSSIP_PING, ANYBODY) == 3);
+    for (unsigned i = 0; i < 2; i++) {
+        tell(1, life_of(2, GOSSIP_ALIVE, BORN, 0, 1));
+        run(config.sync_interval_ms / 4);
+    }
+    assert_int_equal(count(GOSSIP_EXCHANGE, 1), 2);
+    assert_int_equal(last(GOSSIP_EXCHANGE, 1)->packet.living, 4);
+
+    tell(1, record_of(0, GOSSIP_SUSPECT)); /* who doubts itself waits twice as long */
+    is_silent[1] = true;
+    hint(1);
+    run(2 * TIMEOUT_MS);
+    assert_true(count(GOSSIP_PING_REQUEST, ANYBODY) == 1 &&
+                last(GOSSIP_PING_REQUEST, ANYBODY)->at_ms == now_ms);
+    run(2 * (INTERVAL_MS - TIMEOUT_MS));
+    assert_true(member(1).status == GOSSIP_SUSPECT && member(1).since_ms == now_ms);
+}
+
+static void each_of_the_first_syncs_tells_a_clock_and_its_own_is_told_as_it_is(void **state)
+{
+    (void)state;
+    const struct gossip_address seeds[] = {network_address(0), network_address(1),
+                                           network_address(2), network_address(3)};
+    config.seeds = seeds;
+    config.seeds_count = 4;
+    restart();
+    gossip_wall(gossip, now_ms, NETWORK_UNIX_MS);
+    run(0);
+    assert_int_equal(said_count, 3);
+    for (size_t node = 1; node <= 3; node++) {
+        SAY(node, GOSSIP_EXCHANGE, .sequence = last(GOSSIP_SYNC, node)->packet.sequence,
+            .unix_ms = 2 * NETWORK_UNIX_MS);
+    }
+    hint(1); /* whose answer has no time */
+    assert_true(COUNTED(clocks_heard) == 3 && gossip_clock(gossip).compared == 3);
+    SAY(1, GOSSIP_SYNC);
+    assert_int_equal(last(GOSSIP_EXCHANGE, 1)->packet.unix_ms, NETWORK_UNIX_MS);
+}
+
 int test_gossip_talk_lives(void)
 {
     const struct CMUnitTest tests[] = {
@@ -268,6 +570,19 @@ int test_gossip_talk_lives(void)
         TEST(a_suspicion_gets_short_when_those_die_who_could_confirm_it),
         TEST(each_parameter_may_reach_its_limits_and_pass_none),
         TEST(addresses_differ_in_family_port_or_any_byte),
+        TEST(states_are_given_as_far_as_they_fit_and_records_leave_room_for_one),
+        TEST(so_many_states_are_asked_for_at_once_the_senders_first),
+        TEST(whatever_finds_the_queue_full_is_counted_and_harms_nothing_in_it),
+        TEST(a_packet_or_an_incarnation_that_is_one_too_large_is_malformed),
+        TEST(there_are_so_many_seeds_and_hosts_and_each_is_one),
+        TEST(who_is_forgotten_during_its_probe_is_neither_asked_for_nor_suspected_nor_told_of),
+        TEST(a_round_passes_over_who_is_forgotten_and_has_room_however_often_one_comes_back),
+        TEST(who_has_left_keeps_its_own_row_and_is_never_late),
+        TEST(of_one_who_was_cut_off_a_farewell_is_believed_and_a_death_brings_nobody_back),
+        TEST(a_new_life_says_its_state_anew_also_one_that_is_empty_or_found_no_memory),
+        TEST(answers_go_to_where_the_question_came_from_and_tell_a_suspect_that_it_is_one),
+        TEST(each_interval_is_its_own_parameter),
+        TEST(each_of_the_first_syncs_tells_a_clock_and_its_own_is_told_as_it_is),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
