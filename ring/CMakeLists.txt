@@ -9,6 +9,8 @@ foreach(noun ring_bounds ring_change ring_factors ring_gather keyspaces consiste
         SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/ring_cluster.c)
 endforeach()
 if(COLUMBA_TESTS)
+    target_sources(test_ring_bounds PRIVATE
+        ${CMAKE_SOURCE_DIR}/tests/unit/test_ring_bounds_changes.c)
     target_link_options(test_ring_bounds PRIVATE
         -Wl,--wrap=arena_allocate,--wrap=arena_allocate_zero,--wrap=arena_allocate_array)
 endif()

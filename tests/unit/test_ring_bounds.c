@@ -1,22 +1,6 @@
 /* The ring at its edges: each limit, at it and one beyond, and each allocation that fails. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdio.h>
-#include <string.h>
-
-#include <cmocka.h>
-
-#include "ring/absence.h"
-#include "ring/document.h"
-#include "ring/problem.h"
-#include "ring/ring_difference.h"
-#include "ring_cluster.h"
-
-static struct arena arena;
-static struct ring_cluster *cluster;
-static struct topology *now;
-static uint64_t tokens[8 * TOKENS_PER_NODE_MAX];
+#include "ring_bounds.h"
+#include "scarce_memory.h"
 
 /* So many allocations from arenas go well; the next one fails, and only that. */
 static int allocations_left = -1;
@@ -32,86 +16,7 @@ FAILING(arena_allocate, (struct arena * from, size_t size), (from, size))
 FAILING(arena_allocate_zero, (struct arena * from, size_t size), (from, size))
 FAILING(arena_allocate_array, (struct arena * from, size_t count, size_t size), (from, count, size))
 
-/* n0 to n2 in dc1, which keeps two replicas, and n3 in dc2, which keeps none. */
-static int make(void **state)
-{
-    (void)state;
-    arena_init(&arena, memory_system(), 64u << 20);
-    for (size_t i = 0; i < sizeof tokens / sizeof tokens[0]; i++) {
-        tokens[i] = (i + 1) * UINT64_C(0x9e3779b97f4a7c15);
-    }
-    cluster = ring_cluster_create(4);
-    for (unsigned i = 0; i < 4; i++) {
-        ring_cluster_tokens(cluster, i, tokens + 2 * i, 2);
-    }
-    ring_cluster_put(cluster, 3, "dc2", "r1");
-    ring_cluster_factor(cluster, "dc1", 2);
-    now = ring_cluster_topology(cluster);
-    return 0;
-}
-
-static int destroy(void **state)
-{
-    (void)state;
-    topology_destroy(now);
-    ring_cluster_destroy(cluster);
-    arena_clear(&arena);
-    return 0;
-}
-
-static void spec_take(void)
-{
-    topology_destroy(now);
-    now = ring_cluster_topology(cluster);
-}
-
-/* Returns what the version changed, in words. */
-static const char *step(struct ring_change change)
-{
-    static struct topology_problem told;
-    struct topology *next = ring_cluster_next(now, &change, &arena);
-    ring_difference(now, next, &told);
-    topology_destroy(now);
-    now = next;
-    return told.text;
-}
-
-static struct ring_change change_of(enum ring_change_kind kind, const char *name)
-{
-    static struct topology_node_spec coming;
-    coming = cluster->nodes[0];
-    coming.host_id.bytes[0] = 0xee;
-    coming.name = slice_of_text("new");
-    coming.port = 9043;
-    return (struct ring_change){.kind = kind, .name = slice_of_text(name), .node = &coming};
-}
-
-static struct ring_change keyspace_with(enum ring_change_kind kind, const char *name,
-                                        unsigned factor)
-{
-    static struct topology_factor_spec own;
-    own = (struct topology_factor_spec){.datacenter = slice_of_text("dc1"), .factor = factor};
-    return (struct ring_change){
-        .kind = kind, .name = slice_of_text(name), .factors = &own, .factor_count = 1};
-}
-
-static const struct topology_node *node_named(const char *name)
-{
-    return &now->nodes[topology_node_by_name(now, slice_of_text(name))];
-}
-
 /* ---- specs ---- */
-
-/* `part` of the sentence that refuses the cluster; NULL: it is taken. */
-static void spec_judged(const char *part)
-{
-    struct topology *made = NULL;
-    struct topology_problem problem = {""};
-    assert_int_equal(topology_create(memory_system(), &cluster->spec, &made, &problem),
-                     part == NULL ? COLUMBA_OK : ERR_INVALID);
-    assert_true(part == NULL || strstr(problem.text, part) != NULL);
-    topology_destroy(made);
-}
 
 static void a_node_may_reach_each_limit_and_pass_none(void **state)
 {
@@ -187,7 +92,7 @@ static void a_sentence_is_printable_and_cut_at_its_end(void **state)
 
 /* ---- documents ---- */
 
-static uint8_t document[16 * 1024];
+static uint8_t document[32 * 1024];
 
 static struct slice encoded(void)
 {
@@ -606,21 +511,6 @@ static void who_comes_has_its_own_host_id_tokens_and_the_place_that_it_takes(voi
                          "node \"n2\" is part of the cluster already: give another node_name");
 }
 
-/* So many members, and behind them so many that have left: the second of them longest ago. */
-static void crowd_take(unsigned members, unsigned left)
-{
-    ring_cluster_destroy(cluster);
-    cluster = ring_cluster_create(members + left);
-    cluster->spec.version = NODES_MAX;
-    for (unsigned i = 0; i < members + left; i++) {
-        ring_cluster_tokens(cluster, i, tokens + i, 1);
-        cluster->nodes[i].state = i < members ? MEMBER_NORMAL : MEMBER_LEFT;
-        cluster->nodes[i].since = i < members ? 0 : i == members + 1 ? 1 : NODES_MAX - i + 1;
-    }
-    ring_cluster_factor(cluster, "dc1", 3);
-    spec_take();
-}
-
 static void in_a_full_list_the_oldest_that_left_makes_room_and_no_member_does(void **state)
 {
     (void)state;
@@ -695,7 +585,71 @@ static void who_could_acknowledge_alone_at_the_level_of_writes_takes_the_newest_
     }
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, make, destroy)
+/* Arenas and the heap. */
+static void *counted_allocate(struct memory *memory, size_t size)
+{
+    return allocations_left >= 0 && allocations_left-- == 0 ? NULL
+                                                            : scarce_memory_allocate(memory, size);
+}
+
+static void whichever_block_is_lacking_no_step_of_a_change_is_made_and_none_is_kept(void **state)
+{
+    (void)state;
+    const struct ring_change finish = change_of(RING_FINISH, ""), back = change_of(RING_ABORT, "");
+    const struct ring_change alter = keyspace_with(RING_ALTER, "", 3);
+    const struct ring_change changes[] = {change_of(RING_JOIN, ""),
+                                          back,
+                                          finish,
+                                          alter,
+                                          back,
+                                          alter,
+                                          finish,
+                                          {RING_MOVE, slice_of_text("n1"), .token_count = 1}};
+    for (size_t i = 0; i < sizeof changes / sizeof changes[0]; i++) {
+        enum columba_error error = ERR_NO_MEMORY;
+        for (int good = 0; error != COLUMBA_OK; good++) {
+            struct scarce_memory heap = scarce_memory(UINT32_MAX);
+            struct topology_spec spec = {.version = 0};
+            struct topology_problem problem = {""};
+            heap.memory.allocate = counted_allocate;
+            allocations_left = good;
+            error = ring_change_make(now, &changes[i], &heap.memory, &arena, &spec, &problem);
+            assert_int_equal(error, allocations_left < 0 ? ERR_NO_MEMORY : COLUMBA_OK);
+            assert_true(heap.out == 0 && (spec.version != 0) == (error == COLUMBA_OK));
+            allocations_left = -1;
+        }
+        step(changes[i]);
+    }
+}
+
+static void whichever_allocation_fails_a_new_cluster_gets_no_tokens(void **state)
+{
+    (void)state;
+    const struct allocation_node nodes[] = {{.rack = 0}, {.rack = 1}, {.datacenter = 1}};
+    const struct allocation_request request = {
+        .nodes = nodes, .node_count = 3, .tokens_per_node = 2, .factors = {2, 1}};
+    enum columba_error error = ERR_NO_MEMORY;
+    for (int good = 0; error != COLUMBA_OK; good++) {
+        allocations_left = good;
+        error = allocation_cluster(memory_system(), &request, tokens);
+        assert_int_equal(error, allocations_left < 0 ? ERR_NO_MEMORY : COLUMBA_OK);
+        allocations_left = -1;
+    }
+}
+
+static void a_document_has_so_many_nodes(void **state)
+{
+    (void)state;
+    static struct topology_node_spec nodes[NODES_MAX + 1];
+    for (size_t i = 0; i <= NODES_MAX; i++) {
+        nodes[i] = (struct topology_node_spec){.name = slice_of_text("n"), .state = MEMBER_LEFT};
+    }
+    cluster->spec.nodes = nodes;
+    for (uint32_t over = 0; over <= 1; over++) {
+        cluster->spec.node_count = NODES_MAX + over;
+        assert_int_equal(decoded(encoded()), over ? ERR_MALFORMED : COLUMBA_OK);
+    }
+}
 
 int main(void)
 {
@@ -725,6 +679,9 @@ int main(void)
         TEST(in_a_full_list_the_oldest_that_left_makes_room_and_no_member_does),
         TEST(who_is_gone_for_good_stays_so_until_its_own_part_is_taken_back),
         TEST(who_could_acknowledge_alone_at_the_level_of_writes_takes_the_newest_along),
+        TEST(whichever_block_is_lacking_no_step_of_a_change_is_made_and_none_is_kept),
+        TEST(whichever_allocation_fails_a_new_cluster_gets_no_tokens),
+        TEST(a_document_has_so_many_nodes),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, NULL, NULL) + test_ring_bounds_changes();
 }

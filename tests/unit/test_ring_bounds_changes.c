@@ -1,0 +1,270 @@
+/* Changes of a ring that are rare: what is refused, who is waited for, and what is said of them. */
+#include "ring_bounds.h"
+#include "scarce_memory.h"
+
+static void refused(struct ring_change change, enum columba_error error, const char *part)
+{
+    struct topology_spec spec;
+    struct topology_problem problem = {""};
+    assert_int_equal(ring_change_make(now, &change, memory_system(), &arena, &spec, &problem),
+                     error);
+    assert_string_equal(strstr(problem.text, part) != NULL ? part : problem.text, part);
+}
+
+static struct ring_change move_of(const char *name, uint32_t token_count)
+{
+    return (struct ring_change){RING_MOVE, slice_of_text(name), .token_count = token_count};
+}
+
+static void a_keyspace_gets_the_next_number_whose_tokens_are_free_while_there_is_one(void **state)
+{
+    (void)state;
+    const char *const names[] = {"a", "b", "c", "d"};
+    for (unsigned i = 0; i < 4; i++) {
+        now->keyspace_last = i == 3 ? TOKEN_STRETCHES : now->keyspace_last;
+        step(change_of(RING_KEYSPACE_CREATE, names[i]));
+    }
+    assert_true(now->keyspaces[4].number == TOKEN_STRETCHES + 4 &&
+                now->keyspace_last == TOKEN_STRETCHES + 4);
+    now->keyspace_last = UINT16_MAX;
+    refused(change_of(RING_KEYSPACE_CREATE, "e"), ERR_INVALID,
+            "\"e\" cannot be made: there were 65,535");
+}
+
+static void nothing_begins_while_anything_else_is_under_way(void **state)
+{
+    (void)state;
+    step(change_of(RING_KEYSPACE_CREATE, "a"));
+    const struct ring_change changes[] = {move_of("n1", 3),
+                                          change_of(RING_LEAVE, "n3"),
+                                          keyspace_with(RING_KEYSPACE_ALTER, "a", 3),
+                                          change_of(RING_JOIN, ""),
+                                          change_of(RING_REPLACE, "n2"),
+                                          change_of(RING_REPLACE, "nobody"),
+                                          change_of(RING_KEYSPACE_DROP, "a"),
+                                          change_of(RING_KEYSPACE_CREATE, "b")};
+    const char *const why[] = {"\"n1\" is getting other tokens", "\"n3\" is leaving",
+                               "\"a\" is getting other replication factors"};
+    for (size_t i = 0; i < sizeof why / sizeof why[0]; i++) {
+        step(changes[i]);
+        for (size_t k = 0; k < sizeof changes / sizeof changes[0]; k++) {
+            refused(changes[k], ERR_UNAVAILABLE, why[i]);
+        }
+        refused(change_of(RING_ABORT, "n0"), ERR_INVALID, "\"n0\" does not join, leave or move");
+        step(change_of(RING_ABORT, ""));
+    }
+}
+
+static void a_wrong_name_or_factor_among_several_is_refused_wherever_it_stands(void **state)
+{
+    (void)state;
+    for (unsigned wrong = 0; wrong < 3; wrong++) {
+        struct slice names[] = {slice_of_text("n0"), slice_of_text("n0"), slice_of_text("n0")};
+        struct topology_factor_spec factors[] = {{slice_of_text("dc1"), 1, 0},
+                                                 {slice_of_text("dc2"), 1, 0}};
+        names[wrong] = slice_of_text("nobody");
+        factors[wrong % 2].factor = 4;
+        refused((struct ring_change){RING_ALTER, .factors = factors, .factor_count = 2},
+                ERR_INVALID, "has fewer nodes");
+        refused((struct ring_change){RING_KEYSPACE_CREATE, names[0], .factors = factors,
+                                     .factor_count = 2},
+                ERR_INVALID, "has fewer nodes");
+        refused((struct ring_change){RING_LEAVE, names[0], names + 1, .other_count = 2},
+                ERR_INVALID, "\"nobody\"");
+        step(change_of(RING_LEAVE, "n0"));
+        refused((struct ring_change){RING_ABORT, names[0], names + 1, .other_count = 2},
+                ERR_INVALID, "\"nobody\"");
+        step(change_of(RING_ABORT, ""));
+    }
+    refused(move_of("n0", 0), ERR_INVALID, "can have 1 to 256 tokens");
+    refused((struct ring_change){.kind = RING_KEYSPACE_DROP + 1}, ERR_INVALID, "");
+}
+
+static void nobody_joins_in_a_ninth_data_centre_or_takes_the_place_of_any_that_has_left(
+    void **state)
+{
+    (void)state;
+    crowd_take(DATACENTERS_MAX, 3);
+    for (unsigned i = 1; i < DATACENTERS_MAX; i++) {
+        cluster->nodes[i].datacenter = cluster->nodes[i].name;
+    }
+    spec_take();
+    for (unsigned i = DATACENTERS_MAX; i < DATACENTERS_MAX + 3; i++) {
+        refused(change_of(RING_REPLACE, cluster->texts[i][0]), ERR_INVALID, "has left the cluster");
+    }
+    cluster->nodes[0].datacenter = slice_of_text("ninth");
+    refused(change_of(RING_JOIN, ""), ERR_INVALID, "cannot join: more data centres");
+    step(change_of(RING_LEAVE, "n7")); /* though another data centre lacks nodes */
+}
+
+static void the_smallest_loss_is_not_told_as_none_and_the_last_node_cannot_go(void **state)
+{
+    (void)state;
+    crowd_take(10, 0);
+    tokens[9] = tokens[8] + 1;
+    cluster->factors[0].factor = 1;
+    spec_take();
+    refused(change_of(RING_REPLACE, "n9"), ERR_INVALID, "the last copy of 0.1% of all data");
+    refused((struct ring_change){RING_LEAVE, slice_of_text("n9"), .are_gone = true,
+                                 .accepts_loss = true},
+            ERR_INVALID, "all copies of 0.1% of all data");
+
+    cluster->spec.node_count = 1;
+    for (enum member_state its = MEMBER_JOINING; its <= MEMBER_LEAVING; its++) {
+        cluster->nodes[0].state = its;
+        cluster->nodes[0].since = cluster->spec.version;
+        spec_judged("would have no node before or afterwards");
+    }
+}
+
+static void wishes_of_which_none_begins_make_no_version_and_none_leaves_memory_behind(void **state)
+{
+    (void)state;
+    struct scarce_memory heap = scarce_memory(UINT32_MAX);
+    struct topology_spec spec = {.version = 77};
+    struct ring_wish wishes[] = {{.change = move_of("n0", 0)},
+                                 {.change = move_of("nobody", 1)},
+                                 {.change = move_of("n1", 1)},
+                                 {move_of("n2", 1), .problem = {"older"}}};
+    assert_false(ring_change_gather(now, wishes, 2, &heap.memory, &arena, &spec));
+    assert_true(spec.version == 77 && wishes[0].error == ERR_INVALID &&
+                wishes[1].error == ERR_INVALID);
+    assert_true(ring_change_gather(now, wishes, 4, &heap.memory, &arena, &spec));
+    assert_true(heap.out == 0 && wishes[3].problem.text[0] == '\0');
+}
+
+/* What two changes made, to who has missed the version between. */
+static void assert_skipped(struct ring_change first, enum ring_change_kind second, const char *text)
+{
+    struct topology_problem told;
+    struct topology *between = ring_cluster_next(now, &first, &arena);
+    struct topology *after =
+        ring_cluster_next(between, &(struct ring_change){.kind = second}, &arena);
+    ring_difference(now, after, &told);
+    topology_destroy(after);
+    topology_destroy(between);
+    assert_string_equal(told.text, text);
+}
+
+static void who_has_missed_a_version_is_told_what_came_of_both(void **state)
+{
+    (void)state;
+    assert_skipped(change_of(RING_JOIN, ""), RING_ABORT, "\"new\" does not stay");
+    assert_skipped(change_of(RING_JOIN, ""), RING_FINISH, "\"new\" has joined");
+    assert_skipped(move_of("n1", 3), RING_FINISH, "\"n1\" has 3 tokens");
+    assert_skipped(move_of("n1", 3), RING_ABORT, "the same nodes");
+    step(change_of(RING_JOIN, ""));
+    assert_skipped(change_of(RING_ABORT, ""), RING_FINISH, "\"new\" does not join after all");
+}
+
+static void the_first_that_stays_ends_a_parting_and_nobody_waits_for_who_is_gone_for_good(
+    void **state)
+{
+    (void)state;
+    const struct slice others[] = {slice_of_text("n1"), slice_of_text("n2")};
+    struct member_view views[6] = {{0}};
+    enum member_step lacking;
+    crowd_take(6, 0);
+    step((struct ring_change){RING_LEAVE, slice_of_text("n0"), others, .other_count = 2});
+    for (unsigned i = 3; i < 6; i++) {
+        views[i] = (struct member_view){true, UINT64_MAX, UINT64_MAX, UINT64_MAX};
+    }
+    const uint16_t awaited[] = {0, 1, TOPOLOGY_NODE_NONE};
+    for (unsigned gone = 0; gone < 3; gone++) {
+        assert_int_equal(steps_awaited(now, views, &lacking), awaited[gone]);
+        ((struct topology_node *)(uintptr_t)&now->nodes[gone])->is_gone = true;
+    }
+    step(change_of(RING_FINISH, ""));
+    views[0] = views[3];
+    assert_int_equal(steps_next(now, 0, views), STEP_NONE);
+    assert_int_equal(steps_next(now, 3, views), STEP_FINISH);
+    assert_int_equal(steps_next(now, 4, views), STEP_NONE);
+}
+
+static void a_change_holds_writes_up_only_where_they_were_possible_before_in_any_keyspace(
+    void **state)
+{
+    (void)state;
+    const struct {
+        enum consistency write;
+        uint8_t away;
+        bool holds_up;
+    } cases[] = {{CONSISTENCY_ALL, 0x8, true},    {CONSISTENCY_ALL, 0x9, false},
+                 {CONSISTENCY_ALL, 0, false},     {CONSISTENCY_QUORUM, 0x8, false},
+                 {CONSISTENCY_QUORUM, 0x9, true}, {CONSISTENCY_LOCAL_QUORUM, 0x9, false}};
+    const struct topology_factor_spec more = {slice_of_text("dc2"), 1, 0};
+    cluster->spec.keyspace.write_consistency = CONSISTENCY_ALL; /* where nothing moves */
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        const uint8_t away[NODES_MAX / 8] = {cases[i].away};
+        struct ring_change create = keyspace_with(RING_KEYSPACE_CREATE, "a", 3);
+        create.write = cases[i].write;
+        spec_take();
+        step(create);
+        step(keyspace_with(RING_KEYSPACE_CREATE, "b", 1));
+        assert_false(absence_holds_up(now, away));
+        step((struct ring_change){RING_KEYSPACE_ALTER, create.name, .factors = &more,
+                                  .factor_count = 1});
+        assert_int_equal(absence_holds_up(now, away), cases[i].holds_up);
+    }
+}
+
+static void tokens_are_ones_own_however_many_in_a_row_are_taken_and_whatever_one_had(void **state)
+{
+    (void)state;
+    uint64_t taken[3] = {0}, chosen[2];
+    struct allocation_node nodes[] = {{.tokens = tokens, .token_count = 1},
+                                      {.datacenter = 1, .tokens = taken, .token_count = 3}};
+    struct allocation_request request = {nodes, 2, {2, 1}, .tokens_per_node = 1};
+    assert_int_equal(
+        allocation_join(memory_system(), &request, &(struct allocation_node){0}, chosen),
+        COLUMBA_OK);
+    for (unsigned i = 0; i < 3; i++) {
+        taken[i] = chosen[0] + i;
+    }
+    request.tokens_per_node = 2;
+    const struct allocation_node twice = {.tokens = (uint64_t[]){taken[0], taken[1]},
+                                          .token_count = 2};
+    assert_int_equal(allocation_join(memory_system(), &request, &twice, chosen), COLUMBA_OK);
+    assert_true(chosen[0] == taken[2] + 1 && chosen[1] == taken[2] + 2);
+}
+
+static void a_keyspace_has_no_factor_of_its_own_where_no_node_is(void **state)
+{
+    (void)state;
+    const struct topology_factor_spec own = {slice_of_text("dc9"), 1, 1};
+    const struct topology_keyspace other = {
+        slice_of_text("other"), 1, CONSISTENCY_ONE, CONSISTENCY_ONE, 0, &own, 1};
+    cluster->spec.others = &other;
+    cluster->spec.other_count = cluster->spec.keyspace_last = 1;
+    spec_judged("\"dc9\" has a replication factor, but no node is in it");
+}
+
+static void who_is_chosen_for_one_quorum_counts_for_the_other(void **state)
+{
+    (void)state;
+    const uint8_t preference[] = {0, 1, 2, 3, 4};
+    for (uint8_t needed = 1; needed <= 3; needed++) {
+        const struct consistency_plan plan = {.groups = {{0x07, 2}, {0x1b, needed}},
+                                              .group_count = 2};
+        assert_int_equal(consistency_choose(&plan, 0x1f, preference, 5), needed < 3 ? 0x03 : 0x0b);
+    }
+}
+
+int test_ring_bounds_changes(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(a_keyspace_gets_the_next_number_whose_tokens_are_free_while_there_is_one),
+        TEST(nothing_begins_while_anything_else_is_under_way),
+        TEST(a_wrong_name_or_factor_among_several_is_refused_wherever_it_stands),
+        TEST(nobody_joins_in_a_ninth_data_centre_or_takes_the_place_of_any_that_has_left),
+        TEST(the_smallest_loss_is_not_told_as_none_and_the_last_node_cannot_go),
+        TEST(wishes_of_which_none_begins_make_no_version_and_none_leaves_memory_behind),
+        TEST(who_has_missed_a_version_is_told_what_came_of_both),
+        TEST(the_first_that_stays_ends_a_parting_and_nobody_waits_for_who_is_gone_for_good),
+        TEST(a_change_holds_writes_up_only_where_they_were_possible_before_in_any_keyspace),
+        TEST(tokens_are_ones_own_however_many_in_a_row_are_taken_and_whatever_one_had),
+        TEST(a_keyspace_has_no_factor_of_its_own_where_no_node_is),
+        TEST(who_is_chosen_for_one_quorum_counts_for_the_other),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
