@@ -4,6 +4,8 @@
 #include "node/core/state.h"
 #include "node/core/task/hint_replay.h"
 #include "proto/happening.h"
+#include "solo_hindrance.h"
+#include "proto/codec.h"
 
 #define MISSED_MAX 8u
 
@@ -200,6 +202,117 @@ static void of_a_fan_out_those_users_are_left_that_are_the_nodes_own(void **stat
     }
 }
 
+static void frame_add(struct writer *row, const struct message *message)
+{
+    struct codec_encoding encoding;
+    assert_int_equal(codec_prepare(message, &encoding), COLUMBA_OK);
+    codec_encode(&encoding, 0, 0, row->at);
+    row->at += FRAME_HEADER_BYTES + encoding.payload_bytes;
+}
+
+static void what_is_no_message_costs_the_rest_of_its_row_and_is_counted_once(void **state)
+{
+    (void)state;
+    enum { EMPTY, HEADER_CUT, PAYLOAD_CUT, NO_HEADER, NO_WRITE, DAMAGES };
+    for (unsigned damage = 0; damage < DAMAGES; damage++) {
+        away_start(2, 2);
+        const struct id host = solo_host(PEER);
+        struct writer row = writer_with(KIB);
+        writer_u8(&row, HINT_ROW_FORMAT);
+        writer_u64(&row, solo.unix_ms);
+        frame_add(&row, next_write());
+        uint8_t *second = row.at;
+        frame_add(&row, MESSAGE(LISTENING, .listening.user = host));
+        frame_add(&row, next_write());
+        memset(second, 0xff, damage == NO_HEADER ? FRAME_HEADER_BYTES : 0);
+        uint8_t *const ends[DAMAGES] = {row.begin + HINT_ROW_HEADER_BYTES, second + 1,
+                                        second + FRAME_HEADER_BYTES + 1, row.at, row.at};
+        row.at = ends[damage];
+        local_put(local_hint_key(&host, 1), writer_done(&row));
+        rows_miss(1);
+        solo_start();
+        solo_wait(100);
+        assert_given(damage == EMPTY ? "0011" : "1011");
+        assert_int_equal(solo_counters().hints_unreadable, damage != EMPTY);
+        assert_int_equal(local_rows(local_hint_key(&host, 0), local_hint_key(&host, UINT64_MAX)),
+                         0);
+    }
+}
+
+static void whatever_is_in_the_way_what_is_given_up_goes_and_what_came_since_is_given(void **state)
+{
+    (void)state;
+    for (struct hindrance it = {.kind = A_READ, .at_max = 3}; hindrance_next(&it);) {
+        away_start(2, 2);
+        const struct id host = solo_host(PEER);
+        rows_miss(2);
+        hints_pause(false, true);
+        hints_keep(solo.core, PEER, next_write());
+        solo_peer_is(PEER, true);
+        hindrance_lasts(&it, SECOND_MS);
+        solo_wait(5 * SECOND_MS);
+        assert_given("00001");
+        assert_int_equal(local_rows(local_hint_key(&host, 0), local_hint_key(&host, UINT64_MAX)),
+                         0);
+    }
+}
+
+static void so_many_nodes_are_given_theirs_at_once_and_the_next_when_one_is_through(void **state)
+{
+    (void)state;
+    const uint16_t nodes = HINT_REPLAYS_MAX + 3;
+    away_start(nodes, nodes);
+    solo.peers = NULL;
+    solo_step(&(struct event){.type = EVENT_PEER, .peer = {.node = PEER, .alive = true}});
+    for (uint16_t node = PEER; node < nodes; node++) {
+        hints_keep(solo.core, node, next_write());
+    }
+    solo_wait(HINT_PAUSE_MS + solo.config.write_timeout_ms - 10);
+    assert_int_equal(solo_sent_count(MESSAGE_WRITE), HINT_REPLAYS_MAX);
+    solo_wait(20);
+    assert_int_equal(solo_sent_count(MESSAGE_WRITE), HINT_REPLAYS_MAX + 1);
+    assert_int_equal(solo_sent(MESSAGE_WRITE)->to, nodes - 1);
+}
+
+static void failures_are_forgotten_with_a_success_and_a_node_whose_disk_broke_gives_nothing(
+    void **state)
+{
+    (void)state;
+    away_start(2, 2);
+    solo_peer_is(PEER, true);
+    for (unsigned i = 0; i < 3; i++) {
+        missed.refusal[i] = ERR_OVERLOADED;
+        hints_keep(solo.core, PEER, next_write());
+        solo_wait(2 * HINT_PAUSE_MS + 10);
+        assert_int_equal(missed.given[i], 2);
+        solo_wait(2 * HINT_PAUSE_MS);
+    }
+    hints_keep(solo.core, PEER, next_write());
+    solo_play();
+    solo_disk_breaks();
+    solo_wait(HINT_PAUSE_MS + 10);
+    assert_given("2220");
+}
+
+static void hints_are_outlived_row_by_row_and_only_by_a_clock_that_has_settled(void **state)
+{
+    (void)state;
+    away_start(2, 2);
+    solo.config.hint_life_ms = 10 * CLOCK_SETTLES_MS;
+    solo_start();
+    solo_peer_is(PEER, false);
+    rows_miss(2);
+    solo.unix_ms += solo.config.hint_life_ms;
+    solo_wait(1);
+    rows_miss(1);
+    solo_peer_is(PEER, true);
+    solo_wait(CLOCK_SETTLES_MS / 2);
+    assert_true(solo_counters().hints == 6 && solo_counters().hints_dropped == 0);
+    solo_wait(CLOCK_SETTLES_MS);
+    assert_given("000011");
+    assert_true(solo_counters().hints == 0 && solo_counters().hints_dropped == 4);
+}
+
 int test_solo_hints(void)
 {
     const struct CMUnitTest tests[] = {
@@ -209,6 +322,11 @@ int test_solo_hints(void)
         TEST(a_large_hint_takes_its_time_too),
         TEST(whatever_allocation_or_read_fails_all_is_given_in_the_end),
         TEST(of_a_fan_out_those_users_are_left_that_are_the_nodes_own),
+        TEST(what_is_no_message_costs_the_rest_of_its_row_and_is_counted_once),
+        TEST(whatever_is_in_the_way_what_is_given_up_goes_and_what_came_since_is_given),
+        TEST(so_many_nodes_are_given_theirs_at_once_and_the_next_when_one_is_through),
+        TEST(failures_are_forgotten_with_a_success_and_a_node_whose_disk_broke_gives_nothing),
+        TEST(hints_are_outlived_row_by_row_and_only_by_a_clock_that_has_settled),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

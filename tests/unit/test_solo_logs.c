@@ -6,6 +6,8 @@
 #include "node/core/replica/log_rows.h"
 #include "node/core/state.h"
 #include "proto/happening.h"
+#include "solo_hindrance.h"
+#include "node/core/machine/partition.h"
 
 #define ANN user_of("ann")
 #define CLUB conversation_of("club")
@@ -425,6 +427,225 @@ static void each_node_is_told_of_a_channel_by_one_of_its_replicas(void **state)
     assert_int_equal(positions, 3);
 }
 
+static void a_node_is_told_of_a_channel_while_it_reads_it_and_by_whoever_is_left(void **state)
+{
+    (void)state;
+    solo_reopen(6, 2);
+    solo_start();
+    const struct id channel = id_placed(PARTITION_USER, true, 0);
+    const struct partition log = partition_user(&solo.core->cluster, &channel);
+    struct message *fanout = fanout_of(channel, HAPPENED_MESSAGE, channel, CLUB);
+    fanout->fanout.is_channel = true;
+    solo_peer_is(partition_node(&solo.core->cluster, &log,
+                                partition_node(&solo.core->cluster, &log, 0) == SELF),
+                 false);
+    solo_peer_is(3, false);
+    const unsigned told[] = {3, 1, 0};
+    for (size_t turn = 0; turn < COUNT_OF(told); turn++) {
+        const unsigned before = solo_sent_count(MESSAGE_NEWS);
+        solo_post(4, MESSAGE(LOG_READ, .log_read.user = turn == 0 ? channel : ANN));
+        assert_peer_asked(fanout, COLUMBA_OK);
+        assert_int_equal(solo_sent_count(MESSAGE_NEWS) - before, told[turn]);
+        solo.now_ms += solo.core->interest.turn_ms;
+    }
+    assert_int_equal(solo_sent(MESSAGE_NEWS)->to, 4);
+}
+
+/* ---- in trouble ---- */
+
+static void what_is_acknowledged_is_in_the_log_after_a_start_whatever_allocation_fails(void **state)
+{
+    (void)state;
+    const struct id users[] = {ANN, user_at(1)};
+    for (unsigned is_mark = 0; is_mark <= 1; is_mark++) {
+        for (unsigned at = 1, left = 0; left == 0; at++) {
+            solo_reopen(0, 1);
+            solo.config.log_events_max = LOG_EVENTS_MIN;
+            solo_start();
+            users_are_told(10, 40);
+            for (unsigned i = 0; i < 8; i++) { /* the open row is full, and the tail crowded */
+                solo_post(PEER, fanout_of(users[1], HAPPENED_ACT, CLUB, id_of_number(i)));
+            }
+            const struct cell marker = {.column = COLUMN_INBOX_MARKER,
+                                        .value = id_bytes(id_of_number(1))};
+            struct message *mark =
+                write_of(PARTITION_USER, ANN, packed_of(TABLE_INBOX, id_bytes(CLUB), marker));
+            mark->write.outbox_kind = HAPPENED_MARKER;
+            solo.failing_allocation = at;
+            const uint64_t asked =
+                solo_post(PEER, is_mark ? mark : fanout_of(ANN, HAPPENED_ACT, CLUB, CLUB));
+            left = solo.failing_allocation;
+            solo.failing_allocation = 0;
+            assert_peer_asked(fanout_of(users[1], HAPPENED_ACT, CLUB, CLUB), COLUMBA_OK);
+            const enum columba_error error = error_of(solo_answer(asked));
+            solo_start();
+            assert_int_equal(events_in(LOG(.user = users[0])), error == COLUMBA_OK);
+            assert_int_equal(events_in(LOG(.user = users[1])), 9);
+            assert_int_equal(
+                stored_cell(PARTITION_USER, ANN, TABLE_INBOX, id_bytes(CLUB), marker.column)
+                        .column != 0,
+                is_mark && (error == COLUMBA_OK || error == ERR_OUTCOME_UNKNOWN));
+        }
+    }
+}
+
+static void a_tail_that_is_full_and_cannot_be_folded_takes_nothing(void **state)
+{
+    (void)state;
+    const struct cell marker = {.column = COLUMN_INBOX_MARKER, .value = id_bytes(id_of_number(1))};
+    struct message *const events[] = {
+        write_of(PARTITION_USER, ANN, packed_of(TABLE_INBOX, id_bytes(CLUB), marker)),
+        fanout_of(ANN, HAPPENED_ACT, CLUB, CLUB)};
+    events[0]->write.outbox_kind = HAPPENED_MARKER;
+    solo.config.log_events_max = LOG_EVENTS_MIN;
+    solo_start();
+    users_are_told(0, LOG_EVENTS_MIN);
+    for (size_t i = 0; i < COUNT_OF(events); i++) {
+        solo.failing_allocation = 1;
+        assert_peer_asked(events[i], ERR_OVERLOADED);
+        assert_int_equal(solo_counters().overloaded, i + 1);
+    }
+    assert_true(core_unfolded(solo.core) == LOG_EVENTS_MIN && solo_counters().replica_writes == 0);
+}
+
+static void whatever_is_in_the_way_all_that_a_start_finds_is_folded_and_what_came_meanwhile_kept(
+    void **state)
+{
+    (void)state;
+    for (struct hindrance it = {.kind = AN_ALLOCATION}; hindrance_next(&it);) {
+        solo_reopen(0, 1);
+        solo_start();
+        event_comes(ANN);
+        event_comes(ANN);
+        solo.holds_reads = true;
+        solo_start();
+        solo_post(PEER, fanout_of(user_at(1), HAPPENED_ACT, CLUB, CLUB));
+        solo.holds_reads = false;
+        hindrance_lasts(&it, 100);
+        solo_wait(2 * SECOND_MS);
+        assert_int_equal(core_unfolded(solo.core), 0);
+        assert_int_equal(events_in(LOG(.user = ANN)), 2);
+        assert_int_equal(events_in(LOG(.user = user_at(1))), 1);
+    }
+}
+
+static void nothing_is_folded_unasked_for_a_disk_that_is_full_behind_or_broken(void **state)
+{
+    (void)state;
+    event_comes(ANN);
+    for (unsigned trouble = 0; trouble < 3; trouble++) {
+        solo.holds_commits = false;
+        solo_start();
+        solo_step(&(struct event){.type = EVENT_DISK, .disk.is_full = trouble == 0});
+        if (trouble > 0) {
+            trouble == 1 ? solo_batch_fill() : solo_disk_breaks();
+            solo_step(&(struct event){.type = EVENT_FOLD});
+        }
+        solo_wait(100);
+        assert_int_equal(core_unfolded(solo.core), 1);
+    }
+}
+
+static void a_search_by_time_without_memory_is_refused_and_another_directorys_place_is_none(
+    void **state)
+{
+    (void)state;
+    rows_come(260);
+    solo_wait(10 * SECOND_MS);
+    rows_come(2);
+    for (unsigned at = 1; solo.failing_allocation == 0; at++) {
+        solo.failing_allocation = at;
+        const uint64_t asked =
+            solo_post(PEER, MESSAGE(LOG_READ, .log_read = {.user = ANN,
+                                                           .incarnation = 7,
+                                                           .after = UINT64_MAX,
+                                                           .since_ms = solo.unix_ms}));
+        solo_play();
+        const struct message *answer = solo_answer(asked);
+        assert_true(answer == NULL
+                        ? solo_counters().effects_dropped > 0
+                        : events_in(&answer->log) == (answer->log.error == COLUMBA_OK ? 2 : 0));
+    }
+}
+
+static void a_log_with_a_key_that_is_none_is_not_shown_as_if_it_were_whole(void **state)
+{
+    (void)state;
+    const struct id ann = ANN;
+    struct key_bytes key = local_log_key(token_of_partition(PARTITION_USER, &ann), &ann, 5);
+    key.bytes[key.size++] = 0;
+    local_put(key, row_of(USER_LOG_ROW_FORMAT, LOG_EVENT_BYTES));
+    assert_peer_asked(MESSAGE(LOG_READ, .log_read.user = ann), ERR_CORRUPT);
+}
+
+static void a_row_of_the_older_form_has_its_events_and_no_time(void **state)
+{
+    (void)state;
+    const struct slice older = row_of(USER_LOG_FORMAT, LOG_EVENT_BYTES - 4);
+    struct slice events;
+    assert_true(log_row_events(older, &events) && events.size == LOG_EVENT_BYTES);
+    assert_true(are_valid(11, 12, older));
+    assert_int_equal(log_row_unix_ms(older), 0);
+    assert_false(log_row_is_of_channel(row_of(USER_LOG_ROW_FORMAT, 1), &(struct id){{0}}));
+}
+
+static void logs_are_given_of_just_the_tokens_that_are_asked_for(void **state)
+{
+    (void)state;
+    const uint64_t tokens[] = {4, 5, 6, 7, UINT64_MAX};
+    const struct id ann = ANN;
+    for (size_t i = 0; i < COUNT_OF(tokens); i++) {
+        local_put(local_log_key(tokens[i], &ann, 1), TEXT("row"));
+    }
+    local_put(local_sequence_key(LOCAL_ARRIVAL, 1), TEXT("no log's"));
+    const size_t one =
+        peer_asks(MESSAGE(LOGS_READ, .logs_read = {0, UINT64_MAX, UINT64_MAX, .lost = 1}))
+            ->logs.packed.size;
+    assert_true(one > 0);
+    assert_int_equal(
+        peer_asks(MESSAGE(LOGS_READ, .logs_read = {0, 5, 6, .lost = 1}))->logs.packed.size,
+        2 * one);
+}
+
+static void an_inbox_is_the_same_in_whichever_order_and_folds_its_events_come(void **state)
+{
+    (void)state;
+    const uint32_t kinds[] = {HAPPENED_JOINED,  HAPPENED_MESSAGE, HAPPENED_CHANNEL,
+                              HAPPENED_MESSAGE, HAPPENED_HIDING,  HAPPENED_LEFT,
+                              HAPPENED_MESSAGE, HAPPENED_JOINED,  HAPPENED_DELETION,
+                              HAPPENED_MARKER,  HAPPENED_LEFT};
+    const unsigned count = COUNT_OF(kinds); /* a prime */
+    struct slice first = NOTHING;
+    for (unsigned stride = 1; stride < count; stride++) {
+        const struct id user = user_at(stride), ann = ANN;
+        for (unsigned i = 0; i < 4 * count; i++) { /* each twice, in two conversations */
+            const unsigned at = i * stride % count;
+            struct message *event = fanout_of(user, kinds[at], id_of_number(1 + i % 2),
+                                              message_id_make(1000 + at, 1, &ann));
+            event->fanout.is_channel = kinds[at] != HAPPENED_CHANNEL && at > 2 && at != 9;
+            event->fanout.mentioned_count = at % 2;
+            event->fanout.lifetime_s = at == 3 ? 0 : 60;
+            event->fanout.sender = at == 6 ? user : ann;
+            assert_peer_asked(event, COLUMBA_OK);
+            if (i % (stride * stride) == 0) {
+                solo_step(&(struct event){.type = EVENT_FOLD});
+            }
+        }
+        const struct message_rows *rows =
+            &peer_asks(MESSAGE(READ, .read = {0, PARTITION_USER, user, TABLE_INBOX, TABLE_RECENT,
+                                              .limit_rows = 9, .limit_bytes = 64 * KIB,
+                                              .flags = READ_FOLD}))
+                 ->rows;
+        first = stride == 1 ? rows->packed : first;
+        assert_int_equal(rows->row_count, 2 + 1 + 2);
+        assert_bytes_equal(rows->packed, first);
+        assert_int_equal(stored_cell(PARTITION_USER, user, TABLE_INBOX, id_bytes(id_of_number(2)),
+                                     COLUMN_INBOX_LIVES)
+                             .value.size,
+                         ID_BYTES);
+    }
+}
+
 int test_solo_logs(void)
 {
     const struct CMUnitTest tests[] = {
@@ -444,6 +665,16 @@ int test_solo_logs(void)
         TEST(what_a_start_has_found_is_folded_at_a_pace_until_it_is_all),
         TEST(without_memory_for_who_reads_what_everybody_is_told),
         TEST(each_node_is_told_of_a_channel_by_one_of_its_replicas),
+        TEST(a_node_is_told_of_a_channel_while_it_reads_it_and_by_whoever_is_left),
+        TEST(what_is_acknowledged_is_in_the_log_after_a_start_whatever_allocation_fails),
+        TEST(a_tail_that_is_full_and_cannot_be_folded_takes_nothing),
+        TEST(whatever_is_in_the_way_all_that_a_start_finds_is_folded_and_what_came_meanwhile_kept),
+        TEST(nothing_is_folded_unasked_for_a_disk_that_is_full_behind_or_broken),
+        TEST(a_search_by_time_without_memory_is_refused_and_another_directorys_place_is_none),
+        TEST(a_log_with_a_key_that_is_none_is_not_shown_as_if_it_were_whole),
+        TEST(a_row_of_the_older_form_has_its_events_and_no_time),
+        TEST(logs_are_given_of_just_the_tokens_that_are_asked_for),
+        TEST(an_inbox_is_the_same_in_whichever_order_and_folds_its_events_come),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -9,6 +9,7 @@
 #include "node/store/summary.h"
 #include "proto/happening.h"
 #include "tests/sim/found.h"
+#include "solo_hindrance.h"
 
 #define NODES 4u
 #define LAST_TOKEN (UINT64_MAX / NODES) /* of the first range, where the rows are */
@@ -19,6 +20,8 @@ static struct {
     struct engine *stores[NODES];
     enum trouble trouble;
     unsigned troubled; /* counted down by the answers that can have it; the last one has */
+    unsigned spoiled;  /* the same, by summaries */
+    enum columba_error spoiled_by;
     bool is_over;
     struct transferred chunk;
 } ring;
@@ -308,6 +311,143 @@ static void comparisons_wait_for_a_connection_and_not_for_paused_hints(void **st
     assert_int_equal(solo_counters().comparisons_held_up, 4); /* due by their age meanwhile */
 }
 
+static void without_room_at_any_moment_a_chunk_is_here_or_not_whole(void **state)
+{
+    (void)state;
+    for (struct hindrance it = {.kind = A_READ}; hindrance_next(&it);) {
+        twins_start(it.kind == BATCH_FULL ? NODES : 2);
+        solo.holds_reads = true;
+        chunk_ask();
+        solo.holds_reads = false;
+        hindrance_lasts(&it, 2 * solo.config.read_timeout_ms);
+        assert_true(ring.is_over && (!ring.chunk.is_whole || twins_are_here()));
+        assert_int_equal(solo.core->repair.mending + solo.core->repair.fragments, 0);
+    }
+    solo_operations_fill();
+    ring.chunk.has_come = false;
+    chunk_ask();
+    assert_true(ring.is_over && !ring.chunk.has_come);
+    solo_operations_free();
+}
+
+static const struct message *one_summary_is_none(const struct said *asked)
+{
+    struct message *answer = message_kept(stores_answer(asked));
+    if (answer->type == MESSAGE_COMPARED && ring.spoiled > 0 && --ring.spoiled == 0) {
+        answer->compared.error = ring.spoiled_by;
+        answer->compared.summary.size -= ring.spoiled_by == COLUMBA_OK;
+    }
+    return answer;
+}
+
+static void a_summary_that_is_cut_or_comes_with_an_error_vouches_for_nothing(void **state)
+{
+    (void)state;
+    for (unsigned at = 0; at < 2 * 9; at++) { /* the chunk, two sums, and three lists of each row */
+        twins_start(2);
+        solo.peers = one_summary_is_none;
+        ring.spoiled = 1 + at / 2;
+        ring.spoiled_by = at % 2 == 0 ? COLUMBA_OK : ERR_IO;
+        chunk_ask();
+        assert_true(ring.is_over && !ring.chunk.is_whole);
+        assert_int_equal(ring.chunk.has_come, at / 2 > 0);
+        assert_int_equal(ring.chunk.has_failed, at / 2 < 3);
+    }
+}
+
+static void a_chunk_says_what_it_was_and_fails_on_a_full_disk(void **state)
+{
+    (void)state;
+    twins_start(NODES);
+    for (unsigned round = 0; round < 3; round++) {
+        solo_step(&(struct event){.type = EVENT_DISK, .disk.is_full = round == 0});
+        chunk_ask();
+        assert_true(ring.chunk.has_failed == (round == 0) && ring.chunk.is_whole == (round > 0));
+        assert_true(ring.chunk.first == 0 && ring.chunk.last == LAST_TOKEN && ring.chunk.rows == 2);
+        assert_int_equal(ring.chunk.had, round == 2 ? 2 : 0);
+    }
+    assert_int_equal(solo_counters().replica_writes, 2);
+
+    twins_start(2);
+    chunk_ask();
+    assert_int_equal(solo_counters().comparison_differences, 2);
+    assert_int_equal(solo_counters().comparison_repairs, 2 * 2);
+}
+
+static void a_row_is_not_taken_for_one_of_the_partition_whose_token_it_claims(void **state)
+{
+    (void)state;
+    for (unsigned is_chunk = 0; is_chunk <= 1; is_chunk++) {
+        twins_start(NODES);
+        struct key_bytes claimed = key_of(twins[1], twins_id(), TABLE_REGISTER);
+        memset(claimed.bytes + 8, 0xff, 4);
+        row_put(claimed, NODES);
+        if (is_chunk) {
+            chunk_ask();
+        } else {
+            assert_int_equal(pieces_order(0, 0)->state, TASK_RUNNING);
+        }
+        assert_true(twins_are_here() && !ring.chunk.is_whole);
+    }
+}
+
+static void rows_of_a_keyspace_that_was_dropped_are_neither_streamed_nor_mended(void **state)
+{
+    (void)state;
+    struct id id = {{0}};
+    id_keyspace_set(&id, TOKEN_STRETCHES + 1); /* where another one is now */
+    const uint64_t token = token_of_partition(PARTITION_REGISTER, &id);
+    ring_start();
+    row_put(key_of(PARTITION_REGISTER, id, TABLE_REGISTER), NODES);
+    assert_int_equal(pieces_order(token - 1, token)->state, TASK_DONE);
+    assert_int_equal(solo_counters().comparison_differences, NODES - 1);
+    solo.config.is_rebuilding = true;
+    solo_start();
+    solo_wait(solo.config.write_timeout_ms + SECOND_MS);
+    assert_true(solo_counters().bytes_streamed > 0 && solo_counters().comparisons == 0);
+    assert_int_equal(
+        stored_cell(PARTITION_REGISTER, id, TABLE_REGISTER, NOTHING, COLUMN_REGISTER_STATE).column,
+        0);
+}
+
+static void without_operations_at_any_moment_all_is_mended_in_the_end(void **state)
+{
+    (void)state;
+    for (struct hindrance it = {.kind = A_READ, .at_max = 6}; hindrance_next(&it);) {
+        twins_start(NODES);
+        solo.core->config.repair_pause_ms = 100;
+        solo_step(&(struct event){.type = EVENT_REPAIR});
+        it.at_max = it.kind == BATCH_FULL ? 1 : it.at_max;
+        hindrance_lasts(&it, 50);
+        solo_wait(SECOND_MS);
+        assert_true(twins_are_here() && core_tasks(solo.core)->running == 0);
+        assert_int_equal(solo.core->repair.mends + solo.core->repair.mending, 0);
+    }
+}
+
+static void rows_of_so_many_answers_are_mended_at_once_and_the_rest_afterwards(void **state)
+{
+    (void)state;
+    uint64_t rows = 0;
+    ring_start();
+    solo.config.compare_rows_max = 2;
+    solo_start();
+    for (uint64_t number = 0; rows < 60; number++) {
+        const struct id id = id_of_name(ID_REGISTER, u64_bytes(number));
+        if (token_of_partition(PARTITION_REGISTER, &id) <= LAST_TOKEN) {
+            row_put(key_of(PARTITION_REGISTER, id, TABLE_REGISTER), NODES);
+            rows++;
+        }
+    }
+    solo.holds_commits = true;
+    const struct task *task = pieces_order(0, 0);
+    assert_int_equal(solo.core->repair.mends, 16);
+    assert_int_equal(repair_next_due_ms(solo.core), UINT64_MAX);
+    solo.holds_commits = false;
+    solo_wait(2 * SECOND_MS);
+    assert_true(task->state == TASK_DONE && task->found == rows && task->mended == rows);
+}
+
 int test_solo_mending(void)
 {
     const struct CMUnitTest tests[] = {
@@ -320,6 +460,13 @@ int test_solo_mending(void)
         TEST(rows_of_two_partitions_with_one_id_are_each_mended),
         TEST(tokens_are_repaired_through_the_time_of_their_oldest_piece),
         TEST(comparisons_wait_for_a_connection_and_not_for_paused_hints),
+        TEST(without_room_at_any_moment_a_chunk_is_here_or_not_whole),
+        TEST(a_summary_that_is_cut_or_comes_with_an_error_vouches_for_nothing),
+        TEST(a_chunk_says_what_it_was_and_fails_on_a_full_disk),
+        TEST(a_row_is_not_taken_for_one_of_the_partition_whose_token_it_claims),
+        TEST(rows_of_a_keyspace_that_was_dropped_are_neither_streamed_nor_mended),
+        TEST(without_operations_at_any_moment_all_is_mended_in_the_end),
+        TEST(rows_of_so_many_answers_are_mended_at_once_and_the_rest_afterwards),
     };
     const int failed = cmocka_run_group_tests(tests, NULL, NULL);
     stores_close();

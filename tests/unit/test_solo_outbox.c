@@ -4,6 +4,7 @@
 #include "node/core/replica/outbox.h"
 #include "node/core/state.h"
 #include "proto/happening.h"
+#include "solo_hindrance.h"
 
 #define CAPACITY 16u
 #define DELAY_MS 100u
@@ -204,6 +205,76 @@ static void an_entry_is_there_once_however_often_it_came_and_after_any_start(voi
     assert_int_equal(entries(), 0);
 }
 
+static uint32_t rows_stored(void)
+{
+    return local_rows(local_sequence_key(LOCAL_OUTBOX, 0),
+                      local_sequence_key(LOCAL_OUTBOX, UINT64_MAX));
+}
+
+static void whatever_allocation_fails_more_rows_than_a_page_has_are_read_back(void **state)
+{
+    (void)state;
+    const struct id club = conversation_of("club");
+    for (unsigned row = 1; row <= PAGE_MAX_ROWS + 1; row++) {
+        row_put(OUTBOX_ROW_FORMAT, row, row > 1, 0);
+    }
+    solo.config.outbox_entries_max = 4 * PAGE_MAX_ROWS;
+    for (unsigned at = 1; at <= 5; at++) {
+        solo.holds_reads = true;
+        solo_start();
+        solo.holds_reads = false;
+        solo.failing_allocation = at;
+        solo_wait(2 * SECOND_MS);
+        assert_int_equal(entries(), PAGE_MAX_ROWS);
+        assert_false(outbox_may_have(&solo.core->outbox, &club, &club));
+    }
+}
+
+static void a_row_that_has_nothing_to_tell_is_not_written_or_goes_and_its_place_is_used_again(
+    void **state)
+{
+    (void)state;
+    const struct id club = conversation_of("club");
+    solo.keyspace = 2; /* which is not there any more */
+    row_put(OUTBOX_ROW_FORMAT, 1, 2, 0);
+    small_start();
+    for (unsigned i = 0; i <= 2 * OUTBOX_CHUNK_ENTRIES + 1; i++) {
+        assert_true(outbox_push_add(solo.core, &club, &club, &club));
+        solo.core->batch.has_writes = true;
+        if (i % 2 == 0) {
+            solo_play();
+        }
+        outbox_done(solo.core, &club, &club); /* that is of the message */
+        assert_int_equal(entries(), 1);
+        outbox_push_done(solo.core, &club, &club, true);
+        solo_play();
+    }
+    assert_int_equal(rows_stored(), 0);
+}
+
+static void a_message_and_its_push_come_back_as_they_were_and_a_loss_delays_none(void **state)
+{
+    (void)state;
+    struct message *write = write_with_entry("club", 1);
+    const struct message_write *its = &write->write;
+    write->write.outbox_sender = user_of("ann");
+    assert_true(
+        outbox_push_add(solo.core, &its->partition, &its->outbox_message, &its->outbox_sender));
+    assert_peer_asked(write, COLUMBA_OK);
+    small_start();
+    outbox_hurry(solo.core);
+    for (unsigned i = 0; i < 2; i++) {
+        const struct outbox_entry *entry = outbox_try_next(solo.core);
+        assert_non_null(entry);
+        assert_int_equal(entry->kind, i == 0 ? HAPPENED_PUSH : HAPPENED_MESSAGE);
+        assert_id_equal(entry->sender, its->outbox_sender);
+        time_is(solo.now_ms + DELAY_MS);
+    }
+    /* What it holds goes with the node. */
+    assert_true(outbox_push_leave(solo.core, &its->partition, &its->outbox_message,
+                                  &its->outbox_sender, 1));
+}
+
 int test_solo_outbox(void)
 {
     const struct CMUnitTest tests[] = {
@@ -216,6 +287,9 @@ int test_solo_outbox(void)
         TEST(what_is_no_row_of_an_outbox_is_passed_over),
         TEST(rows_are_read_back_whenever_half_of_the_room_is_free),
         TEST(an_entry_is_there_once_however_often_it_came_and_after_any_start),
+        TEST(whatever_allocation_fails_more_rows_than_a_page_has_are_read_back),
+        TEST(a_row_that_has_nothing_to_tell_is_not_written_or_goes_and_its_place_is_used_again),
+        TEST(a_message_and_its_push_come_back_as_they_were_and_a_loss_delays_none),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

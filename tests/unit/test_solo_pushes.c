@@ -8,6 +8,7 @@
 #include "proto/act.h"
 #include "proto/change.h"
 #include "proto/happening.h"
+#include "solo_hindrance.h"
 
 #define DEVICES_WOKEN_MAX 32u
 
@@ -393,6 +394,194 @@ static void whatever_read_fails_just_those_are_woken_who_want_it(void **state)
     }
 }
 
+static void service_works_it_off(void)
+{
+    for (unsigned i = 0; i < 100 && solo_counters().outbox_entries > 0; i++) {
+        service_answers();
+        solo_wait(SECOND_MS);
+    }
+    assert_int_equal(solo_counters().outbox_entries + solo.core->takeovers.under_way, 0);
+}
+
+static const struct message *only_cy_can_be_read(const struct said *asked)
+{
+    const struct id cy = user_of("cy");
+    const struct message_read *read = &asked->message.read;
+    const bool is_refused = asked->message.type == MESSAGE_READ && read->table == TABLE_DEVICE &&
+                            !id_equal(&read->partition, &cy);
+    return is_refused ? peers_are_full(asked) : peers_alike(asked);
+}
+
+/* A message to ben, cy and dan. */
+static void two_will_be_left_over(void)
+{
+    solo_reopen(2, 2);
+    solo.peers = peers_alike;
+    const struct id club = club_start();
+    members_change(club, ACT_ADD, "dan");
+    device_set("dan", TEXT("phone"), "token");
+    send_text(club, "ann", "hello");
+    solo.peers = only_cy_can_be_read;
+}
+
+static void those_who_were_left_over_are_woken_alone_unless_the_service_had_no_room(void **state)
+{
+    (void)state;
+    for (unsigned at = 0; at <= 3; at++) {
+        two_will_be_left_over();
+        solo_wait(10);
+        assert_string_equal(woken, "cy/phone/token ");
+        assert_true(solo.core->takeovers.withheld > 0);
+        last_handed.pushed.is_done = at > 0;
+        solo.peers = peers_alike;
+        solo.failing_allocation = at;
+        service_works_it_off();
+        assert_int_equal(solo.woken, at > 0 ? 3 : 4);
+    }
+}
+
+static const struct message *memory_ends_with_the_last_answer(const struct said *asked)
+{
+    const struct message *answer = only_cy_can_be_read(asked);
+    if (asked->message.type == MESSAGE_LISTENING) {
+        solo.failing_allocation = 5; /* behind those of cy's push */
+        solo.peers = peers_alike;
+    }
+    return answer;
+}
+
+static void without_memory_for_who_is_left_over_all_are_woken_again(void **state)
+{
+    (void)state;
+    two_will_be_left_over();
+    solo.peers = memory_ends_with_the_last_answer;
+    service_works_it_off();
+    assert_int_equal(solo.woken, 4);
+}
+
+static const struct message *listening_said;
+
+static const struct message *the_last_says_otherwise(const struct said *asked)
+{
+    return asked->message.type == MESSAGE_LISTENING && asked->to == 2 ? listening_said
+                                                                      : peers_alike(asked);
+}
+
+static void any_replica_may_say_that_a_user_listens_and_nothing_else_spares_the_push(void **state)
+{
+    (void)state;
+    const struct message *const answers[] = {
+        MESSAGE(LISTENING, .listening = {user_of("ben"), true}),
+        MESSAGE(WRITTEN, .listening = {user_of("ben"), true}), NULL};
+    for (size_t i = 0; i < COUNT_OF(answers); i++) {
+        solo_reopen(3, 3);
+        solo.peers = the_last_says_otherwise;
+        listening_said = answers[i];
+        send_text(club_start(), "ann", "hello");
+        solo_wait(answers[i] == NULL ? solo.config.read_timeout_ms + 10 : 10);
+        assert_int_equal(solo.woken, i == 0 ? 1 : 2);
+    }
+}
+
+static void a_device_without_a_token_hides_no_other_and_a_push_without_a_conversation_is_done(
+    void **state)
+{
+    (void)state;
+    const struct id club = club_start(), none = conversation_of("none");
+    const struct cell cells[] = {
+        {.column = COLUMN_DEVICE_PROFILE, .timestamp = 1, .value = TEXT("\1a\1b\1c")},
+        {.column = COLUMN_DEVICE_PUSH, .timestamp = 1, .value = TEXT("\1a\1b\2c")}};
+    for (unsigned i = 0; i < COUNT_OF(cells); i++) {
+        assert_peer_asked(write_of(PARTITION_USER, user_of("ben"),
+                                   packed_of(TABLE_DEVICE, id_bytes(id_of_number(i)), cells[i])),
+                          COLUMBA_OK);
+    }
+    assert_true(outbox_push_add(solo.core, &none, &none, &none));
+    send_text(club, "ann", "hello");
+    levels_set(0, CONSISTENCY_ONE, CONSISTENCY_TWO); /* a push only reads */
+    service_works_it_off();
+    assert_int_equal(solo.woken, 2);
+}
+
+static void whatever_allocation_fails_who_is_mentioned_in_a_channel_is_woken(void **state)
+{
+    (void)state;
+    for (unsigned at = 1; at <= 40; at++) {
+        solo_reopen(0, 1);
+        solo.config.fanout_members_max = 2;
+        send_content(club_start(), mention_of("ben"));
+        levels_set(0, CONSISTENCY_ONE, CONSISTENCY_TWO);
+        solo.failing_allocation = at;
+        service_works_it_off();
+        assert_string_equal(woken, "ben/phone/token ");
+    }
+}
+
+/* ---- take-overs in trouble ---- */
+
+static void whatever_fails_a_message_that_is_taken_over_reaches_whom_it_mentions(void **state)
+{
+    (void)state;
+    for (struct hindrance it = {.kind = AN_ALLOCATION}; hindrance_next(&it);) {
+        solo_reopen(0, 1);
+        solo_start();
+        const struct id club = conversation_make("club", "ann", "ben", NULL);
+        solo.while_committing = disk_fills; /* so that nobody is told */
+        const struct id hello = send_content(club, mention_of("ben"));
+        solo_step(&(struct event){.type = EVENT_DISK});
+        hindrance_lasts(&it, solo.config.takeover_delay_ms + 10);
+        service_works_it_off();
+        solo_step(&(struct event){.type = EVENT_FOLD});
+        solo_play();
+        assert_bytes_equal(stored_cell(PARTITION_USER, user_of("ben"), TABLE_INBOX, id_bytes(club),
+                                       COLUMN_INBOX_MENTIONED)
+                               .value,
+                           id_bytes(hello));
+    }
+}
+
+static void a_record_that_is_none_is_told_to_nobody_and_its_entry_stays(void **state)
+{
+    (void)state;
+    const struct id club = conversation_make("club", "ann", NULL);
+    const uint64_t events = solo_counters().log_events;
+    for (unsigned i = 0; i < 4; i++) {
+        const struct id change = id_at(solo.unix_ms, "ann");
+        const struct cell cell = {.column = i < 2 ? COLUMN_CHANGE_RECORD : COLUMN_CHANGE_ACT,
+                                  .timestamp = 1,
+                                  .value = TEXT("?")};
+        struct message *write =
+            write_of(PARTITION_CONVERSATION, club, packed_of(TABLE_CHANGE, id_bytes(change), cell));
+        write->write.has_outbox = true;
+        write->write.outbox_kind = i % 2 == 0 ? HAPPENED_CHANGE : HAPPENED_ACT;
+        write->write.outbox_message = change;
+        assert_peer_asked(write, COLUMBA_OK);
+    }
+    solo_wait(2 * solo.config.takeover_delay_ms);
+    assert_true(solo_counters().takeovers == 4 && solo_counters().outbox_entries == 4);
+    assert_int_equal(solo_counters().log_events, events);
+    assert_int_equal(solo.core->takeovers.under_way + solo.core->takeovers.withheld, 0);
+}
+
+static void so_many_are_taken_over_at_once_and_refused_together_they_count_once(void **state)
+{
+    (void)state;
+    solo_reopen(2, 2);
+    solo.peers = peers_alike;
+    solo_start();
+    const struct id club = conversation_make("club", "ann", NULL);
+    for (unsigned i = 0; i <= OUTBOX_TAKEOVERS_MAX; i++) {
+        message_is_left_here(club);
+    }
+    solo.peers = peers_are_full;
+    solo.now_ms += 2 * solo.config.takeover_delay_ms;
+    solo_step(&(struct event){.type = EVENT_TICK});
+    assert_int_equal(solo_counters().takeovers, OUTBOX_TAKEOVERS_MAX);
+    assert_int_equal(takeover_next_due_ms(solo.core), UINT64_MAX);
+    solo_play();
+    assert_int_equal(solo.core->takeovers.withheld, OUTBOX_TAKEOVERS_MAX / 2);
+}
+
 int test_solo_pushes(void)
 {
     const struct CMUnitTest tests[] = {
@@ -412,6 +601,14 @@ int test_solo_pushes(void)
         TEST(a_change_without_a_record_is_done_with_only_if_that_went_for_its_age),
         TEST(a_push_says_whom_to_wake_for_what_and_is_urgent_between_two),
         TEST(whatever_read_fails_just_those_are_woken_who_want_it),
+        TEST(those_who_were_left_over_are_woken_alone_unless_the_service_had_no_room),
+        TEST(without_memory_for_who_is_left_over_all_are_woken_again),
+        TEST(any_replica_may_say_that_a_user_listens_and_nothing_else_spares_the_push),
+        TEST(a_device_without_a_token_hides_no_other_and_a_push_without_a_conversation_is_done),
+        TEST(whatever_allocation_fails_who_is_mentioned_in_a_channel_is_woken),
+        TEST(whatever_fails_a_message_that_is_taken_over_reaches_whom_it_mentions),
+        TEST(a_record_that_is_none_is_told_to_nobody_and_its_entry_stays),
+        TEST(so_many_are_taken_over_at_once_and_refused_together_they_count_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,6 +6,7 @@
 #include "node/core/state.h"
 #include "node/store/message_end.h"
 #include "tests/sim/found.h"
+#include "solo_hindrance.h"
 
 #define CLUB conversation_of("club")
 #define PLACES 14u /* no more runs fit between so many than are kept */
@@ -358,6 +359,139 @@ static void a_message_that_comes_during_a_scan_or_before_the_runs_are_read_back_
     }
 }
 
+static void a_stored_row_with_a_run_that_cannot_be_hides_nothing(void **state)
+{
+    (void)state;
+    const struct id club = CLUB, first = place(1);
+    const uint64_t number =
+        (uint64_t)(dead_runs_place(&solo.core->dead_runs, &club) - solo.core->dead_runs.places);
+    const struct {
+        uint8_t format, passes; /* of the second run, as is its end */
+        unsigned last, runs, bytes_cut;
+    } cases[] = {{1, PASSES_OVER, 1, DEAD_RUN_WAYS, 0},
+                 {2, PASSES_DEAD, 1, 3, 0},
+                 {1, PASSES_NOTHING, 1, 3, 0},
+                 {1, PASSES_DEAD + 1, 1, 3, 0},
+                 {1, PASSES_DEAD, 0, 3, 0},
+                 {1, PASSES_DEAD, 1, 3, 2 * ID_BYTES},
+                 {1, PASSES_DEAD, 1, DEAD_RUN_WAYS + 1, 0}};
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        struct writer row = writer_with(KIB);
+        writer_u8(&row, cases[i].format);
+        writer_id(&row, &club);
+        for (unsigned run = 0; run < cases[i].runs; run++) {
+            writer_u8(&row, run == 1 ? cases[i].passes : PASSES_DEAD);
+            writer_u64(&row, 1);
+            writer_id(&row, &first);
+            writer_bytes(&row, id_bytes(place(run == 1 ? cases[i].last : 1)));
+        }
+        row.at -= cases[i].bytes_cut;
+        local_put(local_sequence_key(LOCAL_RUNS, number), writer_done(&row));
+        solo_start();
+        assert_int_equal(run_at(1, 1) != NULL, i == 0);
+    }
+}
+
+static void runs_of_all_conversations_are_stored_as_they_are_when_there_is_memory_and_a_disk(
+    void **state)
+{
+    (void)state;
+    const struct dead_run run = {place(1), place(3), 7, PASSES_OVER};
+    const struct id conversations[] = {{{1, 0, 0, 0}}, {{1, 0, 0, DEAD_RUN_PLACES - 1}}};
+    for (unsigned at = 0; at <= 6; at++) {
+        solo_reopen(0, 1);
+        solo_start();
+        dead_runs_put(&solo.core->dead_runs, &conversations[0], &run);
+        dead_runs_put(&solo.core->dead_runs, &conversations[1], &run);
+        solo_step(&(struct event){.type = EVENT_DISK, .disk.is_full = at == 0});
+        solo.failing_allocation = at;
+        solo_wait(SECOND_MS);
+        assert_int_equal(solo.puts, at > 3);
+        solo_step(&(struct event){.type = EVENT_DISK});
+        solo_wait(DEAD_RUNS_KEEP_MS);
+        solo_start();
+        for (size_t i = 0; i < COUNT_OF(conversations); i++) {
+            const struct dead_run *kept =
+                dead_runs_ahead(&solo.core->dead_runs, &conversations[i],
+                                &(struct dead_runs_view){PASSES_OVER, 7, false}, NOTHING, NOTHING);
+            assert_non_null(kept);
+            assert_memory_equal(kept, &run, offsetof(struct dead_run, passes));
+        }
+    }
+    solo_disk_breaks();
+    run_put(1, 1, 1);
+    solo.puts = 0;
+    solo_wait(2 * DEAD_RUNS_KEEP_MS);
+    assert_int_equal(solo.puts, 0);
+}
+
+static void a_message_is_not_taken_without_the_cut_that_it_makes_in_a_stored_run(void **state)
+{
+    (void)state;
+    for (unsigned at = 1, left = 0; left == 0; at++) {
+        solo_reopen(0, 1);
+        solo.config.dead_run_min = 2;
+        solo_start();
+        deleted_put(1, 3);
+        deleted_put(4, 6);
+        page_of(0, NOTHING);
+        solo_wait(SECOND_MS);
+        solo.failing_allocation = at;
+        const uint64_t asked = solo_post(PEER, message_write_of(CLUB, message_at(3), "hello"));
+        left = solo.failing_allocation;
+        solo.failing_allocation = 0;
+        deleted_put(1, 2);
+        solo_start();
+        const bool is_taken = error_of(solo_answer(asked)) == COLUMBA_OK;
+        assert_int_equal(page_of(0, NOTHING)->row_count, is_taken);
+        assert_int_equal(stored_cell(PARTITION_CONVERSATION, CLUB, TABLE_MESSAGE,
+                                     message_key(message_at(3)), COLUMN_MESSAGE_CONTENT)
+                                 .column != 0,
+                         is_taken);
+    }
+}
+
+static void runs_of_another_kind_clock_or_conversation_are_not_joined_and_a_message_cuts_all(
+    void **state)
+{
+    (void)state;
+    struct dead_runs *runs = &solo.core->dead_runs;
+    struct id club = CLUB, other = CLUB;
+    const struct id third = place(3);
+    other.bytes[ID_BYTES - 1]++;
+    dead_runs_put(runs, &other, &(struct dead_run){place(8), place(9), 1, PASSES_DEAD});
+    dead_runs_write(runs, &club, &third, 7);
+    run_put(4, 6, DAY_MS);
+    run_put(1, 4, 1);
+    assert_int_equal(dead_runs_written(runs, &club), 7);
+    dead_runs_put(runs, &club, &(struct dead_run){place(2), place(4), 1, PASSES_OVER});
+    dead_runs_write(runs, &club, &third, 8);
+    for (unsigned at = 1; at <= 9; at++) {
+        assert_int_equal(run_at(at, 1) != NULL, at <= 4 && at != 3);
+    }
+    assert_int_equal(run_at(1, 1)->passes, PASSES_DEAD);
+}
+
+static void a_page_has_so_many_bytes_however_many_runs_lie_in_it(void **state)
+{
+    (void)state;
+    solo.config.dead_run_min = 2;
+    solo_start();
+    for (unsigned i = 0; i < 18; i++) {
+        i % 6 < 3 ? living_put(i) : deleted_put(i, i + 1);
+    }
+    const uint32_t row_bytes = (uint32_t)page_of(0, NOTHING)->packed.size / 9;
+    for (uint32_t count = 1; count < 9; count++) {
+        const struct message_rows *rows =
+            &peer_asks(MESSAGE(READ, .read = {0, PARTITION_CONVERSATION, CLUB, TABLE_MESSAGE,
+                                              .limit_rows = 9, .limit_bytes = count * row_bytes,
+                                              .passes = PASSES_DEAD, .unix_ms = solo.unix_ms}))
+                 ->rows;
+        assert_true(rows->more);
+        assert_int_equal(rows->row_count, count);
+    }
+}
+
 int test_solo_runs(void)
 {
     const struct CMUnitTest tests[] = {
@@ -372,6 +506,11 @@ int test_solo_runs(void)
         TEST(a_page_passes_over_so_many_rows_and_the_next_goes_on_from_there),
         TEST(any_page_has_the_living_of_its_range_and_finds_the_dead_once),
         TEST(a_message_that_comes_during_a_scan_or_before_the_runs_are_read_back_is_not_hidden),
+        TEST(a_stored_row_with_a_run_that_cannot_be_hides_nothing),
+        TEST(runs_of_all_conversations_are_stored_as_they_are_when_there_is_memory_and_a_disk),
+        TEST(a_message_is_not_taken_without_the_cut_that_it_makes_in_a_stored_run),
+        TEST(runs_of_another_kind_clock_or_conversation_are_not_joined_and_a_message_cuts_all),
+        TEST(a_page_has_so_many_bytes_however_many_runs_lie_in_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,6 +6,7 @@
 #include "node/core/replica/signal.h"
 #include "node/core/state.h"
 #include "proto/happening.h"
+#include "node/core/machine/partition.h"
 
 #define ANN user_of("ann")
 #define CLUB conversation_of("club")
@@ -271,6 +272,160 @@ static void sessions_of_users_who_share_a_bucket_are_each_their_own(void **state
     assert_ptr_equal(session_find(&solo.core->sessions, &users[1], &device), second);
 }
 
+static void all_who_are_in_a_channel_hear_of_it_and_nobody_of_one_that_shares_its_bucket(
+    void **state)
+{
+    (void)state;
+    struct id channels[] = {CLUB, CLUB};
+    struct follow *follows[6];
+    channels[1].bytes[ID_BYTES - 1]++;
+    for (unsigned i = 0; i < COUNT_OF(follows); i++) {
+        follows[i] = follow(session_of(ANN, i), channels[i % 2], 5, i != 1);
+    }
+    for (unsigned by_news = 0; by_news <= 1; by_news++) {
+        for (unsigned i = 0; i < COUNT_OF(follows); i++) {
+            follows[i]->log.unread = 2; /* what another replica has stays to be read */
+        }
+        const struct message_news news = {.topology_version = solo.topology->version,
+                                          .channel = channels[1]};
+        by_news ? replica_news(solo.core, &news) : sessions_reread(solo.core, &channels[1]);
+        for (unsigned i = 0; i < COUNT_OF(follows); i++) {
+            assert_int_equal(follows[i]->log.unread, i == 3 || i == 5 ? 3 : 2);
+        }
+    }
+    sessions_note_event(solo.core, &channels[1],
+                        &(struct session_event){.conversation = channels[1]});
+    sessions_reread(solo.core, &follows[0]->session->user);
+    for (unsigned i = 0; i < COUNT_OF(follows); i++) {
+        assert_int_equal(follows[i]->session->queue_count, i == 3 || i == 5);
+        assert_int_equal(follows[i]->session->log.unread, 1);
+        session_end(follows[i]->session);
+    }
+    assert_int_equal(solo.core->sessions.follows.count + solo_counters().sessions, 0);
+}
+
+static void what_falls_out_of_the_queue_is_read_from_this_replica_of_the_log_it_came_from(
+    void **state)
+{
+    (void)state;
+    solo_reopen(3, 3);
+    solo_start();
+    for (unsigned nth = 0; nth < 8; nth++) {
+        const struct id ann = ANN, channel = id_placed(PARTITION_USER, true, nth);
+        struct session *session = session_of(ann, 0);
+        struct follow *followed = follow(session, channel, 5, true);
+        for (unsigned i = 0; i < SESSION_QUEUE_MAX; i++) {
+            sessions_note_event(solo.core, &channel,
+                                &(struct session_event){.conversation = channel});
+        }
+        follow(session, channel, 6, nth > 0)->log.unread = 0;
+        sessions_note_event(solo.core, &ann, &(struct session_event){.conversation = channel});
+        const struct cluster *cluster = &solo.core->cluster;
+        const uint16_t own =
+            replicas_bit(cluster, partition_user_replicas(cluster, &channel), SELF);
+        assert_int_equal(followed->log.unread, nth > 0 ? own : 0);
+        assert_int_equal(session->log.unread, 0);
+        followed->log.unread = 0;
+        sessions_reread(solo.core, &channel);
+        assert_int_equal(followed->log.unread, nth > 0 ? own : 0);
+        session_end(session);
+    }
+}
+
+static void a_channel_that_is_left_or_finds_no_memory_is_not_one_too_many(void **state)
+{
+    (void)state;
+    const struct id club = CLUB;
+    solo.config.followed_max = 1;
+    solo_start();
+    struct session *session = session_of(ANN, 0);
+    for (unsigned at = 1; at <= 2; at++) {
+        solo.failing_allocation = at;
+        assert_false(session_follow(solo.core, session, &club, 5, true));
+    }
+    session->told = follow(session, club, 5, true);
+    assert_null(follow(session, ANN, 5, false));
+    assert_false(session->has_unfollowed);
+    session_follows_forget(solo.core, session);
+    assert_null(session->told);
+    assert_non_null(follow(session, ANN, 5, true));
+}
+
+static void the_last_events_that_were_told_are_known_again_by_all_that_names_them(void **state)
+{
+    (void)state;
+    struct session *session = session_of(ANN, 0);
+    struct session_event events[SESSION_RECENT_MAX + 2];
+    for (unsigned i = 0; i < COUNT_OF(events); i++) {
+        events[i] = (struct session_event){id_of_number(i % 2), id_of_number(i / 2 % 2),
+                                           .kind = (uint8_t)(i / 4)};
+        assert_false(session_has_told(solo.core, session, &events[i]));
+        session_tells(solo.core, session, &events[i]);
+    }
+    for (unsigned i = 0; i < COUNT_OF(events); i++) {
+        assert_int_equal(session_has_told(solo.core, session, &events[i]), i >= 2);
+    }
+}
+
+static void signal_tell(uint32_t kind, struct slice from, unsigned message)
+{
+    const struct id users[] = {user_of("cy"), ANN};
+    replica_tell(solo.core, &(struct message_tell){.topology_version = solo.topology->version,
+                                                   .kind = kind,
+                                                   .conversation = CLUB,
+                                                   .message = id_of_number(message),
+                                                   .from = from,
+                                                   .users = users,
+                                                   .user_count = COUNT_OF(users)});
+}
+
+static void a_signal_renews_just_its_like_on_each_device_and_old_ones_go(void **state)
+{
+    (void)state;
+    struct message_sync_event events[SESSION_SIGNALS_MAX];
+    struct session *const sessions[] = {session_of(ANN, 0), session_of(ANN, 1)};
+    signal_tell(HAPPENED_READ, TEXT("ben"), 5);
+    signal_tell(HAPPENED_READ, TEXT("dan"), 6);
+    signal_tell(HAPPENED_DELIVERED, TEXT("ben"), 7);
+    core_now(solo.core, ++solo.now_ms, solo.unix_ms);
+    signal_tell(HAPPENED_READ, TEXT("ben"), 4);
+    core_now(solo.core, solo.now_ms += SIGNAL_MAX_AGE_MS, solo.unix_ms);
+    for (size_t i = 0; i < COUNT_OF(sessions); i++) {
+        solo.failing_allocation = 1;
+        assert_int_equal(signals_take(solo.core, sessions[i], COUNT_OF(events), events), 0);
+        assert_true(signals_are_due(solo.core, sessions[i]));
+        assert_int_equal(signals_take(solo.core, sessions[i], COUNT_OF(events), events), 1);
+        assert_id_equal(events[0].message, id_of_number(5));
+        assert_text(events[0].record, "ben");
+        list_remove(&sessions[i]->signals.link); /* as by whoever answers */
+    }
+    typing_tell(1);
+    assert_false(signals_are_due(solo.core, sessions[0]));
+    core_now(solo.core, solo.now_ms += SIGNAL_PAUSE_MS, solo.unix_ms);
+    signals_tick(solo.core);
+    assert_int_equal(signals_next_due_ms(solo.core), UINT64_MAX);
+    session_end(sessions[0]);
+    session_end(sessions[1]);
+    assert_int_equal(solo.core->sessions.signal_count, 0);
+}
+
+static void a_signal_that_is_none_or_finds_no_room_is_dropped(void **state)
+{
+    (void)state;
+    struct session *session = session_of(ANN, 0);
+    signal_tell(HAPPENED_MESSAGE, TEXT("ben"), 1);
+    signal_tell(HAPPENED_READ, letters(NAME_MAX_BYTES + 1), 1);
+    solo.failing_allocation = 1;
+    typing_tell(1);
+    assert_int_equal(session->signals.count + solo.core->sessions.signal_count, 0);
+    solo.core->sessions.signal_count = SIGNALS_MAX - 1; /* of other sessions */
+    signal_tell(HAPPENED_READ, letters(NAME_MAX_BYTES), 1);
+    assert_int_equal(session->signals.count, 1);
+    typing_tell(1);
+    assert_int_equal(session->signals.count, 1);
+    session_end(session);
+}
+
 int test_solo_sessions(void)
 {
     const struct CMUnitTest tests[] = {
@@ -287,6 +442,12 @@ int test_solo_sessions(void)
         TEST(signals_that_are_gone_leave_their_room_to_others),
         TEST(a_device_that_was_told_of_signals_is_left_alone_for_a_moment),
         TEST(sessions_of_users_who_share_a_bucket_are_each_their_own),
+        TEST(all_who_are_in_a_channel_hear_of_it_and_nobody_of_one_that_shares_its_bucket),
+        TEST(what_falls_out_of_the_queue_is_read_from_this_replica_of_the_log_it_came_from),
+        TEST(a_channel_that_is_left_or_finds_no_memory_is_not_one_too_many),
+        TEST(the_last_events_that_were_told_are_known_again_by_all_that_names_them),
+        TEST(a_signal_renews_just_its_like_on_each_device_and_old_ones_go),
+        TEST(a_signal_that_is_none_or_finds_no_room_is_dropped),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -11,6 +11,7 @@
 #include "proto/wide.h"
 #include "ring_cluster.h"
 #include "tests/sim/found.h"
+#include "solo_hindrance.h"
 
 #define THIRD 2u
 #define ROUND_MS (40u * SECOND_MS)
@@ -573,6 +574,100 @@ static void orders_add_up_and_can_be_stopped_also_while_nothing_is_compared(void
     }
 }
 
+/* ---- with something in the way ---- */
+
+static void whatever_is_in_the_way_garbage_goes_with_the_next_round(void **state)
+{
+    (void)state;
+    for (struct hindrance it = {.kind = AN_ALLOCATION}; hindrance_next(&it);) {
+        garbage_open(0, 1);
+        solo_start();
+        rows_are_removed(2, 2);
+        assert_int_equal(solo_counters().garbage, 0);
+        it.at_max = it.kind == BATCH_FULL ? 1 : 0;
+        hindrance_lasts(&it, ROUND_MS * 5 / 4);
+        solo_wait(solo_counters().garbage < 2 ? ROUND_MS * 3 / 2 : 0);
+        assert_int_equal(solo_counters().garbage, 2);
+    }
+    solo_disk_breaks();
+    looks.count = 0;
+    solo_wait(2 * ROUND_MS);
+    assert_int_equal(looks.count, 0);
+    assert_false(repair_is_allowed(solo.core));
+}
+
+static void whatever_is_in_the_way_the_others_logs_come_though_one_has_none_to_give(void **state)
+{
+    (void)state;
+    for (struct hindrance it = {.kind = A_READ, .at_max = 5}; hindrance_next(&it);) {
+        rebuilding_start(third_as_said);
+        logs_said = MESSAGE(STATUS, .status.error = ERR_NOT_SUPPORTED);
+        solo_start();
+        hindrance_lasts(&it, 100);
+        solo_wait(8 * SECOND_MS);
+        assert_false(core_is_rebuilding(solo.core));
+        assert_int_equal(events_here(), 2);
+        assert_null(solo.core->logs_take.seen);
+    }
+}
+
+static const struct message *it_is_begun_anew_meanwhile(const struct said *asked)
+{
+    (void)asked;
+    logs_take_begin(solo.core);
+    logs_given = two_pages;
+    return message_kept(MESSAGE(LOGS, .logs = {0}));
+}
+
+static void logs_that_were_asked_for_before_it_began_anew_are_asked_for_again(void **state)
+{
+    (void)state;
+    rebuilding_start(it_is_begun_anew_meanwhile);
+    solo_start();
+    solo_wait(2 * SECOND_MS);
+    assert_false(core_is_rebuilding(solo.core));
+    assert_int_equal(events_here(), 3);
+}
+
+static void where_no_more_tasks_can_be_shown_the_work_is_done_all_the_same(void **state)
+{
+    (void)state;
+    rebuilding_start(two_pages);
+    solo.config.is_rebuilding = false;
+    solo_start();
+    while (task_begin(core_tasks(solo.core), TASK_COMPACT, solo.unix_ms) != NULL) {
+    }
+    all_order();
+    solo_wait(SECOND_MS);
+    assert_true(solo_counters().comparisons > 0 && solo_counters().comparisons_left == 0);
+    rows_put(UINT64_MAX, 1);
+    solo.config.is_rebuilding = true;
+    solo_start();
+    core_settle(solo.core);
+    solo_wait(3 * SECOND_MS);
+    assert_true(core_has_settled(solo.core));
+    assert_int_equal(rows_between(0, UINT64_MAX), 0);
+}
+
+static void an_order_may_go_around_the_ring_and_waits_for_who_is_slow(void **state)
+{
+    (void)state;
+    const uint64_t piece = UINT64_C(1) << CHANGES_SHIFT;
+    ring_open(2, 2);
+    solo.peers = NULL;
+    solo_start();
+    solo_step(&(struct event){.type = EVENT_REPAIR, .repair = {UINT64_MAX - piece, 2 * piece, 0}});
+    assert_int_equal(repair_map_ordered(&solo.core->repair.map, PEER), 1 + 3);
+    solo_wait(20 * SECOND_MS);
+    solo_step(&(struct event){.type = EVENT_PEER, .peer = {.node = PEER, .alive = true}});
+    solo_wait(9 * SECOND_MS);
+    const struct task *task = task_running(core_tasks(solo.core), TASK_REPAIR);
+    assert_non_null(task);
+    assert_text(task->awaited, "n1");
+    solo_wait(2 * SECOND_MS);
+    task_ended(TASK_REPAIR, TASK_FAILED);
+}
+
 int test_solo_tasks(void)
 {
     const struct CMUnitTest tests[] = {
@@ -590,6 +685,11 @@ int test_solo_tasks(void)
         TEST(who_fails_half_way_or_is_rebuilt_itself_leaves_the_logs_to_the_others),
         TEST(a_rebuild_is_not_over_while_others_may_work_by_an_older_ring),
         TEST(orders_add_up_and_can_be_stopped_also_while_nothing_is_compared),
+        TEST(whatever_is_in_the_way_garbage_goes_with_the_next_round),
+        TEST(whatever_is_in_the_way_the_others_logs_come_though_one_has_none_to_give),
+        TEST(logs_that_were_asked_for_before_it_began_anew_are_asked_for_again),
+        TEST(where_no_more_tasks_can_be_shown_the_work_is_done_all_the_same),
+        TEST(an_order_may_go_around_the_ring_and_waits_for_who_is_slow),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

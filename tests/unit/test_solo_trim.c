@@ -3,6 +3,7 @@
 
 #include "node/core/state.h"
 #include "proto/happening.h"
+#include "solo_hindrance.h"
 
 #define ROUND_MS (10u * SECOND_MS)
 #define ANN user_of("ann")
@@ -232,6 +233,78 @@ static void what_nobody_confirms_stays_a_quarter_longer_than_the_retention(void 
     assert_int_equal(trimmed_in_a_round(), 0);
 }
 
+static void whatever_is_in_the_way_each_row_goes_and_is_counted_once(void **state)
+{
+    (void)state;
+    for (struct hindrance it = {.kind = AN_ALLOCATION}; hindrance_next(&it);) {
+        solo_reopen(0, 1);
+        trimming_start();
+        user_row_put(ANN, 1, solo.unix_ms);
+        user_row_put(ANN, 2, solo.unix_ms);
+        hindrance_lasts(&it, ROUND_MS + 10);
+        assert_true(it.kind != BATCH_FULL || !it.has_struck ||
+                    solo_counters().log_rows_trimmed == 0);
+        solo_wait(2 * ROUND_MS);
+        assert_int_equal(solo_counters().log_rows_trimmed, 2);
+    }
+    user_row_put(ANN, 3, solo.unix_ms);
+    solo_disk_breaks();
+    solo.reads = 0;
+    solo.now_ms += ROUND_MS;
+    solo_wait(10);
+    assert_int_equal(solo.reads, 0);
+}
+
+static void the_first_round_begins_soon_and_has_a_pause_between_two_users(void **state)
+{
+    (void)state;
+    for (unsigned is_first_sooner = 0; is_first_sooner <= 1; is_first_sooner++) {
+        solo.config.trim_first_ms = is_first_sooner ? ROUND_MS : 3 * ROUND_MS;
+        solo.config.trim_round_ms = is_first_sooner ? 3 * ROUND_MS : ROUND_MS;
+        user_row_put(ANN, 1, solo.unix_ms);
+        user_row_put(user_of("ben"), 1, solo.unix_ms);
+        solo_start();
+        solo_wait(1);
+        solo_wait(ROUND_MS + 50);
+        assert_int_equal(solo_counters().log_rows_trimmed, 1);
+        solo_wait(SECOND_MS);
+        assert_in_range(trim_next_due_ms(solo.core) - solo.now_ms,
+                        solo.config.trim_round_ms - SECOND_MS, solo.config.trim_round_ms);
+    }
+}
+
+static void only_a_channels_whole_page_is_as_old_as_its_ids(void **state)
+{
+    (void)state;
+    const uint64_t long_ago_ms = settled_start();
+    const struct id old = id_at(long_ago_ms, "ben");
+    device_link(ANN);
+    for (unsigned i = 1; i <= 300; i++) {
+        const struct id channel = id_of_name(ID_CONVERSATION, u64_bytes(i % 8));
+        row_put(channel, i, 0, channel, old);
+        row_put(ANN, i, 0, channel, old);
+        row_put(user_of("news"), i, solo.unix_ms, user_of("news"), old);
+    }
+    assert_int_equal(trimmed_in_a_round() + trimmed_in_a_round(), 0);
+}
+
+static void a_device_that_does_not_count_hides_none_behind_it_and_a_quorum_says_which_there_are(
+    void **state)
+{
+    (void)state;
+    solo_reopen(3, 3);
+    device_confirms(1, settled_start(), SELF, 1, 1);
+    device_confirms(2, solo.unix_ms, SELF, 1, 2);
+    levels_set(0, CONSISTENCY_ONE, CONSISTENCY_ONE);
+    for (unsigned sequence = 1; sequence <= 3; sequence++) {
+        user_row_put(ANN, sequence, solo.unix_ms);
+    }
+    assert_int_equal(trimmed_in_a_round(), 0);
+    solo.peers = peers_alike;
+    solo_peer_is(PEER, false);
+    assert_int_equal(trimmed_in_a_round() + trimmed_in_a_round(), 2);
+}
+
 int test_solo_trim(void)
 {
     const struct CMUnitTest tests[] = {
@@ -245,6 +318,10 @@ int test_solo_trim(void)
         TEST(a_step_that_waits_or_finds_no_room_leaves_the_node_its_rest),
         TEST(rows_go_as_far_as_the_slowest_device_has_confirmed_this_very_log),
         TEST(what_nobody_confirms_stays_a_quarter_longer_than_the_retention),
+        TEST(whatever_is_in_the_way_each_row_goes_and_is_counted_once),
+        TEST(the_first_round_begins_soon_and_has_a_pause_between_two_users),
+        TEST(only_a_channels_whole_page_is_as_old_as_its_ids),
+        TEST(a_device_that_does_not_count_hides_none_behind_it_and_a_quorum_says_which_there_are),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,403 @@
+/*
+ * What exactly a replica shows and takes, also where something comes between two of its steps.
+ */
+#include "solo.h"
+
+#include "node/core/state.h"
+#include "node/store/activity.h"
+#include "node/store/chunk.h"
+#include "node/core/replica/compare.h"
+#include "proto/happening.h"
+
+#define ANN user_of("ann")
+#define CLUB conversation_of("club")
+
+static void disk_is(bool is_full)
+{
+    solo_step(&(struct event){.type = EVENT_DISK, .disk.is_full = is_full});
+}
+
+static const struct message *answer_after_all(uint64_t asked)
+{
+    solo.holds_commits = false;
+    solo_play();
+    assert_non_null(solo_answer(asked));
+    return solo_answer(asked);
+}
+
+/* ---- pages of an inbox ---- */
+
+/* Conversations from 1, the later the newer; every tenth is pinned. */
+static void inbox_fill(unsigned count)
+{
+    for (unsigned i = 1; i <= count; i++) {
+        const struct slice id = id_bytes(id_of_number(i));
+        const struct cell cells[] = {
+            {.column = COLUMN_INBOX_LAST, .value = id},
+            {.column = COLUMN_INBOX_PINNED, .timestamp = 1, .value = TEXT("\1")}};
+        for (unsigned k = 0; k <= (i % 10 == 0); k++) {
+            solo_post(PEER, write_of(PARTITION_USER, ANN, packed_of(TABLE_INBOX, id, cells[k])));
+        }
+    }
+    solo_play();
+}
+
+static struct message *page_behind(unsigned after, uint32_t list, uint32_t rows)
+{
+    struct writer place = writer_with(ACTIVITY_PLACE_BYTES);
+    writer_bytes(&place, id_bytes(id_of_number(after)));
+    writer_bytes(&place, id_bytes(id_of_number(after)));
+    return message_kept(
+        MESSAGE(READ, .read = {0, PARTITION_USER, ANN, TABLE_INBOX, .begin = writer_done(&place),
+                               .limit_rows = rows, .limit_bytes = PAGE_MAX_BYTES,
+                               .flags = READ_FOLD | READ_BY_ACTIVITY, .list = list}));
+}
+
+/* Their numbers, and "+" if there are more. */
+static void assert_page(const struct message *answer, const char *numbers)
+{
+    char text[64] = "";
+    struct packed_reader reader;
+    struct packed_row row;
+    uint32_t count = 0;
+    assert_int_equal(error_of(answer), COLUMBA_OK);
+    for (packed_reader_init(&reader, answer->rows.packed); packed_reader_next(&reader, &row);
+         count++) {
+        snprintf(text + strlen(text), 8, "%u ",
+                 (unsigned)bytes_get_u16_be(row.clustering.data + ID_BYTES - 2));
+    }
+    assert_string_equal(strcat(text, answer->rows.more ? "+" : ""), numbers);
+    assert_int_equal(answer->rows.row_count, count);
+}
+
+static void a_page_of_an_inbox_reads_no_more_than_it_must_and_is_right_or_refused(void **state)
+{
+    (void)state;
+    const struct {
+        const struct message *read;
+        const char *page;
+        unsigned rows_read; /* beside that of the places */
+    } cases[] = {{page_behind(99, ACTIVITY_ALL, 2), "35 34 +", 3},
+                 {page_behind(4, ACTIVITY_ALL, 2), "3 2 +", 3},
+                 {page_behind(3, ACTIVITY_ALL, 2), "2 1 ", 35},
+                 {page_behind(30, ACTIVITY_PINNED, 1), "20 +", 29},
+                 {page_behind(30, ACTIVITY_PINNED, 2), "20 10 ", 29 + 35}};
+    unsigned *const failing[] = {&solo.failing_allocation, &solo.failing_read};
+    inbox_fill(35);
+    for (size_t i = 0; i < 2 * COUNT_OF(cases); i++) {
+        for (unsigned at = 1; *failing[i % 2] == 0; at++) {
+            const uint64_t dropped = solo_counters().effects_dropped;
+            *failing[i % 2] = at;
+            solo.rows_read = 0;
+            const uint64_t asked = solo_post(PEER, cases[i / 2].read);
+            solo_play();
+            if (*failing[i % 2] > 0 || (solo_counters().effects_dropped == dropped &&
+                                        error_of(solo_answer(asked)) == COLUMBA_OK)) {
+                assert_page(solo_answer(asked), cases[i / 2].page);
+            }
+        }
+        *failing[i % 2] = 0;
+        assert_int_equal(solo.rows_read, 1 + cases[i / 2].rows_read);
+    }
+}
+
+static void a_page_of_an_inbox_is_behind_its_place_though_nothing_is_to_be_folded(void **state)
+{
+    (void)state;
+    struct message *read = page_behind(30, ACTIVITY_PINNED, 2);
+    read->read.flags = READ_BY_ACTIVITY;
+    inbox_fill(35);
+    assert_page(peer_asks(read), "20 10 ");
+}
+
+static void a_page_of_an_inbox_does_not_deny_channels_that_could_not_be_read(void **state)
+{
+    (void)state;
+    const struct message *read = page_behind(99, ACTIVITY_ALL, 2);
+    inbox_fill(1);
+    assert_false(peer_asks(read)->rows.has_channels);
+    assert_peer_asked(fanout_of(ANN, HAPPENED_CHANNEL, CLUB, CLUB), COLUMBA_OK);
+    assert_true(peer_asks(read)->rows.has_channels);
+    solo.failing_read = 1;
+    const struct message_rows *rows = &peer_asks(read)->rows;
+    assert_true(rows->error == ERR_IO || rows->has_channels);
+}
+
+/* ---- other reads ---- */
+
+static void a_read_keeps_its_bounds_over_a_fold_and_its_digest_is_of_those_rows_by_its_key(
+    void **state)
+{
+    (void)state;
+    struct writer keys = writer_with(KIB);
+    writer_sized(&keys, id_bytes(id_of_number(2)));
+    writer_sized(&keys, id_bytes(id_of_number(4)));
+    const struct {
+        struct message_read read;
+        const char *page;
+    } cases[] = {{{.begin = id_bytes(id_of_number(2)), .limit_bytes = KIB}, "2 3 4 +"},
+                 {{.end = id_bytes(id_of_number(3)), .limit_bytes = KIB}, "1 2 "},
+                 {{.keys = writer_done(&keys), .limit_bytes = KIB}, "2 4 "},
+                 {{.flags = READ_BACKWARDS, .limit_bytes = 1}, "6 +"}};
+    inbox_fill(6);
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        struct message *read = MESSAGE(READ, .read = cases[i].read);
+        read->read.partition_kind = PARTITION_USER;
+        read->read.partition = ANN;
+        read->read.table = TABLE_INBOX;
+        read->read.limit_rows = 3;
+        read->read.flags |= READ_FOLD;
+        assert_peer_asked(fanout_of(ANN, HAPPENED_ACT, CLUB, CLUB), COLUMBA_OK);
+        const struct message *whole = peer_asks(read);
+        assert_page(whole, cases[i].page);
+
+        read->read.flags |= READ_DIGEST;
+        const struct message_rows *digest = &peer_asks(read)->rows;
+        assert_true(digest->packed.size == 0 && digest->more == whole->rows.more);
+        read->read.digest_key++;
+        assert_false(slice_equal(peer_asks(read)->rows.digest, digest->digest));
+    }
+}
+
+static void a_comparison_keeps_its_bounds_over_a_fold_and_a_chunk_is_half_of_a_summary(void **state)
+{
+    (void)state;
+    const struct id ann = ANN;
+    const uint64_t token = token_of_partition(PARTITION_USER, &ann);
+    struct writer bounds = writer_with(KIB);
+    writer_sized(&bounds, u64_bytes(token));
+    struct message *compare =
+        MESSAGE(COMPARE, .compare = {0, u64_bytes(token - 1), u64_bytes(token + 1), true,
+                                     writer_done(&bounds), .hash_key = 1, .unix_ms = 7, .lost = 1});
+    inbox_fill(3);
+    const struct slice summary = peer_asks(compare)->compared.summary;
+    solo.holds_commits = true; /* nothing is folded a second time */
+    assert_bytes_equal(peer_asks(compare)->compared.summary, summary);
+    compare->compare.hash_key++;
+    assert_false(slice_equal(peer_asks(compare)->compared.summary, summary));
+    compare->compare.bounds.size--;
+    assert_peer_asked(compare, ERR_INVALID);
+
+    for (unsigned i = 0; i < 4; i++) {
+        const uint32_t rows[] = {5, 3, 4 * CHUNK_ROWS_MAX, CHUNK_ROWS_MAX};
+        solo.core->config.compare_rows_max = rows[i & 2];
+        compare->compare.wants_rows = i % 2 == 1;
+        const struct read_query query = compare_query(solo.core, &compare->compare);
+        assert_true(query.limit_rows == rows[i] && query.unix_ms == 7);
+        assert_int_equal(query.limit_bytes, i % 2 == 1 ? CHUNK_BYTES_MAX : COMPARE_BYTES_MAX);
+    }
+}
+
+static void a_vote_says_how_the_register_stands_afterwards(void **state)
+{
+    (void)state;
+    const struct {
+        uint32_t step;
+        uint64_t number, promised, accepted;
+        const char *state;
+    } steps[] = {{BALLOT_PREPARE, 3, 3, 0, ""},    {BALLOT_ACCEPT, 4, 4, 4, ""},
+                 {BALLOT_PREPARE, 6, 6, 4, "one"}, {BALLOT_ACCEPT, 5, 6, 4, ""},
+                 {BALLOT_PREPARE, 5, 6, 4, "one"}, {BALLOT_READ, 0, 6, 4, "one"}};
+    for (size_t i = 0; i < COUNT_OF(steps); i++) {
+        const struct message_vote *vote =
+            &peer_asks(
+                 MESSAGE(BALLOT,
+                         .ballot = {0, PARTITION_REGISTER, CLUB, steps[i].step, steps[i].number,
+                                    steps[i].step == BALLOT_ACCEPT ? TEXT("one") : NOTHING}))
+                 ->vote;
+        assert_int_equal(vote->is_granted, i < 3);
+        assert_true(vote->promised == steps[i].promised && vote->accepted == steps[i].accepted);
+        assert_text(vote->state, steps[i].state);
+    }
+}
+
+/* ---- writes ---- */
+
+static struct message *city_put(struct id partition)
+{
+    const struct cell city = {.column = COLUMN_WIDE_GREATEST, .subkey = TEXT("city")};
+    return write_of(PARTITION_WIDE, partition, packed_of(TABLE_WIDE, TEXT("home"), city));
+}
+
+static struct message *version_put(uint64_t version)
+{
+    const struct cell cell = {.column = COLUMN_CONVERSATION_MEMBERSHIP_VERSION,
+                              .value = u64_bytes(version)};
+    return write_of(PARTITION_CONVERSATION, CLUB, packed_of(TABLE_CONVERSATION, NOTHING, cell));
+}
+
+static void a_write_that_waited_for_a_read_is_judged_anew(void **state)
+{
+    (void)state;
+    const uint64_t version = solo.topology->version;
+    struct message *const writes[] = {
+        message_write_of(CLUB, id_at(solo.unix_ms, "ann"), "old"),
+        message_write_of(CLUB, id_at(solo.unix_ms + 15 * SECOND_MS, "ann"), "new"), city_put(CLUB)};
+    writes[1]->write.membership_version = 1;
+    assert_peer_asked(writes[0], COLUMBA_OK);
+    solo_start();
+    for (size_t i = 0; i < 2 * COUNT_OF(writes); i++) {
+        disk_is(false);
+        core_versions_set(solo.core, version - 1, version);
+        writes[i / 2]->write.topology_version = version - i % 2;
+        const uint64_t asked = solo_post(PEER, writes[i / 2]);
+        core_versions_set(solo.core, version, version);
+        disk_is(i % 2 == 0);
+        assert_int_equal(error_of(answer_after_all(asked)),
+                         i % 2 == 0 ? ERR_DISK_FULL : ERR_STALE_TOPOLOGY);
+    }
+    assert_int_equal(solo_counters().replica_writes, 0);
+}
+
+static void who_takes_the_last_room_for_waiting_is_answered_and_holds_up_nobody(void **state)
+{
+    (void)state;
+    const struct id hello = id_at(solo.unix_ms, "ann");
+    assert_peer_asked(message_write_of(CLUB, hello, "hello"), COLUMBA_OK);
+    solo_start();
+    solo_batch_fill();
+    solo.core->batch.waiters.count--;
+    const uint64_t asked = solo_post(PEER, city_put(CLUB));
+    solo_play();
+    assert_int_equal(error_of(answer_after_all(asked)), COLUMBA_OK);
+    assert_peer_asked(city_put(CLUB), COLUMBA_OK);
+
+    const uint64_t rival = solo_post(PEER, message_write_of(CLUB, hello, "another"));
+    solo_post(PEER, message_write_of(CLUB, id_at(solo.unix_ms + 15 * SECOND_MS, "ann"), "new"));
+    solo_batch_fill();
+    solo_play();
+    assert_int_equal(error_of(solo_answer(rival)), ERR_ID_CONFLICT);
+    assert_int_equal(solo_counters().id_conflicts, 1);
+}
+
+static void rows_of_one_key_in_two_partitions_do_not_wait_for_each_other_and_a_repair_for_none(
+    void **state)
+{
+    (void)state;
+    struct message *repair = city_put(CLUB);
+    repair->write.is_repair = true;
+    solo.holds_commits = true;
+    solo_post(PEER, city_put(CLUB));
+    solo_post(PEER, city_put(ANN));
+    solo_post(PEER, repair);
+    solo_play();
+    assert_int_equal(solo_counters().replica_writes, 3);
+}
+
+static void a_version_of_members_is_believed_as_far_as_any_clock_may_have_gone(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < 4; i++) {
+        const bool is_right = i < 2;
+        solo_step(&(struct event){.type = EVENT_CLOCK, .clock_judged.is_trusted = is_right});
+        struct message *write = version_put(hlc_of_unix_ms(
+            (is_right ? solo.unix_ms + VERSION_AHEAD_MAX_MS : VERSION_LATEST_MS) + i % 2));
+        write->write.is_repair = true;
+        assert_peer_asked(write, i % 2 == 0 ? COLUMBA_OK : ERR_CLOCK_AHEAD);
+        const struct id ahead = id_at(solo.unix_ms + REPLICA_CLOCK_AHEAD_MAX_MS + i % 2, "ann");
+        assert_peer_asked(message_write_of(CLUB, ahead, "hello"),
+                          i == 1 ? ERR_CLOCK_AHEAD : COLUMBA_OK);
+    }
+}
+
+static void the_version_of_members_is_read_once_and_follows_what_is_written(void **state)
+{
+    (void)state;
+    const struct cell title = {
+        .column = COLUMN_CONVERSATION_TITLE, .timestamp = 1, .value = letters(8)};
+    assert_peer_asked(
+        write_of(PARTITION_CONVERSATION, CLUB, packed_of(TABLE_CONVERSATION, NOTHING, title)),
+        COLUMBA_OK);
+    const uint64_t written[] = {0, 5, 7, 6}, known[] = {0, 5, 7, 7};
+    for (size_t i = 0; i < COUNT_OF(written); i++) {
+        struct message *write = message_write_of(CLUB, id_at(solo.unix_ms, "ann"), "hello");
+        write->write.has_outbox = true;
+        if (i > 0) {
+            assert_peer_asked(version_put(written[i]), COLUMBA_OK);
+        }
+        solo.reads = 0;
+        assert_int_equal(peer_asks(write)->written.membership_version, known[i]);
+        assert_int_equal(solo.reads, i < 2);
+    }
+}
+
+static void each_message_of_a_fragment_is_held_against_the_store_and_remembered(void **state)
+{
+    (void)state;
+    enum { COUNT = 3 };
+    struct id ids[COUNT];
+    for (unsigned round = 0; round <= 2 * COUNT; round++) {
+        struct writer rows = writer_with(KIB);
+        for (unsigned i = 0; i < COUNT; i++) {
+            ids[i] = round == 0 ? id_at(solo.unix_ms - 2 * i - 1, "ann") : ids[i];
+            const bool differs = round > 0 && round % COUNT == i;
+            writer_bytes(
+                &rows,
+                message_write_of(CLUB, id_at(solo.unix_ms - 2 * i, "ann"), "new")->write.packed);
+            writer_bytes(&rows,
+                         message_write_of(CLUB, ids[i], differs ? "hallo" : "hello")->write.packed);
+        }
+        if (round > COUNT) {
+            solo_start();
+        }
+        assert_peer_asked(write_of(PARTITION_CONVERSATION, CLUB, writer_done(&rows)),
+                          round == 0 ? COLUMBA_OK : ERR_ID_CONFLICT);
+        assert_int_equal(solo_counters().looks, round > COUNT ? 2 * COUNT : 0);
+    }
+}
+
+static void a_mark_is_an_event_only_if_its_row_names_a_conversation(void **state)
+{
+    (void)state;
+    const struct cell name = {.column = COLUMN_USER_NAME, .timestamp = 1, .value = TEXT("ann")};
+    struct message *write = write_of(PARTITION_USER, ANN, packed_of(TABLE_USER, NOTHING, name));
+    write->write.outbox_kind = HAPPENED_MARKER;
+    assert_peer_asked(write, COLUMBA_OK);
+    assert_int_equal(solo_counters().log_events, 0);
+}
+
+static void whatever_allocation_fails_a_write_is_handed_on_as_it_came_or_not_at_all(void **state)
+{
+    (void)state;
+    static const struct message written = {.type = MESSAGE_WRITTEN};
+    for (unsigned at = 1; solo.failing_allocation == 0; at++) {
+        solo_reopen(4, 4);
+        solo_start();
+        solo_step(&(struct event){.type = EVENT_PEER, .peer = {.node = 3, .alive = true}});
+        struct message *write = version_put(5);
+        write->write.relay = (struct id[]){solo_host(3), solo_host(2)};
+        write->write.relay_count = 2;
+        solo.failing_allocation = at;
+        solo_post(PEER, write);
+        const struct said *sent = solo_sent(MESSAGE_WRITE);
+        if (sent != NULL) {
+            assert_bytes_equal(sent->message.write.packed, write->write.packed);
+            assert_int_equal(sent->message.write.relay_count, 0);
+            solo_step(
+                &(struct event){.type = EVENT_ANSWER, .answer = {2, sent->request_id, &written}});
+            assert_int_equal(solo_counters().operations, 0);
+        }
+    }
+    assert_int_equal(solo_sent_count(MESSAGE_RELAYED), 1);
+}
+
+int test_solo_served(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(a_page_of_an_inbox_reads_no_more_than_it_must_and_is_right_or_refused),
+        TEST(a_page_of_an_inbox_is_behind_its_place_though_nothing_is_to_be_folded),
+        TEST(a_page_of_an_inbox_does_not_deny_channels_that_could_not_be_read),
+        TEST(a_read_keeps_its_bounds_over_a_fold_and_its_digest_is_of_those_rows_by_its_key),
+        TEST(a_comparison_keeps_its_bounds_over_a_fold_and_a_chunk_is_half_of_a_summary),
+        TEST(a_vote_says_how_the_register_stands_afterwards),
+        TEST(a_write_that_waited_for_a_read_is_judged_anew),
+        TEST(who_takes_the_last_room_for_waiting_is_answered_and_holds_up_nobody),
+        TEST(rows_of_one_key_in_two_partitions_do_not_wait_for_each_other_and_a_repair_for_none),
+        TEST(a_version_of_members_is_believed_as_far_as_any_clock_may_have_gone),
+        TEST(the_version_of_members_is_read_once_and_follows_what_is_written),
+        TEST(each_message_of_a_fragment_is_held_against_the_store_and_remembered),
+        TEST(a_mark_is_an_event_only_if_its_row_names_a_conversation),
+        TEST(whatever_allocation_fails_a_write_is_handed_on_as_it_came_or_not_at_all),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
