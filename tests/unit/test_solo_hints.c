@@ -313,6 +313,42 @@ static void hints_are_outlived_row_by_row_and_only_by_a_clock_that_has_settled(v
     assert_true(solo_counters().hints == 0 && solo_counters().hints_dropped == 4);
 }
 
+static void what_is_kept_stays_counted_while_older_ones_are_given_up_or_the_disk_is_slow(
+    void **state)
+{
+    (void)state;
+    away_start(2, 2);
+    rows_miss(2);
+    hints_pause(false, true);
+    hints_keep(solo.core, PEER, next_write());
+    solo_play();
+    const uint64_t bytes = solo_counters().hint_bytes;
+    solo_wait(2 * SECOND_MS);
+    assert_true(bytes > 0 && solo_counters().hint_bytes == bytes);
+
+    away_start(2, 2);
+    solo_peer_is(PEER, true);
+    hints_keep(solo.core, PEER, next_write());
+    solo.holds_commits = true;
+    hints_batch_close(solo.core);
+    solo_wait(2 * SECOND_MS);
+    solo.holds_commits = false;
+    assert_int_equal(solo_counters().hints, 1);
+    solo_wait(2 * SECOND_MS);
+    assert_given("1");
+}
+
+static void hints_go_when_a_node_that_lives_is_connected_again(void **state)
+{
+    (void)state;
+    away_start(2, 2);
+    solo_step(&(struct event){.type = EVENT_PEER, .peer = {.node = PEER, .alive = true}});
+    rows_miss(1);
+    solo_peer_is(PEER, true);
+    solo_wait(1);
+    assert_given("11");
+}
+
 int test_solo_hints(void)
 {
     const struct CMUnitTest tests[] = {
@@ -327,6 +363,8 @@ int test_solo_hints(void)
         TEST(so_many_nodes_are_given_theirs_at_once_and_the_next_when_one_is_through),
         TEST(failures_are_forgotten_with_a_success_and_a_node_whose_disk_broke_gives_nothing),
         TEST(hints_are_outlived_row_by_row_and_only_by_a_clock_that_has_settled),
+        TEST(what_is_kept_stays_counted_while_older_ones_are_given_up_or_the_disk_is_slow),
+        TEST(hints_go_when_a_node_that_lives_is_connected_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,6 @@
 /*
- * A node of whose ranges some have just moved away, and one that is rebuilt among two data centres.
+ * A node whose ranges move or that is rebuilt: what it still does for those it had, whom it asks
+ * for those it lacks, and at which pace.
  */
 #include "solo.h"
 
@@ -10,6 +11,10 @@
 #include "proto/happening.h"
 #include "ring_cluster.h"
 #include "tests/sim/found.h"
+#include "node/core/task/givers.h"
+#include "node/core/task/mend.h"
+#include "node/core/machine/partition.h"
+#include "node/store/summary.h"
 
 static unsigned chunks_from[REPLICAS_MAX];
 
@@ -273,6 +278,347 @@ static void others_fold_their_logs_anew_for_each_directory_and_each_step_of_a_ch
     assert_int_equal(solo_sent_count(MESSAGE_COMPARE), 0); /* the streaming is not begun anew */
 }
 
+/* ---- who gives ---- */
+
+/* A digit for each that was heard. */
+static bool are_enough(const struct replica_set *replicas, const char *nodes)
+{
+    const struct givers givers = givers_of(solo.core, replicas);
+    uint16_t heard = 0;
+    for (; *nodes != '\0'; nodes++) {
+        heard |= replicas_bit(&solo.core->cluster, replicas, (uint16_t)(*nodes - '0'));
+    }
+    return givers_cover(&givers, heard);
+}
+
+static void ring_start(unsigned nodes, unsigned factor, const char *leaver)
+{
+    solo_reopen(nodes, factor);
+    if (leaver != NULL) {
+        ring_is(ring_cluster_next(
+            solo.topology, &(struct ring_change){RING_LEAVE, .name = TEXT(leaver)}, &solo.arena));
+    }
+    solo.config.repair_bytes_per_s = MIB;
+    solo_start();
+}
+
+static void enough_are_heard_of_its_own_data_centre_and_of_each_where_replicas_get_fewer(
+    void **state)
+{
+    (void)state;
+    rebuilding_start(8, 3);
+    struct replica_set replicas = *placement_replicas(solo.topology, 0);
+    assert_true(are_enough(&replicas, "1234") && !are_enough(&replicas, "13456"));
+    replicas.is_thinned = true;
+    assert_true(are_enough(&replicas, "12345") && !are_enough(&replicas, "1234"));
+
+    ring_start(2, 7, NULL); /* there never was a quorum */
+    assert_true(are_enough(placement_replicas(solo.topology, 0), "1"));
+    ring_start(2, 1, "n1"); /* nobody else has it */
+    solo_peer_is(PEER, false);
+    assert_false(are_enough(placement_replicas(solo.topology, UINT64_MAX / 2 + 1), ""));
+}
+
+static void a_gain_waits_for_who_gives_the_range_up_unless_that_one_is_away(void **state)
+{
+    (void)state;
+    struct changes all;
+    memset(&all, 0xff, sizeof all);
+    ring_start(4, 3, "n3");
+    solo_peer_is(3, false);
+    solo_peer_is(PEER, false);
+    assert_text(rebuild_measure(solo.core, true).awaited, "n1");
+    repair_given(solo.core, PEER, &all);
+    repair_given(solo.core, 2, &all);
+    assert_int_equal(rebuild_measure(solo.core, true).compared,
+                     rebuild_measure(solo.core, true).total);
+    solo_peer_is(3, true);
+    assert_int_equal(rebuild_measure(solo.core, true).compared, 0);
+}
+
+static void a_rebuild_names_who_is_missed_for_any_of_its_ranges(void **state)
+{
+    (void)state;
+    ring_start(6, 3, NULL);
+    for (uint16_t node = PEER; node < 6; node++) {
+        solo_peer_is(node, false);
+        assert_bytes_equal(rebuild_measure(solo.core, false).awaited,
+                           node == 3 ? NOTHING : solo.topology->nodes[solo_position(node)].name);
+        solo_peer_is(node, true);
+    }
+}
+
+static void rows_count(uint64_t found, uint64_t mended, uint64_t streamed)
+{
+    solo.core->counters.comparison_differences += found;
+    solo.core->counters.comparison_repairs += mended;
+    solo.core->counters.rows_streamed += streamed;
+}
+
+static void order(uint64_t after, uint64_t up_to)
+{
+    solo_step(&(struct event){.type = EVENT_REPAIR, .repair = {after, up_to, 0}});
+}
+
+static void tasks_count_the_rows_since_they_began_and_a_gain_outlives_a_start(void **state)
+{
+    (void)state;
+    ring_start(4, 3, "n3");
+    rows_count(100, 200, 400);
+    core_settle(solo.core);
+    order(0, 0);
+    rows_count(1, 2, 4);
+    order(0, 0);
+    solo_wait(SECOND_MS);
+    const struct task *gain = task_running(core_tasks(solo.core), TASK_GAIN);
+    const struct task *repair = task_running(core_tasks(solo.core), TASK_REPAIR);
+    assert_true(gain->found == 5 && gain->mended == 6 && repair->found == 1 && repair->mended == 2);
+    solo_start();
+    solo_wait(SECOND_MS);
+    assert_non_null(task_running(core_tasks(solo.core), TASK_GAIN));
+}
+
+static void who_parts_keeps_its_rows_for_what_it_has_still_to_tell(void **state)
+{
+    (void)state;
+    ring_start(3, 2, "n0");
+    struct topology *before = solo.topology;
+    solo.topology =
+        ring_cluster_next(before, &(struct ring_change){.kind = RING_FINISH}, &solo.arena);
+    solo.config.is_unsettled = true;
+    solo_start();
+    topology_destroy(before);
+    core_settle(solo.core);
+    solo_wait(2 * SECOND_MS);
+    assert_true(core_has_settled(solo.core) && !solo.core->cluster.has_let_go);
+}
+
+static unsigned refusing; /* a bit for each node */
+
+static const struct message *some_refuse(const struct said *asked)
+{
+    assert_int_equal(solo.core->cluster.peers[asked->to].state, PEER_UP);
+    return (refusing >> asked->to & 1u) != 0 ? message_kept(MESSAGE(STATUS, .status.error = ERR_IO))
+                                             : peers_answer(asked);
+}
+
+static void logs_come_from_the_others_where_several_refuse_or_cannot_be_reached(void **state)
+{
+    (void)state;
+    rebuilding_start(9, 1);
+    core_streaming_hold(solo.core);
+    solo.peers = some_refuse;
+    refusing = 1u << 1 | 1u << 2;
+    solo_step(&(struct event){.type = EVENT_PEER, .peer = {.node = 3, .alive = true}});
+    solo_wait(15 * SECOND_MS);
+    assert_true(logs_take_is_done(&solo.core->logs_take));
+}
+
+static void who_gains_a_range_too_is_not_asked_for_its_logs(void **state)
+{
+    (void)state;
+    const struct topology_factor_spec all = {.datacenter = TEXT("dc1"), .factor = 3};
+    solo_reopen(3, 1);
+    ring_is(ring_cluster_next(solo.topology,
+                              &(struct ring_change){RING_ALTER, .factors = &all, .factor_count = 1},
+                              &solo.arena));
+    solo_start();
+    solo_peer_is(PEER, false); /* who has the first of them */
+    core_settle(solo.core);
+    solo_wait(SECOND_MS);
+    assert_int_equal(solo_sent_count(MESSAGE_LOGS_READ), 0);
+}
+
+static void after_a_source_that_refuses_another_is_asked_and_who_is_not_heard_of_is_waited_for(
+    void **state)
+{
+    (void)state;
+    rebuilding_start(3, 1);
+    for (uint16_t node = PEER; node < 3; node++) {
+        solo_peer_is(node, false);
+        solo.core->cluster.peers[node].is_heard = false;
+    }
+    solo_wait(solo.config.write_timeout_ms + 300);
+    solo.peers = some_refuse;
+    refusing = 1u << PEER;
+    solo_peer_is(PEER, true);
+    solo_peer_is(2, true);
+    solo_wait(SECOND_MS);
+    assert_true(chunks_from[2] > 0);
+}
+
+/* ---- comparisons ---- */
+
+static void a_node_with_which_nothing_can_be_compared_keeps_no_other_from_its_turn(void **state)
+{
+    (void)state;
+    ring_start(3, 3, NULL);
+    solo.core->config.repair_pause_ms = 100;
+    solo.peers = some_refuse;
+    refusing = 1u << PEER;
+    order(0, 0);
+    solo_wait(3 * SECOND_MS);
+    assert_int_equal(repair_map_ordered(&solo.core->repair.map, 2), 0);
+}
+
+static void an_order_waits_only_for_who_has_some_of_it(void **state)
+{
+    (void)state;
+    ring_start(3, 2, NULL);
+    solo_peer_is(PEER, false);
+    solo_peer_is(2, false);
+    order(UINT64_MAX / 4 * 3, UINT64_MAX / 4 * 3 + 1);
+    solo_wait(1);
+    assert_text(task_running(core_tasks(solo.core), TASK_REPAIR)->awaited, "n2");
+}
+
+static void what_is_written_during_its_comparison_stays_to_be_compared(void **state)
+{
+    (void)state;
+    ring_start(2, 2, NULL);
+    solo.core->config.repair_pause_ms = 100;
+    order(0, 0);
+    solo_wait(10);
+    changes_set(&solo.core->changes, 5);
+    solo_wait(2 * SECOND_MS);
+    assert_true(changes_has(&solo.core->changes, 5));
+
+    struct repair *repair = &solo.core->repair;
+    const uint64_t key = repair_hash_key(solo.core);
+    repair->keys--;
+    solo.core->config.seed++;
+    assert_int_not_equal(repair_hash_key(solo.core), key); /* nobody can guess it */
+}
+
+static bool is_peer_busy;
+static uint64_t answered_ms;
+
+static const struct message *a_mebibyte_was_looked_at(const struct said *asked)
+{
+    struct message *answer = message_kept(peers_answer(asked));
+    if (answer->type == MESSAGE_COMPARED) {
+        answer->compared.is_busy = is_peer_busy;
+        answered_ms = solo.now_ms;
+        if (!asked->message.compare.wants_rows) {
+            bytes_put_u32_be((uint8_t *)(uintptr_t)answer->compared.summary.data, MIB);
+        }
+    }
+    return answer;
+}
+
+static uint64_t next_answer_ms(void)
+{
+    answered_ms = 0;
+    for (unsigned i = 0; i < 2000 && answered_ms == 0; i++) {
+        solo_wait(10);
+    }
+    return answered_ms;
+}
+
+static uint64_t pause_behind_next_answer_ms(void)
+{
+    const uint64_t at_ms = next_answer_ms();
+    return repair_next_due_ms(solo.core) - at_ms;
+}
+
+static void comparisons_are_slow_just_while_either_is_busy_and_quick_while_they_are_waited_for(
+    void **state)
+{
+    (void)state;
+    ring_start(3, 3, NULL);
+    solo.peers = a_mebibyte_was_looked_at;
+    order(0, 0);
+    is_peer_busy = true;
+    assert_int_equal(pause_behind_next_answer_ms(), 16 * SECOND_MS);
+    is_peer_busy = false;
+    assert_int_equal(pause_behind_next_answer_ms(), SECOND_MS);
+    solo_batch_fill();
+    assert_int_equal(pause_behind_next_answer_ms(), 16 * SECOND_MS);
+
+    rebuilding_start(3, 1);
+    solo.core->streaming.is_under_way = false;
+    solo.peers = a_mebibyte_was_looked_at;
+    const uint64_t first_ms = pause_behind_next_answer_ms();
+    assert_int_equal(first_ms + pause_behind_next_answer_ms(), 2 * SECOND_MS / 16);
+}
+
+static void chunks_are_slow_just_while_somebody_is_busy(void **state)
+{
+    (void)state;
+    rebuilding_start(3, 1);
+    const struct cell cell = {
+        .column = COLUMN_REGISTER_STATE, .timestamp = 1, .value = letters(64 * KIB)};
+    solo.core->config.compare_rows_max = 2; /* a row each */
+    solo.peers = a_mebibyte_was_looked_at;
+    for (uint64_t i = 0; i < 12; i++) {
+        const struct key_bytes key =
+            row_key_encode(&(struct row_key){.token = (i << 58) + 1, .table = TABLE_REGISTER});
+        batch_write(solo.core, EFFECT_MERGE, key_slice(&key), row_build(&solo.arena, &cell, 1));
+    }
+    const uint64_t pauses_ms[] = {15, 250, 15};
+    for (size_t i = 0; i < COUNT_OF(pauses_ms); i++) {
+        is_peer_busy = i == 0;
+        const uint64_t at_ms = next_answer_ms();
+        assert_in_range(streaming_next_due_ms(solo.core) - at_ms, pauses_ms[i] - 1,
+                        pauses_ms[i] + 2);
+    }
+}
+
+static struct key_bytes keys[2 + 2 * SUMMARY_PARTS_MAX + 1];
+static uint32_t key_count;
+static struct mended outcome;
+
+static void mended_note(struct core *core, const struct mended *mended)
+{
+    (void)core;
+    outcome = *mended;
+}
+
+static void mending_begins(struct core *core, struct op *op)
+{
+    op_end(core, op);
+    assert_true(mend_begin(core, keys, key_count, 0, mended_note));
+}
+
+/* Within a step, for it asks this node too. */
+static void keys_mend(uint32_t count)
+{
+    key_count = count;
+    op_deadline_set(solo.core, op_begin(solo.core), DEADLINE_PAUSE, mending_begins);
+    solo_wait(PAUSE_MS);
+}
+
+static void rows_are_mended_by_a_read_for_each_partition_and_table_of_as_many_as_it_can_name(
+    void **state)
+{
+    (void)state;
+    struct row_key key = {.partition = user_of("rows"), .table = TABLE_REGISTER};
+    key.token = token_of_partition(PARTITION_WIDE, &key.partition);
+    keys[1] = keys[0] = row_key_encode(&key);
+    keys[1].bytes[8]++; /* of a partition whose token it is not */
+    key.table = TABLE_WIDE;
+    for (unsigned i = 2; i < COUNT_OF(keys); i++) {
+        key.clustering_size = i <= 2 + SUMMARY_PARTS_MAX ? 2 : WIDE_KEY_MAX_BYTES;
+        bytes_put_u16_be(key.clustering, (uint16_t)i);
+        keys[i] = row_key_encode(&key);
+    }
+    ring_start(2, 2, NULL);
+    solo.peers = peers_alike;
+    keys_mend(2);
+    assert_true(outcome.refused == 1 && outcome.in_vain == 1);
+
+    keys[1] = keys[0];
+    keys_mend(COUNT_OF(keys));
+    uint32_t named = 0;
+    for (unsigned i = 0; i < solo.said_count; i++) {
+        const struct message *said = &solo.said[i]->message;
+        named += said->type == MESSAGE_READ && said->read.table == TABLE_WIDE
+                     ? clusterings_count(TABLE_WIDE, said->read.keys)
+                     : 0;
+    }
+    assert_true(named == COUNT_OF(keys) - 2 && outcome.failed + outcome.refused == 0);
+}
+
 int test_solo_moves(void)
 {
     const struct CMUnitTest tests[] = {
@@ -286,6 +632,20 @@ int test_solo_moves(void)
         TEST(rows_come_from_another_data_centre_only_where_nobody_here_has_them),
         TEST(a_leap_ends_with_the_ring_and_what_it_passes_is_compared),
         TEST(others_fold_their_logs_anew_for_each_directory_and_each_step_of_a_change),
+        TEST(enough_are_heard_of_its_own_data_centre_and_of_each_where_replicas_get_fewer),
+        TEST(a_gain_waits_for_who_gives_the_range_up_unless_that_one_is_away),
+        TEST(a_rebuild_names_who_is_missed_for_any_of_its_ranges),
+        TEST(tasks_count_the_rows_since_they_began_and_a_gain_outlives_a_start),
+        TEST(who_parts_keeps_its_rows_for_what_it_has_still_to_tell),
+        TEST(logs_come_from_the_others_where_several_refuse_or_cannot_be_reached),
+        TEST(who_gains_a_range_too_is_not_asked_for_its_logs),
+        TEST(after_a_source_that_refuses_another_is_asked_and_who_is_not_heard_of_is_waited_for),
+        TEST(a_node_with_which_nothing_can_be_compared_keeps_no_other_from_its_turn),
+        TEST(an_order_waits_only_for_who_has_some_of_it),
+        TEST(what_is_written_during_its_comparison_stays_to_be_compared),
+        TEST(comparisons_are_slow_just_while_either_is_busy_and_quick_while_they_are_waited_for),
+        TEST(chunks_are_slow_just_while_somebody_is_busy),
+        TEST(rows_are_mended_by_a_read_for_each_partition_and_table_of_as_many_as_it_can_name),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

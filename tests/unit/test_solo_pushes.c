@@ -582,6 +582,95 @@ static void so_many_are_taken_over_at_once_and_refused_together_they_count_once(
     assert_int_equal(solo.core->takeovers.withheld, OUTBOX_TAKEOVERS_MAX / 2);
 }
 
+static void all_entries_are_hurried_when_a_connection_breaks_and_keep_their_lifetimes(void **state)
+{
+    (void)state;
+    const struct id club = conversation_make("club", "ann", "ben", NULL);
+    assert_asked(
+        MESSAGE(CONVERSATION_SET, .conversation_set = {.conversation = club, .retention_s = 3}),
+        COLUMBA_OK);
+    for (unsigned i = 0; i < 2; i++) {
+        solo.while_committing = disk_fills; /* so that nobody is told */
+        send_text(club, "ann", "hello");
+        solo_step(&(struct event){.type = EVENT_DISK});
+    }
+    solo_step(&(struct event){.type = EVENT_PEER, .peer = {.node = PEER, .alive = true}});
+    for (unsigned i = 0; i < 2; i++) {
+        solo_wait(2 * SECOND_MS);
+        assert_int_equal(
+            ask(MESSAGE(INBOX_READ, .inbox_read.user = user_of("ben")))->inbox.rows[0].unread,
+            i == 0 ? 2 : 0);
+    }
+}
+
+static const struct message *logs_are_full(const struct said *asked)
+{
+    return asked->message.type == MESSAGE_FANOUT ? peers_are_full(asked) : peers_alike(asked);
+}
+
+static void fewer_are_tried_too_where_there_is_no_room_to_fan_out_or_to_read_whom_to_wake(
+    void **state)
+{
+    (void)state;
+    for (unsigned is_push = 0; is_push <= 1; is_push++) {
+        solo_reopen(2, 2);
+        solo.peers = peers_alike;
+        const struct id club = club_start();
+        solo_start();
+        solo.peers = is_push ? peers_are_full : logs_are_full;
+        is_push ? (void)outbox_push_add(solo.core, &club, &club, &club)
+                : message_is_left_here(club);
+        solo_wait(2 * solo.config.takeover_delay_ms + 10);
+        assert_true(solo.core->takeovers.withheld > 0);
+    }
+}
+
+static void a_request_that_was_accepted_wakes_and_so_does_what_is_muted_no_more_by_any_clock(
+    void **state)
+{
+    (void)state;
+    const struct id club = club_start();
+    const struct cell cells[] = {
+        {.column = COLUMN_INBOX_REQUEST, .timestamp = 1, .value = slice_of("", 1)},
+        {.column = COLUMN_INBOX_MUTED_UNTIL,
+         .timestamp = 1,
+         .value = u64_bytes(solo.unix_ms + 100)}};
+    for (size_t i = 0; i < COUNT_OF(cells); i++) {
+        assert_peer_asked(write_of(PARTITION_USER, user_of("ben"),
+                                   packed_of(TABLE_INBOX, id_bytes(club), cells[i])),
+                          COLUMBA_OK);
+    }
+    solo.clock = hlc_of_unix_ms(solo.unix_ms + 100);
+    send_text(club, "ann", "hello");
+    solo_wait(10);
+    assert_int_equal(solo.woken, 2);
+}
+
+static void members_are_seen_to_a_few_at_a_time_and_wait_for_each_others_room(void **state)
+{
+    (void)state;
+    solo.config.operations_max *= 2;
+    const struct id club = club_start();
+    for (unsigned i = 1; i <= 10; i++) {
+        members_change(club, ACT_ADD, (const char *)letters(i).data);
+    }
+    send_text(club, "ann", "hello");
+    most_in_flight = 0;
+    solo.before_read = flight_measure;
+    solo_wait(10);
+    assert_int_equal(most_in_flight, 1 + 2 * 8);
+
+    solo_reopen(0, 1);
+    send_text(club_start(), "ann", "hello");
+    struct op *const spare[] = {op_begin(solo.core), op_begin(solo.core)}; /* the push, a member */
+    solo_operations_fill();
+    op_end(solo.core, spare[0]);
+    op_end(solo.core, spare[1]);
+    solo_wait(10);
+    solo_operations_free();
+    assert_int_equal(solo.woken, 2);
+}
+
 int test_solo_pushes(void)
 {
     const struct CMUnitTest tests[] = {
@@ -609,6 +698,10 @@ int test_solo_pushes(void)
         TEST(whatever_fails_a_message_that_is_taken_over_reaches_whom_it_mentions),
         TEST(a_record_that_is_none_is_told_to_nobody_and_its_entry_stays),
         TEST(so_many_are_taken_over_at_once_and_refused_together_they_count_once),
+        TEST(all_entries_are_hurried_when_a_connection_breaks_and_keep_their_lifetimes),
+        TEST(fewer_are_tried_too_where_there_is_no_room_to_fan_out_or_to_read_whom_to_wake),
+        TEST(a_request_that_was_accepted_wakes_and_so_does_what_is_muted_no_more_by_any_clock),
+        TEST(members_are_seen_to_a_few_at_a_time_and_wait_for_each_others_room),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,8 +6,10 @@
 #include "node/core/state.h"
 #include "node/store/activity.h"
 #include "node/store/chunk.h"
+#include "node/store/message_end.h"
 #include "node/core/replica/compare.h"
 #include "proto/happening.h"
+#include "node/core/replica/log_rows.h"
 
 #define ANN user_of("ann")
 #define CLUB conversation_of("club")
@@ -381,6 +383,89 @@ static void whatever_allocation_fails_a_write_is_handed_on_as_it_came_or_not_at_
     assert_int_equal(solo_sent_count(MESSAGE_RELAYED), 1);
 }
 
+static void a_mark_of_the_far_future_is_found_in_any_cell_of_any_row_and_only_a_mark(void **state)
+{
+    (void)state;
+    const struct slice now = id_bytes(id_at(solo.unix_ms, "ann")),
+                       ahead = id_bytes(id_at(solo.unix_ms + DAY_MS, "ann"));
+    for (unsigned at = 0; at < 6; at++) {
+        struct writer rows = writer_with(KIB);
+        for (unsigned i = 0; i < 2; i++) {
+            struct cell cells[] = {{.column = COLUMN_MEMBER_NAME, .timestamp = 1, .value = now},
+                                   {.column = COLUMN_MEMBER_DELIVERED_UP_TO, .value = now},
+                                   {.column = COLUMN_MEMBER_READ_UP_TO, .value = now}};
+            cells[at % 3].value = at / 3 == i ? ahead : now;
+            packed_row_write(
+                &rows, &(struct packed_row){.table = TABLE_MEMBER,
+                                            .clustering = id_bytes(id_of_number(i)),
+                                            .row = row_build(&solo.arena, cells, COUNT_OF(cells))});
+        }
+        assert_peer_asked(write_of(PARTITION_CONVERSATION, CLUB, writer_done(&rows)),
+                          at % 3 == 0 ? COLUMBA_OK : ERR_CLOCK_AHEAD);
+    }
+}
+
+static void what_is_left_of_a_message_takes_its_own_body_again_and_no_other(void **state)
+{
+    (void)state;
+    const struct id hello = id_at(solo.unix_ms - DAY_MS, "ann");
+    struct kept room;
+    assert_peer_asked(write_of(PARTITION_CONVERSATION, CLUB,
+                               packed_of(TABLE_MESSAGE, message_key(hello),
+                                         kept_cell(text_of("ann", "hello"), 1, &room))),
+                      COLUMBA_OK);
+    assert_peer_asked(message_write_of(CLUB, hello, "hallo"), ERR_ID_CONFLICT);
+    assert_peer_asked(message_write_of(CLUB, hello, "hello"), COLUMBA_OK);
+}
+
+static void each_user_of_a_fan_out_has_what_it_is_to_them_also_after_a_start(void **state)
+{
+    (void)state;
+    const struct id users[] = {id_of_number(1), id_of_number(2), id_of_number(3), id_of_number(4)};
+    const uint8_t flags[] = {EVENT_MENTIONS, EVENT_IS_OWN, EVENT_MENTIONS, 0};
+    for (unsigned is_ahead = 0; is_ahead <= 1; is_ahead++) {
+        solo_reopen(0, 1);
+        solo_start();
+        assert_peer_asked(
+            MESSAGE(FANOUT,
+                    .fanout = {0, CLUB, ANN, users[1], HAPPENED_ACT, users, 4, .mentioned_count = 3,
+                               .subjects = users + 2, .subject_count = 2,
+                               .subject_kind = HAPPENED_LEFT, .is_channel = true,
+                               .members_version =
+                                   hlc_of_unix_ms(solo.unix_ms + CLOCK_WRONG_MS + is_ahead)}),
+            COLUMBA_OK);
+        solo_start();
+        for (size_t i = 0; i < COUNT_OF(users); i++) {
+            struct log_rows_reader reader;
+            struct log_rows_event event;
+            log_rows_begin(&reader,
+                           peer_asks(MESSAGE(LOG_READ, .log_read.user = users[i]))->log.packed);
+            assert_true(log_rows_next(&reader, &event));
+            assert_int_equal(event.kind, i < 2 ? HAPPENED_ACT : HAPPENED_LEFT);
+            assert_int_equal(event.flags,
+                             flags[i] | EVENT_OF_CHANNEL | (is_ahead ? EVENT_IS_TIMELESS : 0));
+        }
+    }
+}
+
+static void only_what_a_quorum_has_may_be_told_to_a_device_before_it_is_durable_here(void **state)
+{
+    (void)state;
+    const uint32_t kinds[] = {HAPPENED_MESSAGE, HAPPENED_CHANGE, HAPPENED_ACT, HAPPENED_HIDING};
+    const struct id ann = ANN;
+    const struct cell marker = {.column = COLUMN_INBOX_MARKER, .value = id_bytes(id_of_number(1))};
+    struct message *mark =
+        write_of(PARTITION_USER, ann, packed_of(TABLE_INBOX, id_bytes(CLUB), marker));
+    mark->write.outbox_kind = HAPPENED_MARKER;
+    for (size_t i = 0; i <= COUNT_OF(kinds); i++) {
+        struct session *session = session_create(solo.core, &ann, &ann, 1);
+        solo_post(PEER, i < COUNT_OF(kinds) ? fanout_of(ann, kinds[i], CLUB, CLUB) : mark);
+        assert_int_equal(session_ready_events(solo.core, session), i < 2);
+        assert_int_equal(session->queue[0].is_own, i == COUNT_OF(kinds));
+        session_remove(solo.core, session, ERR_DISPLACED);
+    }
+}
+
 int test_solo_served(void)
 {
     const struct CMUnitTest tests[] = {
@@ -398,6 +483,10 @@ int test_solo_served(void)
         TEST(each_message_of_a_fragment_is_held_against_the_store_and_remembered),
         TEST(a_mark_is_an_event_only_if_its_row_names_a_conversation),
         TEST(whatever_allocation_fails_a_write_is_handed_on_as_it_came_or_not_at_all),
+        TEST(a_mark_of_the_far_future_is_found_in_any_cell_of_any_row_and_only_a_mark),
+        TEST(what_is_left_of_a_message_takes_its_own_body_again_and_no_other),
+        TEST(each_user_of_a_fan_out_has_what_it_is_to_them_also_after_a_start),
+        TEST(only_what_a_quorum_has_may_be_told_to_a_device_before_it_is_durable_here),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

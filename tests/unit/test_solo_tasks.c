@@ -12,6 +12,7 @@
 #include "ring_cluster.h"
 #include "tests/sim/found.h"
 #include "solo_hindrance.h"
+#include "proto/change.h"
 
 #define THIRD 2u
 #define ROUND_MS (40u * SECOND_MS)
@@ -616,7 +617,7 @@ static const struct message *it_is_begun_anew_meanwhile(const struct said *asked
     (void)asked;
     logs_take_begin(solo.core);
     logs_given = two_pages;
-    return message_kept(MESSAGE(LOGS, .logs = {0}));
+    return message_kept(MESSAGE(LOGS, .logs.packed = log_page(user_nth(0), 1, 77)));
 }
 
 static void logs_that_were_asked_for_before_it_began_anew_are_asked_for_again(void **state)
@@ -668,6 +669,76 @@ static void an_order_may_go_around_the_ring_and_waits_for_who_is_slow(void **sta
     task_ended(TASK_REPAIR, TASK_FAILED);
 }
 
+static struct id stray;
+
+/* One of the default keyspace where it was not asked for, another where it was. */
+static const struct message *a_stray_log(const struct said *asked)
+{
+    const struct message_logs_read *read = &asked->message.logs_read;
+    const uint64_t token = token_of_partition(PARTITION_USER, &stray);
+    const bool is_given =
+        (read->first <= token && token <= read->last) == (id_keyspace(&stray) != 0);
+    return message_kept(MESSAGE(LOGS, .logs.packed = is_given ? log_page(stray, 1, 9) : NOTHING));
+}
+
+static void no_log_is_taken_from_outside_the_range_or_of_a_keyspace_that_was_dropped(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < 3; i++) {
+        ring_open(3, 1);
+        stray = id_placed(PARTITION_USER, i == 0, 0);
+        id_keyspace_set(&stray, i == 2 ? TOKEN_STRETCHES + 1 : 0);
+        rebuilding_start(a_stray_log);
+        solo_start();
+        solo_wait(2 * SECOND_MS);
+        assert_true(solo.core->logs_take.events == 0 && core_is_rebuilding(solo.core) == (i < 2));
+    }
+}
+
+static const struct message *the_disk_stalls(const struct said *asked)
+{
+    solo.holds_commits = true;
+    return two_pages(asked);
+}
+
+static void a_page_of_logs_is_durable_before_the_next_is_asked_for(void **state)
+{
+    (void)state;
+    rebuilding_start(the_disk_stalls);
+    solo_start();
+    solo_wait(2 * SECOND_MS);
+    assert_int_equal(solo_sent_count(MESSAGE_LOGS_READ), 1);
+    logs_given = two_pages;
+}
+
+static void remains_and_records_of_one_conversation_go_each_at_their_own_time(void **state)
+{
+    (void)state;
+    uint64_t begun_at[2];
+    for (unsigned is_late = 0; is_late <= 1; is_late++) {
+        garbage_open(0, 1);
+        solo.config.seed = is_late;
+        solo_start();
+        const struct id club = conversation_make("club", "ann", NULL);
+        send_content(club, (struct content){.sender = TEXT("ann"), .lifetime_s = 1});
+        assert_asked(change_of(club, send_text(club, "ann", "hello"), "ann", CHANGE_EDIT,
+                               text_of("ann", "hi")),
+                     COLUMBA_OK);
+        const uint64_t ms =
+            DAY_MS + (is_late ? solo.config.records_kept_ms : solo.config.remains_kept_ms);
+        solo.now_ms += ms;
+        solo.unix_ms += ms;
+        solo_wait(2 * solo.config.repair_pause_ms);
+        assert_int_equal(looks.count, 0); /* nothing can be known yet */
+        begun_at[is_late] = bytes_get_u64_be(solo.core->garbage.from.bytes);
+        for (unsigned i = 0; i < 100 && solo_counters().garbage == 0; i++) {
+            solo_wait(SECOND_MS);
+        }
+        assert_int_equal(solo_counters().garbage, 1 + is_late);
+    }
+    assert_int_not_equal(begun_at[0], begun_at[1]);
+}
+
 int test_solo_tasks(void)
 {
     const struct CMUnitTest tests[] = {
@@ -690,6 +761,9 @@ int test_solo_tasks(void)
         TEST(logs_that_were_asked_for_before_it_began_anew_are_asked_for_again),
         TEST(where_no_more_tasks_can_be_shown_the_work_is_done_all_the_same),
         TEST(an_order_may_go_around_the_ring_and_waits_for_who_is_slow),
+        TEST(no_log_is_taken_from_outside_the_range_or_of_a_keyspace_that_was_dropped),
+        TEST(a_page_of_logs_is_durable_before_the_next_is_asked_for),
+        TEST(remains_and_records_of_one_conversation_go_each_at_their_own_time),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -305,6 +305,24 @@ static void a_device_that_does_not_count_hides_none_behind_it_and_a_quorum_says_
     assert_int_equal(trimmed_in_a_round() + trimmed_in_a_round(), 2);
 }
 
+static void any_event_of_a_row_may_have_the_newest_id_of_a_channels_page(void **state)
+{
+    (void)state;
+    const struct id old = id_at(settled_start(), "ben"), channel = conversation_of("channel");
+    struct writer row = writer_with(KIB);
+    writer_u8(&row, USER_LOG_FORMAT);
+    for (unsigned i = 0; i < 3; i++) {
+        writer_u16(&row, HAPPENED_MESSAGE << 8);
+        writer_id(&row, &channel);
+        writer_bytes(&row, id_bytes(i == 1 ? id_at(solo.unix_ms, "ben") : old));
+    }
+    for (unsigned i = 1; i <= 300; i++) {
+        local_put(local_log_key(token_of_partition(PARTITION_USER, &channel), &channel, i),
+                  writer_done(&row));
+    }
+    assert_int_equal(trimmed_in_a_round(), 0);
+}
+
 int test_solo_trim(void)
 {
     const struct CMUnitTest tests[] = {
@@ -322,6 +340,7 @@ int test_solo_trim(void)
         TEST(the_first_round_begins_soon_and_has_a_pause_between_two_users),
         TEST(only_a_channels_whole_page_is_as_old_as_its_ids),
         TEST(a_device_that_does_not_count_hides_none_behind_it_and_a_quorum_says_which_there_are),
+        TEST(any_event_of_a_row_may_have_the_newest_id_of_a_channels_page),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
