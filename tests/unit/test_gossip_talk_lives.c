@@ -556,6 +556,133 @@ static void each_of_the_first_syncs_tells_a_clock_and_its_own_is_told_as_it_is(v
     assert_int_equal(last(GOSSIP_EXCHANGE, 1)->packet.unix_ms, NETWORK_UNIX_MS);
 }
 
+static void a_delta_has_just_what_was_set_since_and_an_empty_value_is_set_too(void **state)
+{
+    (void)state;
+    const enum gossip_key keys[] = {GOSSIP_RACK, GOSSIP_NAME, GOSSIP_STATUS};
+    const uint8_t since[] = {GOSSIP_STATUS, 3, 0, GOSSIP_NAME, 2, 0};
+    for (size_t i = 0; i < 6; i++) {
+        assert_int_equal(gossip_state_set(gossip, keys[i % 3], slice_of_text("")), COLUMBA_OK);
+    }
+    SAY(1, GOSSIP_EXCHANGE, .requests = {{host_of(0), BORN, 1}}, .requests_count = 1);
+    SAY(2, GOSSIP_SYNC, ONE(life_of(0, GOSSIP_ALIVE, BORN, 0, 1)));
+    for (size_t node = 1; node <= 2; node++) {
+        const struct gossip_delta *delta = last(GOSSIP_EXCHANGE, node)->packet.deltas;
+        assert_true(delta->version == 3 &&
+                    slice_equal(delta->packed, slice_of(since, sizeof since)));
+    }
+    SAY(0, GOSSIP_PING); /* its own packet is nobody's claim */
+    assert_int_equal(COUNTED(host_conflicts), 0);
+}
+
+static void a_full_sync_has_news_too_and_none_is_told_for_ever(void **state)
+{
+    (void)state;
+    config.retransmit_factor = 64;
+    restart();
+    meet(2);
+    assert_int_equal(times_told(2), 64);
+    meet(99);
+    run(0);
+    assert_true(last(GOSSIP_SYNC, ANYBODY)->packet.news_count >= 5);
+
+    struct gossip_record suspicion = record_of(2, GOSSIP_SUSPECT);
+    tell(1, suspicion);
+    suspicion.suspecters_count = 3;
+    suspicion.suspecters[2] = 9;
+    tell(1, suspicion);
+    assert_int_equal(news_of(2)->suspecters_count, 3);
+}
+
+/* ---- whose turn it is ---- */
+
+static void in_time_every_seed_is_asked_and_everybody_who_is_dead(void **state)
+{
+    (void)state;
+    enum { ALONE, SEEDS_LEFT, DEAD };
+    struct gossip_address seeds[6];
+    for (unsigned how = ALONE; how <= DEAD; how++) {
+        for (size_t i = 0; i < 6; i++) {
+            seeds[i] = network_address(2 + i);
+        }
+        config.seeds = seeds;
+        config.seeds_count = how == DEAD ? 0 : 6;
+        config.reconnect_interval_ms = how == ALONE ? 100 * INTERVAL_MS : INTERVAL_MS / 10;
+        restart();
+        meet(how == ALONE ? 0 : 7);
+        for (size_t node = 2; how != ALONE && node <= 7; node++) {
+            tell(1, record_of(node, how == DEAD ? GOSSIP_DEAD : GOSSIP_LEFT));
+        }
+        run(20 * INTERVAL_MS);
+        for (size_t node = 2; node <= 7; node++) {
+            assert_true(count(GOSSIP_SYNC, node) > 0);
+        }
+    }
+}
+
+static void anybody_may_be_the_first_to_be_told_of_or_bid_farewell_and_anybody_but_a_suspect_helps(
+    void **state)
+{
+    (void)state;
+    unsigned helpers = 0, told = 0, bidden = 0;
+    for (config.random_seed = 0; config.random_seed < 64; config.random_seed++) {
+        restart();
+        meet(7);
+        tell(1, record_of(2, GOSSIP_SUSPECT));
+        is_silent[1] = true;
+        hint(1);
+        run(TIMEOUT_MS);
+        helpers |= 1u << last(GOSSIP_PING_REQUEST, ANYBODY)->to;
+        SAY(1, GOSSIP_SYNC);
+        told |= 1u << last(GOSSIP_EXCHANGE, 1)->packet.records[0].host.bytes[0];
+        gossip_leave(gossip, now_ms);
+        drain();
+        bidden |= 1u << last(GOSSIP_EXCHANGE, ANYBODY)->to;
+    }
+    assert_true(helpers == 0xf8 && told == 0xfe && bidden == 0xfe);
+}
+
+static void a_probe_that_is_open_takes_neither_the_place_nor_the_turn_of_another(void **state)
+{
+    (void)state;
+    meet(16);
+    memset(is_silent, true, 16);
+    for (size_t i = 1; i <= 20; i++) {
+        hint(i < 16 ? i : 16);
+    }
+    assert_int_equal(count(GOSSIP_PING, 16), 5);
+    run(INTERVAL_MS - 1);
+    assert_int_equal(count(GOSSIP_PING, 16), 6);
+}
+
+static void an_answer_tells_the_distance_though_others_were_probed_since(void **state)
+{
+    (void)state;
+    meet(2);
+    is_silent[1] = true;
+    for (unsigned i = 0; i < 3; i++) {
+        hint(1);
+        const uint32_t sequence = last(GOSSIP_PING, 1)->packet.sequence;
+        run(TIMEOUT_MS);
+        assert_int_equal(count(GOSSIP_PING_REQUEST, 2) > 0, i < 2);
+        SAY(2, GOSSIP_ACK, .sequence = sequence);
+        hint(2);
+        SAY(1, GOSSIP_ACK, .sequence = sequence);
+        said_count = 0;
+    }
+}
+
+static void who_is_back_is_probed_in_the_round_that_is_under_way(void **state)
+{
+    (void)state;
+    meet(9);
+    tell(1, record_of(2, GOSSIP_DEAD));
+    run(9 * INTERVAL_MS - 1);
+    tell(1, life_of(2, GOSSIP_ALIVE, BORN, 1, 0));
+    run(8 * INTERVAL_MS);
+    assert_int_equal(count(GOSSIP_PING, 2), 1);
+}
+
 int test_gossip_talk_lives(void)
 {
     const struct CMUnitTest tests[] = {
@@ -583,6 +710,14 @@ int test_gossip_talk_lives(void)
         TEST(answers_go_to_where_the_question_came_from_and_tell_a_suspect_that_it_is_one),
         TEST(each_interval_is_its_own_parameter),
         TEST(each_of_the_first_syncs_tells_a_clock_and_its_own_is_told_as_it_is),
+        TEST(a_delta_has_just_what_was_set_since_and_an_empty_value_is_set_too),
+        TEST(a_full_sync_has_news_too_and_none_is_told_for_ever),
+        TEST(in_time_every_seed_is_asked_and_everybody_who_is_dead),
+        TEST(
+            anybody_may_be_the_first_to_be_told_of_or_bid_farewell_and_anybody_but_a_suspect_helps),
+        TEST(a_probe_that_is_open_takes_neither_the_place_nor_the_turn_of_another),
+        TEST(an_answer_tells_the_distance_though_others_were_probed_since),
+        TEST(who_is_back_is_probed_in_the_round_that_is_under_way),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -250,6 +250,74 @@ static void who_is_chosen_for_one_quorum_counts_for_the_other(void **state)
     }
 }
 
+static struct slice document_made(const struct topology *topology, uint8_t bytes[4096])
+{
+    struct topology_spec spec;
+    struct writer writer = writer_of(bytes, 4096);
+    assert_int_equal(document_of(topology, &arena, &spec), COLUMBA_OK);
+    assert_true(document_encode(&spec, &writer));
+    return writer_done(&writer);
+}
+
+static void a_topology_needs_nothing_of_the_document_that_it_was_made_of(void **state)
+{
+    (void)state;
+    uint8_t bytes[2][4096];
+    struct topology_spec spec;
+    struct topology *made;
+    crowd_take(4, 2);
+    step(keyspace_with(RING_KEYSPACE_CREATE, "a", 2));
+    step(keyspace_with(RING_KEYSPACE_CREATE, "b", 2));
+    step(move_of("n1", 2));
+    assert_int_equal(document_decode(document_made(now, bytes[0]), &arena, &spec), COLUMBA_OK);
+    assert_int_equal(topology_create(memory_system(), &spec, &made, NULL), COLUMBA_OK);
+    memset(bytes, 0, sizeof bytes);
+    const struct slice kept = document_made(made, bytes[1]);
+    topology_destroy(made);
+    assert_true(slice_equal(kept, document_made(now, bytes[0])));
+}
+
+static void who_has_left_keeps_its_name_and_host_id_but_not_its_address(void **state)
+{
+    (void)state;
+    crowd_take(3, 2);
+    cluster->nodes[4].address = cluster->nodes[0].address;
+    spec_judged(NULL);
+    cluster->nodes[4].host_id = cluster->nodes[2].host_id;
+    spec_judged("have the same host id");
+    cluster->nodes[4].name = cluster->nodes[2].name;
+    spec_judged("have the same name");
+}
+
+static void keyspaces_whose_factors_differ_in_any_data_centre_have_their_own_ranges_in_any_order(
+    void **state)
+{
+    (void)state;
+    const char *const names[] = {"a", "b", "c"};
+    const uint32_t factors[][2] = {{2, 1}, {1, 0}, {0, 1}};
+    now->keyspace_last = TOKEN_STRETCHES - 2; /* the stretches begin again */
+    for (unsigned i = 0; i < 3; i++) {
+        const struct topology_factor_spec own[] = {{slice_of_text("dc2"), factors[i][1], 0},
+                                                   {slice_of_text("dc1"), factors[i][0], 0}};
+        step((struct ring_change){RING_KEYSPACE_CREATE, slice_of_text(names[i]), .factors = own,
+                                  .factor_count = i < 2 ? 2 : 1});
+    }
+    unsigned met = 0;
+    uint64_t last = UINT64_MAX;
+    do {
+        const struct ring_range range = placement_range_at(now, last + 1);
+        assert_int_equal(range.after, last);
+        for (unsigned i = 0; i < 3; i++) {
+            if (token_stretch_of(last + 1) == token_stretch(now->keyspaces[1 + i].number)) {
+                assert_int_equal(range.replicas->count, factors[i][0] + factors[i][1]);
+                met += placement_is_used(now, last + 1);
+            }
+        }
+        last = range.up_to;
+    } while (last != UINT64_MAX);
+    assert_int_equal(met, 3 * (placement_range_count(now) + 1));
+}
+
 int test_ring_bounds_changes(void)
 {
     const struct CMUnitTest tests[] = {
@@ -265,6 +333,9 @@ int test_ring_bounds_changes(void)
         TEST(tokens_are_ones_own_however_many_in_a_row_are_taken_and_whatever_one_had),
         TEST(a_keyspace_has_no_factor_of_its_own_where_no_node_is),
         TEST(who_is_chosen_for_one_quorum_counts_for_the_other),
+        TEST(a_topology_needs_nothing_of_the_document_that_it_was_made_of),
+        TEST(who_has_left_keeps_its_name_and_host_id_but_not_its_address),
+        TEST(keyspaces_whose_factors_differ_in_any_data_centre_have_their_own_ranges_in_any_order),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

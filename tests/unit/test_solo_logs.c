@@ -646,6 +646,42 @@ static void an_inbox_is_the_same_in_whichever_order_and_folds_its_events_come(vo
     }
 }
 
+static void a_start_takes_what_is_whole_of_its_rows_and_more_than_the_tail_holds(void **state)
+{
+    (void)state;
+    const struct id ann = ANN;
+    for (unsigned i = 1; i <= 2 * LOG_EVENTS_MIN; i++) {
+        struct writer row = writer_with(KIB);
+        writer_u8(&row, i == 1 ? USER_LOG_FORMAT + 1 : USER_LOG_FORMAT);
+        writer_u8(&row, HAPPENED_ACT);
+        writer_bytes(&row, letters(2 * ID_BYTES));
+        writer_u16(&row, i == 2 ? 2 : 1);
+        writer_u8(&row, 0);
+        writer_id(&row, &ann);
+        local_put(local_sequence_key(LOCAL_ARRIVAL, i), writer_done(&row));
+    }
+    solo.config.log_events_max = LOG_EVENTS_MIN;
+    solo_start();
+    assert_int_equal(events_in(LOG(.user = ann)), 2 * LOG_EVENTS_MIN - 1);
+    assert_int_equal(events_in(LOG(.user = {{0}})), 0);
+}
+
+static void long_tails_are_folded_at_different_lengths_and_a_channels_into_one_row(void **state)
+{
+    (void)state;
+    const struct id channel = {{5}};
+    for (unsigned i = 0; i < USER_LOG_TAIL_MAX; i++) {
+        solo_post(PEER, fanout_of(channel, HAPPENED_MESSAGE, channel, id_at(solo.unix_ms, "ben")));
+    }
+    solo_play();
+    assert_in_range(core_unfolded(solo.core), 1, USER_LOG_TAIL_MAX / 2);
+    assert_int_not_equal(
+        stored_cell(PARTITION_USER, channel, TABLE_RECENT, NOTHING, COLUMN_INBOX_LAST).column, 0);
+    assert_int_equal(
+        stored_cell(PARTITION_USER, channel, TABLE_NEWEST, NOTHING, COLUMN_NEWEST_PLACES).column,
+        0);
+}
+
 int test_solo_logs(void)
 {
     const struct CMUnitTest tests[] = {
@@ -675,6 +711,8 @@ int test_solo_logs(void)
         TEST(a_row_of_the_older_form_has_its_events_and_no_time),
         TEST(logs_are_given_of_just_the_tokens_that_are_asked_for),
         TEST(an_inbox_is_the_same_in_whichever_order_and_folds_its_events_come),
+        TEST(a_start_takes_what_is_whole_of_its_rows_and_more_than_the_tail_holds),
+        TEST(long_tails_are_folded_at_different_lengths_and_a_channels_into_one_row),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -391,6 +391,25 @@ static void devices_are_served_by_a_quorum_of_where_their_keyspace_is_read(void 
     }
 }
 
+static void what_idle_operations_have_kept_makes_room_for_the_next(void **state)
+{
+    (void)state;
+    struct op *ops[64];
+    size_t count = 0;
+    solo.config.operations_bytes_max = 64 * KIB;
+    solo_start();
+    while (count < COUNT_OF(ops) && (ops[count] = op_begin(solo.core)) != NULL) {
+        assert_non_null(op_allocate(ops[count++], KIB));
+    }
+    assert_in_range(count, 2, COUNT_OF(ops) - 1);
+    while (count > 0) {
+        op_end(solo.core, ops[--count]);
+    }
+    solo_play();
+    assert_non_null(ops[0] = op_begin_coordinated(solo.core));
+    op_end(solo.core, ops[0]);
+}
+
 int test_solo_machine(void)
 {
     const struct CMUnitTest tests[] = {
@@ -408,6 +427,7 @@ int test_solo_machine(void)
         TEST(clients_are_to_wait_for_a_moment_for_who_is_not_heard_of_yet_or_starts_again),
         TEST(clients_are_told_how_wrong_the_clock_is_now_and_the_node_itself_is_served),
         TEST(devices_are_served_by_a_quorum_of_where_their_keyspace_is_read),
+        TEST(what_idle_operations_have_kept_makes_room_for_the_next),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

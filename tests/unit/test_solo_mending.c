@@ -448,6 +448,31 @@ static void rows_of_so_many_answers_are_mended_at_once_and_the_rest_afterwards(v
     assert_true(task->state == TASK_DONE && task->found == rows && task->mended == rows);
 }
 
+static void a_node_is_not_busy_by_the_rows_that_it_is_given(void **state)
+{
+    (void)state;
+    ring_start();
+    for (uint64_t number = 0; number < 100 * NODES; number++) {
+        row_put(
+            key_of(PARTITION_REGISTER, id_of_name(ID_REGISTER, u64_bytes(number)), TABLE_REGISTER),
+            NODES);
+    }
+    solo.holds_commits = true;
+    chunk_ask();
+    assert_true(solo_counters().rows_streamed > 70 && !compare_is_in_the_way(solo.core));
+}
+
+static void who_turns_out_to_be_rebuilt_has_no_say_in_a_dispute(void **state)
+{
+    (void)state;
+    twins_start(3);
+    ring.trouble = REBUILDING;
+    ring.troubled = 2;
+    chunk_ask();
+    assert_true(ring.chunk.is_whole && ring.chunk.givers == (1u << PEER | 1u << 3));
+    assert_int_equal(solo_sent_count(MESSAGE_COMPARE), 3 + 2 * 2);
+}
+
 int test_solo_mending(void)
 {
     const struct CMUnitTest tests[] = {
@@ -467,6 +492,8 @@ int test_solo_mending(void)
         TEST(rows_of_a_keyspace_that_was_dropped_are_neither_streamed_nor_mended),
         TEST(without_operations_at_any_moment_all_is_mended_in_the_end),
         TEST(rows_of_so_many_answers_are_mended_at_once_and_the_rest_afterwards),
+        TEST(a_node_is_not_busy_by_the_rows_that_it_is_given),
+        TEST(who_turns_out_to_be_rebuilt_has_no_say_in_a_dispute),
     };
     const int failed = cmocka_run_group_tests(tests, NULL, NULL);
     stores_close();

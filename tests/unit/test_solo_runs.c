@@ -492,6 +492,21 @@ static void a_page_has_so_many_bytes_however_many_runs_lie_in_it(void **state)
     }
 }
 
+static void a_stored_run_does_not_come_back_over_a_message_that_is_on_its_way_to_the_disk(
+    void **state)
+{
+    (void)state;
+    const struct id club = CLUB, second = place(2);
+    run_put(1, 3, 1);
+    solo_wait(SECOND_MS);
+    solo.holds_reads = true;
+    solo_start();
+    dead_runs_write(&solo.core->dead_runs, &club, &second, solo.core->batch.open);
+    solo.holds_reads = false;
+    solo_play();
+    assert_null(run_at(2, 1));
+}
+
 int test_solo_runs(void)
 {
     const struct CMUnitTest tests[] = {
@@ -511,6 +526,7 @@ int test_solo_runs(void)
         TEST(a_message_is_not_taken_without_the_cut_that_it_makes_in_a_stored_run),
         TEST(runs_of_another_kind_clock_or_conversation_are_not_joined_and_a_message_cuts_all),
         TEST(a_page_has_so_many_bytes_however_many_runs_lie_in_it),
+        TEST(a_stored_run_does_not_come_back_over_a_message_that_is_on_its_way_to_the_disk),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

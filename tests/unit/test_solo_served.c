@@ -466,6 +466,41 @@ static void only_what_a_quorum_has_may_be_told_to_a_device_before_it_is_durable_
     }
 }
 
+static void of_two_bodies_that_are_looked_up_at_once_the_first_is_taken(void **state)
+{
+    (void)state;
+    const struct id old = id_at(solo.unix_ms - DAY_MS, "ann");
+    assert_peer_asked(message_write_of(CLUB, id_at(solo.unix_ms, "ann"), "new"), COLUMBA_OK);
+    solo_start();
+    const uint64_t first = solo_post(PEER, message_write_of(CLUB, old, "hello"));
+    assert_peer_asked(message_write_of(CLUB, old, "hallo"), ERR_ID_CONFLICT);
+    assert_int_equal(error_of(solo_answer(first)), COLUMBA_OK);
+}
+
+static void a_row_into_which_something_is_on_its_way_stays_and_those_beside_it_go(void **state)
+{
+    (void)state;
+    const struct cell removal = {.column = COLUMN_WIDE_DELETED,
+                                 .timestamp = hlc_of_unix_ms(solo.unix_ms - DAY_MS)};
+    struct message *collect =
+        MESSAGE(COLLECT, .collect = {0, CLUB, TEXT("\4home\4work"), solo.unix_ms, TABLE_WIDE});
+    struct message *repair = city_put(CLUB);
+    repair->write.is_repair = true;
+    solo_post(PEER, write_of(PARTITION_WIDE, CLUB, packed_of(TABLE_WIDE, TEXT("home"), removal)));
+    solo_post(PEER, write_of(PARTITION_WIDE, CLUB, packed_of(TABLE_WIDE, TEXT("work"), removal)));
+    solo_play();
+    solo_post(PEER, repair);
+    assert_peer_asked(collect, COLUMBA_OK);
+    assert_int_equal(solo_counters().garbage, 1);
+
+    struct writer keys = writer_with(2 * COLLECT_MAX * ID_BYTES);
+    for (unsigned i = 0; i < COLLECT_MAX; i++) {
+        writer_sized(&keys, id_bytes(id_of_number(i)));
+    }
+    collect->collect.ids = writer_done(&keys); /* not too many, but too long */
+    assert_peer_asked(collect, ERR_INVALID);
+}
+
 int test_solo_served(void)
 {
     const struct CMUnitTest tests[] = {
@@ -487,6 +522,8 @@ int test_solo_served(void)
         TEST(what_is_left_of_a_message_takes_its_own_body_again_and_no_other),
         TEST(each_user_of_a_fan_out_has_what_it_is_to_them_also_after_a_start),
         TEST(only_what_a_quorum_has_may_be_told_to_a_device_before_it_is_durable_here),
+        TEST(of_two_bodies_that_are_looked_up_at_once_the_first_is_taken),
+        TEST(a_row_into_which_something_is_on_its_way_stays_and_those_beside_it_go),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -426,6 +426,25 @@ static void a_signal_that_is_none_or_finds_no_room_is_dropped(void **state)
     session_end(session);
 }
 
+static void of_two_sessions_of_a_device_the_later_one_stays_and_no_other_device_is_touched(
+    void **state)
+{
+    (void)state;
+    struct session *session = session_of(ANN, 1);
+    session_of(ANN, 2);
+    session->number = 5;
+    session->is_complete = false;
+    typing_tell(1);
+    assert_int_equal(session->signals.count, 0); /* it is busy with what was */
+    for (uint64_t number = 4; number <= 6; number++) {
+        assert_peer_asked(
+            MESSAGE(LOG_READ,
+                    .log_read = {.user = ANN, .device = id_of_number(1), .session = number}),
+            number < 5 ? ERR_DISPLACED : COLUMBA_OK);
+        assert_int_equal(solo_counters().sessions, number <= 5 ? 2 : 1);
+    }
+}
+
 int test_solo_sessions(void)
 {
     const struct CMUnitTest tests[] = {
@@ -448,6 +467,7 @@ int test_solo_sessions(void)
         TEST(the_last_events_that_were_told_are_known_again_by_all_that_names_them),
         TEST(a_signal_renews_just_its_like_on_each_device_and_old_ones_go),
         TEST(a_signal_that_is_none_or_finds_no_room_is_dropped),
+        TEST(of_two_sessions_of_a_device_the_later_one_stays_and_no_other_device_is_touched),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
