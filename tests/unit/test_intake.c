@@ -224,6 +224,31 @@ static void messages_to_a_node_that_does_not_take_them_are_dropped(void **state)
     assert_false(intake_send_fits(&intake, 0));
 }
 
+static void a_side_goes_by_its_own_limits_and_totals_alone(void **state)
+{
+    (void)state;
+    const struct intake_side_limits roomy = intake.limits.sides[0];
+    for (enum intake_side side = 0; side < INTAKE_SIDES; side++) {
+        struct intake_limits limits = {.reads = 1};
+        struct intake_asker asker = {.side = side};
+        limits.sides[side] = roomy;
+        intake_init(&intake, &limits);
+        for (enum intake_side its = 0; its < INTAKE_SIDES; its++) {
+            intake_unsent_change(&intake, its, its == side ? 1 : 1000000);
+        }
+        const struct intake_ticket ticket = takes(&asker, MESSAGE_READ, 1);
+        assert_true(intake_place_take(&intake, side) && intake_answer_fits(&intake, side, 5000));
+        assert_true(!intake_is_full(&intake, &asker, 1, true) &&
+                    intake_has_room(&intake, &asker, 1, true));
+        assert_false(intake_is_overrun(&intake, side, 1) || intake_is_short(&intake, side));
+        assert_int_equal(intake_send_fits(&intake, 1), side == INTAKE_NODES);
+        intake_unsent_change(&intake, side, (int64_t)roomy.unsent_bytes);
+        refuses(&asker, MESSAGE_READ, 1, "output_max");
+        intake_give_back(&intake, &asker, &ticket);
+        intake_place_give_back(&intake, side);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -239,6 +264,7 @@ int main(void)
         cmocka_unit_test_setup(memory_for_answers_is_for_those_who_take_them, start),
         cmocka_unit_test_setup(beyond_the_memory_for_answers_only_small_ones_leave, start),
         cmocka_unit_test_setup(messages_to_a_node_that_does_not_take_them_are_dropped, start),
+        cmocka_unit_test_setup(a_side_goes_by_its_own_limits_and_totals_alone, start),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -8,6 +8,7 @@
 #include "node/core/state.h"
 #include "ring/token.h"
 #include "ring_cluster.h"
+#include "node/core/replica/interest.h"
 
 #define SELF 0u
 #define NODES 12u
@@ -153,11 +154,27 @@ static void a_long_silence_forgets_all_of_it(void **state)
     assert_int_equal(told_nodes(), 0);
 }
 
+static void each_channel_that_is_read_counts_also_after_a_long_silence(void **state)
+{
+    (void)state;
+    struct interest interest;
+    assert_int_equal(interest_init(&interest, memory_system(), 2, 100), 0);
+    assert_true(interest_may_be(&interest, 1, &channel, 1));
+    for (uint8_t i = 0; i < 32; i += 3) {
+        interest_note(&interest, memory_system(), 1, &(struct id){{[3] = i}}, 5000);
+    }
+    for (uint8_t i = 0; i < 32; i++) {
+        assert_int_equal(interest_may_be(&interest, 1, &(struct id){{[3] = i}}, 5100), i % 3 == 0);
+    }
+    interest_clear(&interest, memory_system());
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(those_who_read_the_log_are_told_and_no_others, begin, end),
         cmocka_unit_test_setup_teardown(a_long_silence_forgets_all_of_it, begin, end),
+        cmocka_unit_test(each_channel_that_is_read_counts_also_after_a_long_silence),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -118,6 +118,41 @@ static void costs_are_taken_together_or_not_at_all(void **state)
     quota_clear(&quota, memory_system());
 }
 
+static void who_owes_bytes_is_not_forgotten_first_and_nobody_inherits_a_debt(void **state)
+{
+    (void)state;
+    begin(0, 1000);
+    for (uint64_t i = 1; i <= 20; i++) { /* all of one set */
+        assert_int_equal(take(i * QUOTA_ENTRIES, i == 1 ? 30000 : 20000, START_MS), 0);
+    }
+    assert_int_not_equal(take(QUOTA_ENTRIES, 1, START_MS), 0);
+    quota_clear(&quota, memory_system());
+}
+
+static void the_wait_is_the_longer_of_that_for_requests_and_that_for_bytes(void **state)
+{
+    (void)state;
+    begin(1, 1000);
+    for (unsigned i = 0; i < QUOTA_BURST_MS / 1000; i++) {
+        assert_int_equal(take(7, 1000, START_MS), 0);
+    }
+    assert_int_equal(take(7, 100, START_MS + 1), 0);
+    assert_int_equal(take(7, 0, START_MS + 1), 1000);
+    quota_clear(&quota, memory_system());
+}
+
+static void a_cost_that_is_none_or_has_no_limit_spares_no_other(void **state)
+{
+    (void)state;
+    const struct quota_cost costs[] = {
+        {QUOTA_CREATED, 7, 1}, {QUOTA_INVITED, 7, 0}, {QUOTA_USER, 7, BURST + 1}};
+    enum quota_of lacking = QUOTA_KINDS;
+    begin(PER_S, 0);
+    assert_int_equal(quota_take_all(&quota, costs, 3, START_MS, &lacking), QUOTA_NEVER);
+    assert_int_equal(lacking, QUOTA_USER);
+    quota_clear(&quota, memory_system());
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -127,6 +162,9 @@ int main(void)
         cmocka_unit_test(a_crowd_does_not_wash_out_who_sends_too_much),
         cmocka_unit_test(costs_are_taken_together_or_not_at_all),
         cmocka_unit_test(without_limits_nothing_is_kept),
+        cmocka_unit_test(who_owes_bytes_is_not_forgotten_first_and_nobody_inherits_a_debt),
+        cmocka_unit_test(the_wait_is_the_longer_of_that_for_requests_and_that_for_bytes),
+        cmocka_unit_test(a_cost_that_is_none_or_has_no_limit_spares_no_other),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -250,6 +250,20 @@ static void bodies_are_hashed_under_the_key_of_the_process(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, make_recent, clear_recent)
 
+static void the_bound_lies_above_the_newest_of_a_batch_whatever_came_last(void **state)
+{
+    (void)state;
+    struct recent_message newest = message_at(START_MS + 5, 1, "new");
+    const struct recent_message old = message_at(1, 2, "old");
+    recent_put(&recent, &newest);
+    recent_put(&recent, &old);
+    recent_note_time(&recent, 1);
+    assert_true(recent_batch_close(&recent, ++batch));
+    assert_int_equal(recent.bound_ms, START_MS + 5 + RECENT_LEASE_MS);
+    newest.id[1]++; /* half of a hash is not the message */
+    assert_int_equal(recent_judge(&recent, &newest), RECENT_NEW);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -267,6 +281,9 @@ int main(void)
         TEST(without_memory_it_is_not_made),
         cmocka_unit_test_setup_teardown(bodies_are_hashed_under_the_key_of_the_process, make_recent,
                                         clear_recent),
+        cmocka_unit_test_setup_teardown(
+            the_bound_lies_above_the_newest_of_a_batch_whatever_came_last, make_recent,
+            clear_recent),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -25,15 +25,13 @@ static struct cluster cluster;
 static struct repair_map map;
 static struct changes written;
 
-static int map_make(void **state)
+static void map_make_of(const uint64_t tokens[3], unsigned factor)
 {
-    (void)state;
-    const uint64_t tokens[] = {UINT64_C(1) << 62, CUT, UINT64_C(3) << 62};
     struct ring_cluster *made = ring_cluster_create(3);
     for (unsigned i = 0; i < 3; i++) {
         ring_cluster_tokens(made, i, &tokens[i], 1);
     }
-    ring_cluster_factor(made, "dc1", 3);
+    ring_cluster_factor(made, "dc1", factor);
     topology = ring_cluster_topology(made);
     ring_cluster_destroy(made);
     assert_int_equal(cluster_view_init(&cluster, memory_system(), topology, NULL, SELF), 0);
@@ -41,6 +39,12 @@ static int map_make(void **state)
     cluster_peer_set(&cluster, THIRD, true, true);
     assert_int_equal(repair_map_init(&map, memory_system(), &cluster), 0);
     written = (struct changes){0};
+}
+
+static int map_make(void **state)
+{
+    (void)state;
+    map_make_of((uint64_t[]){UINT64_C(1) << 62, CUT, UINT64_C(3) << 62}, 3);
     return 0;
 }
 
@@ -289,6 +293,36 @@ static void orders_add_up_and_a_stretch_is_ordered_if_any_of_its_pieces_is(void 
     assert_false(changes_has(&busy, PIECE));
 }
 
+static void of_a_piece_counts_just_what_both_hold(void **state)
+{
+    (void)state;
+    struct repair_stretch stretch;
+    for (uint64_t pieces = 0; pieces <= 2; pieces += 2) { /* of the two others alone */
+        map_destroy(NULL);
+        map_make_of((uint64_t[]){CUT, CUT + 10 + (pieces << CHANGES_SHIFT), UINT64_C(1) << 62}, 2);
+        change(piece_of(CUT), 1000);
+        change(piece_of(CUT) + 1, 1000);
+        assert_int_equal(repair_map_due(&map, OTHER), 1);
+        assert_true(repair_map_take(&map, &cluster, OTHER, 0, &stretch) && stretch.last == CUT);
+        repair_map_alike(&map, &cluster, OTHER, &stretch, &(struct repair_news){&written, 2000});
+        assert_true(changes_has(&map.peers[OTHER].compared, piece_of(CUT)));
+        assert_false(repair_map_take(&map, &cluster, OTHER, CUT + 1, &stretch));
+    }
+}
+
+static void what_is_given_adds_to_what_was_and_what_is_put_back_is_no_order(void **state)
+{
+    (void)state;
+    struct repair_stretch stretch;
+    repair_map_given(&map, OTHER, &(struct changes){{1}}, &written);
+    repair_map_given(&map, OTHER, &(struct changes){{2}}, &written);
+    assert_true(written.bits[0] == 3 && map.peers[OTHER].compared.bits[0] == 3);
+    change(PIECE, 1000);
+    assert_true(repair_map_take(&map, &cluster, OTHER, 0, &stretch));
+    repair_map_return(&map, OTHER, &stretch);
+    assert_true(repair_map_due(&map, OTHER) == 1 && repair_map_ordered(&map, OTHER) == 0);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, map_make, map_destroy)
@@ -306,6 +340,8 @@ int main(void)
         TEST(what_was_given_counts_as_compared_but_ends_no_round),
         TEST(an_order_that_is_dropped_leaves_what_was_due_anyway_and_nothing_else),
         TEST(orders_add_up_and_a_stretch_is_ordered_if_any_of_its_pieces_is),
+        TEST(of_a_piece_counts_just_what_both_hold),
+        TEST(what_is_given_adds_to_what_was_and_what_is_put_back_is_no_order),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
