@@ -683,6 +683,16 @@ static void who_is_back_is_probed_in_the_round_that_is_under_way(void **state)
     assert_int_equal(count(GOSSIP_PING, 2), 1);
 }
 
+static void a_value_without_a_version_is_none_and_one_without_memory_is_still_lacking(void **state)
+{
+    (void)state;
+    meet(2);
+    assert_false(gossip_state_is_valid(delta_of(2, 0).packed, 1));
+    memory.left = 0;
+    assert_int_equal(gossip_state_set(gossip, GOSSIP_NAME, slice_of_text("x")), ERR_NO_MEMORY);
+    assert_int_equal(member(0).state_version, 0);
+}
+
 int test_gossip_talk_lives(void)
 {
     const struct CMUnitTest tests[] = {
@@ -718,6 +728,7 @@ int test_gossip_talk_lives(void)
         TEST(a_probe_that_is_open_takes_neither_the_place_nor_the_turn_of_another),
         TEST(an_answer_tells_the_distance_though_others_were_probed_since),
         TEST(who_is_back_is_probed_in_the_round_that_is_under_way),
+        TEST(a_value_without_a_version_is_none_and_one_without_memory_is_still_lacking),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

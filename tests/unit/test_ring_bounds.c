@@ -245,6 +245,15 @@ static void nothing_begins_that_would_fill_the_document(void **state)
     ring_cluster_refused(now, &create, &arena,
                          "cluster \"test\" would have too many tokens for the 384 KiB that say who "
                          "has which: give new nodes fewer (num_tokens)");
+
+    /* What brings no token more is possible still. */
+    struct ring_change replace = change_of(RING_REPLACE, "n1");
+    replace.accepts_loss = true;
+    step(replace);
+    const enum ring_change_kind kinds[] = {RING_LEAVE, RING_ABORT, RING_LEAVE, RING_FINISH};
+    for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
+        step(change_of(kinds[i], "n0"));
+    }
 }
 
 static void a_centre_without_replicas_neither_holds_up_nor_serves_while_one_joins(void **state)

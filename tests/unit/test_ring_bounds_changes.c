@@ -318,6 +318,69 @@ static void keyspaces_whose_factors_differ_in_any_data_centre_have_their_own_ran
     assert_int_equal(met, 3 * (placement_range_count(now) + 1));
 }
 
+static void who_joins_gets_tokens_by_its_own_rack_and_the_factor_of_its_data_centre(void **state)
+{
+    (void)state;
+    const char *const racks[] = {"r1", "r2", "r3"};
+    struct allocation_node places[8];
+    crowd_take(8, 0);
+    for (unsigned i = 0; i < 8; i++) {
+        ring_cluster_put(cluster, i, i < 3 ? "dc1" : "dc2", racks[i % 2]);
+        places[i] = (struct allocation_node){i >= 3, i % 2, tokens + i, 1};
+    }
+    ring_cluster_factor(cluster, "dc2", 2);
+    for (uint16_t rack = 0; rack < 3; rack++) {
+        struct topology_node_spec coming = *change_of(RING_JOIN, "").node;
+        const struct allocation_request request = {places, 8, {3, 2}, 1, 0};
+        uint64_t token;
+        coming.datacenter = slice_of_text("dc2");
+        coming.rack = slice_of_text(racks[rack]);
+        spec_take();
+        step((struct ring_change){RING_JOIN, .node = &coming});
+        assert_int_equal(allocation_join(memory_system(), &request,
+                                         &(struct allocation_node){1, rack, NULL, 0}, &token),
+                         COLUMBA_OK);
+        assert_int_equal(node_named("new")->tokens[0], token);
+    }
+}
+
+static void each_keyspace_has_its_say_in_how_many_nodes_there_have_to_be(void **state)
+{
+    (void)state;
+    step(keyspace_with(RING_KEYSPACE_CREATE, "a", 3));
+    step(keyspace_with(RING_KEYSPACE_CREATE, "b", 1));
+    refused(change_of(RING_LEAVE, "n0"), ERR_INVALID, "\"a\" keeps more replicas");
+
+    const struct topology_factor_spec own[] = {{slice_of_text("dc9"), 0, 0},
+                                               {slice_of_text("dc1"), 1, 0}};
+    cluster->factors[0].factor = 5; /* that the cluster lacks nodes excuses no keyspace */
+    spec_take();
+    step((struct ring_change){RING_KEYSPACE_CREATE, slice_of_text("a"), .factors = own,
+                              .factor_count = 2});
+    refused(keyspace_with(RING_KEYSPACE_ALTER, "a", 4), ERR_INVALID, "has fewer nodes");
+}
+
+static void any_data_centre_serves_once_it_has_replicas_can_be_held_up_and_is_known_by_its_name(
+    void **state)
+{
+    (void)state;
+    struct topology_factor_spec second = {slice_of_text("dc2"), 1, 0};
+    const struct ring_change alter = {RING_ALTER, .factors = &second, .factor_count = 1,
+                                      .write = CONSISTENCY_LOCAL_QUORUM};
+    ring_cluster_put(cluster, 2, "dc2", "r1");
+    spec_take();
+    step(alter);
+    assert_false(consistency_serves_alone(now, 1));
+    step(change_of(RING_FINISH, ""));
+    assert_true(consistency_serves_alone(now, 1));
+    second.factor = 2;
+    step(alter);
+    assert_true(absence_holds_up(now, (uint8_t[NODES_MAX / 8]){0x4}));
+    step(change_of(RING_ABORT, ""));
+    cluster->nodes[0].datacenter = slice_of_text("dc0");
+    assert_string_equal(step(change_of(RING_JOIN, "")), "\"new\" joins");
+}
+
 int test_ring_bounds_changes(void)
 {
     const struct CMUnitTest tests[] = {
@@ -336,6 +399,9 @@ int test_ring_bounds_changes(void)
         TEST(a_topology_needs_nothing_of_the_document_that_it_was_made_of),
         TEST(who_has_left_keeps_its_name_and_host_id_but_not_its_address),
         TEST(keyspaces_whose_factors_differ_in_any_data_centre_have_their_own_ranges_in_any_order),
+        TEST(who_joins_gets_tokens_by_its_own_rack_and_the_factor_of_its_data_centre),
+        TEST(each_keyspace_has_its_say_in_how_many_nodes_there_have_to_be),
+        TEST(any_data_centre_serves_once_it_has_replicas_can_be_held_up_and_is_known_by_its_name),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

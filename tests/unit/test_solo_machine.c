@@ -410,6 +410,29 @@ static void what_idle_operations_have_kept_makes_room_for_the_next(void **state)
     op_end(solo.core, ops[0]);
 }
 
+static void a_task_that_failed_says_why_after_a_start(void **state)
+{
+    (void)state;
+    struct task *task = task_begin(core_tasks(solo.core), TASK_FLUSH, 1);
+    const uint64_t id = task->id;
+    task_end(core_tasks(solo.core), task, 2, ERR_DISK_FULL, NULL);
+    solo_play();
+    solo_start();
+    assert_int_equal(task_find(core_tasks(solo.core), id)->error, ERR_DISK_FULL);
+}
+
+static void a_node_is_alive_to_itself_and_does_not_part_if_it_is_to_join_again(void **state)
+{
+    (void)state;
+    solo_peer_is(SELF, false);
+    assert_true(cluster_is_alive(&solo.core->cluster, SELF));
+    struct topology_node *self = (void *)(uintptr_t)&solo.topology->nodes[solo_position(SELF)];
+    self->state = MEMBER_PARTING;
+    assert_true(cluster_is_parting(&solo.core->cluster));
+    self->goes_on = true;
+    assert_false(cluster_is_parting(&solo.core->cluster));
+}
+
 int test_solo_machine(void)
 {
     const struct CMUnitTest tests[] = {
@@ -428,6 +451,8 @@ int test_solo_machine(void)
         TEST(clients_are_told_how_wrong_the_clock_is_now_and_the_node_itself_is_served),
         TEST(devices_are_served_by_a_quorum_of_where_their_keyspace_is_read),
         TEST(what_idle_operations_have_kept_makes_room_for_the_next),
+        TEST(a_task_that_failed_says_why_after_a_start),
+        TEST(a_node_is_alive_to_itself_and_does_not_part_if_it_is_to_join_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -10,6 +10,7 @@
 #include "proto/happening.h"
 #include "tests/sim/found.h"
 #include "solo_hindrance.h"
+#include "node/core/task/reconcile.h"
 
 #define NODES 4u
 #define LAST_TOKEN (UINT64_MAX / NODES) /* of the first range, where the rows are */
@@ -473,6 +474,39 @@ static void who_turns_out_to_be_rebuilt_has_no_say_in_a_dispute(void **state)
     assert_int_equal(solo_sent_count(MESSAGE_COMPARE), 3 + 2 * 2);
 }
 
+static void a_comparison_finds_just_what_differs_whichever_answer_is_cut_and_whatever_was_before(
+    void **state)
+{
+    (void)state;
+    const struct key_bytes begin = tokens_begin_key(0), end = tokens_end_key(100);
+    struct reconcile_question asked;
+    ring_start();
+    for (uint64_t token = 1; token <= 9; token++) { /* both have 5, and one each other */
+        row_put(row_key_encode(&(struct row_key){.token = token, .table = TABLE_REGISTER}),
+                token == 5 ? NODES : (uint16_t)(PEER + token % 2));
+    }
+    struct reconcile *reconcile = solo.core->repair.reconcile;
+    for (unsigned cut = 0; cut < 4; cut++) {
+        unsigned found = 0;
+        reconcile->is_asked = reconcile->has_first = true; /* one that was given up */
+        reconcile_begin(reconcile, key_slice(&begin), key_slice(&end));
+        for (unsigned i = 0; reconcile_next(reconcile, &asked); i++) {
+            struct read_query query = compare_query(
+                solo.core, &(struct message_compare){0, asked.begin, asked.end, asked.has_bounds,
+                                                     asked.bounds, .hash_key = 1});
+            query.limit_rows = i == cut ? 1 : query.limit_rows;
+            assert_int_equal(
+                reconcile_answer(reconcile,
+                                 found_view(ring.stores[PEER + asked.is_for_them], &query).packed),
+                COLUMBA_OK);
+            for (uint32_t k = 0; k < reconcile->found_count; k++) {
+                found |= 1u << reconcile->found[k].bytes[7];
+            }
+        }
+        assert_int_equal(found, 0x3fe - (1u << 5));
+    }
+}
+
 int test_solo_mending(void)
 {
     const struct CMUnitTest tests[] = {
@@ -494,6 +528,7 @@ int test_solo_mending(void)
         TEST(rows_of_so_many_answers_are_mended_at_once_and_the_rest_afterwards),
         TEST(a_node_is_not_busy_by_the_rows_that_it_is_given),
         TEST(who_turns_out_to_be_rebuilt_has_no_say_in_a_dispute),
+        TEST(a_comparison_finds_just_what_differs_whichever_answer_is_cut_and_whatever_was_before),
     };
     const int failed = cmocka_run_group_tests(tests, NULL, NULL);
     stores_close();
