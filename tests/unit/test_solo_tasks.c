@@ -11,6 +11,8 @@
 #include "proto/wide.h"
 #include "ring_cluster.h"
 #include "tests/sim/found.h"
+#include "solo_hindrance.h"
+#include "proto/change.h"
 
 #define THIRD 2u
 #define ROUND_MS (40u * SECOND_MS)
@@ -573,6 +575,170 @@ static void orders_add_up_and_can_be_stopped_also_while_nothing_is_compared(void
     }
 }
 
+/* ---- with something in the way ---- */
+
+static void whatever_is_in_the_way_garbage_goes_with_the_next_round(void **state)
+{
+    (void)state;
+    for (struct hindrance it = {.kind = AN_ALLOCATION}; hindrance_next(&it);) {
+        garbage_open(0, 1);
+        solo_start();
+        rows_are_removed(2, 2);
+        assert_int_equal(solo_counters().garbage, 0);
+        it.at_max = it.kind == BATCH_FULL ? 1 : 0;
+        hindrance_lasts(&it, ROUND_MS * 5 / 4);
+        solo_wait(solo_counters().garbage < 2 ? ROUND_MS * 3 / 2 : 0);
+        assert_int_equal(solo_counters().garbage, 2);
+    }
+    solo_disk_breaks();
+    looks.count = 0;
+    solo_wait(2 * ROUND_MS);
+    assert_int_equal(looks.count, 0);
+    assert_false(repair_is_allowed(solo.core));
+}
+
+static void whatever_is_in_the_way_the_others_logs_come_though_one_has_none_to_give(void **state)
+{
+    (void)state;
+    for (struct hindrance it = {.kind = A_READ, .at_max = 5}; hindrance_next(&it);) {
+        rebuilding_start(third_as_said);
+        logs_said = MESSAGE(STATUS, .status.error = ERR_NOT_SUPPORTED);
+        solo_start();
+        hindrance_lasts(&it, 100);
+        solo_wait(8 * SECOND_MS);
+        assert_false(core_is_rebuilding(solo.core));
+        assert_int_equal(events_here(), 2);
+        assert_null(solo.core->logs_take.seen);
+    }
+}
+
+static const struct message *it_is_begun_anew_meanwhile(const struct said *asked)
+{
+    (void)asked;
+    logs_take_begin(solo.core);
+    logs_given = two_pages;
+    return message_kept(MESSAGE(LOGS, .logs.packed = log_page(user_nth(0), 1, 77)));
+}
+
+static void logs_that_were_asked_for_before_it_began_anew_are_asked_for_again(void **state)
+{
+    (void)state;
+    rebuilding_start(it_is_begun_anew_meanwhile);
+    solo_start();
+    solo_wait(2 * SECOND_MS);
+    assert_false(core_is_rebuilding(solo.core));
+    assert_int_equal(events_here(), 3);
+}
+
+static void where_no_more_tasks_can_be_shown_the_work_is_done_all_the_same(void **state)
+{
+    (void)state;
+    rebuilding_start(two_pages);
+    solo.config.is_rebuilding = false;
+    solo_start();
+    while (task_begin(core_tasks(solo.core), TASK_COMPACT, solo.unix_ms) != NULL) {
+    }
+    all_order();
+    solo_wait(SECOND_MS);
+    assert_true(solo_counters().comparisons > 0 && solo_counters().comparisons_left == 0);
+    rows_put(UINT64_MAX, 1);
+    solo.config.is_rebuilding = true;
+    solo_start();
+    core_settle(solo.core);
+    solo_wait(3 * SECOND_MS);
+    assert_true(core_has_settled(solo.core));
+    assert_int_equal(rows_between(0, UINT64_MAX), 0);
+}
+
+static void an_order_may_go_around_the_ring_and_waits_for_who_is_slow(void **state)
+{
+    (void)state;
+    const uint64_t piece = UINT64_C(1) << CHANGES_SHIFT;
+    ring_open(2, 2);
+    solo.peers = NULL;
+    solo_start();
+    solo_step(&(struct event){.type = EVENT_REPAIR, .repair = {UINT64_MAX - piece, 2 * piece, 0}});
+    assert_int_equal(repair_map_ordered(&solo.core->repair.map, PEER), 1 + 3);
+    solo_wait(20 * SECOND_MS);
+    solo_step(&(struct event){.type = EVENT_PEER, .peer = {.node = PEER, .alive = true}});
+    solo_wait(9 * SECOND_MS);
+    const struct task *task = task_running(core_tasks(solo.core), TASK_REPAIR);
+    assert_non_null(task);
+    assert_text(task->awaited, "n1");
+    solo_wait(2 * SECOND_MS);
+    task_ended(TASK_REPAIR, TASK_FAILED);
+}
+
+static struct id stray;
+
+/* One of the default keyspace where it was not asked for, another where it was. */
+static const struct message *a_stray_log(const struct said *asked)
+{
+    const struct message_logs_read *read = &asked->message.logs_read;
+    const uint64_t token = token_of_partition(PARTITION_USER, &stray);
+    const bool is_given =
+        (read->first <= token && token <= read->last) == (id_keyspace(&stray) != 0);
+    return message_kept(MESSAGE(LOGS, .logs.packed = is_given ? log_page(stray, 1, 9) : NOTHING));
+}
+
+static void no_log_is_taken_from_outside_the_range_or_of_a_keyspace_that_was_dropped(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < 3; i++) {
+        ring_open(3, 1);
+        stray = id_placed(PARTITION_USER, i == 0, 0);
+        id_keyspace_set(&stray, i == 2 ? TOKEN_STRETCHES + 1 : 0);
+        rebuilding_start(a_stray_log);
+        solo_start();
+        solo_wait(2 * SECOND_MS);
+        assert_true(solo.core->logs_take.events == 0 && core_is_rebuilding(solo.core) == (i < 2));
+    }
+}
+
+static const struct message *the_disk_stalls(const struct said *asked)
+{
+    solo.holds_commits = true;
+    return two_pages(asked);
+}
+
+static void a_page_of_logs_is_durable_before_the_next_is_asked_for(void **state)
+{
+    (void)state;
+    rebuilding_start(the_disk_stalls);
+    solo_start();
+    solo_wait(2 * SECOND_MS);
+    assert_int_equal(solo_sent_count(MESSAGE_LOGS_READ), 1);
+    logs_given = two_pages;
+}
+
+static void remains_and_records_of_one_conversation_go_each_at_their_own_time(void **state)
+{
+    (void)state;
+    uint64_t begun_at[2];
+    for (unsigned is_late = 0; is_late <= 1; is_late++) {
+        garbage_open(0, 1);
+        solo.config.seed = is_late;
+        solo_start();
+        const struct id club = conversation_make("club", "ann", NULL);
+        send_content(club, (struct content){.sender = TEXT("ann"), .lifetime_s = 1});
+        assert_asked(change_of(club, send_text(club, "ann", "hello"), "ann", CHANGE_EDIT,
+                               text_of("ann", "hi")),
+                     COLUMBA_OK);
+        const uint64_t ms =
+            DAY_MS + (is_late ? solo.config.records_kept_ms : solo.config.remains_kept_ms);
+        solo.now_ms += ms;
+        solo.unix_ms += ms;
+        solo_wait(2 * solo.config.repair_pause_ms);
+        assert_int_equal(looks.count, 0); /* nothing can be known yet */
+        begun_at[is_late] = bytes_get_u64_be(solo.core->garbage.from.bytes);
+        for (unsigned i = 0; i < 100 && solo_counters().garbage == 0; i++) {
+            solo_wait(SECOND_MS);
+        }
+        assert_int_equal(solo_counters().garbage, 1 + is_late);
+    }
+    assert_int_not_equal(begun_at[0], begun_at[1]);
+}
+
 int test_solo_tasks(void)
 {
     const struct CMUnitTest tests[] = {
@@ -590,6 +756,14 @@ int test_solo_tasks(void)
         TEST(who_fails_half_way_or_is_rebuilt_itself_leaves_the_logs_to_the_others),
         TEST(a_rebuild_is_not_over_while_others_may_work_by_an_older_ring),
         TEST(orders_add_up_and_can_be_stopped_also_while_nothing_is_compared),
+        TEST(whatever_is_in_the_way_garbage_goes_with_the_next_round),
+        TEST(whatever_is_in_the_way_the_others_logs_come_though_one_has_none_to_give),
+        TEST(logs_that_were_asked_for_before_it_began_anew_are_asked_for_again),
+        TEST(where_no_more_tasks_can_be_shown_the_work_is_done_all_the_same),
+        TEST(an_order_may_go_around_the_ring_and_waits_for_who_is_slow),
+        TEST(no_log_is_taken_from_outside_the_range_or_of_a_keyspace_that_was_dropped),
+        TEST(a_page_of_logs_is_durable_before_the_next_is_asked_for),
+        TEST(remains_and_records_of_one_conversation_go_each_at_their_own_time),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
