@@ -73,6 +73,12 @@ if(COLUMBA_ROCKSDB)
         -Wl,--wrap=curl_easy_setopt
         SOURCES ${held_sources})
 endif()
+foreach(noun backup cluster_advice committer journal manifest sandbox shell_config shell_directory
+        shell_node shell_parts stepped)
+    if(TARGET test_${noun})
+        target_sources(test_${noun} PRIVATE ${CMAKE_SOURCE_DIR}/tests/unit/leftovers.c)
+    endif()
+endforeach()
 columba_fuzz_target(journal LIBS columba_shell)
 columba_fuzz_target(manifest LIBS columba_shell)
 set(on_disk)
