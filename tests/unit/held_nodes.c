@@ -28,7 +28,7 @@ struct held held;
 static _Thread_local bool is_holder;
 static _Atomic uint64_t now_ns; /* 0: it is not held */
 static uint64_t unix_ahead_ns, cpu_ns;
-static bool is_turning;
+static const struct node *turning;
 
 static uint64_t real_ns(clockid_t clock)
 {
@@ -90,7 +90,7 @@ void held_begin(void)
     now_ns = real_ns(CLOCK_MONOTONIC) / NS_PER_MS * NS_PER_MS;
     unix_ahead_ns = real_ns(CLOCK_REALTIME) - now_ns;
     is_holder = true;
-    is_turning = false;
+    turning = NULL;
 }
 
 void held_end(void)
@@ -101,15 +101,24 @@ void held_end(void)
 
 /* ---- turns ---- */
 
+/* Else it would grow with each turn. */
+static void assert_turn_is_over(const struct node *node)
+{
+    assert_int_equal(node->decode_arena.used_bytes, 0);
+    assert_int_equal(node->turn.scratch_used, 0);
+    assert_int_equal(node->turn.outcome_count, 0);
+}
+
 void held_turn(void)
 {
-    is_turning = true;
     for (unsigned i = 0; i < HELD_NODES_MAX; i++) {
         if (held.nodes[i] != NULL) {
+            turning = held.nodes[i];
             uv_run(&held.nodes[i]->loop, UV_RUN_NOWAIT);
+            assert_turn_is_over(held.nodes[i]);
         }
     }
-    is_turning = false;
+    turning = NULL;
 }
 
 static void time_add(uint64_t ms)
@@ -165,7 +174,7 @@ static bool is_ready(int socket, short events)
 WRAP(recv)
 ssize_t __wrap_recv(int socket, void *bytes, size_t size, int flags)
 {
-    if (is_holder && !is_turning && (flags & MSG_DONTWAIT) == 0 && !is_ready(socket, POLLIN)) {
+    if (is_holder && turning == NULL && (flags & MSG_DONTWAIT) == 0 && !is_ready(socket, POLLIN)) {
         UNTIL(is_ready(socket, POLLIN));
     }
     return __real_recv(socket, bytes, size, flags);
@@ -174,6 +183,9 @@ ssize_t __wrap_recv(int socket, void *bytes, size_t size, int flags)
 WRAP(core_step)
 void __wrap_core_step(struct core *core, const struct event *event)
 {
+    if (is_holder && turning != NULL) { /* a core is told the time first */
+        assert_int_equal(turning->turn.now_ns, now_ns);
+    }
     if (is_holder && held.stepped != NULL) {
         held.stepped(event);
     }

@@ -64,6 +64,21 @@ static inline bool has_ended(unsigned index)
     return !uv_loop_alive(&held.nodes[index]->loop);
 }
 
+static inline void assert_connections_hold_nothing(const struct node *node)
+{
+    assert_int_equal(node->counters.input_bytes + node->counters.bytes_queued, 0);
+    assert_int_equal(node->intake.greetings, 0);
+    for (unsigned side = 0; side < INTAKE_SIDES; side++) {
+        assert_int_equal(node->intake.sides[side].connections, 0);
+        assert_int_equal(node->intake.sides[side].unsent_bytes, 0);
+    }
+    assert_true(list_is_empty(&node->connections.nodes) &&
+                list_is_empty(&node->connections.resumable));
+    for (unsigned i = 0; i < node->topology->node_count; i++) {
+        assert_int_equal(node->peers[i].state, PEER_STOPPED);
+    }
+}
+
 static inline void stop(unsigned index)
 {
     if (held.nodes[index] == NULL) {
@@ -76,6 +91,7 @@ static inline void stop(unsigned index)
     UNTIL(held.nodes[index]->mode == NODE_STOPPING);
     held.stops_jobs = false;
     UNTIL(has_ended(index));
+    assert_connections_hold_nothing(held.nodes[index]);
     node_destroy(held.nodes[index]);
     held.nodes[index] = NULL;
 }

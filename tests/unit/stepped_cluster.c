@@ -488,6 +488,9 @@ WRAPPED(struct core *, core_create, struct memory *memory, const struct core_con
 
 WRAPPED(void, turn_event, struct node *node, const struct event *event)
 {
+    if (acting != NULL) { /* a core is told the time first */
+        assert_int_equal(node_now_ms(node), now_ms);
+    }
     if (stepped.takes == NULL || !stepped.takes(event)) {
         __real_turn_event(node, event);
     }
