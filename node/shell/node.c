@@ -657,7 +657,7 @@ enum columba_error node_run(struct node *node)
 
 bool node_needs_mending(const struct node *node)
 {
-    return node->mending.is_due;
+    return node->mending.is_due && !node->is_stopped;
 }
 
 bool node_goes_on(const struct node *node)

@@ -309,6 +309,18 @@ static void a_new_store_is_the_directorys_and_gives_no_id_twice_although_that_wa
     bare_close();
 }
 
+static void a_node_that_is_stopped_as_it_ends_to_be_mended_does_not_start_again(void **state)
+{
+    (void)state;
+    struct node *node = pair_start();
+    node->counters.damage = held.damage.count = 1;
+    node->mending.found_ms = 1; /* its turn has come */
+    assert_true(stops_now(node));
+    node_stop(node);
+    UNTIL(has_ended(0));
+    assert_false(node_needs_mending(node) || node_goes_on(node));
+}
+
 int test_shell_node_disk(void);
 int test_shell_node_disk(void)
 {
@@ -322,6 +334,7 @@ int test_shell_node_disk(void)
         TEST(mending_waits_for_room_for_a_second_store_and_its_logs_beside_the_reserve),
         TEST(whichever_call_fails_a_new_store_is_never_taken_for_a_whole_one),
         TEST(a_new_store_is_the_directorys_and_gives_no_id_twice_although_that_was_lost),
+        TEST(a_node_that_is_stopped_as_it_ends_to_be_mended_does_not_start_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
