@@ -239,11 +239,13 @@ static enum columba_error check_work(struct job *job)
         .context = &paced, .progress = progress_take, .wrong = problem_take};
     order_remember(job, NULL);
     enum columba_error error = backup_check(copying->root, &watch, &result, &backups, said);
-    job->context = backups == NULL
+    /* What it has not come to would pass for whole. */
+    job->context = error != COLUMBA_OK
                        ? NULL
-                       : json_pack("{s:s, s:I, s:I, s:o, s:O}", "directory", copying->root, "files",
+                       : json_pack("{s:s, s:I, s:I, s:O, s:O}", "directory", copying->root, "files",
                                    (json_int_t)result.files, "bytes", (json_int_t)result.bytes,
                                    "backups", backups, "problems", paced.problems);
+    json_decref(backups);
     json_decref(paced.problems);
     free(copying);
     job_say(job, *said != '\0' ? said : error_text(error));

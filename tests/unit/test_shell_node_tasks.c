@@ -449,6 +449,20 @@ static void data_keys_come_from_a_file_or_a_command_that_ends_well(void **state)
     assert_int_equal(core.rlim_max, 0); /* a core file would have the data in the plain */
 }
 
+static void a_check_of_backups_that_is_aborted_calls_none_of_them_whole(void **state)
+{
+    (void)state;
+    node_begin("");
+    assert_like(outcome_of(backup("a")), "done: *");
+    assert_like(outcome_of(printed("backup verify %s", at("backups"))), "done: *");
+    task_give_and_stop(printed("backup verify %s", at("backups")));
+    command(printed("tasks abort %s", task));
+    held_leap(NODE_SWEEP_MAX_MS);
+    held.stops_jobs = false;
+    assert_like(task_end_wait(), "aborted: *");
+    assert_int_equal(shell_client_command(connected(), "backup result").type, MESSAGE_STATUS);
+}
+
 int test_shell_node_tasks(void);
 int test_shell_node_tasks(void)
 {
@@ -467,6 +481,7 @@ int test_shell_node_tasks(void)
         TEST(what_keeps_a_store_from_opening_is_damage_like_any_other),
         TEST(a_terminal_is_shown_how_far_the_check_is_and_is_left_clean),
         TEST(data_keys_come_from_a_file_or_a_command_that_ends_well),
+        TEST(a_check_of_backups_that_is_aborted_calls_none_of_them_whole),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
