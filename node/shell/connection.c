@@ -602,7 +602,7 @@ void connections_review(struct node *node)
         const char *flaw = connection->state == CONNECTION_HANDSHAKE
                                ? NULL /* still to be asked */
                                : passport_flaw(node, &connection->stream, role_of(connection));
-        if (flaw != NULL) {
+        if (flaw != NULL && connection->stream.state == STREAM_OPEN) {
             node->counters.channels_refused++;
             connection_refuse(connection, 0, ERR_UNTRUSTED, flaw);
         }

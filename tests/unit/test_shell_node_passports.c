@@ -349,6 +349,18 @@ static void what_was_remembered_under_an_identity_goes_with_it(void **state)
     assert_int_equal(ping_error(&client), COLUMBA_OK);
 }
 
+static void who_is_being_sent_off_is_not_refused_again_when_the_list_changes_again(void **state)
+{
+    (void)state;
+    node_begin("");
+    come(&client, CERTIFICATE_USER, "ada", ROLE_CLIENT);
+    for (unsigned i = 0; i < 2; i++) {
+        file_put("revoked", i == 0 ? "user ada 1001\n" : "user ada 1001\nuser bob 1001\n");
+        held_leap(NODE_SWEEP_MAX_MS);
+        assert_int_equal(node->counters.channels_refused, 1);
+    }
+}
+
 int test_shell_node_passports(void);
 int test_shell_node_passports(void)
 {
@@ -364,6 +376,7 @@ int test_shell_node_passports(void)
         TEST(a_user_whose_certificate_ends_is_sent_off_and_counted_once),
         TEST(only_a_users_own_connections_and_tokens_make_its_oldest_give_way),
         TEST(what_was_remembered_under_an_identity_goes_with_it),
+        TEST(who_is_being_sent_off_is_not_refused_again_when_the_list_changes_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
