@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/utf8.h"
 #include "node/shell/backup.h"
 #include "node/shell/job.h"
 #include "node/shell/node.h"
@@ -223,7 +224,10 @@ static void problem_take(void *context, const char *text)
     struct paced *paced = context;
     atomic_fetch_add(&paced->job->found, 1);
     if (json_array_size(paced->problems) < PROBLEMS_MAX) {
-        json_array_append_new(paced->problems, json_string(text));
+        char shown[ENGINE_TEXT_MAX_BYTES];
+        snprintf(shown, sizeof shown, "%s", text);
+        utf8_hide(shown); /* JSON takes no other bytes */
+        json_array_append_new(paced->problems, json_string(shown));
     }
 }
 

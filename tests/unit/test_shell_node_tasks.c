@@ -463,6 +463,17 @@ static void a_check_of_backups_that_is_aborted_calls_none_of_them_whole(void **s
     assert_int_equal(shell_client_command(connected(), "backup result").type, MESSAGE_STATUS);
 }
 
+static void what_is_wrong_with_backups_is_told_in_whichever_bytes_it_is_said(void **state)
+{
+    (void)state;
+    node_begin("");
+    file_put("backups/node0/a.json", "{\"\\\xc3\xa4"); /* quoted up to the middle of a character */
+    file_put("backups/node0/m\xe4rz.json", "{}");
+    assert_like(outcome_of(printed("backup verify %s", at("backups"))), "done: *");
+    assert_like(shown_at(command("backup result"), "problems"),
+                "(*/a.json cannot be read: *,*/m[?]rz.json was altered *)");
+}
+
 int test_shell_node_tasks(void);
 int test_shell_node_tasks(void)
 {
@@ -482,6 +493,7 @@ int test_shell_node_tasks(void)
         TEST(a_terminal_is_shown_how_far_the_check_is_and_is_left_clean),
         TEST(data_keys_come_from_a_file_or_a_command_that_ends_well),
         TEST(a_check_of_backups_that_is_aborted_calls_none_of_them_whole),
+        TEST(what_is_wrong_with_backups_is_told_in_whichever_bytes_it_is_said),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
