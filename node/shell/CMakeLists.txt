@@ -55,8 +55,10 @@ if(COLUMBA_ROCKSDB)
     columba_unit_test(journal LIBS columba_shell)
     columba_unit_test(backup LIBS columba_shell ${COLUMBA_FAULTY_CALLS}
         -Wl,--wrap=json_array_append_new,--wrap=json_array_insert_new,--wrap=json_object_set_new
+        -Wl,--wrap=json_copy,--wrap=json_dumps,--wrap=json_pack,--wrap=storage_open_to_read
         -Wl,--wrap=engine_rocksdb_open,--wrap=ring_record_make,--wrap=storage_open_to_fill
         SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/call_faults.c
+                ${CMAKE_SOURCE_DIR}/tests/unit/backup_stores.c
                 ${CMAKE_SOURCE_DIR}/tests/unit/test_backup_restore.c
                 ${CMAKE_SOURCE_DIR}/tests/unit/test_backup_sets.c
                 ${CMAKE_SOURCE_DIR}/tests/unit/test_backup_snapshots.c)

@@ -414,6 +414,28 @@ GROWTH_WRAP(json_array_insert_new, (json_t *to, size_t where, json_t *value), (t
 GROWTH_WRAP(json_object_set_new, (json_t *to, const char *key, json_t *value), (to, key, value))
 /* clang-format on */
 
+__typeof__(json_copy) __real_json_copy, __wrap_json_copy;
+json_t *__wrap_json_copy(json_t *value)
+{
+    return fault_comes("json") ? NULL : __real_json_copy(value);
+}
+
+__typeof__(json_dumps) __real_json_dumps, __wrap_json_dumps;
+char *__wrap_json_dumps(const json_t *value, size_t flags)
+{
+    return fault_comes("json") ? NULL : __real_json_dumps(value, flags);
+}
+
+__typeof__(json_pack) __wrap_json_pack;
+json_t *__wrap_json_pack(const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    json_t *value = json_vpack_ex(NULL, 0, format, arguments);
+    va_end(arguments);
+    return fault_comes("json") ? (json_decref(value), NULL) : value;
+}
+
 static void want_of_memory_costs_no_backup_a_file(void **state)
 {
     (void)state;
@@ -471,6 +493,89 @@ static void neither_a_short_write_nor_descriptor_0_is_a_failure(void **state)
     }
 }
 
+static void without_memory_a_backup_of_any_kind_is_whole_or_says_so_and_has_no_name(void **state)
+{
+    (void)state;
+    enum { NEW, GONE_ON, OF_SNAPSHOT };
+    second_prepare();
+    order.has_journal = false;
+    assert_int_equal(snapshot_make(&engine, at("data"), "b", text), COLUMBA_OK);
+    for (unsigned kind = NEW; kind <= OF_SNAPSHOT; kind++) {
+        order.is_of_snapshot = kind == OF_SNAPSHOT;
+        for (unsigned k = 1; fault_is_due("json", k, ENOMEM); k++) {
+            const enum columba_error error = kind == GONE_ON ? gone_on("b") : made("b");
+            fault_end();
+            if (error == COLUMBA_OK) {
+                assert_whole("b", 0);
+            } else {
+                assert_int_equal(error, ERR_NO_MEMORY);
+                assert_like(text, "*out of memory");
+            }
+            assert_int_equal(unlink(at("root/n1/b.json")) == 0, error == COLUMBA_OK);
+        }
+    }
+}
+
+static void a_folder_that_may_not_last_gets_no_backup(void **state)
+{
+    (void)state;
+    for (unsigned k = 1; k <= 3; k++) {
+        fault_set("fsync", k, EIO);
+        assert_int_equal(made("a"), ERR_IO);
+        assert_like(text, "cannot sync */root*/..: Input/output error");
+        assert_true(tree_remove(at("root")));
+    }
+}
+
+static void no_backup_is_made_without_knowing_the_key_of_its_journal(void **state)
+{
+    (void)state;
+    second_prepare();
+    order.keys = keys_up_to(1);
+    for (unsigned k = 1; fault_is_due("fopen", k, EIO); k++) {
+        const enum columba_error error = made("b");
+        fault_end();
+        if (error == COLUMBA_OK && !result.has_gap) {
+            assert_like(manifest_says("b", "keys"), printed("*%s:*", key_named(1)));
+        }
+        assert_int_equal(unlink(at("root/n1/b.json")) == 0, error == COLUMBA_OK);
+    }
+}
+
+static void a_store_without_a_log_or_a_name_is_copied_whole_each_time(void **state)
+{
+    (void)state;
+    order.engine = &(struct engine){.table = &(struct engine_table){.snapshot = store_snapshot}};
+    file_put("data/store/IDENTITY", "?");
+    make("a");
+    make("b");
+    assert_result(3, STORE_BYTES, 3, STORE_BYTES);
+    assert_string_equal(manifest_says("b", "log_end"), "0");
+}
+
+static void a_table_of_another_size_is_another_table(void **state)
+{
+    (void)state;
+    make("a");
+    file_put("data/store/000001.sst", "longer than the first");
+    file_put(copy_of("first table"), "as long, by some harm");
+    make("b");
+    assert_string_equal(manifest_says("b", "files/0"),
+                        entry_of("000001.sst", "longer than the first"));
+}
+
+static void all_files_that_no_backup_names_go(void **state)
+{
+    (void)state;
+    file_put("root/n1/files/0", "");
+    file_put("root/n1/files/z", "");
+    make("a");
+    assert_false(is_there("root/n1/files/0") || is_there("root/n1/files/z"));
+    fault_set("scandir", 2, EIO); /* behind that of the manifests */
+    assert_int_equal(made("b"), ERR_IO);
+    assert_like(text, "cannot read */data/backup: Input/output error");
+}
+
 int test_backup_restore(void);
 int test_backup_sets(void);
 int test_backup_snapshots(void);
@@ -496,6 +601,12 @@ int main(void)
         TEST(a_file_that_cannot_be_closed_does_not_get_its_name),
         TEST(a_check_compares_whole_hashes_and_names),
         TEST(neither_a_short_write_nor_descriptor_0_is_a_failure),
+        TEST(without_memory_a_backup_of_any_kind_is_whole_or_says_so_and_has_no_name),
+        TEST(a_folder_that_may_not_last_gets_no_backup),
+        TEST(no_backup_is_made_without_knowing_the_key_of_its_journal),
+        TEST(a_store_without_a_log_or_a_name_is_copied_whole_each_time),
+        TEST(a_table_of_another_size_is_another_table),
+        TEST(all_files_that_no_backup_names_go),
     };
     const int failed = cmocka_run_group_tests(tests, NULL, NULL);
     return failed + test_backup_snapshots() + test_backup_sets() + test_backup_restore();

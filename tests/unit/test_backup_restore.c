@@ -18,6 +18,7 @@
 #include "ring/document.h"
 #include "ring/placement.h"
 #include "ring/token.h"
+#include "tests/unit/backup_stores.h"
 #include "tests/unit/shell_place.h"
 
 #define NODE(name, host) "  - {name: " #name ", address: 127.0.0." #host "}\n"
@@ -28,66 +29,6 @@
 #define TOKENS 32u
 #define OF_THIN TOKENS    /* a further one, in the keyspace of that name */
 #define LAST (TOKENS + 1) /* of all there are */
-
-/* ---- stores whose calls may fail ---- */
-
-static struct engine_table real;
-static uint64_t room_asked;
-
-static enum columba_error commit_or_fail(struct engine *engine, struct engine_batch *batch,
-                                         bool sync)
-{
-    return fault_comes("commit") ? ERR_IO : real.commit(engine, batch, sync);
-}
-
-static enum columba_error flush_or_fail(struct engine *engine)
-{
-    return fault_comes("flush") ? ERR_IO : real.flush(engine);
-}
-
-static bool is_full_or_not(struct engine *engine, uint64_t bytes)
-{
-    (void)engine;
-    room_asked += bytes;
-    return fault_comes("is_full");
-}
-
-enum columba_error __real_storage_open_to_fill(const struct config *config, const char *directory,
-                                               struct engine **out_engine, char *out_text);
-__typeof__(__real_storage_open_to_fill) __wrap_storage_open_to_fill;
-enum columba_error __wrap_storage_open_to_fill(const struct config *config, const char *directory,
-                                               struct engine **out_engine, char *out_text)
-{
-    static struct engine_table table;
-    enum columba_error error = __real_storage_open_to_fill(config, directory, out_engine, out_text);
-    if (error == COLUMBA_OK) {
-        table = real = *(*out_engine)->table;
-        table.commit = commit_or_fail;
-        table.flush = flush_or_fail;
-        table.is_full = is_full_or_not;
-        (*out_engine)->table = &table;
-    }
-    return error;
-}
-
-static struct engine_rocksdb_options opened; /* last */
-
-__typeof__(engine_rocksdb_open) __real_engine_rocksdb_open, __wrap_engine_rocksdb_open;
-enum columba_error __wrap_engine_rocksdb_open(const struct engine_rocksdb_options *options,
-                                              struct engine **out_engine, char *out_text)
-{
-    opened = *options;
-    strcpy(out_text, "no");
-    return fault_comes("store") ? ERR_IO
-                                : __real_engine_rocksdb_open(options, out_engine, out_text);
-}
-
-__typeof__(ring_record_make) __real_ring_record_make, __wrap_ring_record_make;
-enum columba_error __wrap_ring_record_make(struct slice document, struct ring_record *out_record)
-{
-    return fault_comes("ring_record_make") ? ERR_NO_MEMORY
-                                           : __real_ring_record_make(document, out_record);
-}
 
 /* ---- a node's data, without the node ---- */
 
@@ -652,8 +593,12 @@ static void what_one_node_has_wrong_is_not_made_up_for_by_the_next(void **state)
         data_open(old == 0 ? "a" : "b", old == 0 ? "a" : "b", TWO);
         message_write(0, 1, "hello");
         back_up("1");
+        write_one(SPACE_LOCAL, old == 0 ? id_bound_key() : local_meta_key("x"), slice_of_text("?"));
+        back_up("without the bound of ids");
     }
     data_close();
+    assert_refused(ONE, ERR_CORRUPT, "the data could not be made: *");
+    asked.label = "1";
     first_file_rot("1", 10);
     asked.rebuilds = true;
     assert_refused(ONE, ERR_CORRUPT, "the data could not be made: *");
@@ -747,7 +692,7 @@ static void restore_sweep(const char *calls)
 static void whichever_write_fails_all_is_there_or_no_node_starts(void **state)
 {
     (void)state;
-    restore_sweep("symlink mkdir rename commit flush store");
+    restore_sweep("symlink mkdir rename commit flush store scan batch calloc");
     fault_set("ring_record_make", 1, ENOMEM);
     assert_refused(ONE, ERR_NO_MEMORY, "the keyspaces of the backup cannot be taken over: *");
     fault_set("remove", 1, EIO);
@@ -763,6 +708,8 @@ static void whichever_write_fails_all_is_there_or_no_node_starts(void **state)
     assert_true(tree_remove(at("new")));
     fault_set("write", 2, ENOSPC);
     assert_refused(ONE, ERR_DISK_FULL, "cannot copy */root/a/files/*: No space left on device");
+    fault_set("open", 4, EACCES);
+    assert_refused(ONE, ERR_IO, "cannot read */root/a/files/*: Permission denied");
     fault_set("read", 1, EIO);
     assert_refused(ONE, ERR_IO, "cannot read */root/a/files/*: Input/output error");
     for (unsigned k = 4; k <= 6; k++) { /* a table, and both ends of a copy */
@@ -794,6 +741,38 @@ static void much_is_written_in_parts_and_a_part_that_fails_ends_it(void **state)
     assert_int_equal(room_asked / 100000, 49);
 }
 
+static void the_newest_ring_counts_whichever_node_knew_it_and_each_that_lacks_is_named(void **state)
+{
+    (void)state;
+    static const char five[] = THREE NODE(d, 4) NODE(e, 5) "keyspace: {replication_factor: 5}\n";
+    for (unsigned i = 0; i < 3; i++) {
+        const char name[] = {(char)('a' + i), '\0'};
+        data_open(name, name, five);
+        if (i > 0) {
+            ring_note(ring_of(5 - i, 60 * i, 0));
+        }
+        back_up("1");
+    }
+    restore("a", ONE);
+    assert_string_equal(keyspaces_shown(), "60; 0; 1");
+    assert_int_equal(logged("this backup lacks [de]; *"), 2);
+}
+
+static void a_row_goes_to_the_replicas_of_its_own_keyspace(void **state)
+{
+    (void)state;
+    unsigned copies = 0;
+    data_open("a", "a", ONE);
+    ring_note(ring_of(2, 0, 1));
+    message_write(OF_THIN, 1, "thin");
+    back_up("1");
+    for (unsigned i = 0; i < 2; i++) {
+        restore(i == 0 ? "a" : "b", TWO);
+        copies += *message_read(OF_THIN) != '\0';
+    }
+    assert_int_equal(copies, 1);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int test_backup_restore(void);
@@ -812,6 +791,8 @@ int test_backup_restore(void)
         TEST(no_node_starts_with_what_an_interrupted_restore_left),
         TEST(whichever_write_fails_all_is_there_or_no_node_starts),
         TEST(much_is_written_in_parts_and_a_part_that_fails_ends_it),
+        TEST(the_newest_ring_counts_whichever_node_knew_it_and_each_that_lacks_is_named),
+        TEST(a_row_goes_to_the_replicas_of_its_own_keyspace),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

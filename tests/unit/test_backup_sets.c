@@ -424,6 +424,22 @@ static void a_path_that_is_too_long_names_nothing_rather_than_something_else(voi
     assert_string_equal(path, "");
 }
 
+static void a_check_that_cannot_read_a_file_or_lacks_memory_does_not_call_it_whole(void **state)
+{
+    (void)state;
+    put("ab", "x", 100, 0);
+    fault_set("read", 1, EIO);
+    assert_like(checked(place, 0), "OK 4 12 ({*damaged:1,*})");
+    assert_like(seen.wrong, "*/a/files/* Input/output error;");
+    fault_set("malloc", 1, ENOMEM);
+    assert_like(checked(place, 0), "NO_MEMORY *");
+    fault_set("growth", 2, ENOMEM); /* which files there are, behind which manifests */
+    assert_like(checked(place, 0), "NO_MEMORY *");
+    fault_set("json", 1, ENOMEM);
+    assert_like(checked(place, 0), "OK * ({*lacks:(a,c),*})");
+    assert_string_equal(seen.wrong, "out of memory;");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int test_backup_sets(void);
@@ -444,6 +460,7 @@ int test_backup_sets(void)
         TEST(backups_lie_in_the_configured_folder_or_below_it),
         TEST(a_tree_is_counted_and_removed_without_what_its_links_lead_to),
         TEST(a_path_that_is_too_long_names_nothing_rather_than_something_else),
+        TEST(a_check_that_cannot_read_a_file_or_lacks_memory_does_not_call_it_whole),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -189,6 +189,42 @@ static void it_is_told_what_lies_under_which_key(void **state)
     free((char *)(uintptr_t)config.data_directory);
 }
 
+static void a_snapshot_that_cannot_be_deleted_says_so(void **state)
+{
+    (void)state;
+    assert_int_equal(snapshot("one"), COLUMBA_OK);
+    file_put("data/snapshots/.unfinished/store/CURRENT", "of a process that died");
+    fault_set("remove", 1, EIO);
+    assert_int_equal(snapshot_delete(at("data"), "one"), ERR_IO);
+    json_t *report = snapshots_report(at("data"));
+    assert_string_equal(shown_at(report, "0/name"), "one");
+    json_decref(report);
+    assert_int_equal(snapshot_delete(at("data"), "one"), COLUMBA_OK);
+    assert_string_equal(names_in("data/snapshots"), "");
+    for (unsigned i = 0; i < 2; i++) {
+        file_put(i == 0 ? "data/backup.unfinished/CURRENT" : "data/backup/CURRENT", "");
+        fault_set("remove", 1, EIO);
+        assert_false(snapshot_of_task_remove(at("data"), "backup"));
+    }
+}
+
+static void keys_are_told_of_all_snapshots_and_all_nodes_backups_or_not_at_all(void **state)
+{
+    (void)state;
+    const struct config config = {.data_directory = strdupa(at("data")),
+                                  .backup_directory = strdupa(at("root"))};
+    assert_true(snapshot("one") == COLUMBA_OK && snapshot("two") == COLUMBA_OK);
+    make("a");
+    order.node = "n2";
+    make("b");
+    for (unsigned k = 1; fault_is_due("fopen", k, EIO); k++) {
+        json_t *report = key_use_report(&config, at("data/store"));
+        assert_like(shown_at(report, "keys/plain"),
+                    fault_end() != NULL ? "" : "{backups:([ab],[ab]),*,snapshots:(one,two),*");
+        json_decref(report);
+    }
+}
+
 int test_backup_snapshots(void);
 int test_backup_snapshots(void)
 {
@@ -199,6 +235,8 @@ int test_backup_snapshots(void)
         TEST(a_tasks_snapshot_goes_also_if_it_is_half_and_a_strangers_folder_stays),
         TEST(a_backup_of_a_snapshot_is_of_then),
         TEST(it_is_told_what_lies_under_which_key),
+        TEST(a_snapshot_that_cannot_be_deleted_says_so),
+        TEST(keys_are_told_of_all_snapshots_and_all_nodes_backups_or_not_at_all),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
