@@ -107,6 +107,13 @@ static const char *const nonsense[] = {"ring chat chat",
                                        "move node0 /",
                                        "move node0 :",
                                        "move node0 4294967301",
+                                       "move node0 18446744073709551621",
+                                       "move node0",
+                                       "alter replication a=1,b=1,b=2",
+                                       "alter replication a=1,b=1,a=2",
+                                       "removenode --accept-data-loss",
+                                       "hints",
+                                       "forgetdirectory node9",
                                        "alter",
                                        "alter replication",
                                        "alter replication dc1=1 x",
@@ -139,6 +146,10 @@ static void what_cannot_be_done_is_refused_for_its_reason(void **state)
     static const char *const refusals[][2] = {
         {"ring other", "UNKNOWN_KEYSPACE: there is no keyspace ~chat"},
         {"repair keyspace other", "UNKNOWN_KEYSPACE: "},
+        {"getendpoints user a other", "UNKNOWN_KEYSPACE: "},
+        {"keyspace describe other", "UNKNOWN_KEYSPACE: "},
+        {"keyspace create a consistency read=SOME", "INVALID: a keyspace's consistency is"},
+        {"keyspace create a retention 1s colour red", "INVALID: a keyspace has consistency"},
         {"repair --table nothing", "INVALID: tables are ~ MESSAGE"},
         {"repair --table MESSAGE,", "INVALID: tables are"},
         {"repair --table ,MESSAGE", "INVALID: tables are"},
@@ -617,6 +628,74 @@ static void what_others_do_not_take_is_shown(void **state)
     shell_client_close(&client);
 }
 
+/* Each allocation fails in turn. */
+static void without_memory_a_ring_is_changed_as_it_was_asked_for_or_not_at_all(void **state)
+{
+    (void)state;
+    stepped.probe_ms = 60000;
+    stepped.has_errors = true;
+    for (unsigned k = 1, left = 0; left == 0; k++) {
+        struct shell_client client;
+        struct message answer = {0};
+        stepped_cluster(1, 1, "");
+        stepped_order(&client, 0, "keyspace create a replication dc1=1");
+        stepped.failing_allocation = k;
+        shell_client_receive(&client, &answer, NULL);
+        left = stepped.failing_allocation;
+        stepped.failing_allocation = 0;
+        if (answer.type == MESSAGE_ADMIN_REPLY) {
+            await(0, "keyspace describe a", "{'own_replication': true}");
+        } else if (answer_fits(&answer, "NO_MEMORY: ")) {
+            await(0, "topology agreed", "{}");
+        }
+        shell_client_close(&client);
+        stepped_kill(0);
+        stepped_wipe(0);
+    }
+}
+
+static void without_memory_a_node_starts_by_the_agreed_ring_or_not_at_all(void **state)
+{
+    (void)state;
+    stepped_cluster(1, 1, "");
+    expect(0, "keyspace create other", "{'version': 2}");
+    await_rest(0, 2);
+    stepped_kill(0);
+    /* Up to the store, which takes nothing more once a commit has failed. */
+    for (unsigned k = 1; strstr(stepped.nodes[0].problem, "cannot read its store") == NULL; k++) {
+        stepped.failing_allocation = k;
+        assert_int_not_equal(stepped_start(0), COLUMBA_OK);
+        assert_int_equal(stepped.failing_allocation, 0);
+    }
+    assert_int_equal(stepped_start(0), COLUMBA_OK);
+    expect(0, "topology", "{'version': 2, 'nodes': [{'settled': 2}]}");
+}
+
+static void each_data_centre_that_lacks_nodes_is_told(void **state)
+{
+    (void)state;
+    stepped.nodes[2].datacenter = stepped.nodes[3].datacenter = "far";
+    stepped.listed = 4;
+    stepped_configure(0, "");
+    assert_int_equal(stepped_start(0), COLUMBA_OK);
+    assert_int_equal(logged(0, "WARN  replication: data centre dc1 keeps 3 replicas but has 2"), 1);
+    assert_int_equal(logged(0, "WARN  replication: data centre far keeps 3 replicas but has 2"), 1);
+}
+
+static void a_plan_goes_by_the_loads_that_are_known(void **state)
+{
+    (void)state;
+    stepped.engines.stats = gibibyte_stats;
+    stepped.listed = 3;
+    for (unsigned i = 0; i < 2; i++) {
+        stepped_configure(i, "num_tokens: 4");
+        assert_int_equal(stepped_start(i), COLUMBA_OK);
+    }
+    stepped_pass(KEEPER_GONE_MS);
+    expect(0, "topology join node3 127.0.0.1 9 dc1 r2 4 node2 --dry-run",
+           "{'moves': [{'node': 'node3', 'bytes': 1073741824}], 'seconds': 53}");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -636,6 +715,10 @@ int main(void)
         STEPPED_TEST(the_load_is_told_every_five_seconds),
         STEPPED_TEST(what_waits_for_the_disk_is_shown),
         STEPPED_TEST(what_others_do_not_take_is_shown),
+        STEPPED_TEST(without_memory_a_ring_is_changed_as_it_was_asked_for_or_not_at_all),
+        STEPPED_TEST(without_memory_a_node_starts_by_the_agreed_ring_or_not_at_all),
+        STEPPED_TEST(each_data_centre_that_lacks_nodes_is_told),
+        STEPPED_TEST(a_plan_goes_by_the_loads_that_are_known),
     };
     if (sodium_init() < 0) {
         return 1;

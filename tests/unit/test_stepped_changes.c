@@ -612,6 +612,8 @@ static void several_that_are_gone_are_taken_out_at_once_and_data_given_up_on_pur
     expect(0, "removenode node3 node4", "INVALID: what is to be taken out has most copies of");
     expect(0, "removenode node3 node4 --accept-data-loss --dry-run", "{'seconds': 7}");
     expect(0, "topology", "{'version': 1}");
+    expect(0, "removenode node3 node4 --accept-data-loss", "{'version': 2}");
+    await(0, "topology", "{'left': ['among', 'node3', 'node4'], 'waits_for': null}");
 }
 
 static double owned_by(unsigned index, const char *name)

@@ -325,6 +325,32 @@ static void a_node_whose_clock_is_wrong_tells_clients_the_others_time(void **sta
     assert_int_equal(logged(0, "clock_"), 1);
 }
 
+static void clients_are_not_told_that_a_node_moves(void **state)
+{
+    (void)state;
+    stepped_cluster(1, 1, "");
+    expect(0, "move node0 5", "{'version': 2}");
+    await_version(0, 2);
+    assert_string_equal(node_told(0), "dc1 r0, 4 tokens, state 0 since 0");
+}
+
+static void a_node_whose_clock_is_behind_judges_a_new_directory_by_the_others_time(void **state)
+{
+    (void)state;
+    const char *why;
+    stepped_cluster(4, 3, "");
+    stepped.has_errors = true;
+    stepped_stop(3);
+    stepped.nodes[0].ahead_ms = -3600000;
+    expect(0, "info", "{'clock': {'wrong': true}}");
+    struct node *node = stepped.nodes[0].node;
+    const struct id host = shell_hello(ROLE_NODE, 3).hello.host_id;
+    const struct data_identity told = {message_id_make(wall_clock_ms(), 7, &host), true};
+    assert_int_equal(
+        admission_check(node, topology_node_by_host(node->topology, &host), &told, &why),
+        COLUMBA_OK);
+}
+
 #define GREETING_TEST(test) cmocka_unit_test_setup_teardown(test, stepped_open, end)
 
 int test_stepped_greetings(void)
@@ -340,6 +366,8 @@ int test_stepped_greetings(void)
         GREETING_TEST(a_sealed_packet_shows_nothing_and_counts_once_and_only_whole),
         GREETING_TEST(a_clock_is_away_beyond_half_a_second_and_near_again_at_a_quarter),
         GREETING_TEST(a_node_whose_clock_is_wrong_tells_clients_the_others_time),
+        GREETING_TEST(clients_are_not_told_that_a_node_moves),
+        GREETING_TEST(a_node_whose_clock_is_behind_judges_a_new_directory_by_the_others_time),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -87,6 +87,11 @@ static void a_task_shows_how_far_it_is_and_how_it_ended(void **state)
            "{'state': 'failed', 'error': 'DISK_FULL', 'text': '~no room to write the tables'}");
     expect(0, "flush", "DISK_FULL: the storage engine could not do it");
     expect(0, "tasks list", "{'tasks': [{'id': '1.4', 'total': null}, {'id': '1.3'}, {}, {}]}");
+    outcome = ERR_IO;
+    expect(0, "compact", "{'task': '1.5'}");
+    stepped_release();
+    expect(0, "tasks show 1.5", text_of("{'error': 'IO', 'text': '%s'}", error_text(ERR_IO)));
+    expect(0, "tasks show 1.4", "{'kind': 'flush', 'state': 'failed'}");
 }
 
 static enum columba_error counting_work(struct job *job)
@@ -115,6 +120,7 @@ static void work_is_paced_and_counted_and_one_of_a_kind_at_a_time(void **state)
     }
     stepped_pass(2000);
     expect(0, "tasks show 1.1", "{'found': 3, 'mended': 2, 'done': 1000, 'per_s': 200.0}");
+    expect(0, "tasks show 1.3", "{'found': 3, 'done': 1000}");
     expect(0, "snapshot create a", "IN_USE: a snapshot is under way");
     expect(0, text_of("backup make %s a 0", stepped.directory), "IN_USE: a backup is under way");
     expect(0, text_of("backup snapshot %s a", stepped.directory), "IN_USE: a backup is under way");
@@ -459,6 +465,52 @@ static void what_came_for_users_is_folded_before_the_end(void **state)
     assert_int_equal(core_unfolded(stepped.nodes[0].node->core), 0);
 }
 
+static void a_node_that_is_stopped_twice_while_it_flushes_is_not_said_to_be_drained(void **state)
+{
+    (void)state;
+    node_begin("");
+    stepped.engines.flush = flush_held;
+    node_stop(stepped.nodes[0].node);
+    STEPPED_UNTIL(stepped.nodes[0].node->drain.is_flushing)
+    stop_while_it_stands();
+    assert_int_equal(logged(0, "drained"), 0);
+}
+
+static void who_has_ordered_a_drain_is_answered_though_the_node_is_stopped_meanwhile(void **state)
+{
+    (void)state;
+    struct shell_client client;
+    node_begin("");
+    stepped.engines.flush = flush_held;
+    stepped_order(&client, 0, "drain");
+    stepped_pass(100);
+    expect(0, "info", "{'mode': 'draining'}");
+    node_stop(stepped.nodes[0].node);
+    stepped_pass(100);
+    stepped_release();
+    stepped_answer_is(&client, "{'done': true, 'elapsed_ms': 200}");
+    STEPPED_UNTIL(stepped.nodes[0].node == NULL)
+    assert_int_equal(flushes, 1);
+}
+
+static enum columba_error passing_work(struct job *job)
+{
+    job->passed = 7;
+    stepped_stand();
+    return COLUMBA_OK;
+}
+
+static void work_that_has_passed_over_more_than_it_has_told_of_has_no_pace_yet(void **state)
+{
+    (void)state;
+    node_begin("");
+    turn_begin(stepped.nodes[0].node);
+    assert_non_null(
+        job_start(stepped.nodes[0].node, TASK_SNAPSHOT, passing_work, NULL, NULL, NULL));
+    stepped_pass(1000);
+    expect(0, "tasks show 1.1", "{'done': 0, 'per_s': 0.0}");
+}
+
 int test_stepped_jobs(void)
 {
     const struct CMUnitTest tests[] = {
@@ -480,6 +532,9 @@ int test_stepped_jobs(void)
         STEPPED_TEST(a_node_that_only_starts_again_does_not_flush),
         STEPPED_TEST(a_node_that_is_stopped_as_it_starts_again_ends_in_order_and_for_good),
         STEPPED_TEST(what_came_for_users_is_folded_before_the_end),
+        STEPPED_TEST(a_node_that_is_stopped_twice_while_it_flushes_is_not_said_to_be_drained),
+        STEPPED_TEST(who_has_ordered_a_drain_is_answered_though_the_node_is_stopped_meanwhile),
+        STEPPED_TEST(work_that_has_passed_over_more_than_it_has_told_of_has_no_pace_yet),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -508,6 +508,39 @@ static void without_memory_a_node_asks_nobody_and_says_so(void **state)
     expect(0, "topology", "{'version': 1, 'waits_for': null}");
 }
 
+static void a_refusal_for_good_is_told_though_an_earlier_contact_said_to_wait(void **state)
+{
+    (void)state;
+    setenv("COLUMBA_TEST_SEALED", "1", 1); /* each contact has a channel of its own */
+    stepped_cluster(1, 1, "");
+    expect(0, "topology join node3 127.0.0.1 9 dc1 r1 4", "{'version': 2}");
+    await_version(0, 2);
+    stepped_configure(1, "");
+    stepped.nodes[1].config.cluster_name = "best";
+    assert_int_equal(stepped_start(1), COLUMBA_OK);
+    stepped_configure(2, text_of("join: \"127.0.0.1:%u,127.0.0.1:%u\"", stepped.nodes[0].port,
+                                 stepped.nodes[1].port));
+    plan_is(
+        2, ERR_WRONG_CLUSTER,
+        text_of(":%u: the node that was asked belongs to the cluster best", stepped.nodes[1].port));
+}
+
+static void no_place_is_taken_of_a_node_that_is_only_suspected(void **state)
+{
+    (void)state;
+    stepped_cluster(3, 3, "");
+    stepped.nodes[2].is_frozen = true;
+    await(0, "status", "{'nodes': [{}, {}, {'state': 'suspect'}]}");
+    for (unsigned i = 2; i <= 3; i++) { /* neither by itself */
+        expect(
+            0,
+            text_of("topology join node%u 127.0.0.1 %u dc1 r2 4 node2", i, stepped.nodes[i].port),
+            "UNAVAILABLE: whether the node is gone is not known yet");
+    }
+    await_down(2); /* its connection is still there */
+    expect(0, "topology", "{'nodes': ['among', {'name': 'node2', 'there': false}]}");
+}
+
 int test_stepped_joins(void)
 {
     const struct CMUnitTest tests[] = {
@@ -529,6 +562,8 @@ int test_stepped_joins(void)
         STEPPED_TEST(a_ring_that_is_longer_than_a_record_is_received),
         STEPPED_TEST(a_node_without_standard_input_asks_all_the_same),
         STEPPED_TEST(without_memory_a_node_asks_nobody_and_says_so),
+        STEPPED_TEST(a_refusal_for_good_is_told_though_an_earlier_contact_said_to_wait),
+        STEPPED_TEST(no_place_is_taken_of_a_node_that_is_only_suspected),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -474,6 +474,104 @@ static void no_key_is_left_in_the_memory_of_a_node(void **state)
     assert_null(memmem(&node.passport, sizeof node.passport, own.gossip, sizeof own.gossip));
 }
 
+/* ---- wherever a node stands in the list ---- */
+
+static void any_two_of_three_find_each_other_and_tell_of_each_other(void **state)
+{
+    (void)state;
+    stepped.listed = 3;
+    for (unsigned away = 0; away < 3; away++) {
+        const unsigned pair[] = {(away + 1) % 3, (away + 2) % 3};
+        for (unsigned i = 0; i < 2; i++) {
+            stepped_configure(pair[i], "num_tokens: 1");
+            assert_int_equal(stepped_start(pair[i]), COLUMBA_OK);
+        }
+        for (unsigned i = 0; i < 2; i++) {
+            await(pair[i], "describecluster",
+                  "{'live': 2, 'down': 1, 'versions': {'" COLUMBA_VERSION "': ['+', '+']}}");
+            expect(pair[i], "directories",
+                   text_of("{'directories': ['among', {'name': 'node%u'}]}", pair[!i]));
+            expect(pair[i], "netstats",
+                   text_of("{'peers': ['among', {'name': 'node%u', 'connected': true},"
+                           " {'name': 'node%u', 'connected': false, 'unsent_bytes': 0}]}",
+                           pair[!i], away));
+            expect(pair[i], "info", text_of("{'node': {'name': 'node%u'}}", pair[i]));
+            expect(pair[i], "netstats", text_of("{'node': 'node%u'}", pair[i]));
+        }
+        stepped_kill(pair[0]);
+        stepped_kill(pair[1]);
+    }
+}
+
+static void a_new_directory_is_refused_by_whichever_node_knew_the_old_one(void **state)
+{
+    (void)state;
+    stepped_cluster(3, 3, "");
+    for (unsigned i = 0; i < 3; i++) {
+        stepped_kill(i);
+    }
+    stepped_wipe(0);
+    for (unsigned i = 1; i < 3; i++) {
+        assert_int_equal(stepped_start(i), COLUMBA_OK);
+        assert_int_equal(stepped_start(0), ERR_WIPED);
+        assert_non_null(strstr(stepped.nodes[0].problem, text_of("node%u refuses", i)));
+        stepped_kill(i);
+    }
+}
+
+static void all_nodes_that_are_revoked_are_left_and_no_others(void **state)
+{
+    (void)state;
+    const char *path = strdupa(text_of("%s/revoked", stepped.directory));
+    setenv("COLUMBA_TEST_SEALED", "1", 1);
+    stepped_file_write(path, "");
+    const char *options = strdupa(text_of("revoked: %s", path));
+    stepped_cluster(4, 3, options);
+    stepped_file_write(path, "node node2 1001\nnode node3 1001\n");
+    stepped_pass(NODE_SWEEP_MAX_MS);
+    for (unsigned i = 0; i < 2; i++) {
+        assert_int_equal(logged(i, "is lost: its certificate was revoked"), 2);
+        assert_int_equal(logged(i, "peer_lost"), 2);
+    }
+}
+
+static void a_damaged_node_waits_for_each_other_one_and_for_its_own_rebuild(void **state)
+{
+    (void)state;
+    stepped_cluster(3, 3, "memtable_size: 1MiB\ndisk_reserve: 1MiB");
+    for (unsigned i = 1; i <= 3; i++) {
+        stepped_stop(i % 3);
+        if (i == 3) {
+            stepped.nodes[0].rebuilds = true;
+            stepped.nodes[0].config.repair_bytes_per_s = 1;
+            assert_int_equal(stepped_start(0), COLUMBA_OK);
+            await(0, "info", "{'nodes': {'live': 3}, 'node': {'rebuilding': true}}");
+        }
+        struct node *node = stepped.nodes[0].node;
+        node->counters.damage = node->mending.found_ms = 1; /* its turn has come */
+        mending_look(node);
+        assert_false(node_needs_mending(node));
+        node->counters.damage = 0;
+        assert_true(i == 3 || stepped_start(i) == COLUMBA_OK);
+        await(0, "info", "{'nodes': {'live': 3}}");
+    }
+}
+
+static void comings_and_goings_that_were_not_logged_are_counted_there(void **state)
+{
+    (void)state;
+    stepped_cluster(2, 2, "");
+    struct log_limit *limit = &stepped.nodes[0].node->gossiper.member_lines;
+    limit->lines = LOG_LIMIT_LINES;
+    limit->window_began_ms = stepped_now_ms();
+    stepped_stop(1);
+    assert_int_equal(logged(0, "has stopped in order"), 0);
+    limit->window_began_ms -= LOG_LIMIT_WINDOW_MS;
+    assert_int_equal(stepped_start(1), COLUMBA_OK);
+    STEPPED_UNTIL(logged(0, "node1 is up") == 2)
+    assert_int_equal(logged(0, "WARN  member: 1 changes like the next were not logged"), 1);
+}
+
 int test_stepped_neighbours(void)
 {
     const struct CMUnitTest tests[] = {
@@ -498,6 +596,11 @@ int test_stepped_neighbours(void)
         STEPPED_TEST(the_clusters_key_is_changed_without_a_lost_packet),
         STEPPED_TEST(nodes_stay_together_when_their_certificates_end),
         STEPPED_TEST(no_key_is_left_in_the_memory_of_a_node),
+        STEPPED_TEST(any_two_of_three_find_each_other_and_tell_of_each_other),
+        STEPPED_TEST(a_new_directory_is_refused_by_whichever_node_knew_the_old_one),
+        STEPPED_TEST(all_nodes_that_are_revoked_are_left_and_no_others),
+        STEPPED_TEST(a_damaged_node_waits_for_each_other_one_and_for_its_own_rebuild),
+        STEPPED_TEST(comings_and_goings_that_were_not_logged_are_counted_there),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

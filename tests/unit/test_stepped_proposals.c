@@ -359,6 +359,8 @@ static void a_node_that_is_out_stays_with_those_who_do_not_know_it_yet(void **st
     assert_true(ring_welcomed(node, &old));
     turn_begin(stepped.nodes[1].node);
     assert_true(ring_welcomed(stepped.nodes[1].node, &out));
+    assert_true(stepped.nodes[1].node->ring.keeper.newer == 2 &&
+                !stepped.nodes[1].node->ring.keeper.is_first);
 }
 
 static void a_change_waits_until_all_who_are_there_work_by_the_version_before(void **state)
@@ -396,6 +398,106 @@ static void a_node_that_is_there_is_waited_for_though_the_change_names_it(void *
            "UNAVAILABLE: the ring cannot be changed now: node1 still takes");
 }
 
+static void a_change_of_unknown_outcome_that_was_made_is_taken_up_first_by_who_proposed_it(
+    void **state)
+{
+    (void)state;
+    struct shell_client client;
+    stepped_cluster(1, 1, "");
+    questions_take();
+    stepped_order(&client, 0, "keyspace create a");
+    answer(MESSAGE_REGISTER_READ, nothing);
+    answer(MESSAGE_REGISTER_CHANGE, failure(ERR_TIMEOUT));
+    stepped_answer_is(&client, UNKNOWN);
+    answer(MESSAGE_REGISTER_READ, holding((struct message_register_state){.value = version_of(2)}));
+    assert_true(stepped.nodes[0].node->ring.keeper.is_first);
+}
+
+static void what_the_core_has_said_outlasts_its_message(void **state)
+{
+    (void)state;
+    struct shell_client client;
+    stepped_cluster(1, 1, "");
+    struct node *node = stepped.nodes[0].node;
+    questions_take();
+    stepped_order(&client, 0, "topology agreed");
+    STEPPED_UNTIL(asked.is_open)
+    const struct message found = holding((struct message_register_state){.value = version_of(2)});
+    ring_answered(node, &found);
+    (void)version_of(3); /* in the same place */
+    stepped_answer_is(&client, "{'waits_for': '~starts again with version 2'}");
+}
+
+static void a_node_may_end_while_it_proposes(void **state)
+{
+    (void)state;
+    struct shell_client client;
+    stepped_cluster(1, 1, "");
+    stepped_order(&client, 0, "move node0 5");
+    stepped_pass(RING_GATHER_MS / 2);
+    stepped_kill(0);
+    stepped_answer_is(&client, "DISCONNECTED: ");
+    assert_int_equal(stepped_start(0), COLUMBA_OK);
+    await(0, "topology agreed", "{'version': 1, 'waits_for': null}");
+}
+
+static void what_is_refused_anyway_waits_for_no_other_wish(void **state)
+{
+    (void)state;
+    stepped_cluster(1, 1, "");
+    const uint64_t begun_ms = stepped_now_ms();
+    expect(0, "move node9 5", "INVALID: ");
+    assert_in_range(stepped_now_ms() - begun_ms, 0, RING_GATHER_MS / 2);
+}
+
+static void all_names_and_factors_of_a_wish_outlast_its_message(void **state)
+{
+    (void)state;
+    struct shell_client client;
+    static const char *const wishes[][2] = {
+        {"decommission node1 node2 node9", "INVALID: node \"node9\" is not part"},
+        {"alter replication dc1=1,dc9=1", "INVALID: ~\"dc9\""}};
+    stepped_cluster(3, 1, "");
+    questions_take();
+    for (size_t i = 0; i < sizeof wishes / sizeof *wishes; i++) {
+        stepped_order(&client, 0, wishes[i][0]);
+        stepped_pass(0);
+        expect(0, "getendpoints user whose-name-takes-the-place-of-what-was-said-before", "{}");
+        answer(MESSAGE_REGISTER_READ, nothing);
+        stepped_answer_is(&client, wishes[i][1]);
+    }
+}
+
+static void assert_has_come_to(uint64_t refuses, uint64_t settled)
+{
+    struct stepped_node *one = &stepped.nodes[0];
+    struct ring_record record;
+    assert_int_equal(ring_record_read(one->config.data_directory, &record, one->problem),
+                     COLUMBA_OK);
+    assert_true(record.refuses == refuses && record.settled == settled);
+    assert_true(one->node->ring.keeper.refuses == refuses &&
+                one->node->ring.keeper.settled == settled);
+    ring_record_clear(&record);
+}
+
+static void a_node_that_is_half_through_a_version_is_so_after_a_start_and_in_the_next(void **state)
+{
+    (void)state;
+    stepped_cluster(2, 1, "");
+    expect(0, "decommission node1", "{'version': 2}");
+    await_version(0, 2);
+    STEPPED_UNTIL(stepped.nodes[0].node->ring.keeper.refuses == 2)
+    stepped_kill(1);
+    assert_has_come_to(2, 1);
+    stepped_kill(0);
+    assert_int_equal(stepped_start(0), COLUMBA_OK);
+    assert_has_come_to(2, 1);
+    assert_true(core_config_of(stepped.nodes[0].node->core)->is_unsettled);
+    assert_true(ring_learn(stepped.nodes[0].node, version_of(3), true));
+    await_version(0, 3);
+    assert_has_come_to(2, 1);
+}
+
 int test_stepped_proposals(void)
 {
     const struct CMUnitTest tests[] = {
@@ -411,6 +513,13 @@ int test_stepped_proposals(void)
         STEPPED_TEST(a_node_that_is_out_stays_with_those_who_do_not_know_it_yet),
         STEPPED_TEST(a_change_waits_until_all_who_are_there_work_by_the_version_before),
         STEPPED_TEST(a_node_that_is_there_is_waited_for_though_the_change_names_it),
+        STEPPED_TEST(
+            a_change_of_unknown_outcome_that_was_made_is_taken_up_first_by_who_proposed_it),
+        STEPPED_TEST(what_the_core_has_said_outlasts_its_message),
+        STEPPED_TEST(a_node_may_end_while_it_proposes),
+        STEPPED_TEST(what_is_refused_anyway_waits_for_no_other_wish),
+        STEPPED_TEST(all_names_and_factors_of_a_wish_outlast_its_message),
+        STEPPED_TEST(a_node_that_is_half_through_a_version_is_so_after_a_start_and_in_the_next),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

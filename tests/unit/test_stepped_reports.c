@@ -301,6 +301,7 @@ static void tasks_that_move_data_are_shown_and_no_more_begun_than_there_is_room_
     }
     expect(0, "compact", "OVERLOADED: too many tasks are under way on this node (tasks list)");
     expect(0, "snapshot create a", "OVERLOADED: too many tasks");
+    expect(0, "verify", "OVERLOADED: too many tasks");
     expect(0, "datakeys", "{}"); /* it is none */
     expect(0, "tasks list", "{'tasks': [{'id': '1.42'}, {'id': '1.41'}, {'id': '1.40'}, '...']}");
 }
@@ -453,6 +454,24 @@ static void a_range_is_repaired_no_further_than_any_of_its_tokens(void **state)
     }
 }
 
+static void hints_are_told_for_each_node_and_given_up_without_a_pause(void **state)
+{
+    (void)state;
+    struct shell_client client;
+    uint8_t buffer[256];
+    stepped_cluster(5, 5, "");
+    shell_client_connect(&client, stepped.nodes[0].port);
+    shell_conversation_create(&client, "chat", "alice", "bob");
+    stepped_stop(3);
+    stepped_stop(4);
+    const struct message send = shell_send_make("chat", "alice", "hello", buffer);
+    assert_int_equal(shell_client_ask(&client, &send).status.error, COLUMBA_OK);
+    shell_client_close(&client);
+    await(0, "hints list", "{'nodes': ['among', {'name': 'node3'}, {'name': 'node4'}]}");
+    expect(0, "hints truncate", "{'paused': false}");
+    expect(0, "repair status", "{'ranges': [{'through_ms': null}, '...']}");
+}
+
 int test_stepped_reports(void)
 {
     const struct CMUnitTest tests[] = {
@@ -466,6 +485,7 @@ int test_stepped_reports(void)
         STEPPED_TEST(hints_that_are_lost_are_in_the_log_once_each),
         STEPPED_TEST(a_repair_is_ordered_for_exactly_what_was_named),
         STEPPED_TEST(a_range_is_repaired_no_further_than_any_of_its_tokens),
+        STEPPED_TEST(hints_are_told_for_each_node_and_given_up_without_a_pause),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
