@@ -244,9 +244,15 @@ static enum columba_error commit(struct engine *engine, struct engine_batch *bat
     while (held.stops_commits) {
         usleep(200);
     }
-    const enum columba_error error = held.commit_error;
+    const enum columba_error error = fault_comes("commit") ? ERR_IO : held.commit_error;
     held.was_synced = sync;
     return error != COLUMBA_OK ? error : real_of(engine)->commit(engine, batch, sync);
+}
+
+static enum columba_error sync_or_fail(struct engine *engine)
+{
+    const enum columba_error error = held.sync_error;
+    return error != COLUMBA_OK ? error : real_of(engine)->sync(engine);
 }
 
 static enum columba_error get(struct engine *engine, enum engine_space space, enum engine_tier tier,
@@ -310,6 +316,7 @@ static enum columba_error opened_by(__typeof__(storage_open) *opener, const stru
         *kind = (struct kind){.table = *(*out_engine)->table, .real = *(*out_engine)->table};
         kind->table.batch_create = batch_create;
         kind->table.commit = commit;
+        kind->table.sync = sync_or_fail;
         kind->table.get = get;
         kind->table.scan = scan;
         kind->table.is_full = is_full;

@@ -33,6 +33,7 @@ extern struct held {
     /* What every store that is opened does and says from now on. */
     _Atomic bool stops_commits;
     _Atomic enum columba_error commit_error;
+    _Atomic enum columba_error sync_error;
     _Atomic enum columba_error scan_error;
     _Atomic bool is_on_disk; /* nothing is in memory */
     _Atomic bool was_synced; /* the last commit */

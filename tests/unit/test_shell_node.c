@@ -33,7 +33,7 @@ static void a_start_is_told_and_goes_on_from_the_one_before(void **state)
                                     cluster.nodes[0].port)),
                      1);
     assert_int_equal(first.trim_round_ms, 200);
-    assert_false(first.compares_clocks);
+    assert_false(first.compares_clocks || first.wakes_devices);
     assert_string_equal(noted(0, "is_admitted"), "true");
     assert_true(held.nodes[0]->directory.is_admitted);
     const uint64_t sent_ms = wall_clock_ms();

@@ -53,6 +53,7 @@ static void a_chain_breaks_at_every_line_that_does_not_follow(void **state)
         chain_checked(printed("%s\n%s", one, two)),
         printed("yes 2 lines, one chain; the last one's hash is %s\n", hash_of(two)));
     assert_like(chain_checked("{\"previous\":null}\n"), "yes 1 lines, one chain*");
+    assert_like(chain_checked("{\"previous\":7}\n"), "no line 1: it is cut off, or no line *");
     assert_string_equal(chain_checked(""), "no there is no line\n");
     assert_like(chain_checked(printed("%s\n%s\n%s\n{\"previous\":null}\n{\"prev", one, two, two)),
                 "no line 3: it does not follow the line before*\nline 4: the node began with an "
@@ -194,6 +195,11 @@ static void changes_of_members_say_who_gave_whom_what(void **state)
     note.record.role = MEMBER_ADMIN;
     audit_act(node, &note);
     assert_like(last_line(), "{act:role,by:a0000000*),role:admin,version:*}");
+    note.record.kind = ACT_ADD;
+    note.record.role = MEMBER_OWNER;
+    note.status.error = ERR_UNAVAILABLE;
+    audit_act(node, &note);
+    assert_like(last_line(), "{act:add,*,error:UNAVAILABLE,may_be_applied:false,*),role:owner,*}");
     note.record.kind = ACT_REMOVE;
     note.status = (struct message_status){.error = ERR_TIMEOUT, .outcome_unknown = true};
     audit_act(node, &note);
@@ -255,6 +261,18 @@ static void the_chain_goes_on_over_starts_rotations_and_a_full_disk(void **state
     assert_like(chain_checked(file_text("audit")), "no line 3: it is cut off*chain\n4 lines, *");
 }
 
+static void a_log_that_cannot_be_written_does_not_fill_the_other_one(void **state)
+{
+    (void)state;
+    configure(1, ENGINE_MEMORY, "audit_log: /dev/full");
+    start(0);
+    held.is_still = true;
+    for (unsigned i = 0; i <= LOG_LIMIT_LINES; i++) {
+        command("hints pause");
+    }
+    assert_int_equal(logged("ERROR audit: /dev/full cannot be written: *"), LOG_LIMIT_LINES);
+}
+
 int test_shell_node_audit(void);
 int test_shell_node_audit(void)
 {
@@ -266,6 +284,7 @@ int test_shell_node_audit(void)
         TEST(changes_of_members_say_who_gave_whom_what),
         TEST(a_log_behind_a_link_is_one_like_any_other),
         TEST(the_chain_goes_on_over_starts_rotations_and_a_full_disk),
+        TEST(a_log_that_cannot_be_written_does_not_fill_the_other_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -178,6 +178,7 @@ static void what_is_no_request_is_counted_by_its_kind(void **state)
         shell_client_write(&client, frame, FRAME_HEADER_BYTES + cases[i].payload.size);
         assert_int_equal(answer_take().status.error, cases[i].error);
         assert_int_equal(*cases[i].counter, 1);
+        assert_int_equal(newest_connection()->stream.state == STREAM_OPEN, i == 0);
     }
     client_leave();
     held.is_still = node->ring.keeper.is_out = true; /* it has left, and is not drained yet */
@@ -400,9 +401,13 @@ static void what_another_node_tells_reaches_the_core(void **state)
 static void a_stopping_node_says_goodbye_before_it_closes(void **state)
 {
     (void)state;
+    struct shell_client second;
     node_begin("");
+    shell_client_connect(&second, cluster.nodes[0].port);
     node_stop(node);
     assert_false(shell_client_receive(&client, &(struct message){0}, NULL));
+    assert_false(shell_client_receive(&second, &(struct message){0}, NULL));
+    shell_client_close(&second);
     assert_int_not_equal(node->mode, NODE_STOPPING);
 }
 
@@ -598,6 +603,102 @@ static void only_a_busy_node_rests_between_turns_and_lets_small_batches_grow(voi
     assert_in_range(node->counters.load_permille, 500, 1000);
 }
 
+static void a_connection_to_which_nothing_can_be_said_ends(void **state)
+{
+    (void)state;
+    node_begin("");
+    for (unsigned refuses = 0; refuses < 2; refuses++) {
+        client_leave();
+        connected();
+        threads_wait();
+        buffer_pool_clear(&node->streams.buffers);
+        fault_set("malloc", 1, ENOMEM);
+        if (refuses) {
+            connection_refuse(newest_connection(), 1, ERR_INVALID, "");
+        } else {
+            answer_make(FRAME_PAYLOAD_MAX_BYTES);
+        }
+        assert_non_null(fault_end());
+        assert_int_equal(newest_connection()->stream.state, STREAM_CLOSED);
+    }
+    assert_int_equal(node->counters.output_overruns + node->counters.answers_refused, 0);
+}
+
+static void what_was_kept_back_for_unsent_answers_is_answered_in_the_turn_in_which_they_leave(
+    void **state)
+{
+    (void)state;
+    uint8_t pings[5][FRAME_HEADER_BYTES];
+    node_begin("");
+    quiet_wait();
+    held.is_still = true;
+    node->intake.limits.sides[INTAKE_CLIENTS].asker_unsent_bytes = 0;
+    for (size_t i = 0; i < LENGTH_OF(pings); i++) {
+        shell_frame_header(pings[i], MESSAGE_PING, slice_of_text(""));
+    }
+    const uint64_t sent = node->counters.frames_sent;
+    shell_client_write(&client, pings, sizeof pings);
+    UNTIL(node->counters.frames_sent > sent);
+    assert_int_equal(node->counters.frames_sent, sent + LENGTH_OF(pings));
+    assert_int_equal(node->counters.bytes_queued, 0);
+}
+
+static void while_memory_is_short_one_who_takes_nothing_is_not_read_from_within_his_own_limit(
+    void **state)
+{
+    (void)state;
+    node_begin("limits: {connection_output: 32MiB}");
+    turn_begin(node);
+    for (unsigned i = 0; i < 8; i++) {
+        answer_make(MIB - KIB);
+    }
+    held.is_still = true;
+    held_turn();
+    node->intake.limits.sides[INTAKE_CLIENTS].unsent_bytes = MIB;
+    shell_client_send(&client, &(struct message){.type = MESSAGE_PING}, 1);
+    UNTIL(node->counters.reads_paused == 1);
+    assert_true(newest_connection()->stream.is_paused);
+}
+
+static void a_request_counts_from_its_coming_to_its_answer_and_a_commit_from_its_handing(
+    void **state)
+{
+    (void)state;
+    node_begin("");
+    quiet_wait();
+    held_leap(100);
+    threads_wait();
+    memset(&node->latencies, 0, sizeof node->latencies);
+    held.stops_commits = held.is_still = true;
+    message_give("slow");
+    UNTIL(node->requests.count == 1 && node->committer.is_busy);
+    held_leap(123);
+    held.stops_commits = false;
+    answer_take();
+    assert_int_equal(node->latencies.of[LATENCY_SEND].sum, 123000);
+    assert_int_equal(node->latencies.of[LATENCY_COMMIT].max, 123000);
+}
+
+static void a_busy_node_that_is_drained_neither_rests_nor_lets_batches_grow(void **state)
+{
+    (void)state;
+    node_begin("");
+    held.cpu_permille = 900;
+    held_pass(1000);
+    quiet_wait();
+    held_leap(PACE_COMMIT_MAX_NS / 1000000);
+    held.stops_commits = held.is_still = true;
+    message_give("first");
+    message_give("second");
+    UNTIL(node->requests.count == 2);
+    node_stop(node);
+    UNTIL(node->mode == NODE_DRAINING);
+    held.rested_ns = 0;
+    held.stops_commits = false;
+    UNTIL(node->requests.count == 0); /* though no time passes */
+    assert_int_equal(held.rested_ns, 0);
+}
+
 int test_shell_node_connections(void);
 int test_shell_node_connections(void)
 {
@@ -621,6 +722,11 @@ int test_shell_node_connections(void)
         TEST(a_stopping_node_says_goodbye_before_it_closes),
         TEST(what_waits_for_the_disk_is_counted_until_it_is_there),
         TEST(only_a_busy_node_rests_between_turns_and_lets_small_batches_grow),
+        TEST(a_connection_to_which_nothing_can_be_said_ends),
+        TEST(what_was_kept_back_for_unsent_answers_is_answered_in_the_turn_in_which_they_leave),
+        TEST(while_memory_is_short_one_who_takes_nothing_is_not_read_from_within_his_own_limit),
+        TEST(a_request_counts_from_its_coming_to_its_answer_and_a_commit_from_its_handing),
+        TEST(a_busy_node_that_is_drained_neither_rests_nor_lets_batches_grow),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

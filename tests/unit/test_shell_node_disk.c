@@ -321,6 +321,84 @@ static void a_node_that_is_stopped_as_it_ends_to_be_mended_does_not_start_again(
     assert_false(node_needs_mending(node) || node_goes_on(node));
 }
 
+static void readers_that_are_stopped_let_go_of_what_is_read_and_of_what_is_not(void **state)
+{
+    (void)state;
+    static struct readers readers;
+    struct engine engine = {.table = &(const struct engine_table){.scan = scan_large}};
+    uv_loop_t loop;
+    uv_async_t done;
+    const struct read_query query = {.space = SPACE_LOCAL,
+                                     .begin = slice_of_text("a"),
+                                     .end = slice_of_text("z"),
+                                     .limit_rows = 1,
+                                     .limit_bytes = MIB};
+    uv_loop_init(&loop);
+    uv_async_init(&loop, &done, NULL);
+    reads_begun = 0;
+    assert_int_equal(readers_start(&readers, &(struct readers_options){&engine, 1, &done}),
+                     COLUMBA_OK);
+    for (unsigned i = 0; i < READS; i++) {
+        assert_int_equal(readers_submit(&readers, i, &query), COLUMBA_OK);
+    }
+    UNTIL(reads_begun >= 2);
+    readers_stop(&readers);
+    assert_true(reads_begun < READS && list_is_empty(&readers.waiting) &&
+                list_is_empty(&readers.finished));
+    uv_close((uv_handle_t *)&done, NULL);
+    uv_run(&loop, UV_RUN_DEFAULT);
+    uv_loop_close(&loop);
+}
+
+static void a_new_store_that_could_not_be_finished_takes_no_place(void **state)
+{
+    (void)state;
+    char identity[64];
+    bare_open(NULL);
+    rot("node0/store/*.sst", 10);
+    snprintf(identity, sizeof identity, "%s", file_text("node0/store/IDENTITY"));
+    held.is_full = true; /* though the disk tells of room: to wait would not help */
+    assert_int_equal(mending_run(&bare, text), ERR_DISK_FULL);
+    held.is_full = false;
+    for (unsigned k = 1; fault_is_due("batch_create commit get", k, EIO); k++) {
+        assert_string_equal(file_text("node0/store/IDENTITY"), identity);
+        assert_like(text, "*/node0/store is damaged, and writing it anew failed: *");
+        assert_true(logged("mended: *") == 0 && !bare.directory.is_rebuilding);
+        text[0] = '\0';
+        const enum columba_error error = mending_run(&bare, text);
+        assert_int_equal(error == COLUMBA_OK, fault_end() == NULL);
+    }
+    assert_int_equal(logged("mended: * new store, [1-9]* damaged places *"), 1);
+    bare_close();
+}
+
+static void a_store_whose_rows_nobody_else_has_is_left_as_it_is(void **state)
+{
+    (void)state;
+    configure(1, ENGINE_ROCKSDB, "");
+    start(0);
+    stop(0);
+    assert_int_equal(created(0, (struct node_options){.mends = true}), ERR_CORRUPT);
+    assert_like(text, "*/node0/store is damaged. If it cannot be mended, *");
+    held.commit_error = ERR_CORRUPT;
+    assert_int_equal(created(0, (struct node_options){0}), ERR_CORRUPT);
+    assert_like(text, "*: cannot write to the store: *");
+    assert_int_equal(logged("mended: *"), 0);
+}
+
+static void a_drain_without_memory_for_its_flush_ends_all_the_same(void **state)
+{
+    (void)state;
+    configure(1, ENGINE_MEMORY, "");
+    struct node *node = start(0);
+    threads_wait();
+    fault_set("calloc", 1, ENOMEM);
+    node_stop(node);
+    UNTIL(has_ended(0));
+    assert_non_null(fault_end());
+    assert_int_equal(logged("drained: *"), 1);
+}
+
 int test_shell_node_disk(void);
 int test_shell_node_disk(void)
 {
@@ -335,6 +413,10 @@ int test_shell_node_disk(void)
         TEST(whichever_call_fails_a_new_store_is_never_taken_for_a_whole_one),
         TEST(a_new_store_is_the_directorys_and_gives_no_id_twice_although_that_was_lost),
         TEST(a_node_that_is_stopped_as_it_ends_to_be_mended_does_not_start_again),
+        TEST(readers_that_are_stopped_let_go_of_what_is_read_and_of_what_is_not),
+        TEST(a_new_store_that_could_not_be_finished_takes_no_place),
+        TEST(a_store_whose_rows_nobody_else_has_is_left_as_it_is),
+        TEST(a_drain_without_memory_for_its_flush_ends_all_the_same),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

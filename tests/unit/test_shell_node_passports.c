@@ -3,7 +3,9 @@
 #include <fcntl.h>
 
 #include "base/id_buckets.h"
+#include "proto/codec.h"
 #include "proto/sharing.h"
+#include "tests/unit/leftovers.h"
 #include "tests/unit/trust_cast.h"
 #include "trust/enrolment.h"
 
@@ -361,6 +363,178 @@ static void who_is_being_sent_off_is_not_refused_again_when_the_list_changes_aga
     }
 }
 
+static void only_one_whole_greeting_that_is_said_early_is_welcomed_early(void **state)
+{
+    (void)state;
+    struct memo_row rows[MEMO_WAYS] = {0};
+    struct memo met = {.rows = rows, .count = MEMO_WAYS};
+    const struct identity tester = sealed_tester();
+    const struct message hello = shell_hello(ROLE_CLIENT, 0);
+    uint8_t frames[3][CHANNEL_EARLY_MAX_BYTES] = {{0}};
+    struct codec_encoding encoding;
+    assert_int_equal(codec_prepare(&hello, &encoding), COLUMBA_OK);
+    const size_t size = FRAME_HEADER_BYTES + encoding.payload_bytes;
+    codec_encode(&encoding, 7, 0, frames[0]);
+    codec_encode(&encoding, 7, 0, frames[1]);
+    frames[1][4] ^= 2; /* its format */
+    frames[0][size] = 0xff;
+    shell_frame_header(frames[2], MESSAGE_HELLO,
+                       slice_of(frames[0] + FRAME_HEADER_BYTES, encoding.payload_bytes + 1));
+    const struct slice said[] = {{frames[0], size} /* not yet: they have not met */,
+                                 {frames[0], size - 1},
+                                 {frames[0], size + 1},
+                                 {frames[1], size},
+                                 {frames[2], size + 1},
+                                 {frames[0], size}};
+    node_begin("");
+    for (size_t i = 0; i < LENGTH_OF(said); i++) {
+        struct message answer;
+        uint64_t id;
+        shell_client_open_plainly(&client, cluster.nodes[0].port);
+        client.sealed = sealed_begin_with(
+            client.socket, (struct channel_setup){
+                               .identity = &tester, .met = &met, .whom = {{1}}, .early = said[i]});
+        shell_client_send(&client, &hello, 7);
+        assert_true(shell_client_receive(&client, &answer, &id));
+        assert_true(answer.type == MESSAGE_WELCOME && id == 7);
+        assert_int_equal(node->counters.welcomes_early, i + 1 == LENGTH_OF(said));
+        assert_int_equal(node->counters.channels_by_known_keys, i);
+        client_leave();
+    }
+}
+
+static void an_early_welcome_is_into_the_keyspace_that_was_asked_for_and_without_the_ring(
+    void **state)
+{
+    (void)state;
+    struct message hello = shell_hello(ROLE_CLIENT, 0), answer;
+    hello.hello.keyspace = slice_of_text("other");
+    node_configure("");
+    start(0);
+    node = keyspace_add();
+    come(&client, CERTIFICATE_USER, "ada", 0);
+    struct connection *connection =
+        container_of(node->connections.all.next, struct connection, link);
+    UNTIL(connection->stream.channel->is_open);
+    turn_begin(node);
+    node->connections.foretold(connection, 1, &hello.hello);
+    assert_true(shell_client_receive(&client, &answer, NULL));
+    assert_true(answer.welcome.keyspace_number == 1 && answer.welcome.document.size == 0);
+}
+
+static void strangers_do_not_crowd_the_refusals_of_users_out_of_the_audit_log(void **state)
+{
+    (void)state;
+    const struct message hello = shell_hello(ROLE_CLIENT, 0);
+    const struct message read = {MESSAGE_INBOX_READ, .inbox_read.user = {{1}}};
+    node_begin(printed("audit_log: %s", at("audit")));
+    come(&client, CERTIFICATE_NODE, "node1", 0);
+    assert_int_equal(shell_client_ask(&client, &hello).status.error, ERR_UNTRUSTED);
+    assert_int_equal(node->counters.channels_refused, 1);
+    assert_like(file_text("audit"),
+                "*\"who\":\"node\",*\"act\":\"connect\",\"error\":\"UNTRUSTED\"*");
+    client_leave();
+    const struct identity nobody = trust_anybody(&signer);
+    for (unsigned i = 0; i < LOG_LIMIT_LINES; i++) {
+        audit_refusal(node, stream_of(&nobody), "connect", ERR_UNTRUSTED, "");
+    }
+    for (unsigned is_token = 0; is_token < 2; is_token++) {
+        come(&client, is_token ? CERTIFICATE_TOKEN : CERTIFICATE_USER, "ada", ROLE_CLIENT);
+        assert_int_equal(shell_client_ask(&client, &read).status.error, ERR_FORBIDDEN);
+        assert_like(file_text("audit"),
+                    printed("*\"who\":\"%s\",*\"act\":\"INBOX_READ\",\"error\":\"FORBIDDEN\"*",
+                            is_token ? "token" : "user"));
+        assert_int_equal(node->counters.requests_forbidden, is_token + 1);
+        client_leave();
+    }
+}
+
+static void who_hangs_up_before_a_change_of_members_has_failed_is_named_all_the_same(void **state)
+{
+    (void)state;
+    char id[ID_TEXT_BYTES];
+    const struct message_member members[] = {{slice_of_text("ada")}, {slice_of_text("bob")}};
+    const struct message create = {MESSAGE_CONVERSATION_CREATE,
+                                   .conversation_create = {.name = slice_of_text("chat"),
+                                                           .members = members,
+                                                           .member_count = 2}};
+    const struct identity tester = sealed_tester();
+    configure(
+        1, ENGINE_MEMORY,
+        printed("identity: %s\naudit_log: %s\naudit_members: true", at("identity"), at("audit")));
+    sealed_node_make("node0", at("identity"));
+    node = start(0);
+    come_as(&client, &tester, ROLE_CLIENT);
+    held.stops_commits = held.is_still = true;
+    shell_client_send(&client, &create, 1);
+    client_leave();
+    UNTIL(list_is_empty(&node->connections.all));
+    UNTIL((held_leap(config_of(0)->write_timeout_ms), node->requests.count == 0));
+    id_to_text(&stream_of(&tester)->channel->other.subject, id);
+    assert_like(file_text("audit"),
+                printed("*\"node0\",\"who\":\"operator\",\"id\":\"%s\",\"act\":\"create\"*", id));
+}
+
+static void all_whose_certificates_have_ended_go_at_one_look(void **state)
+{
+    (void)state;
+    struct shell_client users[2];
+    node_begin("");
+    const struct identity ada =
+        trust_somebody(&signer, CERTIFICATE_USER, "ada", wall_clock_ms() + 1);
+    for (unsigned i = 0; i < 2; i++) {
+        come_as(&users[i], &ada, ROLE_CLIENT);
+    }
+    held_leap(NODE_SWEEP_MAX_MS);
+    for (unsigned i = 0; i < 2; i++) {
+        assert_int_equal(ping_error(&users[i]), ERR_UNTRUSTED);
+        shell_client_close(&users[i]);
+    }
+}
+
+static void a_node_that_joins_has_to_show_the_certificate_of_its_own_name(void **state)
+{
+    (void)state;
+    const struct message hello = shell_hello(ROLE_NEWCOMER, 5);
+    node_begin("");
+    come(&client, CERTIFICATE_NODE, "node6", 0);
+    assert_int_equal(shell_client_ask(&client, &hello).status.error, ERR_UNTRUSTED);
+    assert_int_equal(node->intake.sides[INTAKE_ADMINISTRATION].connections, 0);
+}
+
+static void without_memory_for_a_channel_no_connection_is_plain_instead(void **state)
+{
+    (void)state;
+    node_begin("");
+    struct peer *peer = &node->peers[!node->self];
+    UNTIL(peer->state == PEER_WAITING);
+    threads_wait();
+    shell_client_open_plainly(&client, cluster.nodes[0].port);
+    fault_set("malloc", 2, ENOMEM); /* behind the connection itself */
+    assert_false(shell_client_receive(&client, &(struct message){0}, NULL));
+    assert_int_equal(node->counters.connections_accepted, 0);
+    client_leave();
+    const int listening = shell_socket_bound(INADDR_LOOPBACK, cluster.nodes[1].port);
+    assert_int_equal(listen(listening, 1), 0);
+    peer_greeted(node, peer->index);
+    shell_client_adopt(&client, accept(listening, NULL, NULL));
+    close(listening);
+    fault_set("malloc", 1, ENOMEM);
+    assert_false(shell_client_receive(&client, &(struct message){0}, NULL));
+    UNTIL(peer->state == PEER_WAITING);
+}
+
+static void no_key_of_a_node_stays_in_memory_that_is_freed(void **state)
+{
+    (void)state;
+    node_configure("");
+    node = start(0);
+    leftovers_secret_add(passport_of(node)->gossip);
+    leftovers_secret_add(passport_of(node)->pair.secret);
+    stop(0);
+    assert_int_equal(leftovers_secrets_found(), 0);
+}
+
 int test_shell_node_passports(void);
 int test_shell_node_passports(void)
 {
@@ -377,6 +551,14 @@ int test_shell_node_passports(void)
         TEST(only_a_users_own_connections_and_tokens_make_its_oldest_give_way),
         TEST(what_was_remembered_under_an_identity_goes_with_it),
         TEST(who_is_being_sent_off_is_not_refused_again_when_the_list_changes_again),
+        TEST(only_one_whole_greeting_that_is_said_early_is_welcomed_early),
+        TEST(an_early_welcome_is_into_the_keyspace_that_was_asked_for_and_without_the_ring),
+        TEST(strangers_do_not_crowd_the_refusals_of_users_out_of_the_audit_log),
+        TEST(who_hangs_up_before_a_change_of_members_has_failed_is_named_all_the_same),
+        TEST(all_whose_certificates_have_ended_go_at_one_look),
+        TEST(a_node_that_joins_has_to_show_the_certificate_of_its_own_name),
+        TEST(without_memory_for_a_channel_no_connection_is_plain_instead),
+        TEST(no_key_of_a_node_stays_in_memory_that_is_freed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -352,6 +352,41 @@ static int end(void **state)
     return world_end(state);
 }
 
+static void a_write_that_fails_is_news_to_the_core_within_its_turn(void **state)
+{
+    (void)state;
+    int own;
+    node_begin((struct node_options){0});
+    listening_begin();
+    call_welcome();
+    peer_alive_set(node, peer->index, true);
+    assert_int_equal(peer->stream.side, INTAKE_NODES);
+    assert_int_equal(uv_fileno((uv_handle_t *)&peer->stream.tcp, &own), 0);
+    assert_int_equal(shutdown(own, SHUT_WR), 0);
+    const uint64_t dropped = node->counters.peer_dropped;
+    assert_string_equal(told_of_sending(OWN_ID), "alive ");
+    assert_false(node->turn.has_work);
+    assert_int_equal(node->counters.peer_dropped, dropped);
+    assert_int_equal(logged("the connection to node1 is lost: broken pipe"), 1);
+    node->end(node); /* while that connection is being closed */
+}
+
+static void a_greeting_tells_by_which_version_of_the_ring_its_node_works(void **state)
+{
+    (void)state;
+    struct message hello = shell_hello(ROLE_NODE, 1);
+    hello.hello.topology_version = 7;
+    node_begin((struct node_options){0});
+    shell_client_open(&client, cluster.nodes[0].port);
+    assert_int_equal(shell_client_ask(&client, &hello).type, MESSAGE_WELCOME);
+    assert_int_equal(node->ring.keeper.newest, 7);
+    held.is_still = false;
+    held.stepped = NULL;
+    node = keyspace_add();
+    assert_int_equal(greeting_hello(node).hello.topology_version, 2);
+    assert_false(core_config_of(node->core)->is_unsettled);
+}
+
 #define PEER_TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int test_shell_node_peers(void);
@@ -366,6 +401,8 @@ int test_shell_node_peers(void)
         PEER_TEST(the_core_hears_that_a_node_has_stopped_in_order),
         PEER_TEST(a_request_is_answered_by_its_node_or_at_once_in_its_place),
         PEER_TEST(a_new_directory_is_refused_with_its_reason_and_the_log_does_not_fill),
+        PEER_TEST(a_write_that_fails_is_news_to_the_core_within_its_turn),
+        PEER_TEST(a_greeting_tells_by_which_version_of_the_ring_its_node_works),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -89,6 +89,8 @@ static int end(void **state)
     if (service >= 0) {
         close(service);
     }
+    const struct node *last = held.nodes[0];
+    assert_true(last == NULL || !list_is_empty(&last->pusher.lines) || last->pusher.count == 0);
     const int failed = world_end(state);
     if (runner.socket >= 0) {
         runner_stop(&runner);
@@ -204,8 +206,9 @@ static void what_is_not_taken_comes_again_ever_later_and_is_told_once(void **sta
         }
         assert_int_equal(serve(200), 3);
         UNTIL(!is_handing());
-        assert_int_equal(logged("not taken by push_url: it answered with HTTP status 503. *"),
-                         round + 1);
+        assert_int_equal(
+            logged(" 4 lines were not taken by push_url: it answered with HTTP status 503. *"),
+            round + 1);
         assert_int_equal(logged("push: *"), round + 1);
     }
     assert_string_equal(ends, "a+a+");
@@ -369,8 +372,10 @@ static void a_runner_that_has_gone_is_told(void **state)
     lines_add('a', 1);
     held_leap(PUSHER_GATHER_MS);
     UNTIL(logged("push_command: the process that runs it has ended: start the node again*") == 1);
+    const size_t open_before = files_open();
     held_leap(1000);
     UNTIL(node->counters.pushes_failed == 2);
+    assert_true(files_open() <= open_before);
     assert_like(node->pusher.call.problem, "it cannot be started: *");
 }
 
@@ -405,6 +410,37 @@ static void a_node_ends_whether_or_not_a_call_is_under_way(void **state)
     stop(0);
 }
 
+static void a_message_for_whose_line_there_is_no_memory_is_not_done(void **state)
+{
+    (void)state;
+    service_begin();
+    fault_set("malloc", 1, ENOMEM);
+    lines_add('a', 1);
+    end_add('a');
+    fault_set("malloc", 1, ENOMEM);
+    end_add('b');
+    end_add('b'); /* the core has come to it again */
+    held_leap(PUSHER_GATHER_MS);
+    assert_string_equal(ends, "a-b+");
+}
+
+static void a_line_that_comes_meanwhile_does_not_shorten_the_wait_and_goes_with_the_others(
+    void **state)
+{
+    (void)state;
+    service_begin();
+    held.is_still = true;
+    lines_add('a', 1);
+    assert_hands_after(PUSHER_GATHER_MS);
+    assert_int_equal(serve(500), 1);
+    UNTIL(!is_handing());
+    lines_add('b', 1);
+    assert_hands_after(1000);
+    lines_add('c', 1);
+    assert_int_equal(serve(200), 2);
+    assert_int_equal(serve(200), 1); /* without a pause */
+}
+
 #define PUSH_TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int test_shell_node_pushes(void);
@@ -423,6 +459,8 @@ int test_shell_node_pushes(void)
         PUSH_TEST(a_program_is_given_more_than_a_pipe_holds_and_need_not_read_it),
         PUSH_TEST(a_runner_that_has_gone_is_told),
         PUSH_TEST(a_program_does_not_keep_the_node_from_ending),
+        PUSH_TEST(a_message_for_whose_line_there_is_no_memory_is_not_done),
+        PUSH_TEST(a_line_that_comes_meanwhile_does_not_shorten_the_wait_and_goes_with_the_others),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

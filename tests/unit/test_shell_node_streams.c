@@ -4,6 +4,7 @@
 
 #include "node/shell/stream.h"
 #include "proto/codec.h"
+#include "tests/unit/leftovers.h"
 #include "tests/unit/shell_cluster.h"
 #include "tests/unit/shell_place.h"
 #include "tests/unit/shell_sealed.h"
@@ -294,6 +295,7 @@ static void memory_is_taken_as_a_frame_arrives_and_not_as_it_claims(void **state
 static void what_is_no_frame_is_counted_by_its_kind_and_nothing_behind_it_is_heard(void **state)
 {
     (void)state;
+    static const char *const whys[] = {"*longer than*", "*a format*", "*header*", "*checksum*"};
     const struct {
         size_t at;
         const char *told;
@@ -311,6 +313,7 @@ static void what_is_no_frame_is_counted_by_its_kind_and_nothing_behind_it_is_hea
         give(0, 40);
         assert_string_equal(end->told, cases[i].told);
         assert_int_equal(*cases[i].counter, 1);
+        assert_like(text, whys[i]);
         assert_int_equal(counters.input_bytes, 0);
     }
 }
@@ -629,6 +632,84 @@ static void without_memory_there_are_no_streams(void **state)
     }
 }
 
+static void what_a_full_socket_takes_nothing_of_waits_whole_and_no_longer_than_it_may(void **state)
+{
+    (void)state;
+    struct stream_table deaf = *stream->table; /* as that of a peer */
+    int own;
+    deaf.drained = NULL;
+    stream->table = &deaf;
+    shared.options.output_timeout_ms = INTAKE_STALL_MS / 10;
+    assert_int_equal(uv_fileno((uv_handle_t *)&stream->tcp, &own), 0);
+    const size_t before = (size_t)write(own, payload, sizeof payload), size = send_from(end, 100);
+    run();
+    assert_true(stream->is_writing && counters.bytes_sent == 0 && counters.bytes_queued == size);
+    assert_int_equal(intake.sides[INTAKE_CLIENTS].unsent_bytes, size); /* and no spare room */
+    assert_int_equal(counters.writes_to_sockets, 2);
+    assert_int_equal(take_from(end), before + size);
+    assert_memory_equal(wire + before + size - 100, payload, 100);
+    send_from(end, LARGE_BYTES);
+    run();
+    assert_is_told_after(INTAKE_STALL_MS / 10, "ETIMEDOUT closed ");
+}
+
+static void all_that_are_late_end_in_one_sweep(void **state)
+{
+    (void)state;
+    end_open(&ends[1], NULL);
+    for (unsigned i = 0; i < 2; i++) {
+        give_to(&ends[i], 0, frame_put(0, 40) - 1);
+        send_from(&ends[i], LARGE_BYTES);
+    }
+    run();
+    sweep_after(OUTPUT_MS);
+    sweep_after(0);
+    assert_true(counters.frames_timed_out == 2 && counters.outputs_timed_out == 2);
+    assert_string_equal(ends[1].told, "TIMEOUT closed ");
+}
+
+static void one_that_is_ending_is_neither_read_from_again_nor_given_more_time(void **state)
+{
+    (void)state;
+    for (unsigned is_resumed_first = 0; is_resumed_first < 2; is_resumed_first++) {
+        reopen();
+        end->pauses = true;
+        frame_put(frame_put(0, 40), 40);
+        wire[70] ^= 1;
+        give(0, 80);
+        send_from(end, LARGE_BYTES);
+        (is_resumed_first ? stream_resume : stream_finish)(stream);
+        stream_resume(stream);
+        assert_string_equal(end->told, is_resumed_first ? "40 MALFORMED " : "40 ");
+        assert_false(stream->is_reading);
+        sweep_after(100);
+        stream_finish(stream);
+        assert_is_told_after(STREAM_LINGER_MS - 100, "closed ");
+    }
+}
+
+static void without_memory_for_a_part_of_a_frame_it_is_refused(void **state)
+{
+    (void)state;
+    fault_set("realloc", 1, ENOMEM);
+    give(0, frame_put(0, 40) - 1);
+    assert_string_equal(end->told, "OVERLOADED ");
+    assert_true(counters.input_refused == 1 && counters.input_bytes == 0);
+}
+
+static void no_key_of_a_stream_stays_in_memory_that_is_freed(void **state)
+{
+    (void)state;
+    sealed_open();
+    carry(KIB);
+    assert_int_equal(counters.writes_to_sockets, 3); /* the messages of the handshake */
+    leftovers_secret_add(stream->channel->sending.key);
+    leftovers_secret_add(memcpy(shared.memo.rows->value, payload, LEFTOVERS_SECRET_BYTES));
+    ends_close();
+    stream_shared_clear(&shared);
+    assert_int_equal(leftovers_secrets_found(), 0);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, finish)
 
 int test_shell_node_streams(void);
@@ -651,6 +732,11 @@ int test_shell_node_streams(void)
         TEST(no_two_handshakes_begin_alike_and_only_a_plain_caller_is_advised),
         TEST(a_stream_that_cannot_get_through_its_handshake_ends),
         TEST(without_memory_there_are_no_streams),
+        TEST(what_a_full_socket_takes_nothing_of_waits_whole_and_no_longer_than_it_may),
+        TEST(all_that_are_late_end_in_one_sweep),
+        TEST(one_that_is_ending_is_neither_read_from_again_nor_given_more_time),
+        TEST(without_memory_for_a_part_of_a_frame_it_is_refused),
+        TEST(no_key_of_a_stream_stays_in_memory_that_is_freed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

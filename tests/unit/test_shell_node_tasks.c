@@ -11,6 +11,7 @@
 #include "node/shell/key_source.h"
 #include "node/shell/storage.h"
 #include "node/shell/task_report.h"
+#include "node/shell/verify.h"
 #include "node/store/key.h"
 #include "node/store/row.h"
 #include "tests/unit/held_world.h"
@@ -135,7 +136,7 @@ static void a_backup_goes_on_after_the_nodes_end_but_not_after_an_abort(void **s
     command(printed("tasks abort %s", task));
     held_leap(NODE_SWEEP_MAX_MS);
     held.stops_jobs = false;
-    assert_like(task_end_wait(), "aborted: *");
+    assert_string_equal(task_end_wait(), printed("aborted: %s", error_text(ERR_CANCELLED)));
     assert_false(is_there("node0/" DIRECTORY_BACKUP));
     assert_false(is_there("backups/node0/b.json"));
 }
@@ -226,6 +227,7 @@ static void a_check_of_the_store_goes_on_after_the_nodes_end(void **state)
     assert_in_range(
         task_find(core_tasks(held.nodes[0]->core), task_id_read(slice_of_text(task)))->resumed_ms,
         before_ms, wall_clock_ms());
+    file_put("node0/" DIRECTORY_VERIFIED "/CURRENT", "could not be removed then");
     held.is_still = true;
     assert_like(outcome_of("verify"), "done: *");
     assert_true(held.job_pause_ms > number_at(command("verify result"), "bytes")); /* files too */
@@ -474,6 +476,61 @@ static void what_is_wrong_with_backups_is_told_in_whichever_bytes_it_is_said(voi
                 "(*/a.json cannot be read: *,*/m[?]rz.json was altered *)");
 }
 
+static void tasks_of_several_kinds_all_go_on_after_the_nodes_end(void **state)
+{
+    (void)state;
+    node_begin("");
+    assert_like(outcome_of(backup("a")), "done: *");
+    task_give_and_stop("verify");
+    task_give_and_stop(printed("backup verify %s", at("backups")));
+    task_give_and_stop(backup("b"));
+    stop(0);
+    assert_like(names_in("node0"), "*backup-verify.task backup.task *verify.task ");
+    start(0);
+    task_end_wait();
+    assert_like(shown_at(command("tasks list"), "tasks"),
+                "({*kind:backup,*state:done,*kind:backup-verify,*state:done,*kind:verify,*state:"
+                "done,*kind:backup,*");
+    assert_string_equal(names_in("node0"), "lock node.json store ");
+}
+
+static void a_backup_to_where_none_may_lie_any_more_fails_and_leaves_nothing(void **state)
+{
+    (void)state;
+    node_begin("");
+    task_give_and_stop(backup("a"));
+    stop(0);
+    config_of(0)->backup_directory = "";
+    start(0);
+    assert_like(task_end_wait(), "failed: the node ended before it was done*");
+    assert_string_equal(names_in("node0"), "lock node.json store ");
+}
+
+static void without_memory_no_task_begins_or_goes_on(void **state)
+{
+    (void)state;
+    configure(1, ENGINE_MEMORY, printed("backup_directory: %s", place));
+    struct node *node = start(0);
+    json_t *note = json_pack("{s:s, s:s, s:i, s:b, s:{}}", "root", place, "name", "a", "keep", 0,
+                             "of_snapshot", 0, "draft");
+    bool (*const resumes[])(struct node *, json_t *) = {verify_resume, copying_backup_resume,
+                                                        copying_backup_check_resume};
+    for (unsigned i = 0; i < 2 * LENGTH_OF(resumes); i++) {
+        fault_set(MEMORY_CALLS, 1 + i % 2, ENOMEM); /* its order, or its job */
+        assert_false(resumes[i / 2](node, note));
+    }
+    json_object_del(note, "keep");
+    assert_false(copying_backup_resume(node, note));
+    json_decref(note);
+    for (unsigned i = 0; i < 2; i++) {
+        connected();
+        fault_set("calloc", 1, ENOMEM);
+        assert_int_equal(shell_client_command(&client, i == 0 ? "flush" : "datakeys").status.error,
+                         ERR_NO_MEMORY);
+    }
+    assert_string_equal(shown_at(command("tasks list"), "tasks"), "()");
+}
+
 int test_shell_node_tasks(void);
 int test_shell_node_tasks(void)
 {
@@ -494,6 +551,9 @@ int test_shell_node_tasks(void)
         TEST(data_keys_come_from_a_file_or_a_command_that_ends_well),
         TEST(a_check_of_backups_that_is_aborted_calls_none_of_them_whole),
         TEST(what_is_wrong_with_backups_is_told_in_whichever_bytes_it_is_said),
+        TEST(tasks_of_several_kinds_all_go_on_after_the_nodes_end),
+        TEST(a_backup_to_where_none_may_lie_any_more_fails_and_leaves_nothing),
+        TEST(without_memory_no_task_begins_or_goes_on),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

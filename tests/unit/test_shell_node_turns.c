@@ -2,7 +2,9 @@
  * comes of its effects. The test asks for those in the core's place. */
 #include <inttypes.h>
 
+#include "node/shell/job.h"
 #include "node/store/key.h"
+#include "node/store/row.h"
 #include "proto/codec.h"
 #include "proto/request.h"
 #include "tests/unit/held_world.h"
@@ -70,6 +72,7 @@ static void every_option_reaches_the_part_that_it_is_for(void **state)
         {core->quotas.rate[QUOTA_CLAIMED][QUOTA_REQUESTS], config->user_claims_per_h},
         {core->log_incarnation, log_incarnation_of(&node->directory.identity)},
         {core->wakes_devices, true},
+        {node->core_memory.has_tables, true},
         {core->notes_acts || core->is_unsettled || core->is_rebuilding, false},
         {intake->batch_bytes, config->batch_max_bytes},
         {intake->reads, config->reads_queued_max},
@@ -357,11 +360,12 @@ static void a_request_that_nothing_answers_is_given_up_in_its_time(void **state)
     assert_int_equal(shell_client_ask(&client, &hello).type, MESSAGE_WELCOME);
     held.stops_commits = held.is_still = true;
     shell_client_send(&client, &fanout, 1);
-    UNTIL(node->requests.count == 1);
+    shell_client_send(&client, &fanout, 2);
+    UNTIL(node->requests.count == 2);
     held_leap(node->request_patience_ms);
     assert_int_equal(node->counters.requests_abandoned, 0);
     held_leap(NODE_SWEEP_MAX_MS);
-    assert_int_equal(node->counters.requests_abandoned, 1);
+    assert_int_equal(node->counters.requests_abandoned, 2);
 }
 
 static void a_request_is_answered_once_and_only_to_one_who_is_there(void **state)
@@ -386,6 +390,131 @@ static void a_request_is_answered_once_and_only_to_one_who_is_there(void **state
     assert_null(strstr(file_text("audit"), "FORBIDDEN"));
 }
 
+static void a_side_that_has_no_place_left_is_refused_and_the_core_hears_nothing(void **state)
+{
+    (void)state;
+    const struct id user = {{1}};
+    const struct {
+        enum peer_role role;
+        enum intake_side side;
+        struct message asked;
+    } sides[] = {
+        {ROLE_CLIENT, INTAKE_CLIENTS, {MESSAGE_HISTORY_READ, .history_read.conversation = user}},
+        {ROLE_NODE, INTAKE_NODES, {MESSAGE_COMPARE, .compare.topology_version = 1}},
+        {ROLE_ADMINISTRATOR,
+         INTAKE_ADMINISTRATION,
+         {MESSAGE_ADMIN, .admin.command = slice_of_text("drain")}}};
+    configure(2, ENGINE_MEMORY, "");
+    node = start(0);
+    held.stepped = request_hear;
+    given_count = 0;
+    for (size_t i = 0; i < LENGTH_OF(sides); i++) {
+        const struct message hello = shell_hello(sides[i].role, 1);
+        struct intake_side_limits *limits = &node->intake.limits.sides[sides[i].side];
+        shell_client_open(&client, cluster.nodes[0].port);
+        assert_int_equal(shell_client_ask(&client, &hello).type, MESSAGE_WELCOME);
+        limits->requests = limits->connections = 0;
+        assert_int_equal(refusal_of(&sides[i].asked, 5, 0), ERR_OVERLOADED);
+        assert_int_equal(node->counters.requests_refused, i + 1);
+        client_leave();
+        shell_client_open(&client, cluster.nodes[0].port);
+        assert_int_equal(shell_client_ask(&client, &hello).status.error, ERR_OVERLOADED);
+        assert_false(shell_client_receive(&client, &(struct message){0}, NULL));
+        assert_int_equal(node->counters.connections_refused, i + 1);
+        client_leave();
+    }
+    assert_true(given_count == 0 && node->counters.frames_unexpected == 0 &&
+                node->mode == NODE_NORMAL);
+}
+
+static void a_read_whose_outcome_finds_no_memory_is_made_later_or_told_as_lost(void **state)
+{
+    (void)state;
+    static struct effect reads[TURN_OUTCOMES_FIRST + 1];
+    rows_begin();
+    for (unsigned i = 0; i < LENGTH_OF(reads); i++) {
+        reads[i] = read_of(i, 2, 1);
+    }
+    fault_set("realloc", 1, ENOMEM);
+    assert_like(carried_out(reads, LENGTH_OF(reads)), "0:1c * 63:1c ");
+    threads_wait();
+    assert_like(outcomes, "0:1c * 63:1c 64:1c ");
+    reads[TURN_OUTCOMES_FIRST].read.query.limit_bytes = TURN_SCRATCH_BYTES;
+    node->intake.limits.reads = 0;
+    fault_set("realloc", 1, ENOMEM);
+    assert_like(carried_out(reads, LENGTH_OF(reads)), "0:1c * 63:1c ");
+    assert_int_equal(logged("ERROR read_lost: *"), 1);
+}
+
+static void a_row_is_merged_and_dropped_and_its_key_counts_as_written(void **state)
+{
+    (void)state;
+    const struct key_bytes key =
+        row_key_encode(&(struct row_key){.table = TABLE_MESSAGE, .clustering_size = ID_BYTES});
+    const struct slice row = slice_of((const uint8_t[]){ROW_FORMAT}, 1);
+    const struct effect writes[] = {{EFFECT_MERGE, .write = {key_slice(&key), row}},
+                                    {EFFECT_DROP, .write.key = key_slice(&key)}};
+    const struct event nothing = {.type = EVENT_DISK};
+    struct arena arena;
+    struct slice found;
+    rows_begin();
+    held.is_still = false;
+    arena_init(&arena, memory_system(), MIB);
+    for (unsigned i = 0; i < 2; i++) {
+        turn_event(node, &nothing);
+        const uint64_t waiting = node->intake.batch_bytes, taken = node->disk.taken_bytes;
+        held.effects = &writes[i];
+        held.effect_count = 1;
+        turn_event(node, &nothing);
+        assert_int_equal(node->intake.batch_bytes - waiting, key.size + 1u - i);
+        assert_int_equal(node->disk.taken_bytes - taken, key.size + 1u - i);
+        assert_int_equal(message_send("it is committed with this"), COLUMBA_OK);
+        assert_int_equal(node->engine->table->get(node->engine, SPACE_ROWS, TIER_ALL,
+                                                  key_slice(&key), &arena, &found),
+                         i == 0 ? COLUMBA_OK : ERR_NOT_FOUND);
+    }
+    arena_clear(&arena);
+}
+
+static unsigned commits_told;
+
+static void commit_hear(const struct event *event)
+{
+    if (event->type == EVENT_COMMITTED) {
+        assert_int_not_equal(event->committed.batch, 0);
+        commits_told += event->committed.error == COLUMBA_OK;
+    }
+}
+
+static void a_periodic_sync_that_fails_stops_the_node_and_is_no_commit(void **state)
+{
+    (void)state;
+    configure(1, ENGINE_MEMORY, "commit_sync: periodic\ncommit_sync_interval: 50ms");
+    commits_told = 0;
+    held.stepped = commit_hear;
+    held.sync_error = ERR_IO;
+    node = start(0);
+    turn_begin(node);
+    assert_non_null(task_begin(core_tasks(node->core), TASK_SNAPSHOT, node->turn.unix_ms));
+    UNTIL(has_ended(0));
+    assert_int_equal(logged("ERROR commit_failed: writing to *"), 1);
+    assert_true(node->has_failed);
+    assert_int_equal(node->counters.commits, commits_told);
+}
+
+static void gossip_is_not_starved_by_turns_between_which_no_timer_fires(void **state)
+{
+    (void)state;
+    configure(2, ENGINE_MEMORY, "");
+    node = start(0);
+    const uint64_t sent = node->counters.gossip_sent;
+    held.nodes[0] = NULL;
+    held_leap(5000);
+    held.nodes[0] = node;
+    carried_out(NULL, 0);
+    assert_true(node->counters.gossip_sent > sent);
+}
+
 int test_shell_node_turns(void);
 int test_shell_node_turns(void)
 {
@@ -399,6 +528,11 @@ int test_shell_node_turns(void)
         TEST(other_reads_are_answered_later_or_refused_and_say_what_went_wrong),
         TEST(a_request_that_nothing_answers_is_given_up_in_its_time),
         TEST(a_request_is_answered_once_and_only_to_one_who_is_there),
+        TEST(a_side_that_has_no_place_left_is_refused_and_the_core_hears_nothing),
+        TEST(a_read_whose_outcome_finds_no_memory_is_made_later_or_told_as_lost),
+        TEST(a_row_is_merged_and_dropped_and_its_key_counts_as_written),
+        TEST(a_periodic_sync_that_fails_stops_the_node_and_is_no_commit),
+        TEST(gossip_is_not_starved_by_turns_between_which_no_timer_fires),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
