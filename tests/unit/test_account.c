@@ -31,7 +31,8 @@ WRAPPED(struct passwd *, getpwnam, const char *name)
 {
     static char home[] = "/dovecote";
     static struct passwd dove = {.pw_uid = DOVE, .pw_gid = DOVE + 1, .pw_dir = home};
-    return strcmp(name, "dove") == 0 ? &dove : NULL;
+    static struct passwd root = {.pw_gid = DOVE + 1, .pw_dir = home};
+    return strcmp(name, "dove") == 0 ? &dove : strcmp(name, "root") == 0 ? &root : NULL;
 }
 
 WRAPPED(uid_t, getuid, void)
@@ -47,7 +48,7 @@ WRAPPED(uid_t, geteuid, void)
 WRAPPED(int, initgroups, const char *name, gid_t group)
 {
     process.has_groups = process.effective == 0 && !process.refuses_groups &&
-                         strcmp(name, "dove") == 0 && group == DOVE + 1;
+                         __wrap_getpwnam(name) != NULL && group == DOVE + 1;
     errno = EPERM;
     return process.has_groups ? 0 : -1;
 }
@@ -96,6 +97,7 @@ static void who_cannot_become_the_user_for_good_is_told_why(void **state)
     } cases[] = {
         {"", {.real = 5, .effective = 5}, ""},
         {"dove", {.real = DOVE, .effective = DOVE}, ""},
+        {"root", {.real = 5}, ""},
         {"crow", {.real = 0}, "user crow: this machine has no such user"},
         {"dove", {.real = 5, .effective = 5}, "user dove: only root can become another user"},
         {"dove", {.refuses_groups = true}, "user dove: Operation not permitted"},

@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -258,6 +259,41 @@ static void a_program_that_cannot_be_started_ends_as_in_a_shell(void **state)
     runner_stop(&runner);
 }
 
+static void without_descriptors_there_is_no_runner(void **state)
+{
+    (void)state;
+    struct runner runner;
+    struct rlimit usual;
+    assert_int_equal(getrlimit(RLIMIT_NOFILE, &usual), 0);
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &(struct rlimit){0, usual.rlim_max}), 0);
+    const bool is_started = runner_start(&runner, "true");
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &usual), 0);
+    assert_true(!is_started && errno == EMFILE);
+}
+
+static void what_a_program_that_has_ended_left_running_is_not_ended(void **state)
+{
+    (void)state;
+    int status;
+    char line[32];
+    struct watched watched = watched_begin("exec 8<&0; (read line <&8; echo still >&9) &");
+    assert_int_equal(state_at_last(&watched.runner, &status), RUNNER_ENDED);
+    runner_stop(&watched.runner);
+    assert_int_equal(waitpid(watched.runner_pid, &status, 0), watched.runner_pid);
+    close(watched.input);
+    assert_int_equal(read(watched.output, line, sizeof line), strlen("still\n"));
+    close(watched.output);
+}
+
+static void the_end_of_a_program_that_had_to_give_way_is_not_the_next_ones(void **state)
+{
+    (void)state;
+    struct watched watched = watched_begin("read code; exit $code");
+    assert_int_equal(status_after(&watched.runner, "7\n"), 7 << 8);
+    assert_true(read(watched.output, (char[32]){0}, 32) > 0);
+    assert_int_equal(watched_end(&watched), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -272,6 +308,9 @@ int main(void)
         cmocka_unit_test(a_program_has_the_signals_that_programs_usually_have),
         cmocka_unit_test(the_end_of_an_earlier_program_is_not_taken_for_this_ones),
         cmocka_unit_test(a_program_that_cannot_be_started_ends_as_in_a_shell),
+        cmocka_unit_test(without_descriptors_there_is_no_runner),
+        cmocka_unit_test(what_a_program_that_has_ended_left_running_is_not_ended),
+        cmocka_unit_test(the_end_of_a_program_that_had_to_give_way_is_not_the_next_ones),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -298,9 +298,13 @@ static void what_cannot_be_right_in_node_json_is_refused(void **state)
         {"directory_id", "1"},
         {"directory_id", "\"00000000-0000-0000-0000-000000000000\""},
         {"accepts_loss", NULL},
+        {"accepts_loss", "1"},
+        {"is_admitted", NULL},
         {"is_admitted", "1"},
         {"known", NULL},
         {"known", "[]"},
+        {"known", "{\"01000000-0000-0000-0000-000000000000\": "
+                  "\"01000000-0000-0000-0000-000000000000\", \"x\": 7}"},
         {"known", "{\"x\": \"y\"}"},
         {"known", "{\"01000000-0000-0000-0000-000000000000\": 7}"},
         {"known", "{\"01000000-0000-0000-0000-000000000000\": \"y\"}"},

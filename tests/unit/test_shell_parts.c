@@ -329,6 +329,52 @@ static void a_store_is_written_anew_only_where_others_have_its_rows(void **state
     assert_false(mending_is_possible(&node));
 }
 
+/* Whether the kernel was asked for huge pages there. */
+static bool wants_huge_pages(const void *block)
+{
+    char line[512];
+    bool is_there = false, wants = false;
+    FILE *maps = fopen("/proc/self/smaps", "r");
+    for (unsigned long begin, end; fgets(line, sizeof line, maps) != NULL;) {
+        if (sscanf(line, "%lx-%lx ", &begin, &end) == 2) {
+            is_there = begin <= (uintptr_t)block && (uintptr_t)block < end;
+        }
+        wants |= is_there && strncmp(line, "VmFlags:", 8) == 0 && strstr(line, " hg") != NULL;
+    }
+    fclose(maps);
+    return wants;
+}
+
+static void only_the_large_tables_of_a_core_lie_on_huge_pages(void **state)
+{
+    (void)state;
+    static const size_t sizes[] = {HUGE_PAGE_BYTES - 1, HUGE_PAGE_BYTES, 3 * HUGE_PAGE_BYTES,
+                                   HUGE_PAGE_BYTES};
+    const bool has_any = access("/sys/kernel/mm/transparent_hugepage", F_OK) == 0;
+    struct core_memory core = {.has_tables = true};
+    uint8_t *blocks[4];
+    core_memory_init(&core);
+    for (size_t i = 0; i < 4; i++) {
+        const bool is_table = i == 1 || i == 2;
+        blocks[i] = core.memory.allocate(&core.memory, sizes[i]);
+        blocks[i][sizes[i] - 1] = 1;
+        assert_true(!is_table || (uintptr_t)blocks[i] % HUGE_PAGE_BYTES == 0);
+        assert_int_equal(wants_huge_pages(blocks[i] + sizes[i] - 1), is_table && has_any);
+        core.has_tables = i == 2;
+    }
+    for (size_t i = 0; i < 4; i++) {
+        core.memory.release(&core.memory, blocks[i]);
+    }
+}
+
+static void a_load_is_not_measured_over_no_time(void **state)
+{
+    (void)state;
+    struct pace pace = {.window_began_ns = 5, .load_permille = 700};
+    pace_measure(&pace, 5, 9);
+    assert_int_equal(pace.load_permille, 700);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -344,6 +390,8 @@ int main(void)
         cmocka_unit_test(open_files_are_raised_to_the_most_and_it_is_told_what_would_do),
         cmocka_unit_test(either_row_that_a_start_needs_is_found_to_have_rotted),
         cmocka_unit_test(a_store_is_written_anew_only_where_others_have_its_rows),
+        cmocka_unit_test(only_the_large_tables_of_a_core_lie_on_huge_pages),
+        cmocka_unit_test(a_load_is_not_measured_over_no_time),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
