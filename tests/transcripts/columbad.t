@@ -70,6 +70,11 @@ go without.
   $ columbad -c b.yaml --check-config
   ! columbad: b.yaml: data centre ?x keeps 3 replicas but has 2 nodes: quorums are counted from 3
   ! b.yaml: the configuration is valid
+  $ with nodes: "$(for i in {1..4}; do echo "- {name: a${i#4}, address: 127.0.0.$i, datacenter: d$((i % 2))}"; done)"
+  $ columbad -c b.yaml --check-config
+  ! columbad: b.yaml: data centre d0 keeps 3 replicas but has 2 nodes: quorums are counted from 3
+  ! columbad: b.yaml: data centre d1 keeps 3 replicas but has 2 nodes: quorums are counted from 3
+  ! b.yaml: the configuration is valid
   $ with nodes: "$(for i in {1..257}; do echo "- {name: a${i#257}, address: 127.0.0.1:$i, rack: r$i}"; done)"
   $ sed -i 's/^num_tokens.*/num_tokens: 1/' b.yaml; columbad -c b.yaml --check-config
   ! columbad: b.yaml: cluster "columba" has more than 256 racks
@@ -110,6 +115,10 @@ A node that cannot start says why in its log, which may be for programs.
   $ echo '{' >data/node.json; briefly -c a.yaml
   ! <now> ERROR start_failed: data directory data: node.json is damaged (*); bring back a copy of it (glob)
   [2]
+
+It is in its sandbox before it reads its data, unless sanitizers have to look into it.
+
+  $ grep -q ' sandbox: ' said || grep -qE '__[amt]san_init' "$(type -P columbad)"
 
 --print-config shows what is in effect, and without a file the defaults. Operators rely on these, and
 on what each option may be.

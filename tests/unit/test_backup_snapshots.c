@@ -215,12 +215,14 @@ static void keys_are_told_of_all_snapshots_and_all_nodes_backups_or_not_at_all(v
                                   .backup_directory = strdupa(at("root"))};
     assert_true(snapshot("one") == COLUMBA_OK && snapshot("two") == COLUMBA_OK);
     make("a");
-    order.node = "n2";
     make("b");
+    order.node = "n2";
+    make("c");
+    make("d");
     for (unsigned k = 1; fault_is_due("fopen", k, EIO); k++) {
         json_t *report = key_use_report(&config, at("data/store"));
         assert_like(shown_at(report, "keys/plain"),
-                    fault_end() != NULL ? "" : "{backups:([ab],[ab]),*,snapshots:(one,two),*");
+                    fault_end() != NULL ? "" : "{backups:(?,?,?,?),*,snapshots:(one,two),*");
         json_decref(report);
     }
 }

@@ -97,6 +97,7 @@ static void a_start_that_fails_anywhere_says_why_and_leaves_nothing_open(void **
     stop(0);
     assert_true(tree_remove(at("node0")));
     start_sweep("open pwrite ftruncate rename get", EIO);
+    start_sweep("mkdir", EROFS);
     start_sweep("pthread_create batch_create", ENOMEM);
     for (unsigned k = 1; k <= 2; k++) { /* the audit log, and the lock */
         fault_set("open", k, FAULT_DESCRIPTOR_0);

@@ -173,11 +173,12 @@ static void what_is_no_request_is_counted_by_its_kind(void **state)
         client_leave();
         (cases[i].greets ? shell_client_connect : shell_client_open)(&client,
                                                                      cluster.nodes[0].port);
-        *cases[i].counter = 0;
+        node->counters.frames_malformed = *cases[i].counter = 0;
         shell_frame_header(frame, cases[i].type, cases[i].payload);
         shell_client_write(&client, frame, FRAME_HEADER_BYTES + cases[i].payload.size);
         assert_int_equal(answer_take().status.error, cases[i].error);
         assert_int_equal(*cases[i].counter, 1);
+        assert_int_equal(node->counters.frames_malformed, cases[i].error == ERR_MALFORMED);
         assert_int_equal(newest_connection()->stream.state == STREAM_OPEN, i == 0);
     }
     client_leave();
@@ -699,6 +700,14 @@ static void a_busy_node_that_is_drained_neither_rests_nor_lets_batches_grow(void
     assert_int_equal(held.rested_ns, 0);
 }
 
+static void a_message_for_which_there_is_no_memory_is_too_large_and_not_malformed(void **state)
+{
+    (void)state;
+    node_begin("");
+    node->decode_arena.cap_bytes = 0;
+    assert_int_equal(shell_client_command(&client, "hints list").status.error, ERR_TOO_LARGE);
+}
+
 int test_shell_node_connections(void);
 int test_shell_node_connections(void)
 {
@@ -727,6 +736,7 @@ int test_shell_node_connections(void)
         TEST(while_memory_is_short_one_who_takes_nothing_is_not_read_from_within_his_own_limit),
         TEST(a_request_counts_from_its_coming_to_its_answer_and_a_commit_from_its_handing),
         TEST(a_busy_node_that_is_drained_neither_rests_nor_lets_batches_grow),
+        TEST(a_message_for_which_there_is_no_memory_is_too_large_and_not_malformed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

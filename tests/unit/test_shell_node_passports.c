@@ -445,6 +445,9 @@ static void strangers_do_not_crowd_the_refusals_of_users_out_of_the_audit_log(vo
                     printed("*\"who\":\"%s\",*\"act\":\"INBOX_READ\",\"error\":\"FORBIDDEN\"*",
                             is_token ? "token" : "user"));
         assert_int_equal(node->counters.requests_forbidden, is_token + 1);
+        assert_int_equal(ping_error(&client), COLUMBA_OK);
+        assert_int_equal(node->requests.count + node->latencies.of[LATENCY_READ].count,
+                         1); /* the user's */
         client_leave();
     }
 }
@@ -535,6 +538,26 @@ static void no_key_of_a_node_stays_in_memory_that_is_freed(void **state)
     assert_int_equal(leftovers_secrets_found(), 0);
 }
 
+static void a_call_that_is_answered_with_another_nodes_certificate_ends_at_once(void **state)
+{
+    (void)state;
+    const struct identity other = sealed_node("node2");
+    node_begin("");
+    struct peer *peer = &node->peers[!node->self];
+    UNTIL(peer->state == PEER_WAITING);
+    const int listening = shell_socket_bound(INADDR_LOOPBACK, cluster.nodes[1].port);
+    assert_int_equal(listen(listening, 1), 0);
+    peer_greeted(node, peer->index);
+    shell_client_adopt(&client, accept(listening, NULL, NULL));
+    close(listening);
+    UNTIL(peer->state == PEER_GREETING);
+    peers_review(node); /* it has shown none yet */
+    client.sealed = sealed_answer(client.socket, &other);
+    shell_client_send(&client, &(struct message){MESSAGE_STATUS, .status.error = ERR_WIPED}, 0);
+    UNTIL(peer->state == PEER_WAITING);
+    assert_false(node->is_wiped);
+}
+
 int test_shell_node_passports(void);
 int test_shell_node_passports(void)
 {
@@ -559,6 +582,7 @@ int test_shell_node_passports(void)
         TEST(a_node_that_joins_has_to_show_the_certificate_of_its_own_name),
         TEST(without_memory_for_a_channel_no_connection_is_plain_instead),
         TEST(no_key_of_a_node_stays_in_memory_that_is_freed),
+        TEST(a_call_that_is_answered_with_another_nodes_certificate_ends_at_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

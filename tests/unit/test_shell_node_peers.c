@@ -176,6 +176,7 @@ static void a_call_that_is_not_welcomed_ends_and_the_log_says_why(void **state)
         call_answer(cases[i].answer);
         assert_is_unreachable(cases[i].why);
     }
+    assert_int_equal(node->counters.peers_wiped, 1); /* no directory of another is looked at */
     call_take();
     assert_int_equal(peer->stream.deadline_ms, uv_hrtime() / 1000000 + 2000);
     held_leap(2000);
@@ -387,6 +388,19 @@ static void a_greeting_tells_by_which_version_of_the_ring_its_node_works(void **
     assert_false(core_config_of(node->core)->is_unsettled);
 }
 
+static void a_node_that_greets_with_another_directory_gets_no_place_and_is_not_believed(
+    void **state)
+{
+    (void)state;
+    struct message hello = shell_hello(ROLE_NODE, 1);
+    hello.hello.topology_version = 7;
+    node_begin((struct node_options){0});
+    assert_like(verdict_on(1, false), "OK: ");
+    shell_client_open(&client, cluster.nodes[0].port);
+    assert_int_equal(shell_client_ask(&client, &hello).status.error, ERR_WIPED);
+    assert_true(node->intake.sides[INTAKE_NODES].connections == 0 && node->ring.keeper.newest == 1);
+}
+
 #define PEER_TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int test_shell_node_peers(void);
@@ -403,6 +417,7 @@ int test_shell_node_peers(void)
         PEER_TEST(a_new_directory_is_refused_with_its_reason_and_the_log_does_not_fill),
         PEER_TEST(a_write_that_fails_is_news_to_the_core_within_its_turn),
         PEER_TEST(a_greeting_tells_by_which_version_of_the_ring_its_node_works),
+        PEER_TEST(a_node_that_greets_with_another_directory_gets_no_place_and_is_not_believed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -441,6 +441,19 @@ static void a_line_that_comes_meanwhile_does_not_shorten_the_wait_and_goes_with_
     assert_int_equal(serve(200), 1); /* without a pause */
 }
 
+static void a_program_that_has_ended_is_not_waited_for_by_what_keeps_its_input_open(void **state)
+{
+    (void)state;
+    command_begin("exec 8<&0 9<gate; read line <&9 &");
+    assert_int_equal(mkfifo(at("gate"), 0600), 0);
+    service = open(at("gate"), O_RDWR | O_CLOEXEC); /* until the test ends */
+    held.is_still = true;
+    lines_add('a', PUSHER_BATCH_LINES - 1);
+    end_add('a');
+    assert_hands_after(PUSHER_GATHER_MS);
+    UNTIL(strcmp(ends, "a+") == 0);
+}
+
 #define PUSH_TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int test_shell_node_pushes(void);
@@ -461,6 +474,7 @@ int test_shell_node_pushes(void)
         PUSH_TEST(a_program_does_not_keep_the_node_from_ending),
         PUSH_TEST(a_message_for_whose_line_there_is_no_memory_is_not_done),
         PUSH_TEST(a_line_that_comes_meanwhile_does_not_shorten_the_wait_and_goes_with_the_others),
+        PUSH_TEST(a_program_that_has_ended_is_not_waited_for_by_what_keeps_its_input_open),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

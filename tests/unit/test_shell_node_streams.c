@@ -593,6 +593,7 @@ static void no_two_handshakes_begin_alike_and_only_a_plain_caller_is_advised(voi
     }
     give(0, frame_put(0, 40));
     assert_like(text, "this node takes encrypted connections only*");
+    assert_null(stream->channel); /* so that it can be told in the plain */
     give_to(&ends[1], 0, frame_put(0, 40));
     assert_string_equal(text, channel_result_text(CHANNEL_PLAIN));
     assert_int_equal(counters.channels_refused, 2);
@@ -611,6 +612,7 @@ static void a_stream_that_cannot_get_through_its_handshake_ends(void **state)
     assert_int_equal(shutdown(end->far, SHUT_RD), 0);
     give(0, size);
     assert_like(end->told, "UNTRUSTED *");
+    assert_string_equal(text, channel_result_text(CHANNEL_UNKNOWN));
 
     sealed_open();
     shared.options.input_max_bytes = 9;

@@ -531,6 +531,19 @@ static void without_memory_no_task_begins_or_goes_on(void **state)
     assert_string_equal(shown_at(command("tasks list"), "tasks"), "()");
 }
 
+static void a_check_of_the_store_that_is_aborted_has_no_result(void **state)
+{
+    (void)state;
+    node_begin("");
+    task_give_and_stop("verify");
+    command(printed("tasks abort %s", task));
+    held_leap(NODE_SWEEP_MAX_MS);
+    held.stops_jobs = false;
+    assert_like(task_end_wait(), "aborted: * could not be read to its end: *");
+    assert_int_equal(shell_client_command(connected(), "verify result").type, MESSAGE_STATUS);
+    assert_string_equal(names_in("node0"), "lock node.json store ");
+}
+
 int test_shell_node_tasks(void);
 int test_shell_node_tasks(void)
 {
@@ -554,6 +567,7 @@ int test_shell_node_tasks(void)
         TEST(tasks_of_several_kinds_all_go_on_after_the_nodes_end),
         TEST(a_backup_to_where_none_may_lie_any_more_fails_and_leaves_nothing),
         TEST(without_memory_no_task_begins_or_goes_on),
+        TEST(a_check_of_the_store_that_is_aborted_has_no_result),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -366,6 +366,9 @@ static void a_request_that_nothing_answers_is_given_up_in_its_time(void **state)
     assert_int_equal(node->counters.requests_abandoned, 0);
     held_leap(NODE_SWEEP_MAX_MS);
     assert_int_equal(node->counters.requests_abandoned, 2);
+    struct message answer;
+    assert_true(shell_client_receive(&client, &answer, NULL));
+    assert_true(answer.status.error == ERR_OUTCOME_UNKNOWN && node->requests.count == 0);
 }
 
 static void a_request_is_answered_once_and_only_to_one_who_is_there(void **state)

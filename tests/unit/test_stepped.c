@@ -107,6 +107,8 @@ static const char *const nonsense[] = {"ring chat chat",
                                        "move node0 /",
                                        "move node0 :",
                                        "move node0 4294967301",
+                                       "move node0 1/",
+                                       "repair ",
                                        "move node0 18446744073709551621",
                                        "move node0",
                                        "alter replication a=1,b=1,b=2",
@@ -534,6 +536,10 @@ static void without_memory_a_node_starts_or_says_why_not(void **state)
             of_gossip += strstr(problem, "gossip cannot start: ") == problem;
             of_revoked +=
                 strcmp(problem, text_of("revoked %s: %s", path, error_text(ERR_NO_MEMORY))) == 0;
+        } else if (stepped.nodes[0].node != NULL) { /* then it lacks nothing */
+            const struct node *node = stepped.nodes[0].node;
+            assert_non_null(node->gossiper.datagrams);
+            assert_true(node->requests.places != NULL && node->streams.read_buffer != NULL);
         }
     }
     stepped.failing_allocation = 0;
@@ -710,13 +716,14 @@ int main(void)
         STEPPED_TEST(a_plan_tells_how_much_would_move_and_for_how_long),
         STEPPED_TEST(what_changes_something_is_written_down_and_questions_are_not),
         STEPPED_TEST(data_keys_are_told_if_the_files_can_be_read),
+        STEPPED_TEST(without_memory_a_ring_is_changed_as_it_was_asked_for_or_not_at_all),
+        STEPPED_TEST(without_memory_a_node_starts_by_the_agreed_ring_or_not_at_all),
+        /* From here on JSON may lack memory, too. */
         STEPPED_TEST(without_memory_a_command_is_refused_and_not_forgotten),
         STEPPED_TEST(without_memory_a_node_starts_or_says_why_not),
         STEPPED_TEST(the_load_is_told_every_five_seconds),
         STEPPED_TEST(what_waits_for_the_disk_is_shown),
         STEPPED_TEST(what_others_do_not_take_is_shown),
-        STEPPED_TEST(without_memory_a_ring_is_changed_as_it_was_asked_for_or_not_at_all),
-        STEPPED_TEST(without_memory_a_node_starts_by_the_agreed_ring_or_not_at_all),
         STEPPED_TEST(each_data_centre_that_lacks_nodes_is_told),
         STEPPED_TEST(a_plan_goes_by_the_loads_that_are_known),
     };

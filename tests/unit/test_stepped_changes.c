@@ -80,12 +80,14 @@ static void a_node_leaves_step_by_step_and_for_good(void **state)
     assert_int_equal(logged(0, "cannot be written"), 0);
 
     const struct message hello = shell_hello(ROLE_NODE, 3);
+    const unsigned refused = logged(0, "greeting_refused");
     shell_client_open(&client, stepped.nodes[0].port);
     answer = shell_client_ask(&client, &hello);
     assert_true(answer.type == MESSAGE_WELCOME && answer.welcome.document.size > 0);
     const uint64_t told_ms = stepped_now_ms();
     assert_false(shell_client_receive(&client, &answer, NULL));
     assert_int_equal(stepped_now_ms(), told_ms);
+    assert_int_equal(logged(0, "greeting_refused"), refused); /* it is no stranger */
     shell_client_close(&client);
 }
 
@@ -182,6 +184,7 @@ static void a_keyspace_comes_changes_and_goes(void **state)
     /* What moves no range does not wait for a node that is away. */
     stepped_stop(2);
     expect(0, "keyspace alter other replication dc1=3", "UNAVAILABLE: the ring cannot be changed");
+    expect(0, "keyspace create third replication dc1=2 --dry-run", "{'moves': []}");
     expect(0, "keyspace alter other retention 3650d --dry-run", "{'moves': []}");
     expect(0, "keyspace alter other retention 0", "{'version': 3}");
     await(0, "keyspace describe other", "{'retention_s': 0, 'write_consistency': 'ALL'}");

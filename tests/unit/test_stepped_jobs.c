@@ -346,6 +346,7 @@ static void a_node_is_drained_once_and_says_how_long_that_took(void **state)
     stepped_release();
     stepped_answer_is(&client, "{'done': true, 'elapsed_ms': 300, 'requests_left': 0}");
     expect(0, "drain", "{'done': true}");
+    expect(0, "drain", "{'done': true}");
     assert_int_equal(flushes, 2);
     const int64_t turns = number_in(0, "info", "shell.turns");
     stepped_pass(100 * DRAIN_POLL_MS); /* it rests */
@@ -511,6 +512,38 @@ static void work_that_has_passed_over_more_than_it_has_told_of_has_no_pace_yet(v
     expect(0, "tasks show 1.1", "{'done': 0, 'per_s': 0.0}");
 }
 
+static enum columba_error heeding_work(struct job *job)
+{
+    while (job_advance(job, 0, 0)) {
+        usleep(200);
+    }
+    return ERR_CANCELLED;
+}
+
+static void the_end_of_one_task_does_not_make_a_node_wait_for_ever_for_another(void **state)
+{
+    (void)state;
+    node_begin("");
+    struct node *node = stepped.nodes[0].node;
+    expect(0, "compact", "{'task': '1.1'}");
+    stepped_pass(0);
+    assert_non_null(job_start(node, TASK_NONE, heeding_work, NULL, NULL, NULL));
+    node->end(node);
+    stepped_pass(0);
+    assert_true(uv_is_active((uv_handle_t *)&node->jobs_end));
+}
+
+static void work_that_gets_done_as_the_node_ends_is_not_told_as_failed_afterwards(void **state)
+{
+    (void)state;
+    node_begin("");
+    slow_work_begin();
+    stop_while_it_stands();
+    assert_int_equal(stepped_start(0), COLUMBA_OK);
+    stepped_release();
+    expect(0, "tasks show 1.1", "{'state': 'done'}");
+}
+
 int test_stepped_jobs(void)
 {
     const struct CMUnitTest tests[] = {
@@ -535,6 +568,8 @@ int test_stepped_jobs(void)
         STEPPED_TEST(a_node_that_is_stopped_twice_while_it_flushes_is_not_said_to_be_drained),
         STEPPED_TEST(who_has_ordered_a_drain_is_answered_though_the_node_is_stopped_meanwhile),
         STEPPED_TEST(work_that_has_passed_over_more_than_it_has_told_of_has_no_pace_yet),
+        STEPPED_TEST(the_end_of_one_task_does_not_make_a_node_wait_for_ever_for_another),
+        STEPPED_TEST(work_that_gets_done_as_the_node_ends_is_not_told_as_failed_afterwards),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

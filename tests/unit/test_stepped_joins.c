@@ -139,6 +139,7 @@ static void a_node_takes_the_place_of_one_that_is_gone(void **state)
     start_fails(3, ERR_CONFIGURATION, "the node whose place is to be taken is alive");
     expect(0, "topology join node3 127.0.0.1 9 dc1 r2 4 node9", "INVALID: ~is not part of the");
     expect(0, "topology join node0 127.0.0.1 9 dc1 r0 4 node0", "UNAVAILABLE: a node of this name");
+    expect(0, "topology join node1 127.0.0.1 9 dc1 r1 4 node1", "UNAVAILABLE: a node of this name");
     stepped_kill(2);
     await_down(2);
     expect(0, text_of("topology join node2 127.0.0.1 %u dc1 r2 4 node2", stepped.nodes[2].port),

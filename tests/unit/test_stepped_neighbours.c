@@ -327,9 +327,11 @@ static void a_stranger_is_named_unless_it_knows_a_newer_ring(void **state)
     hello_is_refused(&hello, "WRONG_CLUSTER: this node is not in the receiver's list");
     assert_int_equal(logged(0, "greeting_refused: 127.0.0.1:"), 1);
     assert_int_equal(logged(0, text_of("greeted as the node with host id %s and", host)), 1);
+    hello.hello.cluster_name.size = 0; /* only others than nodes may take any */
+    hello_is_refused(&hello, "WRONG_CLUSTER: the node that was asked belongs to");
     hello.hello.protocol_min = hello.hello.protocol_max = PROTOCOL_VERSION_MAX + 1;
     hello_is_refused(&hello, "PROTOCOL_VERSION: ");
-    expect(0, "info", "{'shell': {'frames_wrong_version': 1, 'frames_wrong_cluster': 1}}");
+    expect(0, "info", "{'shell': {'frames_wrong_version': 1, 'frames_wrong_cluster': 2}}");
 }
 
 /* Neither could ask the other when it started. */
@@ -388,6 +390,7 @@ static void a_node_does_not_start_without_knowing_who_is_revoked(void **state)
     assert_int_equal(stepped_start(0), COLUMBA_OK);
     stepped_kill(0);
     assert_int_equal(unlink(stepped.nodes[0].config.identity), 0);
+    assert_int_equal(unlink(path), 0); /* the first thing that is wrong is told */
     start_fails(text_of("identity %s", stepped.nodes[0].config.identity));
 }
 
