@@ -727,7 +727,7 @@ static void much_is_written_in_parts_and_a_part_that_fails_ends_it(void **state)
     memset(content, 'x', sizeof content - 1);
     data_open("a", "a", ONE);
     for (unsigned i = 0; i < 80; i++) {
-        write_one(SPACE_LOCAL, local_sequence_key(LOCAL_OUTBOX, i), slice_of_text(content));
+        write_one(SPACE_LOCAL, local_sequence_key(LOCAL_OUTBOX, i % 60), slice_of_text(content));
         message_write(LAST + 1 + i, 1, content);
     }
     back_up("1");
@@ -738,8 +738,8 @@ static void much_is_written_in_parts_and_a_part_that_fails_ends_it(void **state)
     room_asked = 0;
     assert_int_equal(restored("a", ONE), COLUMBA_OK);
     assert_string_equal(fault_calls_made(), "commit commit commit flush commit ");
-    assert_int_equal(logged("restored: 80 rows, 98????? bytes*"), 1);
-    assert_int_equal(room_asked / 100000, 98);
+    assert_int_equal(logged("restored: 80 rows, 86????? bytes*"), 1);
+    assert_int_equal(room_asked / 100000, 86);
 }
 
 static void the_newest_ring_counts_whichever_node_knew_it_and_each_that_lacks_is_named(void **state)
