@@ -441,6 +441,9 @@ static void a_step_that_cannot_be_written_down_is_told_when_it_can(void **state)
     expect(0, "forgetdirectory node1", "{'done': true}");
     assert_int_equal(logged(0, "had it forgotten which data directory node1 had"), 1);
     assert_int_equal(logged(0, "ERROR ring: "), 1);
+    assert_int_equal(unlink(path), 0);
+    stepped_pass(2000);
+    assert_int_equal(access(path, F_OK), -1); /* it is not written again and again */
 }
 
 static void record_is(unsigned index, uint64_t refuses, uint64_t settled)
@@ -580,6 +583,7 @@ static void a_store_in_memory_lasts_as_long_as_the_process(void **state)
         await(0, text_of("keyspace create k%u", version), text_of("{'version': %u}", version));
         await_rest(0, version);
     }
+    assert_int_equal(logged(0, "accept_data_loss"), 0);
     assert_int_equal(logged(0, "peer_replaced"), 0); /* nobody has lost anything */
     stepped_stop(1);
     assert_int_equal(stepped_start(1), COLUMBA_OK);

@@ -351,6 +351,27 @@ static void a_node_whose_clock_is_behind_judges_a_new_directory_by_the_others_ti
         COLUMBA_OK);
 }
 
+static unsigned judgements;
+
+static bool judgement_count(const struct event *event)
+{
+    judgements += event->type == EVENT_CLOCK;
+    return false;
+}
+
+static void a_quiet_node_probes_in_time_and_tells_its_core_nothing_of_clocks(void **state)
+{
+    (void)state;
+    stepped.probe_ms = 30; /* sooner than anything else wakes it */
+    stepped_cluster(2, 2, "");
+    const int64_t probes = number_in(0, "gossipinfo", "counters.probes");
+    judgements = 0;
+    stepped.takes = judgement_count;
+    stepped_pass(600);
+    assert_in_range(number_in(0, "gossipinfo", "counters.probes") - probes, 19, 21);
+    assert_int_equal(judgements, 0);
+}
+
 #define GREETING_TEST(test) cmocka_unit_test_setup_teardown(test, stepped_open, end)
 
 int test_stepped_greetings(void)
@@ -368,6 +389,7 @@ int test_stepped_greetings(void)
         GREETING_TEST(a_node_whose_clock_is_wrong_tells_clients_the_others_time),
         GREETING_TEST(clients_are_not_told_that_a_node_moves),
         GREETING_TEST(a_node_whose_clock_is_behind_judges_a_new_directory_by_the_others_time),
+        GREETING_TEST(a_quiet_node_probes_in_time_and_tells_its_core_nothing_of_clocks),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -448,6 +448,7 @@ static void what_is_refused_anyway_waits_for_no_other_wish(void **state)
     const uint64_t begun_ms = stepped_now_ms();
     expect(0, "move node9 5", "INVALID: ");
     assert_in_range(stepped_now_ms() - begun_ms, 0, RING_GATHER_MS / 2);
+    expect(0, "topology agreed", "{'version': 1}"); /* nor is the next one refused for it */
 }
 
 static void all_names_and_factors_of_a_wish_outlast_its_message(void **state)
@@ -498,6 +499,16 @@ static void a_node_that_is_half_through_a_version_is_so_after_a_start_and_in_the
     assert_has_come_to(2, 1);
 }
 
+static void a_node_that_is_drained_does_not_start_again_for_a_newer_version(void **state)
+{
+    (void)state;
+    stepped_cluster(1, 1, "");
+    expect(0, "drain", "{'done': true}");
+    assert_true(learns(0, version_of(2)));
+    stepped_pass(5000);
+    expect(0, "info", "{'mode': 'drained', 'start_count': 1}");
+}
+
 int test_stepped_proposals(void)
 {
     const struct CMUnitTest tests[] = {
@@ -520,6 +531,7 @@ int test_stepped_proposals(void)
         STEPPED_TEST(what_is_refused_anyway_waits_for_no_other_wish),
         STEPPED_TEST(all_names_and_factors_of_a_wish_outlast_its_message),
         STEPPED_TEST(a_node_that_is_half_through_a_version_is_so_after_a_start_and_in_the_next),
+        STEPPED_TEST(a_node_that_is_drained_does_not_start_again_for_a_newer_version),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
