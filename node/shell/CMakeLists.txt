@@ -55,8 +55,10 @@ if(COLUMBA_ROCKSDB)
     columba_unit_test(journal LIBS columba_shell)
     columba_unit_test(backup LIBS columba_shell ${COLUMBA_FAULTY_CALLS}
         -Wl,--wrap=json_array_append_new,--wrap=json_array_insert_new,--wrap=json_object_set_new
+        -Wl,--wrap=json_copy,--wrap=json_dumps,--wrap=json_pack,--wrap=storage_open_to_read
         -Wl,--wrap=engine_rocksdb_open,--wrap=ring_record_make,--wrap=storage_open_to_fill
         SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/call_faults.c
+                ${CMAKE_SOURCE_DIR}/tests/unit/backup_stores.c
                 ${CMAKE_SOURCE_DIR}/tests/unit/test_backup_restore.c
                 ${CMAKE_SOURCE_DIR}/tests/unit/test_backup_sets.c
                 ${CMAKE_SOURCE_DIR}/tests/unit/test_backup_snapshots.c)
@@ -73,6 +75,12 @@ if(COLUMBA_ROCKSDB)
         -Wl,--wrap=curl_easy_setopt
         SOURCES ${held_sources})
 endif()
+foreach(noun backup cluster_advice committer journal manifest sandbox shell_config shell_directory
+        shell_node shell_parts stepped)
+    if(TARGET test_${noun})
+        target_sources(test_${noun} PRIVATE ${CMAKE_SOURCE_DIR}/tests/unit/leftovers.c)
+    endif()
+endforeach()
 columba_fuzz_target(journal LIBS columba_shell)
 columba_fuzz_target(manifest LIBS columba_shell)
 set(on_disk)

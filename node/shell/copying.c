@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/utf8.h"
 #include "node/shell/backup.h"
 #include "node/shell/job.h"
 #include "node/shell/node.h"
@@ -223,7 +224,10 @@ static void problem_take(void *context, const char *text)
     struct paced *paced = context;
     atomic_fetch_add(&paced->job->found, 1);
     if (json_array_size(paced->problems) < PROBLEMS_MAX) {
-        json_array_append_new(paced->problems, json_string(text));
+        char shown[ENGINE_TEXT_MAX_BYTES];
+        snprintf(shown, sizeof shown, "%s", text);
+        utf8_hide(shown); /* JSON takes no other bytes */
+        json_array_append_new(paced->problems, json_string(shown));
     }
 }
 
@@ -239,11 +243,13 @@ static enum columba_error check_work(struct job *job)
         .context = &paced, .progress = progress_take, .wrong = problem_take};
     order_remember(job, NULL);
     enum columba_error error = backup_check(copying->root, &watch, &result, &backups, said);
-    job->context = backups == NULL
+    /* What it has not come to would pass for whole. */
+    job->context = error != COLUMBA_OK
                        ? NULL
-                       : json_pack("{s:s, s:I, s:I, s:o, s:O}", "directory", copying->root, "files",
+                       : json_pack("{s:s, s:I, s:I, s:O, s:O}", "directory", copying->root, "files",
                                    (json_int_t)result.files, "bytes", (json_int_t)result.bytes,
                                    "backups", backups, "problems", paced.problems);
+    json_decref(backups);
     json_decref(paced.problems);
     free(copying);
     job_say(job, *said != '\0' ? said : error_text(error));

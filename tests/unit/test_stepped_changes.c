@@ -80,12 +80,14 @@ static void a_node_leaves_step_by_step_and_for_good(void **state)
     assert_int_equal(logged(0, "cannot be written"), 0);
 
     const struct message hello = shell_hello(ROLE_NODE, 3);
+    const unsigned refused = logged(0, "greeting_refused");
     shell_client_open(&client, stepped.nodes[0].port);
     answer = shell_client_ask(&client, &hello);
     assert_true(answer.type == MESSAGE_WELCOME && answer.welcome.document.size > 0);
     const uint64_t told_ms = stepped_now_ms();
     assert_false(shell_client_receive(&client, &answer, NULL));
     assert_int_equal(stepped_now_ms(), told_ms);
+    assert_int_equal(logged(0, "greeting_refused"), refused); /* it is no stranger */
     shell_client_close(&client);
 }
 
@@ -182,6 +184,7 @@ static void a_keyspace_comes_changes_and_goes(void **state)
     /* What moves no range does not wait for a node that is away. */
     stepped_stop(2);
     expect(0, "keyspace alter other replication dc1=3", "UNAVAILABLE: the ring cannot be changed");
+    expect(0, "keyspace create third replication dc1=2 --dry-run", "{'moves': []}");
     expect(0, "keyspace alter other retention 3650d --dry-run", "{'moves': []}");
     expect(0, "keyspace alter other retention 0", "{'version': 3}");
     await(0, "keyspace describe other", "{'retention_s': 0, 'write_consistency': 'ALL'}");
@@ -438,6 +441,9 @@ static void a_step_that_cannot_be_written_down_is_told_when_it_can(void **state)
     expect(0, "forgetdirectory node1", "{'done': true}");
     assert_int_equal(logged(0, "had it forgotten which data directory node1 had"), 1);
     assert_int_equal(logged(0, "ERROR ring: "), 1);
+    assert_int_equal(unlink(path), 0);
+    stepped_pass(2000);
+    assert_int_equal(access(path, F_OK), -1); /* it is not written again and again */
 }
 
 static void record_is(unsigned index, uint64_t refuses, uint64_t settled)
@@ -577,6 +583,7 @@ static void a_store_in_memory_lasts_as_long_as_the_process(void **state)
         await(0, text_of("keyspace create k%u", version), text_of("{'version': %u}", version));
         await_rest(0, version);
     }
+    assert_int_equal(logged(0, "accept_data_loss"), 0);
     assert_int_equal(logged(0, "peer_replaced"), 0); /* nobody has lost anything */
     stepped_stop(1);
     assert_int_equal(stepped_start(1), COLUMBA_OK);
@@ -612,6 +619,8 @@ static void several_that_are_gone_are_taken_out_at_once_and_data_given_up_on_pur
     expect(0, "removenode node3 node4", "INVALID: what is to be taken out has most copies of");
     expect(0, "removenode node3 node4 --accept-data-loss --dry-run", "{'seconds': 7}");
     expect(0, "topology", "{'version': 1}");
+    expect(0, "removenode node3 node4 --accept-data-loss", "{'version': 2}");
+    await(0, "topology", "{'left': ['among', 'node3', 'node4'], 'waits_for': null}");
 }
 
 static double owned_by(unsigned index, const char *name)
