@@ -157,7 +157,8 @@ columba_unit_test(store_timed LIBS columba_client PkgConfig::NCURSES ${UNISTRING
         ${CMAKE_SOURCE_DIR}/tests/unit/test_store_timed_archive.c)
 if(COLUMBA_TESTS)
     foreach(name clock_gettime connect malloc calloc realloc strdup arena_allocate arena_copy
-            future_create sqlite3_step)
+            future_create sqlite3_step strndup asprintf free sodium_malloc sodium_free
+            socket_buffer_take arena_reset arena_allocate_array client_submit socket epoll_ctl)
         target_link_options(test_store_timed PRIVATE -Wl,--wrap=${name})
     endforeach()
 endif()

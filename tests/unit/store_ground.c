@@ -6,12 +6,15 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/epoll.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
+#include "base/assert.h"
 #include "client/library.h"
+#include "client/socket_buffer.h"
 
 /* Declares the original, and begins the definition of what is called in its place. */
 #define IN_PLACE_OF(type, name, ...)                                                               \
@@ -51,34 +54,150 @@ IN_PLACE_OF(int, connect, int fd, const struct sockaddr *address, socklen_t size
     return -1;
 }
 
+/* With one node, nothing else would show a reading that is not taken to its replicas. */
+IN_PLACE_OF(void, client_submit, struct client *core, struct client_request *request)
+{
+    const struct message *asked = &request->message;
+    if (asked->type == MESSAGE_HISTORY_READ || asked->type == MESSAGE_CONVERSATION_GET) {
+        const struct id *about = asked->type == MESSAGE_HISTORY_READ
+                                     ? &asked->history_read.conversation
+                                     : &asked->conversation_get.conversation;
+        ground.misrouted += request->node != CLIENT_NODE_ANY || !request->has_partition ||
+                            request->partition_kind != PARTITION_CONVERSATION ||
+                            !id_equal(&request->partition, about);
+    }
+    __real_client_submit(core, request);
+}
+
+#define UNLESS_REFUSED(call)                                                                       \
+    return runs_out(&ground.descriptors_left) ? (errno = EMFILE, -1) : (call)
+
+IN_PLACE_OF(int, socket, int family, int type, int protocol)
+{
+    UNLESS_REFUSED(__real_socket(family, type, protocol));
+}
+
+IN_PLACE_OF(int, epoll_ctl, int epoll, int how, int fd, struct epoll_event *event)
+{
+    if (how != EPOLL_CTL_ADD) {
+        return __real_epoll_ctl(epoll, how, fd, event);
+    }
+    UNLESS_REFUSED(__real_epoll_ctl(epoll, how, fd, event));
+}
+
 /* ---- memory ---- */
 
 #define UNLESS_SCARCE(failure, call) return runs_out(&ground.allocations_left) ? (failure) : (call)
 
+/* What nobody has written yet, or is nobody's any more, is nothing of use by luck. */
+static void *spoil(void *bytes, size_t size)
+{
+    return bytes == NULL ? NULL : memset(bytes, 0xa5, size);
+}
+
+static struct slice blocks[GROUND_BLOCKS_MAX];
+
+static void *block_note(void *block, size_t size)
+{
+    if (block != NULL) {
+        COLUMBA_ASSERT(ground.blocks < GROUND_BLOCKS_MAX);
+        blocks[ground.blocks++] = slice_of(block, size);
+    }
+    return block;
+}
+
+/* Its size; 0: another library has made it. */
+static size_t block_forget(const void *block)
+{
+    for (unsigned i = ground.blocks; block != NULL && i-- > 0;) {
+        const struct slice known = blocks[i];
+        if (known.data == block) {
+            blocks[i] = blocks[--ground.blocks];
+            return known.size;
+        }
+    }
+    return 0;
+}
+
 IN_PLACE_OF(void *, malloc, size_t size)
 {
-    UNLESS_SCARCE(NULL, __real_malloc(size));
+    UNLESS_SCARCE(NULL, block_note(spoil(__real_malloc(size), size), size));
 }
 
 IN_PLACE_OF(void *, calloc, size_t count, size_t size)
 {
-    UNLESS_SCARCE(NULL, __real_calloc(count, size));
+    UNLESS_SCARCE(NULL, block_note(__real_calloc(count, size), count * size));
 }
 
 IN_PLACE_OF(void *, realloc, void *old, size_t size)
 {
-    UNLESS_SCARCE(NULL, __real_realloc(old, size));
+    UNLESS_SCARCE(NULL, (block_forget(old), block_note(__real_realloc(old, size), size)));
 }
 
 IN_PLACE_OF(char *, strdup, const char *text)
 {
-    UNLESS_SCARCE(NULL, __real_strdup(text));
+    UNLESS_SCARCE(NULL, block_note(__real_strdup(text), strlen(text)));
+}
+
+IN_PLACE_OF(char *, strndup, const char *text, size_t size)
+{
+    UNLESS_SCARCE(NULL, block_note(__real_strndup(text, size), strnlen(text, size)));
+}
+
+__attribute__((format(printf, 2, 3))) int __wrap_asprintf(char **out, const char *format, ...);
+int __wrap_asprintf(char **out, const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    const int size = runs_out(&ground.allocations_left) ? -1 : vasprintf(out, format, arguments);
+    va_end(arguments);
+    block_note(size < 0 ? NULL : *out, (size_t)size);
+    return size;
+}
+
+IN_PLACE_OF(void, free, void *block)
+{
+    __real_free(spoil(block, block_forget(block)));
+}
+
+IN_PLACE_OF(void *, sodium_malloc, size_t size)
+{
+    UNLESS_SCARCE(NULL, block_note(__real_sodium_malloc(size), size));
+}
+
+IN_PLACE_OF(void, sodium_free, void *block)
+{
+    block_forget(block);
+    __real_sodium_free(block);
+}
+
+IN_PLACE_OF(void, socket_buffer_take, struct socket_buffer *buffer, size_t size)
+{
+    spoil(buffer->data + buffer->begin, size);
+    __real_socket_buffer_take(buffer, size);
+}
+
+IN_PLACE_OF(void, arena_reset, struct arena *arena)
+{
+    const size_t used =
+        arena->used_bytes < ARENA_CHUNK_BYTES ? arena->used_bytes : ARENA_CHUNK_BYTES;
+    __real_arena_reset(arena);
+#ifdef COLUMBA_SANITIZED_ADDRESSES
+    (void)used; /* it is forbidden already */
+#else
+    spoil(arena->free_begin, used);
+#endif
 }
 
 /* Arenas and futures mostly have their memory already. */
 IN_PLACE_OF(void *, arena_allocate, struct arena *arena, size_t size)
 {
     UNLESS_SCARCE(NULL, __real_arena_allocate(arena, size));
+}
+
+IN_PLACE_OF(void *, arena_allocate_array, struct arena *arena, size_t count, size_t size)
+{
+    UNLESS_SCARCE(NULL, __real_arena_allocate_array(arena, count, size));
 }
 
 IN_PLACE_OF(int, arena_copy, struct arena *arena, struct slice bytes, struct slice *out_copy)
@@ -135,6 +254,9 @@ IN_PLACE_OF(int, sqlite3_step, sqlite3_stmt *statement)
     ground.statements++;
     if (strncmp(sql, "BEGIN", 5) == 0) {
         changes_before = sqlite3_total_changes(file);
+        if (runs_out(&ground.begins_left)) {
+            return ground.begin_error != 0 ? ground.begin_error : SQLITE_IOERR;
+        }
         if (ground.is_busy && strcmp(sql, "BEGIN") != 0) {
             return SQLITE_BUSY;
         }

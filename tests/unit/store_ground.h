@@ -9,6 +9,7 @@
 #include <stdint.h>
 
 #define GROUND_LINKS_MAX 4
+#define GROUND_BLOCKS_MAX 16384u
 
 struct ground {
     uint64_t now_ms; /* of every clock but that which stands still while a device sleeps */
@@ -16,12 +17,17 @@ struct ground {
     int links[GROUND_LINKS_MAX]; /* the far ends of connections; 0: none */
     /* The one that counts it down to 0 fails. */
     unsigned allocations_left;
-    unsigned commits_left; /* of those that have something to write */
-    bool is_full;          /* all of those fail */
-    bool is_damaged;       /* so does every reading */
-    bool is_busy;          /* another process is writing */
-    int sync_error;        /* of every sync */
-    bool is_spared;        /* for now nothing fails or is counted: it is the test that acts */
+    unsigned descriptors_left; /* that are made for connections, or watched */
+    unsigned begins_left;      /* of transactions, also of those that only read … */
+    int begin_error;           /* … with this code of SQLite's; 0: IOERR */
+    unsigned commits_left;     /* of those that have something to write */
+    bool is_full;              /* all of those fail */
+    bool is_damaged;           /* so does every reading */
+    bool is_busy;              /* another process is writing */
+    int sync_error;            /* of every sync */
+    bool is_spared;            /* for now nothing fails or is counted: it is the test that acts */
+    unsigned blocks;           /* of memory, that were not freed */
+    unsigned misrouted;        /* requests */
     unsigned statements;
     unsigned commits;
     unsigned syncs;

@@ -9,6 +9,8 @@
 #ifndef COLUMBA_TESTS_UNIT_STORE_TIMED_WORLD_H
 #define COLUMBA_TESTS_UNIT_STORE_TIMED_WORLD_H
 
+#include <fcntl.h>
+
 #include "client/library.h"
 
 #include "group_node.h"
@@ -39,6 +41,8 @@ static struct world {
     struct display messages, conversations; /* without lists: nothing is shown */
     struct columba_list *filed;
     unsigned rings;
+    unsigned descriptors; /* before the test */
+    int64_t sqlite_bytes;
     /* The node: */
     char names[8][COLUMBA_NAME_MAX_BYTES + 1]; /* of conversations */
     fake_script *script;
@@ -322,14 +326,14 @@ static inline void display_check(struct display *display)
 
 static inline void displays_update(struct columba_store *whose, void *user)
 {
-    (void)whose;
-    (void)user;
-    const unsigned allocations_left = ground.allocations_left; /* nobody would call again */
-    ground.allocations_left = 0;
+    assert_true(whose == store && user == &world);
+    const struct ground before = ground; /* nobody would call again */
+    ground.allocations_left = ground.begins_left = 0;
     world.rings++;
     display_update(&world.messages);
     display_update(&world.conversations);
-    ground.allocations_left = allocations_left;
+    ground.allocations_left = before.allocations_left;
+    ground.begins_left = before.begins_left;
 }
 
 /* Of the garden, from the newest on. */
@@ -519,7 +523,7 @@ static inline void device_opens_unseen(void)
     struct columba_error_info error;
     store = columba_store_open(client, &world.open, &error);
     assert_string_equal(error.text, "");
-    columba_store_set_callback(store, displays_update, NULL);
+    columba_store_set_callback(store, displays_update, &world);
     settle();
 }
 
@@ -534,7 +538,7 @@ static inline void device_shows(void)
     world.conversations =
         (struct display){.list = columba_store_conversations(store, SHOWN_ROWS),
                          .in_file = columba_store_conversations(world.reader, SHOWN_ROWS)};
-    displays_update(store, NULL);
+    displays_update(store, &world);
     settle();
 }
 
@@ -578,13 +582,25 @@ static inline struct columba_client *hasty_client(const uint8_t *application_key
     return made;
 }
 
+static inline unsigned descriptors_count(void)
+{
+    unsigned count = 0;
+    for (int fd = 3; fd < 64; fd++) {
+        count += fcntl(fd, F_GETFD) >= 0;
+    }
+    return count;
+}
+
 /* In the garden bob has said "hello", which is unread. The store is not open yet. */
 static inline int world_begin(void **state)
 {
     (void)state;
     ground = (struct ground){.now_ms = UINT64_C(1797595200000)};
     file_begin();
-    world = (struct world){.garden = conversation_named("garden"), .open = alices()};
+    world = (struct world){.garden = conversation_named("garden"),
+                           .open = alices(),
+                           .descriptors = descriptors_count(),
+                           .sqlite_bytes = sqlite3_memory_used()};
     assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, world.held), 0);
     node = calloc(1, sizeof(*node));
     node->port = 1;
@@ -617,6 +633,10 @@ static inline int world_end(void **state)
     }
     free(node);
     file_end();
+    assert_int_equal(ground.misrouted, 0);
+    assert_int_equal(ground.blocks, 0);
+    assert_int_equal(descriptors_count(), world.descriptors);
+    assert_int_equal(sqlite3_memory_used(), world.sqlite_bytes);
     return 0;
 }
 
