@@ -180,7 +180,7 @@ static void blocked_go(struct blocked *blocked)
         blocked->asking = columba_contact_set(
             store->client, store->user, blocked->name,
             blocked->is_blocked ? COLUMBA_CONTACT_BLOCKED : COLUMBA_CONTACT_UNSET, NULL);
-    } else {
+    } else if (store->database.error == COLUMBA_OK) {
         const struct columba_contacts_read read = {.user = store->user, .after = blocked->after};
         blocked->asking = columba_contacts(store->client, &read, NULL);
     }

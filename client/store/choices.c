@@ -76,10 +76,10 @@ static void choices_go(struct choices *choices)
     bool is_found = database_row(&store->database, next);
     choices->sending = is_found ? choice_send(choices, next) : NULL;
     database_enough(next);
-    database_end(&store->database);
+    const bool is_read = database_end(&store->database) == COLUMBA_OK;
     if (choices->sending != NULL) {
         columba_future_set_callback(choices->sending, choice_taken, choices);
-    } else if (is_found) {
+    } else if (is_found || !is_read) {
         retry_later(&choices->retry);
     }
 }

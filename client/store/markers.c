@@ -51,11 +51,11 @@ static void markers_go(struct markers *markers)
                                     (const char *)sqlite3_column_text(next, 1), &up_to, NULL);
     }
     database_enough(next);
-    database_end(&store->database);
+    const bool is_read = database_end(&store->database) == COLUMBA_OK;
     markers->sending = sending;
     if (sending != NULL) {
         columba_future_set_callback(sending, marker_taken, markers);
-    } else if (is_found) {
+    } else if (is_found || !is_read) {
         retry_later(&markers->retry);
     }
 }

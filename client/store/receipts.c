@@ -79,6 +79,7 @@ static void members_came(struct columba_future *future, void *user)
     }
 }
 
+/* Where the file does not say, it may be. */
 static bool is_awaited(struct receipts *receipts)
 {
     struct database *database = &receipts->retry.store->database;
@@ -90,7 +91,7 @@ static bool is_awaited(struct receipts *receipts)
                      VALUES(of_id(&receipts->conversation)));
     bool is_found = database_row(database, found);
     database_enough(found);
-    return database_end(database) == COLUMBA_OK && is_found;
+    return database_end(database) != COLUMBA_OK || is_found;
 }
 
 static void receipts_again(struct retry *retry)

@@ -434,7 +434,7 @@ static void sender_go(struct sender *sender)
         sender_wait(sender, direct_make(store, &direct), conversation_made);
         return;
     }
-    if (change_take(sender)) {
+    if (store->database.error == COLUMBA_OK && change_take(sender)) {
         sender_wait(sender, change_send(sender), sending_answered);
         return;
     }
@@ -468,6 +468,11 @@ static void senders_fill(struct columba_store *store)
             continue;
         }
         if (!conversation_find(store, &conversation)) {
+            if (store->database.error != COLUMBA_OK) { /* this one looks again */
+                sender->is_busy = true;
+                sender->conversation = (struct id){{0}};
+                retry_later(&sender->retry);
+            }
             return;
         }
         sender->is_busy = true;

@@ -101,7 +101,9 @@ static void titles_go(struct titles *titles)
         titles->conversation = column_id(next, 0);
     }
     database_enough(next);
-    if (database_end(database) == COLUMBA_OK && is_found) {
+    if (database_end(database) != COLUMBA_OK) {
+        retry_later(&titles->retry);
+    } else if (is_found) {
         title_ask(titles);
     }
 }

@@ -153,7 +153,9 @@ static void undecided_go(struct undecided *undecided)
         message = column_id(next, 2);
     }
     database_enough(next);
-    if (database_end(&store->database) == COLUMBA_OK && is_found) {
+    if (database_end(&store->database) != COLUMBA_OK) {
+        retry_later(&undecided->retry);
+    } else if (is_found) {
         row_ask(undecided, &message);
     }
 }

@@ -12,7 +12,8 @@ static size_t subject_bytes;
 /* A call that fails says why, and has changed nothing. */
 #define INSIST(call)                                                                               \
     for (enum columba_error_code code; (code = (call)) != COLUMBA_ERROR_OK;) {                     \
-        assert_true(code == COLUMBA_ERROR_NO_MEMORY || code == COLUMBA_ERROR_DISK_FULL);           \
+        assert_true(code == COLUMBA_ERROR_NO_MEMORY || code == COLUMBA_ERROR_DISK_FULL ||          \
+                    code == COLUMBA_ERROR_IO);                                                     \
         assert_string_not_equal(columba_store_error(store), "");                                   \
     }
 
@@ -338,13 +339,21 @@ static void under_trouble(void **state)
     ends_with_the_store(errand);
 }
 
+static bool is_over(const struct errand *errand)
+{
+    ground.is_spared = true;
+    const bool is = errand->is_done() && status_now().queued == 0;
+    ground.is_spared = false;
+    return is;
+}
+
 static void sweep(const struct errand *errand, unsigned *left)
 {
     for (unsigned nth = 1; *left == 0; nth++) {
         *left = nth;
         errand_begin(errand);
         pass(SOON_MS);
-        for (unsigned waits = 0; !errand->is_done() || status_now().queued > 0; waits++) {
+        for (unsigned waits = 0; !is_over(errand); waits++) {
             EXPECT(waits < 10);
             pass(SECOND);
         }
@@ -358,6 +367,7 @@ static void sweep(const struct errand *errand, unsigned *left)
 static void whichever_write_or_allocation_fails(void **state)
 {
     sweep(*state, &ground.commits_left);
+    sweep(*state, &ground.begins_left);
     sweep(*state, &ground.allocations_left);
 }
 
