@@ -4,6 +4,7 @@
 
 #include "store_timed_world.h"
 
+#include "client/mls/secret_heap.h"
 #include "client/store/archive_entry.h"
 #include "client/store/archive_file.h"
 #include "client/store/internal.h"
@@ -50,11 +51,10 @@ static inline void files_remove(const char *name)
 
 static inline int keys_begin(void **state)
 {
+    /* Its region stays with the process, and is no leak of the first test. */
+    memory_release(mls_guarded_memory(), memory_allocate(mls_guarded_memory(), 1));
     world_begin(state);
     world.open.secure = keys_of("alice");
-    static bool is_first = true; /* the memory for secrets stays with the process */
-    ground.blocks = is_first ? 0 : ground.blocks;
-    is_first = false;
     bob = NULL;
     device_opens();
     return 0;

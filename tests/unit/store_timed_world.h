@@ -516,6 +516,10 @@ static inline struct message_inbox_row *listed(const char *name, struct id last,
     return row;
 }
 
+/* Runs the block with the first of what that counts failing, then the second, … until none does. */
+#define WITH_EACH_FAILING(left)                                                                    \
+    for (unsigned nth = 1; (left) == 0 ? ((left) = nth++) : ((left) = 0);)
+
 /* ---- begin and end ---- */
 
 static inline void device_opens_unseen(void)
@@ -647,6 +651,9 @@ int test_store_timed_calls(void);
 int test_store_timed_chat(void);
 int test_store_timed_lists(void);
 int test_store_timed_disk(void);
+int test_store_timed_client(void);
+int test_store_timed_keys(void);
+int test_store_timed_trouble(void);
 int test_store_timed_archive(void);
 
 #endif

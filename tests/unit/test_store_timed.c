@@ -4,6 +4,8 @@
  */
 #include "store_timed_world.h"
 
+#include "client/store/internal.h"
+
 static unsigned turn; /* each errand that is begun is another one */
 static char word[16];
 static struct id subject;
@@ -324,6 +326,22 @@ static void ends_with_the_store(const struct errand *errand)
     arrive();
 }
 
+/* A program may end without closing its store: nothing is written or asked for then. */
+static void ends_with_the_client(const struct errand *errand)
+{
+    device_opens();
+    world.held_type = (int)errand->request;
+    errand_begin(errand);
+    until_asked(errand->request);
+    struct columba_client *next = hasty_client(NULL);
+    ground.statements = 0;
+    columba_client_destroy(client);
+    EXPECT(ground.statements == 0);
+    /* Only so that its memory can be freed. */
+    store->client = world.reader->client = client = next;
+    session_forget(store->follower.session);
+}
+
 static void under_trouble(void **state)
 {
     const struct errand *errand = *state;
@@ -337,6 +355,7 @@ static void under_trouble(void **state)
     }
     is_given_up(errand);
     ends_with_the_store(errand);
+    ends_with_the_client(errand);
 }
 
 static bool is_over(const struct errand *errand)
@@ -406,6 +425,9 @@ int main(void)
     }
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
     failed += test_store_timed_chat();
+    failed += test_store_timed_trouble();
+    failed += test_store_timed_keys();
+    failed += test_store_timed_client();
     return failed + test_store_timed_news() + test_store_timed_calls() + test_store_timed_lists() +
            test_store_timed_disk() + test_store_timed_archive();
 }

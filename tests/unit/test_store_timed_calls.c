@@ -700,18 +700,13 @@ static void descriptor_0_is_one_like_any_other(void **state)
 
 /* ---- without memory ---- */
 
-/* Runs the block with its first allocation failing, then with the second, … until none does. */
-#define WITH_EACH_ALLOCATION_FAILING                                                               \
-    for (unsigned nth = 1; ground.allocations_left == 0 ? (ground.allocations_left = nth++)        \
-                                                        : (ground.allocations_left = 0);)
-
 static void a_store_opens_or_says_that_there_is_no_memory(void **state)
 {
     (void)state;
     world.open.store_key = key_one;
     device_opens_unseen();
     device_closes();
-    WITH_EACH_ALLOCATION_FAILING
+    WITH_EACH_FAILING(ground.allocations_left)
     {
         struct columba_error_info error = {.code = COLUMBA_ERROR_OK};
         store = columba_store_open(client, &world.open, &error);
@@ -732,7 +727,7 @@ static void a_list_is_whole_or_as_it_was(void **state)
     OK(columba_store_react(store, message_at(0)->number, "x"));
     alice_says("hello again");
     for (unsigned kind = 0; kind < 3; kind++) {
-        WITH_EACH_ALLOCATION_FAILING
+        WITH_EACH_FAILING(ground.allocations_left)
         {
             store->error[0] = '\0';
             struct columba_list *list = kind == 0   ? columba_store_conversations(store, 0)

@@ -1,0 +1,173 @@
+/* Part of test_store_timed: a store with its device's keys, where things go wrong. */
+#include "store_timed_keys.h"
+
+static struct columba_future *archive_call(unsigned number)
+{
+    static const struct columba_call all = {.consistency = COLUMBA_CONSISTENCY_ALL};
+    return number == 0   ? columba_archive_create(store, &all)
+           : number == 1 ? columba_archive_sync(store, &all)
+           : number == 2 ? columba_archive_join(store, key, &all)
+                         : columba_archive_delete(store, NULL, &all);
+}
+
+static void an_archives_call_fails_with_any_of_its_transactions_and_keeps_its_level(void **state)
+{
+    (void)state;
+    alice_says("one");
+    for (unsigned number = 0; number < 4; number++) {
+        WITH_EACH_FAILING(ground.begins_left)
+        {
+            world.rings = 0;
+            const enum columba_error_code code = end_of(archive_call(number));
+            assert_int_equal(code, ground.begins_left > 0 ? COLUMBA_ERROR_OK : COLUMBA_ERROR_IO);
+            assert_true(world.rings > 0);
+            ground.is_spared = true;
+            assert_int_equal(archive_now().error.code, code);
+            if (number == 1 && code != COLUMBA_ERROR_OK) {
+                file_do("UPDATE message SET state = state; UPDATE archive SET is_loading = 1");
+            }
+            ground.is_spared = false;
+        }
+        assert_int_equal(columba_archive_key(store, key),
+                         number < 3 ? COLUMBA_ERROR_OK : COLUMBA_ERROR_NOT_FOUND);
+        assert_int_equal(world.last[MESSAGE_WIDE_WRITE].wide_write.consistency,
+                         COLUMBA_CONSISTENCY_ALL);
+        assert_true(number < 2 ||
+                    world.last[MESSAGE_WIDE_READ].wide_read.consistency == COLUMBA_CONSISTENCY_ALL);
+    }
+    assert_int_equal(world.last[MESSAGE_WIDE_CLEAR].wide_clear.consistency,
+                     COLUMBA_CONSISTENCY_ALL);
+    assert_non_null(strstr(columba_store_error(store), "create or join one"));
+}
+
+/* As if the device had opened that much of it. */
+static void is_opened_here(struct content content)
+{
+    const struct id message = written("nowhere", content), yard = conversation_named("yard");
+    const struct message_history_row row = fake_history_row(row_at_node(&message));
+    database_begin(&store->database, DATABASE_WRITE);
+    post_put(store, &yard, &row, ROW_OPENED);
+    OK(database_end(&store->database));
+}
+
+static void many_messages_are_saved_some_at_a_time_and_count_as_saved_when_all_of_those_are(
+    void **state)
+{
+    (void)state;
+    archive_begins();
+    for (unsigned i = 0; i < 34; i++) {
+        is_opened_here(text_by("bob", "x"));
+    }
+    world.refusals[MESSAGE_WIDE_WRITE].error = ERR_NOT_ALLOWED;
+    asked(MESSAGE_WIDE_WRITE);
+    ENDS(columba_archive_sync(store, NULL), NOT_ALLOWED);
+    assert_true(asked(MESSAGE_WIDE_WRITE) == 32 && archive_now().unsaved == 34);
+    world.refusals[MESSAGE_WIDE_WRITE].error = COLUMBA_OK;
+    world.held_type = MESSAGE_WIDE_WRITE;
+    struct columba_future *saving = columba_archive_sync(store, NULL);
+    settle();
+    world.refusals[MESSAGE_WIDE_WRITE].error = ERR_NOT_ALLOWED;
+    arrive();
+    ENDS(saving, NOT_ALLOWED);
+    assert_int_equal(archive_now().unsaved, 2);
+    world.refusals[MESSAGE_WIDE_WRITE].error = COLUMBA_OK;
+    columba_future_destroy(columba_archive_sync(store, NULL)); /* it goes on by itself */
+    settle();
+    assert_int_equal(archive_now().unsaved, 0);
+}
+
+static void what_is_over_or_has_no_text_here_is_not_saved_and_holds_up_nothing(void **state)
+{
+    (void)state;
+    struct content noise = text_by("bob", "noise"), over = text_by("bob", "over");
+    noise.type = COLUMBA_TYPE_SECURE;
+    over.created_at_ms = ground.now_ms - MINUTE;
+    over.lifetime_s = 1;
+    archive_begins();
+    asked(MESSAGE_WIDE_WRITE);
+    for (unsigned texts = 0; texts < 2; texts++) {
+        is_opened_here(texts ? noise : over);
+        is_opened_here(texts ? text_by("bob", "text") : noise);
+        ENDS(columba_archive_sync(store, NULL), OK);
+        assert_true(asked(MESSAGE_WIDE_WRITE) == texts && archive_now().unsaved == 0);
+    }
+}
+
+static void it_saves_after_a_look_that_failed_and_not_when_it_is_unlinked(void **state)
+{
+    (void)state;
+    archive_begins();
+    is_opened_here(text_by("bob", "one"));
+    pass(SECOND - 1);
+    ground.begins_left = 1;
+    pass(11 * SECOND);
+    assert_int_equal(archive_now().unsaved, 0);
+    world.refusals[MESSAGE_SYNC].error = ERR_UNLINKED;
+    says("bob", "last");
+    is_opened_here(text_by("bob", "two"));
+    pass(11 * SECOND);
+    assert_int_equal(archive_now().unsaved, 1);
+}
+
+static void an_entry_under_the_id_of_a_message_that_waits_is_left_out(void **state)
+{
+    (void)state;
+    archive_begins();
+    written("nowhere", text_by("alice", "forged"));
+    entry_saves("yard", node->rows[1].message = post_waiting_id(1));
+    ENDS(columba_archive_join(store, key, NULL), OK);
+    assert_int_equal(world.conversations.count, 1);
+}
+
+static void an_undecided_message_may_turn_out_plain_or_unreadable_whichever_allocation_fails(
+    void **state)
+{
+    (void)state;
+    struct content content = text_by("bob", "text");
+    for (unsigned is_sealed = 0; is_sealed < 2; is_sealed++) {
+        content.type = is_sealed ? COLUMBA_TYPE_SECURE : COLUMBA_TYPE_TEXT;
+        for (unsigned nth = is_sealed ? 1 : 1000; ground.allocations_left == 0; nth++) {
+            const struct id id = said_in("garden", content);
+            const size_t bytes = row_at_node(&id)->size;
+            row_at_node(&id)->size = 0;
+            settle();
+            row_at_node(&id)->size = bytes;
+            ground.allocations_left = nth;
+            pass(2 * SECOND);
+            assert_int_equal(message_at(0)->message.problem,
+                             is_sealed ? COLUMBA_ERROR_WRONG_KEY : COLUMBA_ERROR_OK);
+            assert_false(message_at(0)->message.is_encrypted);
+        }
+        ground.allocations_left = 0;
+    }
+}
+
+static void a_conversation_that_is_not_here_yet_is_shown_as_encrypted(void **state)
+{
+    (void)state;
+    const struct id id = conversation_named("new");
+    struct columba_list *list = columba_store_messages(store, "new", 0);
+    columba_list_update(list, NULL);
+    assert_true(columba_list_conversation(list, 0)->is_encrypted);
+    assert_memory_equal(&columba_list_conversation(list, 0)->id, &id, ID_BYTES);
+    columba_list_destroy(list);
+    struct columba_store_new along = world.open;
+    along.is_read_only = true;
+    assert_null(columba_store_open(client, &along, NULL)); /* who reads along has no keys */
+}
+
+int test_store_timed_keys(void)
+{
+    const struct CMUnitTest tests[] = {
+        ARCHIVE_TEST(an_archives_call_fails_with_any_of_its_transactions_and_keeps_its_level),
+        ARCHIVE_TEST(
+            many_messages_are_saved_some_at_a_time_and_count_as_saved_when_all_of_those_are),
+        ARCHIVE_TEST(what_is_over_or_has_no_text_here_is_not_saved_and_holds_up_nothing),
+        ARCHIVE_TEST(it_saves_after_a_look_that_failed_and_not_when_it_is_unlinked),
+        ARCHIVE_TEST(an_entry_under_the_id_of_a_message_that_waits_is_left_out),
+        ARCHIVE_TEST(
+            an_undecided_message_may_turn_out_plain_or_unreadable_whichever_allocation_fails),
+        ARCHIVE_TEST(a_conversation_that_is_not_here_yet_is_shown_as_encrypted),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
