@@ -40,6 +40,7 @@ static void future_reset(struct columba_future *future, struct columba_client *c
     future->public_key = NULL;
     future->message = (struct columba_id){{0}};
     future->stamp = 0;
+    future->retention_s = 0;
     future->result_kind = RESULT_NONE;
     future->first.future = future;
     future->first.index = 0;

@@ -156,6 +156,25 @@ static void a_conversation_that_is_not_here_yet_is_shown_as_encrypted(void **sta
     assert_null(columba_store_open(client, &along, NULL)); /* who reads along has no keys */
 }
 
+static void a_plain_message_does_not_get_the_retention_of_an_encrypted_one(void **state)
+{
+    (void)state;
+    device_closes();
+    world.open.leaves_plain = true;
+    device_opens();
+    bob = keys_of("bob");
+    name_keep(slice_of_text("yard"));
+    world.is_mute = true;
+    ENDS(columba_secure_send(world.open.secure, &(struct columba_message_send){.to = "yard"}, NULL),
+         OK);
+    for (unsigned i = 0; i < 4; i++) {
+        alice_says("plain");
+        assert_true(message_at(0)->state == COLUMBA_MESSAGE_STORED &&
+                    !message_at(0)->message.is_encrypted);
+        assert_int_equal(message_at(0)->message.expires_at_ms, 0);
+    }
+}
+
 int test_store_timed_keys(void)
 {
     const struct CMUnitTest tests[] = {
@@ -168,6 +187,7 @@ int test_store_timed_keys(void)
         ARCHIVE_TEST(
             an_undecided_message_may_turn_out_plain_or_unreadable_whichever_allocation_fails),
         ARCHIVE_TEST(a_conversation_that_is_not_here_yet_is_shown_as_encrypted),
+        ARCHIVE_TEST(a_plain_message_does_not_get_the_retention_of_an_encrypted_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
