@@ -370,7 +370,7 @@ COLUMBA_API enum columba_error_code columba_store_mark_read(struct columba_store
 COLUMBA_API enum columba_error_code columba_store_choose(struct columba_store *store,
                                                          const struct columba_inbox_choice *choice);
 /* The same, of a draft: what was written and not sent; "" or NULL: nothing. That of a conversation
- * that is_encrypted stays on this device. */
+ * that is_encrypted stays on this device, as does one above COLUMBA_DRAFT_MAX_BYTES. */
 COLUMBA_API enum columba_error_code columba_store_set_draft(struct columba_store *store,
                                                             const char *conversation,
                                                             const char *text);

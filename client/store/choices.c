@@ -6,7 +6,7 @@
  * What is chosen while it is on its way is told anew.
  *
  * Nothing seals a draft for devices: that of an encrypted conversation stays here, and the nodes
- * are told that there is none.
+ * are told that there is none. So it is with one that is longer than they take.
  */
 
 /* Somebody who writes a draft is not followed letter by letter. */
@@ -48,7 +48,8 @@ static struct columba_future *choice_send(struct choices *choices, sqlite3_stmt 
     struct columba_store *store = choices->retry.store;
     choices->conversation = column_id(row, 0);
     choices->choice = column_number(row, 3);
-    const char *draft = conversation_encrypts(store, &choices->conversation)
+    const char *draft = column_bytes(row, 8).size > DRAFT_MAX_BYTES ||
+                                conversation_encrypts(store, &choices->conversation)
                             ? ""
                             : (const char *)sqlite3_column_text(row, 8);
     const struct columba_inbox_choice choice = {.user = store->user,

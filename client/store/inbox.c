@@ -15,16 +15,20 @@
 static void inbox_go(struct inbox *inbox);
 
 /* What the user has chosen here, and the nodes do not know yet, stays. Nor do they write
- * drafts into an encrypted conversation. */
+ * drafts into an encrypted conversation, or over one that was too long for them. */
 static void choice_keep(struct columba_store *store, const struct id *conversation,
                         const struct columba_inbox_entry *entry)
 {
     struct database *database = &store->database;
-    sqlite3_stmt *found = database_ask(database, "SELECT chosen FROM conversation WHERE id = ?1",
-                                       VALUES(of_id(conversation)));
-    uint32_t own = database_row(database, found) ? (uint32_t)column_number(found, 0) : 0;
+    sqlite3_stmt *found =
+        database_ask(database, "SELECT chosen, draft FROM conversation WHERE id = ?1",
+                     VALUES(of_id(conversation)));
+    const bool is_found = database_row(database, found);
+    const bool is_too_long = is_found && column_bytes(found, 1).size > DRAFT_MAX_BYTES;
+    uint32_t own = is_found ? (uint32_t)column_number(found, 0) : 0;
     database_enough(found);
-    if (entry->draft_problem != COLUMBA_ERROR_OK || conversation_encrypts(store, conversation)) {
+    if (is_too_long || entry->draft_problem != COLUMBA_ERROR_OK ||
+        conversation_encrypts(store, conversation)) {
         own |= COLUMBA_INBOX_SET_DRAFT;
     }
     database_do(database, "UPDATE conversation SET is_request = ?2 WHERE id = ?1",

@@ -603,6 +603,28 @@ static void the_longest_reaction_and_edit_leave_whole_and_the_application_may_st
     assert_true(node->rows[1].edited_size > COLUMBA_BODY_MAX_BYTES);
 }
 
+static void a_draft_that_is_too_long_for_the_nodes_stays_here_and_costs_no_other_choice(
+    void **state)
+{
+    (void)state;
+    static char draft[COLUMBA_DRAFT_MAX_BYTES + 2];
+    device_opens();
+    for (size_t over = 0; over < 2; over++) {
+        OK(columba_store_set_draft(store, "garden",
+                                   memset(draft, 'd', COLUMBA_DRAFT_MAX_BYTES + over)));
+        OK(columba_store_choose(store,
+                                &(struct columba_inbox_choice){.conversation = "garden",
+                                                               .set = COLUMBA_INBOX_SET_PINNED,
+                                                               .is_pinned = over}));
+        settle();
+        assert_int_equal(node->last_choice.is_pinned, over);
+        assert_int_equal(world.last[MESSAGE_INBOX_SET].inbox_set.draft.size > 0, !over);
+        happens(HAPPENED_CHOICE, "alice", NULL); /* the nodes have none */
+        settle();
+        assert_string_equal(garden()->draft, over ? draft : "");
+    }
+}
+
 int test_store_timed_trouble(void)
 {
     const struct CMUnitTest tests[] = {
@@ -633,6 +655,7 @@ int test_store_timed_trouble(void)
         TIMED_TEST(a_reply_can_be_edited_and_of_what_is_being_deleted_nothing_is_shown),
         TIMED_TEST(
             the_longest_reaction_and_edit_leave_whole_and_the_application_may_stop_listening),
+        TIMED_TEST(a_draft_that_is_too_long_for_the_nodes_stays_here_and_costs_no_other_choice),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
