@@ -121,8 +121,9 @@ enum columba_error_code columba_store_send(struct columba_store *store,
 static enum columba_error_code not_queued(struct columba_store *store)
 {
     database_fail(&store->database, ERR_NOT_QUEUED, error_text(ERR_NOT_QUEUED));
-    database_end(&store->database);
-    return call_over(store, ERR_NOT_QUEUED, error_text(ERR_NOT_QUEUED));
+    const enum columba_error error = database_end(&store->database); /* the file's comes first */
+    return call_over(store, error,
+                     error == ERR_NOT_QUEUED ? error_text(error) : store->database.text);
 }
 
 static enum columba_error_code post_changed(struct columba_store *store, const struct post *post)

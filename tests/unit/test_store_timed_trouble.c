@@ -625,6 +625,20 @@ static void a_draft_that_is_too_long_for_the_nodes_stays_here_and_costs_no_other
     }
 }
 
+static void a_message_is_not_said_to_have_left_because_the_file_is_busy(void **state)
+{
+    (void)state;
+    ground.is_offline = true;
+    device_opens_unseen();
+    const uint64_t number = sent_to("garden", "regret", 0);
+    ground.is_busy = true;
+    assert_int_equal(columba_store_cancel(store, number), COLUMBA_ERROR_IN_USE);
+    assert_int_equal(columba_store_retry(store, number), COLUMBA_ERROR_IN_USE);
+    assert_non_null(strstr(columba_store_error(store), path));
+    ground.is_busy = false;
+    OK(columba_store_cancel(store, number));
+}
+
 int test_store_timed_trouble(void)
 {
     const struct CMUnitTest tests[] = {
@@ -656,6 +670,7 @@ int test_store_timed_trouble(void)
         TIMED_TEST(
             the_longest_reaction_and_edit_leave_whole_and_the_application_may_stop_listening),
         TIMED_TEST(a_draft_that_is_too_long_for_the_nodes_stays_here_and_costs_no_other_choice),
+        TIMED_TEST(a_message_is_not_said_to_have_left_because_the_file_is_busy),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
