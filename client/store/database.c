@@ -362,8 +362,9 @@ void database_begin(struct database *database, enum database_use use)
     if (use != DATABASE_READ && makes_sure != database->makes_sure) {
         /* It takes effect as it is prepared, so it cannot be kept like the other statements. */
         const char *sql = makes_sure ? "PRAGMA synchronous = FULL" : "PRAGMA synchronous = NORMAL";
-        database->makes_sure = makes_sure;
-        (void)is_well(database, sqlite3_exec(database->handle, sql, NULL, NULL, NULL));
+        if (is_well(database, sqlite3_exec(database->handle, sql, NULL, NULL, NULL))) {
+            database->makes_sure = makes_sure;
+        }
     }
     if (use == DATABASE_READ) {
         database_do(database, "BEGIN", NO_VALUES);

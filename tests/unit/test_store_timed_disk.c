@@ -110,6 +110,25 @@ static void where_the_file_is_too_large_the_oldest_conversation_gives_way(void *
     assert_int_equal(columba_list_count(filed(names[!older])), 10);
 }
 
+static int refuses_settings(void *user, int action, const char *a, const char *b, const char *c,
+                            const char *d)
+{
+    (void)user, (void)a, (void)b, (void)c, (void)d;
+    return action == SQLITE_PRAGMA ? SQLITE_DENY : SQLITE_OK;
+}
+
+static void a_message_waits_for_the_disk_also_after_one_that_could_not(void **state)
+{
+    (void)state;
+    ground.is_offline = true;
+    device_opens_unseen();
+    sqlite3_set_authorizer(store->database.handle, refuses_settings, NULL);
+    assert_int_equal(queue("refused", NULL), COLUMBA_ERROR_IO);
+    sqlite3_set_authorizer(store->database.handle, NULL, NULL);
+    OK(queue("sure", NULL));
+    assert_true(is_on_the_disk());
+}
+
 int test_store_timed_disk(void)
 {
     const struct CMUnitTest tests[] = {
@@ -118,6 +137,7 @@ int test_store_timed_disk(void)
         TIMED_TEST(a_file_that_takes_anothers_place_is_synced_and_then_its_folder),
         TIMED_TEST(the_newest_message_stays_however_old_it_is),
         TIMED_TEST(where_the_file_is_too_large_the_oldest_conversation_gives_way),
+        TIMED_TEST(a_message_waits_for_the_disk_also_after_one_that_could_not),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
