@@ -414,6 +414,54 @@ static void rows_stay_within_what_was_read_removed_or_changed(void **state)
     assert_wrong("columns");
 }
 
+static void a_flaw_is_found_behind_a_row_that_has_none(void **state)
+{
+    (void)state;
+    const struct message_inbox_row rows[] = {{.last = number(9)}, {.last = number(7)}};
+    struct message_history_row previews[] = {{.message = number(9)}, {.message = number(7)}};
+    question = (struct message){.type = MESSAGE_INBOX_READ, .inbox_read.with_previews = true};
+    answer = (struct message){.type = MESSAGE_INBOX, .inbox = {rows, 2, false, previews, 2}};
+    assert_believed();
+    previews[1] = previews[0];
+    assert_wrong("another message");
+
+    const struct message_contact_row contacts[] = {{.rule = CONTACT_ASKS}, {.rule = CONTACT_UNSET}};
+    question = (struct message){.type = MESSAGE_CONTACTS_READ};
+    answer =
+        (struct message){.type = MESSAGE_CONTACTS, .contacts = {.rows = contacts, .row_count = 2}};
+    assert_wrong("a contact that is none");
+
+    const struct message_sync_event events[] = {{.row = 1}, {.row = 2}};
+    question = (struct message){.type = MESSAGE_SYNC};
+    answer = (struct message){.type = MESSAGE_SYNC_EVENTS,
+                              .sync_events = {.events = events, .event_count = 2, .row_count = 1}};
+    assert_wrong("not there");
+    answer.sync_events.row_count = 2;
+    assert_wrong("no positions");
+
+    wide_page("ab", "x", "", false);
+    wide_rows[1].columns.size = 0;
+    assert_wrong("columns");
+    wide_page("a", "xzy", "", false);
+    assert_wrong("columns");
+    wide_page("ab", "x", "", false);
+    question.wide_read.to = slice_of_text("b");
+    assert_wrong("not asked for");
+}
+
+static void a_page_of_members_has_its_limit_and_leads_on(void **state)
+{
+    (void)state;
+    const struct message_member_row rows[] = {{.user = number(1)}, {.user = number(2)}};
+    question = (struct message){.type = MESSAGE_MEMBERS_READ, .members_read.limit = 1};
+    answer = (struct message){.type = MESSAGE_MEMBERS, .members = {rows, 2, true}};
+    assert_wrong("more rows");
+    answer.members.row_count = 1;
+    assert_believed();
+    answer.members.row_count = 0;
+    assert_wrong("next one");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -432,6 +480,8 @@ int main(void)
         cmocka_unit_test(rows_and_their_columns_come_in_order_and_lead_on),
         cmocka_unit_test(a_rows_key_is_neither_empty_nor_too_long),
         cmocka_unit_test(rows_stay_within_what_was_read_removed_or_changed),
+        cmocka_unit_test(a_flaw_is_found_behind_a_row_that_has_none),
+        cmocka_unit_test(a_page_of_members_has_its_limit_and_leads_on),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -346,6 +346,64 @@ static void a_node_has_its_vote_again_when_it_serves_again(void **state)
     world_end(&world);
 }
 
+static void a_stamp_that_is_no_time_is_no_vote(void **state)
+{
+    (void)state;
+    struct nodes_clock clock;
+    struct clock_vote vote = {.is_cast = false};
+    nodes_clock_init(&clock);
+    nodes_clock_vote(&clock, &vote, 1, 2, 0);
+    nodes_clock_vote(&clock, &vote, 1, 2, UINT64_C(1) << 47);
+    assert_false(vote.is_cast);
+    nodes_clock_count(&clock, 0, (const int64_t[]){-5}, 1);
+    assert_int_equal(nodes_clock_unix_ms(&clock, 4), 0);
+}
+
+static void a_node_has_its_vote_from_its_greeting_until_it_has_gone(void **state)
+{
+    (void)state;
+    struct client_request request = world_send_request(&conversation);
+    request.not_idempotent = true;
+    world_warm(&world, 1);
+    world.nodes[0].answer = answer_clock_wrong;
+    assert_int_equal(world_do(&world, &request), ERR_CLOCK_WRONG);
+    world.nodes[0].clock_ms = -7;
+    world_cut(&world, 0);
+    assert_int_equal(world_reach(&world, NULL), COLUMBA_OK);
+    assert_int_equal(client_unix_ms(world.client), world_unix_ms(&world, 0));
+    world_end(&world);
+
+    world_warm(&world, 2);
+    world.nodes[0].refuses = true;
+    world.nodes[1].clock_ms = 2000;
+    world_cut(&world, 0);
+    send_some(20);
+    assert_int_equal(client_unix_ms(world.client), world_unix_ms(&world, 1));
+    world_end(&world);
+}
+
+static void what_a_node_had_begun_before_its_clock_went_wrong_gives_it_no_vote(void **state)
+{
+    (void)state;
+    struct client_request begun = world_send_request(&conversation), later = begun;
+    const struct message done = {.type = MESSAGE_STATUS};
+    later.not_idempotent = true;
+    world_warm(&world, 1);
+    world_run(&world, 10);
+    world.nodes[0].is_mute = true;
+    client_submit(world.client, &begun);
+    world_drain(&world);
+    const uint64_t id = world.last_request_id;
+    world.nodes[0] = (struct world_node){.answer = answer_clock_wrong};
+    assert_int_equal(world_do(&world, &later), ERR_CLOCK_WRONG);
+    for (unsigned i = 0; i < 2; i++) {
+        client_received(world.client, 0, id, world_clock(&world, 0), &done);
+        world_run(&world, 200);
+    }
+    assert_int_equal(client_unix_ms(world.client), WORLD_UNIX_MS + world.now_ms);
+    world_end(&world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -365,6 +423,9 @@ int main(void)
         cmocka_unit_test(the_median_counts_and_the_device_breaks_a_tie),
         cmocka_unit_test(the_stamp_of_a_node_that_says_its_clock_is_wrong_is_no_vote),
         cmocka_unit_test(a_node_has_its_vote_again_when_it_serves_again),
+        cmocka_unit_test(a_stamp_that_is_no_time_is_no_vote),
+        cmocka_unit_test(a_node_has_its_vote_from_its_greeting_until_it_has_gone),
+        cmocka_unit_test(what_a_node_had_begun_before_its_clock_went_wrong_gives_it_no_vote),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

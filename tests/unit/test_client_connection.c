@@ -608,6 +608,110 @@ static void a_keyspace_that_is_not_there_is_the_error_and_only_who_was_tried_is_
     world_end(&world);
 }
 
+static void what_is_told_of_a_connection_out_of_its_turn_changes_nothing(void **state)
+{
+    (void)state;
+    world_warm(&world, 1);
+    client_connected(world.client, 0);
+    world_cut(&world, 0);
+    world_drain(&world);
+    const uint64_t due_ms = connection_of(world.client, 0)->due_ms,
+                   ahead = world_clock(&world, 0) + (500u << 16);
+    const struct message welcome = world_welcome(&world, 0);
+    client_closed(world.client, 0, ERR_DISCONNECTED, "once more");
+    client_connected(world.client, 0);
+    client_received(world.client, 0, CONTROL_REQUEST_ID, ahead, &welcome);
+    assert_false(client_effect_next(world.client, &(struct client_effect){0}));
+    assert_true(connection_of(world.client, 0)->due_ms == due_ms &&
+                client_clock(world.client) < ahead);
+    world_end(&world);
+}
+
+static void a_node_that_is_back_begins_with_a_clean_record(void **state)
+{
+    (void)state;
+    struct client_request request = world_send_request(&conversation);
+    world_warm(&world, 2);
+    world_do(&world, &request);
+    const unsigned first = world.asked[0].node;
+    world.nodes[first].is_mute = true;
+    world_do(&world, &request);
+    world_run(&world, 2 * SILENT_CLOSE_MS);
+    world.nodes[first].is_mute = false;
+    world_run(&world, CONNECT_TIMEOUT_MS + RECONNECT_MAX_MS);
+    world_do(&world, &request);
+    assert_int_equal(world.asked[world.asked_count - 1].node, first);
+    world.news[0] = '\0';
+    world_cut(&world, first);
+    assert_int_equal(connects_within(first, RECONNECT_MIN_MS), 1);
+    assert_non_null(strstr(world.news, "by peer\nup "));
+    world_end(&world);
+}
+
+static void a_node_that_says_anything_is_not_silent_and_is_asked_for_no_sign_of_life(void **state)
+{
+    (void)state;
+    struct client_request request = world_send_request(&conversation);
+    request.not_idempotent = true;
+    request.attempt_timeout_ms = 100;
+    for (uint64_t heard_ms = 50; heard_ms < 1000; heard_ms += 500) {
+        world_warm(&world, 1);
+        world.nodes[0].is_mute = true;
+        client_submit(world.client, &request);
+        world_run(&world, heard_ms);
+        assert_int_equal(world.last_request_id == CONTROL_REQUEST_ID, heard_ms > 100);
+        world.last_request_id = 0;
+        client_received(world.client, 0, CONTROL_REQUEST_ID, world_clock(&world, 0),
+                        &(struct message){.type = MESSAGE_PING});
+        world_run(&world, 2 * SILENT_CLOSE_MS);
+        assert_true(world.last_request_id == 0 && world.nodes[0].connects == 1);
+        world_end(&world);
+    }
+}
+
+static void a_second_name_of_a_node_gets_no_request_no_vote_and_no_blame(void **state)
+{
+    (void)state;
+    const struct client_contact contacts[] = {{world_text("10.0.0.1"), CLIENT_PORT_DEFAULT},
+                                              {world_text("first.example"), CLIENT_PORT_DEFAULT}};
+    const struct client_config config = world_config(contacts, 2);
+    struct client_request ping = {.node = CLIENT_NODE_ANY, .message.type = MESSAGE_PING};
+    world_init(&world, 2);
+    world_create(&world, &config);
+    world.nodes[0].clock_ms = 3600000;
+    assert_int_equal(world_reach(&world, NULL), COLUMBA_OK);
+    assert_int_equal(world_reach(&world, "first.example"), COLUMBA_OK);
+    assert_int_equal(world_reach(&world, "node2"), COLUMBA_OK);
+    assert_int_equal(client_unix_ms(world.client), world_unix_ms(&world, 1));
+    for (unsigned i = 0; i < 3; i++) {
+        world_do(&world, &ping);
+        assert_int_not_equal(world.last_connection, 1);
+    }
+    world.nodes[0].refuses = world.nodes[1].refuses = true;
+    world_close(&world, 0, "reset");
+    world_cut(&world, 1);
+    assert_int_equal(world_do(&world, &ping), ERR_NO_NODE);
+    assert_true(world.now_ms < 1000 && strstr(ping.error.text, "example") == NULL);
+    world_end(&world);
+}
+
+static void of_two_names_of_a_node_the_one_that_is_connected_stays(void **state)
+{
+    (void)state;
+    const struct client_contact contacts[] = {{world_text("10.0.0.1"), CLIENT_PORT_DEFAULT},
+                                              {world_text("first.example"), 99}};
+    const struct client_config config = world_config(contacts, 2);
+    uint32_t found;
+    world_init(&world, 1);
+    world_create(&world, &config);
+    assert_int_equal(world_reach(&world, "first.example"),
+                     ERR_NOT_FOUND); /* that is another port */
+    assert_int_equal(world_reach(&world, "first.example:99"), COLUMBA_OK);
+    assert_int_equal(world_reach(&world, "10.0.0.1"), COLUMBA_OK);
+    assert_true(client_node_find(world.client, world_text("node1"), &found) && found == 1);
+    world_end(&world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -639,6 +743,11 @@ int main(void)
         cmocka_unit_test(a_wrong_answer_is_named),
         cmocka_unit_test(a_pause_is_between_half_of_its_time_and_all_of_it),
         cmocka_unit_test(a_keyspace_that_is_not_there_is_the_error_and_only_who_was_tried_is_named),
+        cmocka_unit_test(what_is_told_of_a_connection_out_of_its_turn_changes_nothing),
+        cmocka_unit_test(a_node_that_is_back_begins_with_a_clean_record),
+        cmocka_unit_test(a_node_that_says_anything_is_not_silent_and_is_asked_for_no_sign_of_life),
+        cmocka_unit_test(a_second_name_of_a_node_gets_no_request_no_vote_and_no_blame),
+        cmocka_unit_test(of_two_names_of_a_node_the_one_that_is_connected_stays),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -689,6 +689,9 @@ static void any_allocation_may_fail(void **state)
             client_submit(world.client, &request);
             world_run_until(&world, 1);
             assert_int_equal(world.completed, 1);
+            uint32_t last = 0; /* a node that found no memory is not named */
+            client_node_find(world.client, world_text("node5"), &last);
+            assert_true(last < 5);
             succeeded = request.error.code == COLUMBA_OK && memory.left > 0;
             world_end(&world);
         }

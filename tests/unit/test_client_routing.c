@@ -448,6 +448,176 @@ static void a_request_for_one_node_ends_with_it_while_others_wait_on(void **stat
     world_end(&world);
 }
 
+static void each_refusal_that_passes_is_repeated_at_once_three_times_or_after_a_pause(void **state)
+{
+    (void)state;
+    static const struct {
+        enum columba_error error;
+        unsigned at_once;
+    } cases[] = {{ERR_SHUTTING_DOWN, 3}, {ERR_STARTING, 3},        {ERR_CLOCK_WRONG, 3},
+                 {ERR_BAD_ANSWER, 3},    {ERR_DISCONNECTED, 3},    {ERR_STALE_TOPOLOGY, 3},
+                 {ERR_NOT_A_REPLICA, 0}, {ERR_OVERLOADED, 0},      {ERR_DISK_FULL, 0},
+                 {ERR_TIMEOUT, 0},       {ERR_OUTCOME_UNKNOWN, 0}, {ERR_RATE_LIMITED, 0}};
+    struct client_request request = world_send_request(&conversation);
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        world_warm(&world, 2);
+        all_refuse(cases[i].error, 100);
+        client_submit(world.client, &request);
+        world_drain(&world);
+        assert_int_equal(world.asked_count, 1 + cases[i].at_once);
+        /* While it pauses it makes no node look busy. */
+        assert_int_equal(world.client->nodes[0]->requests + world.client->nodes[1]->requests, 0);
+        world_run_until(&world, 1);
+        const struct world_asked *last = &world.asked[world.asked_count - 1];
+        assert_in_range(last->at_ms - last[-1].at_ms, RETRY_MAX_MS / 2, RETRY_MAX_MS);
+        assert_int_equal(request.error.outcome_unknown, cases[i].error == ERR_OUTCOME_UNKNOWN);
+        assert_string_equal(request.error.text, error_text(cases[i].error));
+        world_end(&world);
+    }
+}
+
+static void a_read_or_a_ping_that_is_lost_has_no_outcome_to_be_unknown(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < 4; i++) {
+        struct client_request request = world_read_request(&conversation);
+        request.message.type = i % 2 ? MESSAGE_PING : MESSAGE_HISTORY_READ;
+        request.timeout_ms = 10;
+        world_warm(&world, 1);
+        world.nodes[0].is_mute = true;
+        client_submit(world.client, &request);
+        world_drain(&world);
+        if (i >= 2) {
+            world_cut(&world, 0);
+        }
+        world_run_until(&world, 1);
+        assert_int_equal(request.error.code, i >= 2 ? ERR_DISCONNECTED : ERR_TIMEOUT);
+        assert_false(request.error.outcome_unknown);
+        world_end(&world);
+    }
+}
+
+static void a_write_that_was_refused_and_has_not_left_again_was_not_done(void **state)
+{
+    (void)state;
+    struct client_request request = world_send_request(&conversation);
+    request.timeout_ms = 1000;
+    world_warm(&world, 1);
+    all_refuse(ERR_OVERLOADED, 1);
+    client_submit(world.client, &request);
+    world_drain(&world);
+    world.nodes[0].hangs = true;
+    world_cut(&world, 0);
+    world_run_until(&world, 1);
+    assert_true(request.error.code == ERR_OVERLOADED && !request.error.outcome_unknown);
+    world_end(&world);
+}
+
+static void a_draining_node_is_avoided_for_a_while_even_by_who_flees_a_busy_one(void **state)
+{
+    (void)state;
+    struct client_request requests[NODE_BUSY_REQUESTS + 4];
+    world_warm(&world, 2);
+    const struct id first = owned_by(0, 2);
+    all_refuse(ERR_SHUTTING_DOWN, 1);
+    world.nodes[0].answer = world_answers_well;
+    send_to(owned_by(1, 2));
+    world.nodes[0].is_mute = true;
+    world_run(&world, DRAINING_AVOID_MS - 1);
+    for (unsigned i = 0; i < NODE_BUSY_REQUESTS + 4; i++) {
+        requests[i] = world_send_request(&first);
+        requests[i].waits = i == NODE_BUSY_REQUESTS + 2; /* that one flees from nobody */
+        world_run(&world, requests[i].waits);
+        client_submit(world.client, &requests[i]);
+        world_drain(&world);
+        assert_int_equal(world.asked[world.asked_count - 1].node, i == NODE_BUSY_REQUESTS + 3);
+    }
+    world_end(&world);
+}
+
+static void a_contact_that_the_ring_does_not_list_serves_and_chooses_no_home(void **state)
+{
+    (void)state;
+    world_start(&world, 4, 1);
+    world.has_centres = true;
+    struct message *greeting = &world.nodes[0].greeting;
+    *greeting = world_welcome(&world, 0);
+    greeting->welcome.nodes++;
+    greeting->welcome.node_count--;
+    assert_int_equal(world_reach(&world, NULL), COLUMBA_OK);
+    assert_int_equal(world.client->home, TOPOLOGY_DATACENTER_NONE);
+    assert_int_equal(send_to(conversation), 0);
+    world_end(&world);
+}
+
+static void the_ring_is_taken_with_its_racks_tokens_states_and_factors(void **state)
+{
+    (void)state;
+    static const uint64_t tokens[] = {UINT64_C(1) << 50, UINT64_C(1) << 51};
+    struct message_node listed[5];
+    world_start(&world, 5, 1);
+    world.has_centres = true;
+    struct message *greeting = &world.nodes[0].greeting;
+    *greeting = world_welcome(&world, 0);
+    greeting->welcome.nodes = memcpy(listed, greeting->welcome.nodes, sizeof(listed));
+    greeting->welcome.factors =
+        (struct message_factor[]){{world_text("dc1"), 1}, {world_text("dc2"), 2}};
+    greeting->welcome.fanout_members_max = 77;
+    listed[3].rack = listed[2].rack;
+    listed[2].tokens = tokens;
+    listed[2].token_count = 2;
+    listed[1].state = MEMBER_JOINING;
+    listed[1].since = 1;
+    assert_int_equal(world_reach(&world, NULL), COLUMBA_OK);
+    const struct topology *ring = world.client->topology;
+    const struct replica_set *replicas = placement_replicas(ring, tokens[1]);
+    unsigned chosen = 0;
+    for (unsigned i = 0; i < replicas->settled; i++) {
+        chosen |= 1u << replicas->node[i];
+    }
+    assert_int_equal(chosen, 1u << 0 | 1u << 2 | 1u << 4);
+    assert_true(ring->nodes[1].since == 1 && client_fanout_members_max(world.client) == 77);
+    world_end(&world);
+}
+
+static void a_request_goes_by_the_kind_of_its_partition(void **state)
+{
+    (void)state;
+    world_warm(&world, 5);
+    reach_all();
+    for (uint8_t i = 1; i < 10; i++) {
+        struct client_request request = world_send_request(&(struct id){{i}});
+        request.partition_kind = PARTITION_USER;
+        const uint64_t token =
+            token_on_ring(token_of_partition(PARTITION_USER, &request.partition));
+        world_do(&world, &request);
+        assert_int_equal(world.asked[i - 1].node, (token / (UINT64_MAX / 5) + 1) % 5);
+    }
+    world_end(&world);
+}
+
+static void of_many_nodes_some_are_connected_for_a_second_opinion_and_some_tell_the_time(
+    void **state)
+{
+    (void)state;
+    struct client_contact contacts[CLIENT_CONTACTS_MAX];
+    for (uint16_t i = 0; i < CLIENT_CONTACTS_MAX; i++) {
+        contacts[i] =
+            (struct client_contact){world_text("10.0.0.1"), (uint16_t)(CLIENT_PORT_DEFAULT + i)};
+    }
+    struct client_config config = world_config(contacts, CLIENT_CONTACTS_MAX);
+    struct client_request request = world_send_request(&conversation);
+    world_init(&world, 1);
+    world_create(&world, &config);
+    assert_int_equal(world_reach(&world, NULL), COLUMBA_OK);
+    world.nodes[0].greeting = world_welcome(&world, 1); /* no second name of the first */
+    all_refuse(ERR_UNAVAILABLE, 2);
+    assert_int_equal(world_do(&world, &request), ERR_UNAVAILABLE);
+    assert_int_equal(world.connect_count, 1 + WANTED_AT_ONCE_MAX);
+    assert_int_equal(client_unix_ms(world.client), world_unix_ms(&world, 0));
+    world_end(&world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -472,6 +642,15 @@ int main(void)
         cmocka_unit_test(when_its_only_connected_replica_has_failed_another_node_is_asked),
         cmocka_unit_test(when_the_only_node_at_home_has_failed_one_elsewhere_is_asked),
         cmocka_unit_test(a_request_for_one_node_ends_with_it_while_others_wait_on),
+        cmocka_unit_test(each_refusal_that_passes_is_repeated_at_once_three_times_or_after_a_pause),
+        cmocka_unit_test(a_read_or_a_ping_that_is_lost_has_no_outcome_to_be_unknown),
+        cmocka_unit_test(a_write_that_was_refused_and_has_not_left_again_was_not_done),
+        cmocka_unit_test(a_draining_node_is_avoided_for_a_while_even_by_who_flees_a_busy_one),
+        cmocka_unit_test(a_contact_that_the_ring_does_not_list_serves_and_chooses_no_home),
+        cmocka_unit_test(the_ring_is_taken_with_its_racks_tokens_states_and_factors),
+        cmocka_unit_test(a_request_goes_by_the_kind_of_its_partition),
+        cmocka_unit_test(
+            of_many_nodes_some_are_connected_for_a_second_opinion_and_some_tell_the_time),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
