@@ -2,6 +2,7 @@
 #ifndef COLUMBA_TESTS_LIBRARY_CANNED_H
 #define COLUMBA_TESTS_LIBRARY_CANNED_H
 
+#include "client/socket.h"
 #include "library_world.h"
 
 static struct message canned[256]; /* by the request's type */
@@ -50,9 +51,16 @@ static inline struct message last_asked(enum message_type type)
     return found;
 }
 
+/* Its answer's bytes are written over, as by the next one. */
 static inline struct columba_future *done(struct columba_future *future)
 {
     columba_future_wait(future);
+    for (uint32_t i = 0; i < client->socket_count; i++) {
+        const struct socket *socket = client->sockets[i];
+        if (socket != NULL && socket->in.data != NULL) {
+            memset(socket->in.data + socket->in.end, '#', socket->in.capacity - socket->in.end);
+        }
+    }
     assert_string_equal(columba_future_error(future)->text, "");
     return future;
 }

@@ -170,6 +170,10 @@ static inline void every_call_refused_for(struct columba_client *whose)
     refused_as_invalid(columba_row_put_if(whose, &write, NULL, NULL));
     refused_as_invalid(columba_row_get(whose, NULL, NULL));
     refused_as_invalid(columba_row_delete_range(whose, &range, NULL));
+    refused_as_invalid(columba_row_scan(whose, &range, NULL));
+    refused_as_invalid(columba_contacts(whose, NULL, NULL));
+    refused_as_invalid(columba_contact_set(whose, "alice", "eve", COLUMBA_CONTACT_ASKS, NULL));
+    refused_as_invalid(columba_strangers_set(whose, "alice", COLUMBA_CONTACT_ASKS, NULL));
     refused_as_invalid(columba_cas(whose, NULL, NULL));
     refused_as_invalid(columba_cas_read(whose, NULL, NULL));
     refused_as_invalid(columba_token(whose, NULL, NULL));

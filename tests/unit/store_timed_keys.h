@@ -4,6 +4,8 @@
 
 #include "store_timed_world.h"
 
+#include <sodium.h>
+
 #include "client/mls/secret_heap.h"
 #include "client/store/archive_entry.h"
 #include "client/store/archive_file.h"
@@ -51,6 +53,7 @@ static inline void files_remove(const char *name)
 
 static inline int keys_begin(void **state)
 {
+    assert_true(sodium_init() >= 0);
     /* Its region stays with the process, and is no leak of the first test. */
     memory_release(mls_guarded_memory(), memory_allocate(mls_guarded_memory(), 1));
     world_begin(state);

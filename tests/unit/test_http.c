@@ -277,6 +277,39 @@ static void a_server_that_stalls_or_does_not_connect_is_given_up_after_the_time_
     curl_us = 0;
 }
 
+static void a_page_about_an_error_has_a_limit_and_a_short_body_its_own_length(void **state)
+{
+    (void)state;
+    server_begin();
+    assert_int_equal(answered(HTTP_GET, 404, letters(64 * KIB)), COLUMBA_ERROR_NOT_FOUND);
+    assert_int_equal(answered(HTTP_GET, 404, letters(64 * KIB + 1)), COLUMBA_ERROR_BAD_ANSWER);
+    assert_int_equal(answered(HTTP_GET, 200, "abc"), COLUMBA_ERROR_OK);
+    assert_int_equal(told_bytes, 3);
+    const int fd = asked(HTTP_HEAD);
+    dprintf(fd, "HTTP/1.1 200 So\r\n\r\n");
+    while (!is_told) {
+        columba_dispatch(client, -1);
+    }
+    assert_true(told.code == COLUMBA_ERROR_OK && told_bytes == 0);
+    server_end();
+    assert_int_equal(poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, 10000),
+                     1); /* it was closed */
+    close(fd);
+}
+
+static void a_request_that_is_given_up_closes_its_connection_and_is_not_told(void **state)
+{
+    (void)state;
+    server_begin();
+    const int fd = asked(HTTP_GET);
+    http_destroy(http);
+    http = NULL;
+    assert_true(list_is_empty(&client->alarms) && !is_told);
+    assert_int_equal(poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, 10000), 1);
+    close(fd);
+    server_end();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -287,6 +320,8 @@ int main(void)
         cmocka_unit_test(a_body_may_come_in_pieces_and_without_authorization_none_is_sent),
         cmocka_unit_test(
             a_server_that_stalls_or_does_not_connect_is_given_up_after_the_time_of_a_call),
+        cmocka_unit_test(a_page_about_an_error_has_a_limit_and_a_short_body_its_own_length),
+        cmocka_unit_test(a_request_that_is_given_up_closes_its_connection_and_is_not_told),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -596,6 +596,19 @@ static void a_key_file_that_cannot_be_read_is_named_with_the_reason(void **state
     columba_options_destroy(options);
 }
 
+static void a_key_file_is_closed_again_and_is_no_key_with_more_behind_it(void **state)
+{
+    (void)state;
+    char text[300];
+    const int next = dup(STDERR_FILENO);
+    close(next);
+    snprintf(text, sizeof(text), " \t%-250s", letters(64));
+    key_file_with(text, strlen(text), COLUMBA_ERROR_OK);
+    key_file_with(strcat(text, "a"), 253, COLUMBA_ERROR_INVALID);
+    key_file_with(letters(300), 300, COLUMBA_ERROR_INVALID);
+    assert_int_equal(close(next), -1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -615,6 +628,7 @@ int main(void)
         cmocka_unit_test(what_is_missing_is_refused_unless_there_is_none_of_it),
         cmocka_unit_test(options_have_their_limits),
         cmocka_unit_test(a_key_file_that_cannot_be_read_is_named_with_the_reason),
+        cmocka_unit_test(a_key_file_is_closed_again_and_is_no_key_with_more_behind_it),
     };
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
     return failed + test_library_requests();

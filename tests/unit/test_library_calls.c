@@ -53,6 +53,9 @@ void __wrap_client_submit(struct client *core, struct client_request *request)
     const struct message *message = &request->message;
     submitted = *request;
     submitted_count++;
+    assert_int_equal(request->not_idempotent, message->type == MESSAGE_ADMIN);
+    assert_int_equal(request->no_attempt_timeout,
+                     request->not_idempotent || message->type == MESSAGE_WIDE_CHANGE);
     assert_true(request->node == CLIENT_NODE_ANY || message->type == MESSAGE_ADMIN ||
                 message->type == MESSAGE_PING);
     switch (request->wait_for_connection ? MESSAGE_PING : message->type) {
@@ -80,8 +83,10 @@ void __wrap_client_submit(struct client *core, struct client_request *request)
         goes_to(PARTITION_REGISTER, message->register_change.id);
         break;
     case MESSAGE_WIDE_CHANGE:
-        assert_true(request->no_attempt_timeout);
         goes_to(PARTITION_WIDE, message->wide_change.partition);
+        break;
+    case MESSAGE_WIDE_CLEAR:
+        goes_to(PARTITION_WIDE, message->wide_clear.partition);
         break;
     case MESSAGE_WIDE_READ:
         goes_to(PARTITION_WIDE, message->wide_read.partition);
@@ -211,6 +216,7 @@ static void garden_begin(const uint8_t *key)
         MESSAGE_DEVICES_READ,
         (struct message){.type = MESSAGE_DEVICES, .devices = {.rows = &device, .row_count = 1}});
     answer_with(MESSAGE_WIDE_CHANGE, (struct message){.type = MESSAGE_WIDE_PAGE});
+    answer_with(MESSAGE_WIDE_CLEAR, (struct message){.type = MESSAGE_WIDE_PAGE});
     answer_with(MESSAGE_PRESENCE_READ, (struct message){.type = MESSAGE_PRESENCE});
     answer_with(
         MESSAGE_REGISTER_CHANGE,
@@ -278,6 +284,13 @@ static struct columba_future *call(unsigned number)
     CALL(row_get, GIVEN(row_read, PARTITION, .row = "alice", .row_bytes = 5));
     CALL(row_delete_if, GIVEN(row_write, PARTITION, .row = "r", .row_bytes = 1),
          GIVEN(row_condition, .size = 0));
+    CALL(row_delete_range,
+         GIVEN(row_range, .table = "mls t", .partition = "p", .partition_bytes = 1));
+    CALL(cas, GIVEN(cas_change, .name = "mls leader"));
+    CALL(contacts, GIVEN(contacts_read, .user = "alice"));
+    CALL(inbox, GIVEN(inbox_read, .user = "alice", .with_previews = true));
+    CALL(presence_get, "alice");
+    CALL(device_unlink, "alice", "phone");
     CALL(inbox_import, GIVEN(import_inbox, .user = "alice", .conversation = "garden"), 1);
     if (at++ == number) {
         session_anew();

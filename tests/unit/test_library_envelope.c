@@ -1,5 +1,5 @@
 /* What a message says beside its text comes back as it was sent, and no node can change it. */
-#include "library_world.h"
+#include "library_canned.h"
 
 #include "proto/content.h"
 
@@ -38,7 +38,7 @@ static void send_full(void)
 
 static const struct columba_message *newest(struct columba_future *read)
 {
-    assert_int_equal(columba_future_wait(read), COLUMBA_ERROR_OK);
+    done(read);
     assert_true(columba_future_history(read)->count > 0);
     return &columba_future_history(read)->messages[0];
 }

@@ -281,7 +281,7 @@ static void the_log_tells_what_nobody_asked_for(void **state)
 }
 
 /* In the child nothing of the parent's is touched; exit codes tell how far it got. */
-static void child_uses(struct columba_future *under_way)
+static void child_uses(struct columba_future *under_way, const int *called)
 {
     every_call_refused_for(client);
     if (columba_future_wait(under_way) != COLUMBA_ERROR_INVALID) {
@@ -292,7 +292,7 @@ static void child_uses(struct columba_future *under_way)
         _exit(3);
     }
     columba_client_destroy(client);
-    _exit(0);
+    _exit(*called == 0 ? 0 : 4);
 }
 
 static void a_child_is_refused_and_the_parent_goes_on(void **state)
@@ -306,7 +306,7 @@ static void a_child_is_refused_and_the_parent_goes_on(void **state)
     columba_future_set_callback(other, on_any, &called);
     pid_t child = fork();
     if (child == 0) {
-        child_uses(under_way);
+        child_uses(under_way, &called);
     }
     assert_int_equal(waitpid(child, &status, 0), child);
     assert_true(WIFEXITED(status));

@@ -20,7 +20,7 @@ static void send_some(void)
 static void expect_page(const struct columba_history_read *read, unsigned first, unsigned last)
 {
     struct columba_future *future = columba_history(client, read, NULL);
-    assert_int_equal(columba_future_wait(future), COLUMBA_ERROR_OK);
+    done(future);
     const struct columba_history_page *page = columba_future_history(future);
     size_t count = first <= last ? last - first + 1 : first - last + 1;
     assert_int_equal(page->count, count);
@@ -63,7 +63,7 @@ static void from_a_page_in_the_middle_it_goes_on_in_both_directions(void **state
         struct columba_history_read some = read;
         some.limit = limit;
         struct columba_future *future = columba_history(client, &some, NULL);
-        assert_int_equal(columba_future_wait(future), COLUMBA_ERROR_OK);
+        done(future);
         const struct columba_history_page *page = columba_future_history(future);
         assert_true(page->more);       /* older ones */
         assert_false(page->more_back); /* the newest is among these */

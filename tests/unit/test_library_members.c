@@ -209,7 +209,7 @@ static void contacts_come_in_pages(void **state)
     (void)state;
     struct columba_contacts_read read = {.user = "ann", .after = {{7}}, .limit = 2};
     struct columba_future *future = columba_contacts(client, &read, NULL);
-    assert_int_equal(columba_future_wait(future), COLUMBA_ERROR_OK);
+    done(future);
     const struct columba_contact_page *page = columba_future_contacts(future);
     assert_int_equal(page->count, 2);
     assert_string_equal(page->contacts[0].name, "eve");

@@ -1,5 +1,5 @@
 /* What is sent through the library is read, with and without a key. */
-#include "library_world.h"
+#include "library_canned.h"
 
 #include "client/core/seal.h"
 
@@ -17,7 +17,7 @@ static void what_is_sent_is_read(void **state)
     assert_int_equal(finish(sent), COLUMBA_ERROR_OK);
 
     struct columba_future *read = read_garden();
-    assert_int_equal(columba_future_wait(read), COLUMBA_ERROR_OK);
+    done(read);
     const struct columba_history_page *page = columba_future_history(read);
     assert_int_equal(page->count, 1);
     assert_false(page->more);
@@ -62,11 +62,11 @@ static void before_a_node_was_heard_a_message_waits_for_its_id(void **state)
         struct columba_future *sent = send_and_forget("hello");
         struct columba_id id = columba_future_message(sent);
         assert_true(columba_id_is_zero(&id));
-        assert_int_equal(columba_future_wait(sent), COLUMBA_ERROR_OK);
+        done(sent);
         id = columba_future_message(sent);
         columba_future_destroy(sent);
         struct columba_future *read = read_garden();
-        assert_int_equal(columba_future_wait(read), COLUMBA_ERROR_OK);
+        done(read);
         const struct columba_message *message = &columba_future_history(read)->messages[0];
         assert_memory_equal(&message->id, &id, sizeof(id));
         assert_int_equal(message->problem, COLUMBA_ERROR_OK);
@@ -87,7 +87,7 @@ static void a_time_that_the_sender_gives_is_the_messages_also_before_a_node_was_
         .from = "alice", .to = "garden", .body = "x", .body_bytes = 1, .created_at_ms = 77};
     assert_int_equal(finish(columba_send(client, &send, NULL)), COLUMBA_ERROR_OK);
     struct columba_future *read = read_garden();
-    assert_int_equal(columba_future_wait(read), COLUMBA_ERROR_OK);
+    done(read);
     assert_int_equal(columba_future_history(read)->messages[0].created_at_ms, 77);
     columba_future_destroy(read);
     end();
@@ -95,7 +95,7 @@ static void a_time_that_the_sender_gives_is_the_messages_also_before_a_node_was_
 
 static const struct columba_message *newest(struct columba_future *read)
 {
-    assert_int_equal(columba_future_wait(read), COLUMBA_ERROR_OK);
+    done(read);
     assert_true(columba_future_history(read)->count > 0);
     return &columba_future_history(read)->messages[0];
 }
@@ -191,7 +191,7 @@ static void before_a_node_was_heard_a_change_waits_for_its_id(void **state)
     memset(text, 'X', strlen(text));
     struct columba_id change = columba_future_change(future);
     assert_true(columba_id_is_zero(&change));
-    assert_int_equal(columba_future_wait(future), COLUMBA_ERROR_OK);
+    done(future);
     change = columba_future_change(future);
     columba_future_destroy(future);
     expect_edit("the pigeons have left", 1);
@@ -264,7 +264,7 @@ static void what_is_undecided_has_a_problem_of_its_own(void **state)
     assert_int_equal(finish(send_text("second")), COLUMBA_ERROR_OK);
     node->rows[1].size = 0;
     struct columba_future *read = read_garden();
-    assert_int_equal(columba_future_wait(read), COLUMBA_ERROR_OK);
+    done(read);
     const struct columba_history_page *page = columba_future_history(read);
     assert_int_equal(page->count, 2);
     unsigned undecided = page->messages[0].problem == COLUMBA_ERROR_OK ? 1 : 0;
@@ -311,7 +311,7 @@ static void every_call_brings_its_result(void **state)
     assert_int_equal(finish(columba_ping(client, "node7", NULL)), COLUMBA_ERROR_NOT_FOUND);
 
     struct columba_future *got = columba_conversation_get(client, "a garden", NULL);
-    assert_int_equal(columba_future_wait(got), COLUMBA_ERROR_OK);
+    done(got);
     const struct columba_conversation *found = columba_future_conversation(got);
     struct columba_id id = columba_conversation_id("a garden");
     assert_memory_equal(&found->id, &id, sizeof(id));
@@ -323,7 +323,7 @@ static void every_call_brings_its_result(void **state)
 
     const struct columba_members_read members_read = {.conversation = "garden"};
     struct columba_future *members = columba_members(client, &members_read, NULL);
-    assert_int_equal(columba_future_wait(members), COLUMBA_ERROR_OK);
+    done(members);
     assert_int_equal(columba_future_members(members)->count, 2);
     assert_string_equal(columba_future_members(members)->members[1].name, "bob");
     columba_future_destroy(members);
@@ -331,7 +331,7 @@ static void every_call_brings_its_result(void **state)
     const char *arguments[] = {"conversation", "garden"};
     struct columba_future *admin =
         columba_admin(client, "node1", "getendpoints", arguments, 2, NULL);
-    assert_int_equal(columba_future_wait(admin), COLUMBA_ERROR_OK);
+    done(admin);
     assert_string_equal(columba_future_json(admin), "{\"done\":true}");
     columba_future_destroy(admin);
     end();
@@ -419,7 +419,7 @@ static void read_whole_inbox(void)
     bool seen[300] = {false}, more = true;
     while (more) {
         struct columba_future *inbox = columba_inbox(client, &read, NULL);
-        assert_int_equal(columba_future_wait(inbox), COLUMBA_ERROR_OK);
+        done(inbox);
         const struct columba_inbox_page *page = columba_future_inbox(inbox);
         assert_int_equal(page->count, 100);
         for (size_t i = 0; i < page->count; i++) {
@@ -458,7 +458,7 @@ static void a_cursor_serves_the_list_that_gave_it(void **state)
     fill_inbox(3);
     struct columba_future *first =
         columba_inbox(client, &(struct columba_inbox_read){.user = "alice", .limit = 1}, NULL);
-    assert_int_equal(columba_future_wait(first), COLUMBA_ERROR_OK);
+    done(first);
     struct columba_inbox_cursor next = columba_future_inbox(first)->next;
     columba_future_destroy(first);
     assert_int_equal(inbox_go_on("alice", COLUMBA_INBOX_ALL, &next), COLUMBA_ERROR_OK);
@@ -493,7 +493,7 @@ static const char *title_in_inbox(bool with_titles)
     static char title[64];
     const struct columba_inbox_read read = {.user = "alice", .with_titles = with_titles};
     struct columba_future *inbox = columba_inbox(client, &read, NULL);
-    assert_int_equal(columba_future_wait(inbox), COLUMBA_ERROR_OK);
+    done(inbox);
     snprintf(title, sizeof(title), "%s", columba_future_inbox(inbox)->entries[0].title);
     columba_future_destroy(inbox);
     return title;
@@ -570,7 +570,7 @@ static void with_a_key_no_plaintext_leaves_the_process(void **state)
     assert_int_equal(finish(columba_history_import(client, "garden", &import, 1, NULL)),
                      COLUMBA_ERROR_OK);
     struct columba_future *read = read_garden();
-    assert_int_equal(columba_future_wait(read), COLUMBA_ERROR_OK);
+    done(read);
     const struct columba_history_page *page = columba_future_history(read);
     assert_int_equal(page->count, 2);
     assert_string_equal(page->messages[0].body, "the pigeons are in the loft");
@@ -598,7 +598,7 @@ static void a_sealed_draft_is_opened_on_the_users_next_device(void **state)
         slice_of(node->last_draft, 1 + strlen(choice.draft) + SEAL_OVERHEAD_BYTES);
     struct columba_future *inbox =
         columba_inbox(client, &(struct columba_inbox_read){.user = "alice"}, NULL);
-    assert_int_equal(columba_future_wait(inbox), COLUMBA_ERROR_OK);
+    done(inbox);
     assert_string_equal(columba_future_inbox(inbox)->entries[0].draft, "dear pigeon");
     columba_future_destroy(inbox);
     end();
@@ -609,7 +609,7 @@ static void expect_problem(const uint8_t *key, const char *text)
     struct columba_client *other = client_to(node->port, key);
     const struct columba_history_read read = {.conversation = "garden"};
     struct columba_future *future = columba_history(other, &read, NULL);
-    assert_int_equal(columba_future_wait(future), COLUMBA_ERROR_OK);
+    done(future);
     const struct columba_message *message = &columba_future_history(future)->messages[0];
     assert_int_equal(message->problem, COLUMBA_ERROR_WRONG_KEY);
     assert_non_null(strstr(message->problem_text, text));
@@ -639,7 +639,7 @@ static void an_unencrypted_message_is_marked_as_such(void **state)
     columba_client_destroy(client);
     client = client_to(node->port, key_one);
     struct columba_future *read = read_garden();
-    assert_int_equal(columba_future_wait(read), COLUMBA_ERROR_OK);
+    done(read);
     assert_false(columba_future_history(read)->messages[0].is_encrypted);
     assert_string_equal(columba_future_history(read)->messages[0].body, "in the clear");
     columba_future_destroy(read);
@@ -675,7 +675,7 @@ static void what_a_node_makes_up_does_not_pass_for_a_message(void **state)
     struct id later = message_id_make(2, 1, &alice);
     fake_store(node, &garden, &later, slice_of_text("no content at all"));
     struct columba_future *read = read_garden();
-    assert_int_equal(columba_future_wait(read), COLUMBA_ERROR_OK);
+    done(read);
     const struct columba_history_page *page = columba_future_history(read);
     assert_int_equal(page->messages[0].problem, COLUMBA_ERROR_MALFORMED);
     assert_int_equal(page->messages[1].problem, COLUMBA_ERROR_MALFORMED);

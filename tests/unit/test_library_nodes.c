@@ -113,6 +113,7 @@ struct name_server {
     _Atomic unsigned asked_for_v6;
     _Atomic unsigned lost; /* so many of the first questions */
     _Atomic bool refuses;
+    _Atomic uint8_t more; /* times the last address once again */
 };
 
 /* Every name has two addresses of version 4, and none of version 6: nobody listens at the first. */
@@ -153,6 +154,9 @@ static void *name_serve(void *argument)
         server->asked_for_v6 += memmem(bytes + 12, (size_t)got - 12, "\0\0\x1c\0\1", 5) != NULL;
         if (!server->is_mute && server->asked > server->lost) {
             size_t size = name_answer(bytes, (size_t)got);
+            for (unsigned i = 0; bytes[7] > 0 && i < server->more; i++, size += 16, bytes[7]++) {
+                memcpy(bytes + size, bytes + size - 16, 16);
+            }
             if (server->refuses) {
                 bytes[3] = 3; /* no such name */
                 bytes[7] = 0;
@@ -288,6 +292,7 @@ static void an_answer_is_heard_at_once_and_a_lost_question_is_asked_again(void *
         struct name_server server;
         struct sockaddr_in at = names_begin(&server, false);
         server.lost = lost;
+        server.more = 2 * ADDRESSES_MAX; /* than are tried */
         resolver_timeout_ms = lost > 0 ? 250 : 60000;
         node = fake_start(FAKE_WELL);
         client = client_to_name(node->port);

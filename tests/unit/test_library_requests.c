@@ -27,6 +27,7 @@ static struct columba_future *refused_by_the_node(struct columba_future *future)
 {
     memset(lent, '#', sizeof(lent) - 1);
     lent_bytes = 0;
+    assert_true(client->is_woken); /* else it would leave with the next turn, whenever that is */
     assert_int_equal(columba_future_wait(future), COLUMBA_ERROR_NOT_ALLOWED);
     return future;
 }
@@ -469,6 +470,16 @@ static void the_first_mistake_about_a_conversation_or_user_is_told(void **state)
     THEN(choice.set = 16, TOO_LARGE, "a draft has at most 4096 bytes");
 #undef ATTEMPT
     NO("reader", CALL(members, GIVEN(members_read, IN_GARDEN, .reader = "")));
+    NO("conversation", CALL(members, GIVEN(members_read, .limit = 1001)));
+    REFUSED(CALL(conversation_set,
+                 GIVEN(conversation_change, IN_GARDEN, .history = (enum columba_history_from) - 1)),
+            INVALID, "no such value");
+    REFUSED(CALL(conversation_set,
+                 GIVEN(conversation_change, IN_GARDEN, .may_send = (enum columba_who) - 1)),
+            INVALID, "no such value");
+    REFUSED(CALL(conversation_set,
+                 GIVEN(conversation_change, IN_GARDEN, .may_add = (enum columba_who) - 1)),
+            INVALID, "no such value");
     NO("user", CALL(inbox, GIVEN(inbox_read, .conversation = "")));
     NO("conversation", CALL(inbox, GIVEN(inbox_read, .user = "bob", .conversation = "")));
     NO("conversation", CALL(mark_read, "bob", NULL, &id));
@@ -514,6 +525,17 @@ static void an_import_is_counted_as_the_header_says(void **state)
     THEN_NO(messages[0].id = OLD, "sender");
 #undef ATTEMPT
     NO("conversation", CALL(history_import, NULL, messages, 0));
+    REFUSED(CALL(history_import, "garden",
+                 GIVEN(import_message, .id = OLD, .from = "alice", .body = "", .body_bytes = MIB),
+                 1),
+            TOO_LARGE, "a body of");
+    REFUSED(CALL(history_import, "garden", NULL, 1000), INVALID, "1000 messages at NULL");
+    REFUSED(CALL(inbox_import, NULL, 1000), INVALID, "1000 inbox rows at NULL");
+    REFUSED(
+        CALL(history_import, "garden",
+             LIST(struct columba_import_message, {.id = OLD, .from = "alice"}, {.from = "alice"}),
+             2),
+        INVALID, "no UUID");
     REFUSED(CALL(history_import, "garden", messages, 0), INVALID, "1 to 1000 messages");
     REFUSED(CALL(inbox_import, &row, 0), INVALID, "1 to 1000 inbox rows");
     REFUSED(CALL(inbox_import, &row, 1001), TOO_LARGE, "1 to 1000 inbox rows");
@@ -569,6 +591,8 @@ static void the_first_mistake_about_a_row_is_told(void **state)
 #undef ATTEMPT
     REFUSED(CALL(row_get, GIVEN(row_read, 0, "t", "p", 1, .column_count = 1)), INVALID,
             "the row's key has no bytes");
+    REFUSED(CALL(row_delete_range, GIVEN(row_range, 0, "t", "p", 1, .from = "b", 1, "a", 1)),
+            INVALID, "ends before it begins");
     NO("value", CALL(cas_read, NULL));
     NO("value", CALL(cas, GIVEN(cas_change, .value_bytes = 1)));
 }

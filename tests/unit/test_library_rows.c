@@ -123,7 +123,7 @@ static void two_who_want_the_same_value_are_two(void **state)
     operation_count = 0;
     assert_int_equal(finish(columba_cas(client, &change, NULL)), COLUMBA_ERROR_OK);
     struct columba_future *second = columba_cas(client, &change, NULL);
-    assert_int_equal(columba_future_wait(second), COLUMBA_ERROR_OK);
+    done(second);
     const struct columba_cas_value *state_now = columba_future_cas(second);
     assert_int_equal(state_now->revision, 7);
     assert_int_equal(state_now->value_bytes, 2);
@@ -295,7 +295,7 @@ static void a_range_is_removed_page_by_page_with_one_stamp(void **state)
     begin(FAKE_WELL, NULL);
     node->script = clears;
     struct columba_future *future = columba_row_delete_range(client, &range, NULL);
-    assert_int_equal(columba_future_wait(future), COLUMBA_ERROR_OK);
+    done(future);
     const uint64_t stamp = columba_future_stamp(future);
     columba_future_destroy(future);
     /* Whoever means a part of it must not lose all. */

@@ -656,6 +656,7 @@ static void a_child_does_not_wake_its_parent(void **state)
     const pid_t child = fork();
     if (child == 0) {
         columba_future_set_callback(future, dispatch_again, &status);
+        columba_wake(client);
         _exit(0);
     }
     assert_int_equal(waitpid(child, &status, 0), child);

@@ -172,14 +172,23 @@ static void after_a_fork_the_store_is_the_parents(void **state)
     struct columba_list *garden = columba_store_messages(store, "garden", 0);
     pid_t child = fork();
     if (child == 0) {
-        bool is_refused = queue("from the child", NULL) == COLUMBA_ERROR_INVALID &&
+        char key[COLUMBA_RECOVERY_KEY_TEXT_BYTES];
+        struct columba_store_status untouched = {.queued = 7};
+        struct columba_archive_status archive = {.loaded = 7};
+        columba_store_status_get(store, &untouched);
+        columba_archive_status_get(store, &archive);
+        bool is_refused = untouched.queued == 7 && archive.loaded == 7 &&
+                          columba_archive_key(store, key) == COLUMBA_ERROR_INVALID &&
+                          queue("from the child", NULL) == COLUMBA_ERROR_INVALID &&
                           strstr(columba_store_error(store), "fork") != NULL &&
                           columba_store_messages(store, "garden", 0) == NULL &&
-                          columba_list_update(garden, NULL) == 0;
+                          columba_list_update(garden, NULL) == 0 &&
+                          columba_list_conversation(garden, 0) == NULL;
+        const sqlite3_int64 open_bytes = sqlite3_memory_used(); /* the file is not closed */
         columba_list_destroy(garden);
         columba_store_close(store);
         columba_client_destroy(client);
-        _exit(is_refused ? 0 : 1);
+        _exit(is_refused && sqlite3_memory_used() == open_bytes ? 0 : 1);
     }
     int status;
     assert_int_equal(waitpid(child, &status, 0), child);

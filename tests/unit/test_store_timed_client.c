@@ -6,6 +6,8 @@
 #include "client/delivered.h"
 #include "client/seen.h"
 #include "client/socket.h"
+#include "proto/act.h"
+#include "tests/unit/trust_cast.h"
 
 static const struct columba_call patient = {.timeout_ms = MINUTE};
 
@@ -347,6 +349,178 @@ static void without_memory_the_latest_events_are_still_known(void **state)
     seen_clear(&seen);
 }
 
+/* ---- calls ---- */
+
+static void a_page_of_sealed_edited_and_deleted_messages_is_whole_or_says_no_memory(void **state)
+{
+    (void)state;
+    const struct columba_envelope all = {.mentions_everybody = true};
+    columba_client_destroy(client);
+    client = hasty_client(key_one);
+    ENDS(send_text("old"), OK);
+    const size_t own = memmem(node->rows[1].content, node->rows[1].size, "alice", 5) != NULL;
+    const struct columba_message_edit edit = {.from = "alice",
+                                              .conversation = "garden",
+                                              .message = id_out(&node->rows[own].message),
+                                              .body = "new",
+                                              .body_bytes = 3,
+                                              .envelope = &all};
+    ENDS(columba_edit(client, &edit, NULL), OK);
+    strcpy(node->rows[!own].deleted_sender, "eve"); /* it was bob's */
+    WITH_EACH_FAILING(ground.allocations_left)
+    {
+        struct columba_future *future = waited(columba_history(
+            client, &(struct columba_history_read){.conversation = "garden", .oldest_first = true},
+            &patient));
+        const struct columba_history_page *page = columba_future_history(future);
+        if (page != NULL) {
+            assert_string_equal(page->messages[own].body, "new");
+            assert_int_equal(page->messages[!own].problem, COLUMBA_ERROR_MALFORMED);
+        }
+        assert_true(page != NULL || future == NULL ||
+                    future->error.code == COLUMBA_ERROR_NO_MEMORY);
+        columba_future_destroy(future);
+    }
+}
+
+static void a_call_of_several_requests_ends_with_the_first_that_fails(void **state)
+{
+    (void)state;
+    static const char *names[2 * ACT_SUBJECTS_MAX];
+    const struct columba_id hello = id_out(&node->rows[0].message);
+    const struct columba_conversation_new create = {
+        .name = "yard", .members = names, .member_count = COUNT(names)};
+    for (size_t i = 0; i < COUNT(names); i++) {
+        names[i] = "bob";
+    }
+    ground.is_offline = true;
+    ENDS(columba_conversation_create(client, &create, NULL), NO_NODE);
+    ENDS(columba_admin(client, "node1", "info", NULL, 0, NULL), NO_NODE);
+    ENDS(send_text("hello"), NO_NODE);
+    ground.is_offline = false;
+    world.refusals[MESSAGE_CONVERSATION_CREATE].error = ERR_NOT_ALLOWED;
+    ENDS(columba_conversation_create(client, &create, &patient), NOT_ALLOWED);
+    assert_int_equal(asked(MESSAGE_CONVERSATION_CREATE), 1);
+    ground.allocations_left = 4 + COUNT(names); /* behind the names: to count them */
+    ENDS(columba_conversation_create(client, &create, NULL), NO_MEMORY);
+    world.refusals[MESSAGE_SEND].error = ERR_FORBIDDEN;
+    ENDS(columba_send(client, &(struct columba_message_send){.from = "alice", .to_user = "bob"},
+                      NULL),
+         FORBIDDEN);
+    assert_int_equal(asked(MESSAGE_CONVERSATION_CREATE), 0);
+
+    const struct columba_history_read around = {
+        .conversation = "garden", .around = &hello, .reader = "bob", .type = 3};
+    world.refusals[MESSAGE_HISTORY_READ].error = ERR_NOT_ALLOWED;
+    ENDS(columba_history(client, &around, NULL), NOT_ALLOWED);
+    const struct message_history_read *side = &world.last[MESSAGE_HISTORY_READ].history_read;
+    assert_true(side->limit == 25 && side->type == 3 && !id_is_zero(&side->reader));
+    columba_future_destroy(columba_history(client, &around, NULL));
+    assert_true(client_in_flight(client->core) == 0 && client->call_bytes == 0);
+}
+
+static void an_import_tells_how_many_differ_and_an_inbox_asks_for_some_names_at_a_time(void **state)
+{
+    (void)state;
+    const struct columba_import_message one = {.id = columba_message_id_make(5, 5, "bob"),
+                                               .from = "bob"};
+    node->differing = 1;
+    struct columba_future *future = waited(columba_history_import(client, "garden", &one, 1, NULL));
+    assert_int_equal(columba_future_differing(future), 1);
+    columba_future_destroy(future);
+    for (unsigned i = 0; i < NAME_LOOKUPS_MAX; i++) {
+        listed((const char[]){(char)('0' + i), '\0'}, node->rows[0].message, 0);
+    }
+    world.held_type = MESSAGE_CONVERSATION_GET;
+    future = columba_inbox(client, &(struct columba_inbox_read){.user = "alice"}, NULL);
+    settle();
+    assert_int_equal(asked(MESSAGE_CONVERSATION_GET), NAME_LOOKUPS_MAX);
+    arrive();
+    ENDS(future, OK);
+}
+
+/* Its answer is handed to the call: this node speaks to no client with an identity. */
+static void what_lay_ready_for_a_token_is_taken_only_as_it_was_sealed(void **state)
+{
+    (void)state;
+    const struct identity cluster = trust_cluster(1),
+                          token = trust_somebody(&cluster, CERTIFICATE_TOKEN, "ada", 0);
+    uint8_t sealed[3 + ENROLMENT_SEAL_BYTES];
+    char text[ENROLMENT_TEXT_BYTES];
+    struct columba_options *options = columba_options_create();
+    enrolment_format(&token, text);
+    enrolment_seal(&token, slice_of_text("ada"), sealed);
+    OK(columba_options_set_identity(options, text) | columba_options_set_identity(options, text));
+    columba_client_destroy(client);
+    client = columba_client_create(options, NULL);
+    columba_options_destroy(options);
+    const struct message answer = {
+        .register_state = {.was_changed = true, .value = {sealed, sizeof(sealed)}}};
+    static const enum columba_error_code codes[] = {COLUMBA_ERROR_OK, COLUMBA_ERROR_NO_MEMORY,
+                                                    COLUMBA_ERROR_WRONG_KEY};
+    for (size_t i = 0; i < COUNT(codes); i++) {
+        struct columba_future *future = columba_token_use(client, NULL, NULL);
+        columba_dispatch(client, 0);
+        ground.allocations_left = i == 1;
+        sealed[0] ^= i == 2;
+        future->step(&future->first, &answer);
+        const char *identity = columba_future_identity(future);
+        assert_true(i == 0 ? strcmp(identity, "ada") == 0 : identity == NULL);
+        assert_int_equal(finish(future), codes[i]);
+    }
+}
+
+/* The node's side of a sealed connection: a handshake, then a frame that is none. True: the client
+ * has read that. */
+static bool sealed_talk_is_whole(const struct identity *its)
+{
+    static uint8_t in[CHANNEL_GREETING_MAX_BYTES], out[sizeof(in)];
+    struct channel other;
+    struct columba_event event;
+    size_t size;
+    channel_begin(&other, &(struct channel_setup){.identity = its, .fresh_secret = key_one}, NULL);
+    for (unsigned turn = 0; turn < 4; turn++) {
+        columba_dispatch(client, 0);
+        const ssize_t got = recv(ground.links[0], in, sizeof(in), 0);
+        if (got > 0 && !other.is_open) {
+            assert_int_equal(
+                channel_greet(&other, slice_of(in, channel_record_bytes(slice_of(in, (size_t)got))),
+                              out, &size, NULL),
+                CHANNEL_FINE);
+            if (other.is_open) {
+                size = channel_sealed_bytes(FRAME_HEADER_BYTES);
+                channel_seal(&other,
+                             slice_of(memset(in, 0, FRAME_HEADER_BYTES), FRAME_HEADER_BYTES), out);
+            }
+            fake_write(ground.links[0], out, size);
+        }
+    }
+    const bool is_told = columba_event_next(client, &event);
+    assert_true(is_told || ground.allocations_left == 0);
+    return !is_told || strstr(event.text, error_text(ERR_NO_MEMORY)) == NULL;
+}
+
+static void a_sealed_connection_without_memory_ends_with_that_reason(void **state)
+{
+    (void)state;
+    const struct identity cluster = trust_cluster(1),
+                          its = trust_somebody(&cluster, CERTIFICATE_NODE, "node1", 0),
+                          ada = trust_somebody(&cluster, CERTIFICATE_USER, "ada", 0);
+    unsigned broken = 0;
+    for (unsigned nth = 1; ground.allocations_left == 0; nth++) {
+        columba_client_destroy(client);
+        client = hasty_client(NULL);
+        client->identity = identity_copy(&ada);
+        columba_future_destroy(columba_connect(client, NULL));
+        ground.allocations_left = nth;
+        const bool is_whole = sealed_talk_is_whole(&its);
+        assert_true(client->sockets[0] == NULL && (!is_whole || client->connections_made == 1));
+        broken += !is_whole;
+        link_close(0);
+    }
+    assert_true(broken >= 5); /* the memo, the channel, and three buffers */
+}
+
 int test_store_timed_client(void)
 {
     const struct CMUnitTest tests[] = {
@@ -363,6 +537,11 @@ int test_store_timed_client(void)
         TIMED_TEST(a_page_is_whole_after_the_answers_that_it_has_waited_for),
         TIMED_TEST(each_mark_is_heard_once_after_a_refusal_and_after_want_of_memory),
         TIMED_TEST(without_memory_the_latest_events_are_still_known),
+        TIMED_TEST(a_page_of_sealed_edited_and_deleted_messages_is_whole_or_says_no_memory),
+        TIMED_TEST(a_call_of_several_requests_ends_with_the_first_that_fails),
+        TIMED_TEST(an_import_tells_how_many_differ_and_an_inbox_asks_for_some_names_at_a_time),
+        TIMED_TEST(what_lay_ready_for_a_token_is_taken_only_as_it_was_sealed),
+        TIMED_TEST(a_sealed_connection_without_memory_ends_with_that_reason),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
