@@ -165,14 +165,20 @@ static void a_plain_message_does_not_get_the_retention_of_an_encrypted_one(void 
     bob = keys_of("bob");
     name_keep(slice_of_text("yard"));
     world.is_mute = true;
-    ENDS(columba_secure_send(world.open.secure, &(struct columba_message_send){.to = "yard"}, NULL),
-         OK);
-    for (unsigned i = 0; i < 4; i++) {
-        alice_says("plain");
-        assert_true(message_at(0)->state == COLUMBA_MESSAGE_STORED &&
-                    !message_at(0)->message.is_encrypted);
-        assert_int_equal(message_at(0)->message.expires_at_ms, 0);
+    struct columba_future *sent[3]; /* the next calls get these */
+    for (size_t i = 0; i < COUNT(sent); i++) {
+        sent[i] = columba_secure_send(world.open.secure,
+                                      &(struct columba_message_send){.to = "yard"}, NULL);
     }
+    settle();
+    for (size_t i = 0; i < COUNT(sent); i++) {
+        OK(columba_future_code(sent[i]));
+        columba_future_destroy(sent[i]);
+    }
+    alice_says("plain");
+    assert_true(message_at(0)->state == COLUMBA_MESSAGE_STORED &&
+                !message_at(0)->message.is_encrypted);
+    assert_int_equal(message_at(0)->message.expires_at_ms, 0);
 }
 
 int test_store_timed_keys(void)

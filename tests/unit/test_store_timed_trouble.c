@@ -104,10 +104,20 @@ static void a_device_that_cannot_note_its_cluster_asks_for_no_news(void **state)
     assert_int_equal(asked(MESSAGE_SYNC), 0);
 }
 
+static bool expects_it_made(struct fake_node *whose, const struct message *request,
+                            struct message *answer)
+{
+    (void)whose;
+    (void)answer;
+    assert_true(request->type != MESSAGE_SEND || world.asked[MESSAGE_CONVERSATION_CREATE] > 0);
+    return false;
+}
+
 static void no_message_leaves_before_its_direct_conversation_is_made(void **state)
 {
     (void)state;
     device_opens_unseen();
+    world.script = expects_it_made;
     world.is_mute = true;
     WITH_EACH_FAILING(ground.begins_left)
     {
