@@ -712,6 +712,21 @@ static void of_two_names_of_a_node_the_one_that_is_connected_stays(void **state)
     world_end(&world);
 }
 
+static void a_sentence_that_does_not_fit_is_cut_between_characters(void **state)
+{
+    (void)state;
+    char bytes[22];
+    struct text text = text_into(bytes, sizeof(bytes));
+    text_add_number(&text, UINT64_MAX);
+    text_add_foreign(&text, world_text("üx"));
+    assert_string_equal(bytes, "18446744073709551615");
+    text_add(&text, "ab");
+    assert_string_equal(bytes + 20, "a");
+    text = text_into(bytes, 6);
+    text_add_foreign(&text, world_text("\x7f\x1f üx"));
+    assert_string_equal(bytes, "?? ü");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -748,6 +763,7 @@ int main(void)
         cmocka_unit_test(a_node_that_says_anything_is_not_silent_and_is_asked_for_no_sign_of_life),
         cmocka_unit_test(a_second_name_of_a_node_gets_no_request_no_vote_and_no_blame),
         cmocka_unit_test(of_two_names_of_a_node_the_one_that_is_connected_stays),
+        cmocka_unit_test(a_sentence_that_does_not_fit_is_cut_between_characters),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -339,9 +339,13 @@ static void a_future_has_nothing_of_the_call_before(void **state)
     (void)state;
     garden_begin(NULL);
     for (unsigned number = 0; number < 31; number++) {
-        columba_future_destroy(done(call(number)));
+        struct columba_future *before = done(call(number));
+        columba_future_set_user(before, &number);
+        columba_future_destroy(before);
         struct columba_future *future = done(columba_connect(client, NULL));
         assert_true(columba_future_stamp(future) == 0 && columba_future_history(future) == NULL);
+        assert_true(columba_future_user(future) == NULL && columba_id_is_zero(&future->message) &&
+                    future->secret == NULL && future->more_count == 0);
         columba_future_destroy(future);
     }
     fake_refuse(node, (struct message_status){.error = ERR_UNAVAILABLE,

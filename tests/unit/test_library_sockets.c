@@ -712,6 +712,36 @@ static void frames_may_leave_and_come_in_pieces_of_any_size(void **state)
     end();
 }
 
+static void each_socket_passes_over_addresses_of_no_use_at_its_own_time(void **state)
+{
+    (void)state;
+    struct columba_options *options = columba_options_create();
+    node = fake_start(FAKE_WELL);
+    addresses = (struct addresses){.count = 1}; /* the first and the third are of no family */
+    address_add(node->listener);
+    addresses.count++;
+    columba_options_set_contacts(options, "a,b,c,d,e,f,g,h,i");
+    client = columba_client_create(options, NULL);
+    columba_options_destroy(options);
+    for (uint32_t number = 0; number <= 8; number += 4) {
+        socket_open(client, number, slice_of_text("name"), 1);
+        client->sockets[number]->step_ms = number == 0 ? 20 : number;
+    }
+    assert_int_equal(sockets_due_ms(client), 4);
+    struct socket *closed = client->sockets[4];
+    sockets_tick(client, 8);
+    assert_true(client->sockets[4] == NULL && client->sockets[8] == NULL &&
+                sockets_due_ms(client) == 20);
+    socket_ready(client, closed, POLLOUT); /* as an event of the same turn */
+    assert_true(closed->is_connecting);
+    while (client->sockets[0]->is_connecting) {
+        client->sockets[0]->step_ms = UINT64_MAX - 1;
+        columba_dispatch(client, -1);
+    }
+    assert_int_equal(sockets_due_ms(client), UINT64_MAX);
+    end();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -735,6 +765,7 @@ int main(void)
 
         cmocka_unit_test(who_is_of_the_cluster_but_no_node_is_not_talked_to),
         cmocka_unit_test(frames_may_leave_and_come_in_pieces_of_any_size),
+        cmocka_unit_test(each_socket_passes_over_addresses_of_no_use_at_its_own_time),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -12,8 +12,11 @@
 /* Of a host's log: the user's, or with a number that of a channel. */
 static struct message_position position(uint8_t host, uint8_t channel, uint64_t sequence)
 {
-    return (struct message_position){
-        .host = {{host}}, .incarnation = 5, .sequence = sequence, .channel = {{channel}}};
+    return (struct message_position){.host = {{host}},
+                                     .incarnation = 5,
+                                     .sequence = sequence,
+                                     .skip = channel * 0x10001u,
+                                     .channel = {{channel}}};
 }
 
 static void expect(const struct places *places, const struct message_position *positions,
@@ -24,6 +27,8 @@ static void expect(const struct places *places, const struct message_position *p
         assert_true(id_equal(&places->positions[i].host, &positions[i].host));
         assert_true(id_equal(&places->positions[i].channel, &positions[i].channel));
         assert_int_equal(places->positions[i].sequence, positions[i].sequence);
+        assert_int_equal(places->positions[i].incarnation, positions[i].incarnation);
+        assert_int_equal(places->positions[i].skip, positions[i].skip);
     }
 }
 
@@ -87,11 +92,31 @@ static void a_cursor_is_read_back_and_a_part_of_one_is_none(void **state)
 static void a_cursor_of_the_first_format_is_read(void **state)
 {
     (void)state;
-    const uint8_t cursor[1 + ID_BYTES + 8 + 8 + 4] = {1, 9, [ID_BYTES + 16] = 7};
+    const uint8_t cursor[1 + ID_BYTES + 8 + 8 + 4] = {1, 9, [ID_BYTES + 8] = 5,
+                                                      [ID_BYTES + 16] = 7};
     const struct message_position expected = position(9, 0, 7);
     struct places places;
     assert_true(places_decode(slice_of(cursor, sizeof(cursor)), expected.host, &places));
     expect(&places, &expected, 1);
+}
+
+static void the_users_own_places_are_those_of_the_last_answer_alone(void **state)
+{
+    (void)state;
+    const struct message_position channel = position(1, 7, 20);
+    struct places places = {.count = 1, .positions = {position(1, 0, 10)}};
+    places_move(&places, &(struct message_sync_events){.positions = &channel, .position_count = 1});
+    expect(&places, &channel, 1);
+}
+
+static void a_cursor_of_no_known_format_is_none_however_short(void **state)
+{
+    (void)state;
+    struct places places;
+    for (uint8_t format = 0; format < 5; format++) {
+        assert_int_equal(places_decode(slice_of(&format, 1), (struct id){{7}}, &places),
+                         format == 1 || format == 2);
+    }
 }
 
 int main(void)
@@ -101,6 +126,8 @@ int main(void)
         cmocka_unit_test(the_channels_that_were_not_told_of_for_longest_are_left_out),
         cmocka_unit_test(a_cursor_is_read_back_and_a_part_of_one_is_none),
         cmocka_unit_test(a_cursor_of_the_first_format_is_read),
+        cmocka_unit_test(the_users_own_places_are_those_of_the_last_answer_alone),
+        cmocka_unit_test(a_cursor_of_no_known_format_is_none_however_short),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -64,9 +64,12 @@ static void the_longer_nobody_is_reached_the_rarer_it_is_tried(void **state)
     for (uint64_t most_ms = 200; most_ms < 30000; most_ms *= 2) {
         assert_waits(&sender, most_ms);
     }
+    unsigned late = 0;
     for (unsigned i = 0; i < 100; i++) {
         assert_waits(&sender, 30000);
+        late += waits_ms > 26000;
     }
+    assert_in_range(late, 1, 99); /* devices do not come back together */
 }
 
 static void what_waits_is_tried_at_once_when_a_node_was_reached(void **state)
@@ -82,6 +85,10 @@ static void what_waits_is_tried_at_once_when_a_node_was_reached(void **state)
     assert_int_equal(sender.alarm.due_ms, 0);
     assert_true(list_is_empty(&inbox.alarm.link)); /* it has nothing to try */
     assert_waits(&sender, 200);
+    retry_later(&inbox);
+    list_remove(&inbox.alarm.link); /* it has rung */
+    retry_reached(&inbox);
+    assert_waits(&inbox, 200);
 }
 
 int main(void)

@@ -2,6 +2,8 @@
  * test's. */
 #include "store_timed_world.h"
 
+#include <ares.h>
+
 #include "base/hlc.h"
 #include "client/delivered.h"
 #include "client/seen.h"
@@ -74,6 +76,7 @@ static void of_news_of_nodes_that_nobody_takes_the_latest_are_kept(void **state)
     struct columba_event event;
     unsigned count = 0;
     client->log = log_count;
+    memset(logged, 0, sizeof(logged));
     ENDS(columba_connect(client, NULL), OK);
     for (unsigned i = 0; i < NODE_EVENTS_MAX; i++) {
         link_close(0);
@@ -521,6 +524,39 @@ static void a_sealed_connection_without_memory_ends_with_that_reason(void **stat
     assert_true(broken >= 5); /* the memo, the channel, and three buffers */
 }
 
+static void of_look_ups_that_fail_only_those_are_told_whose_sockets_still_wait(void **state)
+{
+    (void)state;
+    struct sockaddr_in at = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    const int mute = socket(AF_INET, SOCK_DGRAM, 0);
+    char server[32];
+    OK(bind(mute, (struct sockaddr *)&at, sizeof(at)) ||
+       getsockname(mute, (struct sockaddr *)&at, &(socklen_t){sizeof(at)}));
+    snprintf(server, sizeof(server), "127.0.0.1:%u", ntohs(at.sin_port));
+    struct columba_options *options = columba_options_create();
+    OK(columba_options_set_connections_per_node(options, 4) |
+       columba_options_set_log(options, log_count, NULL));
+    columba_client_destroy(client);
+    client = columba_client_create(options, NULL);
+    columba_options_destroy(options);
+    OK(ares_init_options(&client->resolver.channel,
+                         &(struct ares_options){.lookups = (char[]){"b"}}, ARES_OPT_LOOKUPS) ||
+       ares_set_servers_ports_csv(client->resolver.channel, server));
+    logged[1] = 0;
+    for (uint32_t number = 0; number < 4; number++) {
+        ground.allocations_left = number == 3 ? 2 : 0; /* behind its socket */
+        socket_open(client, number, slice_of_text("nodes.example.org."), 1);
+        client->resolver.is_stale = true; /* which breaks off none that is under way */
+    }
+    assert_true(client->sockets[3] == NULL && logged[1] == 1);
+    socket_close(client, 1);
+    socket_close(client, 2);
+    ares_destroy(client->resolver.channel);
+    client->resolver.channel = NULL;
+    assert_true(client->sockets[0] == NULL && logged[1] == 2);
+    close(mute);
+}
+
 int test_store_timed_client(void)
 {
     const struct CMUnitTest tests[] = {
@@ -542,6 +578,7 @@ int test_store_timed_client(void)
         TIMED_TEST(an_import_tells_how_many_differ_and_an_inbox_asks_for_some_names_at_a_time),
         TIMED_TEST(what_lay_ready_for_a_token_is_taken_only_as_it_was_sealed),
         TIMED_TEST(a_sealed_connection_without_memory_ends_with_that_reason),
+        TIMED_TEST(of_look_ups_that_fail_only_those_are_told_whose_sockets_still_wait),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,4 +1,8 @@
 /* Part of test_store_timed: a store with its device's keys, where things go wrong. */
+
+#include "tests/unit/trust_cast.h"
+
+/* Behind those, whose parameters have the names of its variables. */
 #include "store_timed_keys.h"
 
 static struct columba_future *archive_call(unsigned number)
@@ -181,6 +185,118 @@ static void a_plain_message_does_not_get_the_retention_of_an_encrypted_one(void 
     assert_int_equal(message_at(0)->message.expires_at_ms, 0);
 }
 
+/* ---- what stays on the stack ---- */
+
+static struct {
+    struct columba_options *options;
+    struct columba_future *future;
+    char issuer[IDENTITY_FILE_MAX_BYTES], text[IDENTITY_FILE_MAX_BYTES], path[32];
+    char secret[COLUMBA_IDENTITY_SECRET_BYTES], public[COLUMBA_IDENTITY_PUBLIC_BYTES];
+} kept;
+
+enum secret_use { KEY_FILE, DEVICE_KEY, CERTIFY, SET_IDENTITY, NEW_CLIENT, TOKEN, ARCHIVE_KEY };
+
+static void *secret_use(void *which)
+{
+    switch (*(enum secret_use *)which) {
+    case KEY_FILE:
+        columba_options_set_key_file(kept.options, kept.path);
+        break;
+    case DEVICE_KEY:
+        columba_identity_key(kept.secret, kept.public);
+        break;
+    case CERTIFY:
+        columba_identity_certify(
+            &(struct columba_identity_wish){0, kept.issuer, "ada", kept.public, 0}, kept.text);
+        break;
+    case SET_IDENTITY:
+        columba_options_set_identity(kept.options, kept.text);
+        break;
+    case NEW_CLIENT:
+        columba_client_destroy(columba_client_create(kept.options, NULL));
+        break;
+    case TOKEN:
+        columba_future_destroy(kept.future);
+        kept.future = columba_token(
+            client, &(struct columba_token_wish){.issuer = kept.issuer, .user = "ada"}, NULL);
+        break;
+    case ARCHIVE_KEY:
+        columba_archive_key(store, key);
+        break;
+    }
+    return NULL;
+}
+
+static _Alignas(4096) uint8_t stack[2 * MIB];
+
+/* Twice: a function's first call may save all registers there. */
+static void runs_on_the_stack(enum secret_use which)
+{
+    pthread_attr_t how;
+    pthread_t thread;
+    OK(pthread_attr_init(&how) || pthread_attr_setstack(&how, stack, sizeof(stack)));
+    for (unsigned i = 0; i < 2; i++) {
+        memset(stack, 0, sizeof(stack));
+        OK(pthread_create(&thread, &how, secret_use, &which) || pthread_join(thread, NULL));
+    }
+    pthread_attr_destroy(&how);
+}
+
+/* Of texts and whole structs: what libsodium leaves of a bare key differs between machines. */
+#define IS_WIPED(bytes, size) assert_null(memmem(stack, sizeof(stack), bytes, size))
+
+static void no_call_leaves_its_secrets_on_the_stack(void **state)
+{
+    (void)state;
+    const struct identity cluster = trust_cluster(1);
+    struct identity parsed;
+    struct recovery_key recovery;
+    char problem[IDENTITY_PROBLEM_BYTES], laid[IDENTITY_FILE_MAX_BYTES] = "";
+    const char *digits = kept.secret + strlen("key ");
+    identity_format(&cluster, "", kept.issuer);
+    kept.options = columba_options_create();
+
+    runs_on_the_stack(DEVICE_KEY);
+    IS_WIPED(digits, 64);
+    uint8_t secret[32];
+    sodium_hex2bin(secret, sizeof(secret), digits, 64, NULL, NULL, NULL);
+    noise_pair_init(&parsed.pair, secret);
+    IS_WIPED(&parsed.pair, sizeof(parsed.pair));
+
+    FILE *file = tmpfile();
+    dprintf(fileno(file), "%s", digits);
+    snprintf(kept.path, sizeof(kept.path), "/proc/self/fd/%d", fileno(file));
+    runs_on_the_stack(KEY_FILE);
+    fclose(file);
+    IS_WIPED(digits, 64);
+
+    runs_on_the_stack(CERTIFY);
+    IS_WIPED(cluster.signing, sizeof(cluster.signing));
+    strcat(kept.text, kept.secret);
+    runs_on_the_stack(SET_IDENTITY);
+    IS_WIPED(&kept.options->identity->pair, sizeof(parsed.pair));
+    runs_on_the_stack(NEW_CLIENT);
+    IS_WIPED(&kept.options->identity->pair, sizeof(parsed.pair));
+
+    runs_on_the_stack(TOKEN);
+    IS_WIPED(cluster.signing, sizeof(cluster.signing));
+    IS_WIPED(kept.future->secret, strlen(kept.future->secret));
+    OK(enrolment_parse(slice_of_text(kept.future->secret), &parsed, problem));
+    IS_WIPED(&parsed.pair, sizeof(parsed.pair));
+    assert_true(enrolment_open(&parsed, kept.future->first.request.message.register_change.value,
+                               (uint8_t *)laid));
+    IS_WIPED(laid, strlen(laid));
+    OK(identity_parse(slice_of_text(laid), &parsed, problem));
+    IS_WIPED(&parsed.pair, sizeof(parsed.pair));
+    columba_future_destroy(kept.future);
+    columba_options_destroy(kept.options);
+
+    archive_begins();
+    runs_on_the_stack(ARCHIVE_KEY);
+    assert_true(recovery_key_from_text(key, &recovery));
+    IS_WIPED(&recovery, sizeof(recovery));
+}
+
 int test_store_timed_keys(void)
 {
     const struct CMUnitTest tests[] = {
@@ -194,6 +310,7 @@ int test_store_timed_keys(void)
             an_undecided_message_may_turn_out_plain_or_unreadable_whichever_allocation_fails),
         ARCHIVE_TEST(a_conversation_that_is_not_here_yet_is_shown_as_encrypted),
         ARCHIVE_TEST(a_plain_message_does_not_get_the_retention_of_an_encrypted_one),
+        ARCHIVE_TEST(no_call_leaves_its_secrets_on_the_stack),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -649,6 +649,65 @@ static void a_message_is_not_said_to_have_left_because_the_file_is_busy(void **s
     OK(columba_store_cancel(store, number));
 }
 
+static void receipts_are_not_asked_for_because_of_another_conversation(void **state)
+{
+    (void)state;
+    const struct id own = says("alice", "hi");
+    device_opens();
+    asked(MESSAGE_MEMBERS_READ);
+    happens(HAPPENED_READ, "bob", &own);
+    group_events[group_event_count - 1].conversation = conversation_named("yard");
+    pass(SECOND);
+    assert_int_equal(asked(MESSAGE_MEMBERS_READ), 0);
+    assert_int_equal(world.conversations.count, 1); /* nor does a signal make one */
+}
+
+static void of_two_retentions_the_shorter_holds_and_none_outlasts_a_deletion(void **state)
+{
+    (void)state;
+    static const uint32_t retentions_s[][2] = {{50, 50}, {70, 50}, {0, 50}, {30, 30}};
+    device_opens();
+    const uint64_t number = sent_to("garden", "one", 0);
+    for (size_t i = 0; i < COUNT(retentions_s); i++) {
+        database_begin(&store->database, DATABASE_WRITE);
+        post_retain(store, number, retentions_s[i][0]);
+        OK(database_end(&store->database));
+        const struct columba_message *it = &columba_list_message(filed("garden"), 0)->message;
+        assert_int_equal(it->expires_at_ms - it->created_at_ms, retentions_s[i][1] * SECOND);
+    }
+    OK(columba_store_delete(store, number, false));
+    pass(MINUTE);
+    SHOWS("hello< v ");
+}
+
+static void a_disk_that_is_full_at_a_sync_is_told_as_full(void **state)
+{
+    (void)state;
+    ground.is_offline = true;
+    device_opens_unseen();
+    ground.sync_error = EDQUOT;
+    assert_int_equal(database_make_sure(&store->database), ERR_DISK_FULL);
+    ground.sync_error = EIO;
+    assert_int_equal(database_make_sure(&store->database), ERR_IO);
+    ground.sync_error = 0;
+    OK(database_make_sure(&store->database));
+}
+
+static void a_conversation_is_told_to_the_nodes_only_once_its_name_is_known(void **state)
+{
+    (void)state;
+    device_opens();
+    world.refusals[MESSAGE_CONVERSATION_GET].error = ERR_NOT_ALLOWED;
+    said_in("yard", text_by("bob", "weeds"));
+    settle();
+    OK(columba_store_react(store, columba_list_message(filed("yard"), 0)->number, "x"));
+    pass(SECOND);
+    assert_true(asked(MESSAGE_CHANGE) == 0 && status_now().queued == 1);
+    OK(columba_store_mark_read(store, "yard", NULL));
+    pass(5 * SECOND);
+    assert_true(asked(MESSAGE_CHANGE) == 1 && status_now().queued + status_now().failed == 0);
+}
+
 int test_store_timed_trouble(void)
 {
     const struct CMUnitTest tests[] = {
@@ -681,6 +740,10 @@ int test_store_timed_trouble(void)
             the_longest_reaction_and_edit_leave_whole_and_the_application_may_stop_listening),
         TIMED_TEST(a_draft_that_is_too_long_for_the_nodes_stays_here_and_costs_no_other_choice),
         TIMED_TEST(a_message_is_not_said_to_have_left_because_the_file_is_busy),
+        TIMED_TEST(receipts_are_not_asked_for_because_of_another_conversation),
+        TIMED_TEST(of_two_retentions_the_shorter_holds_and_none_outlasts_a_deletion),
+        TIMED_TEST(a_disk_that_is_full_at_a_sync_is_told_as_full),
+        TIMED_TEST(a_conversation_is_told_to_the_nodes_only_once_its_name_is_known),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
