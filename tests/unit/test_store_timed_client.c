@@ -227,7 +227,7 @@ static void each_gap_is_told_but_too_many_channels_only_once(void **state)
     (void)state;
     struct columba_session *session = session_opens();
     for (unsigned i = 0; i < 3; i++) {
-        node->has_gap = node->has_unfollowed = i != 1;
+        node->has_unfollowed = node->has_gap = i != 1;
         assert_int_equal(events_in_next(session), i == 0 ? 2 : i - 1);
     }
     /* Neither two things about one message nor two equal signals are a repetition. */

@@ -264,7 +264,7 @@ static void no_call_leaves_its_secrets_on_the_stack(void **state)
     IS_WIPED(&parsed.pair, sizeof(parsed.pair));
 
     FILE *file = tmpfile();
-    dprintf(fileno(file), "%s", digits);
+    dprintf(fileno(file), "%s?", digits); /* refused: nothing else runs where it lay */
     snprintf(kept.path, sizeof(kept.path), "/proc/self/fd/%d", fileno(file));
     runs_on_the_stack(KEY_FILE);
     fclose(file);
