@@ -70,6 +70,7 @@ static void post_seal(struct sender *sender, struct post *post, enum way way,
                         ? send_time(desk, &id, row->content, &content)
                         : send_seal(desk, &post->conversation, &id, row->content, &content);
     if (is_ready && arena_copy(&sender->arena, content, &row->content) == 0) {
+        arena_reset(&store->scratch);
         post_rewrite(store, post, &id, row->content);
         post->id = id;
     } else {
