@@ -154,6 +154,7 @@ columba_unit_test(store_timed LIBS columba_client PkgConfig::NCURSES ${UNISTRING
         ${CMAKE_SOURCE_DIR}/tests/unit/test_store_timed_calls.c
         ${CMAKE_SOURCE_DIR}/tests/unit/test_store_timed_lists.c
         ${CMAKE_SOURCE_DIR}/tests/unit/test_store_timed_disk.c
+        ${CMAKE_SOURCE_DIR}/tests/unit/test_store_timed_meanwhile.c
         ${CMAKE_SOURCE_DIR}/tests/unit/test_store_timed_client.c
         ${CMAKE_SOURCE_DIR}/tests/unit/test_store_timed_keys.c
         ${CMAKE_SOURCE_DIR}/tests/unit/test_store_timed_trouble.c

@@ -15,6 +15,7 @@
 #include "base/assert.h"
 #include "client/library.h"
 #include "client/socket_buffer.h"
+#include "client/store/internal.h"
 
 /* Declares the original, and begins the definition of what is called in its place. */
 #define IN_PLACE_OF(type, name, ...)                                                               \
@@ -189,9 +190,17 @@ IN_PLACE_OF(void, arena_reset, struct arena *arena)
 #endif
 }
 
+static void arena_note(const struct arena *arena)
+{
+    if (arena->cap_bytes == STORE_ARENA_MAX_BYTES && arena->used_bytes > ground.arena_bytes) {
+        ground.arena_bytes = arena->used_bytes;
+    }
+}
+
 /* Arenas and futures mostly have their memory already. */
 IN_PLACE_OF(void *, arena_allocate, struct arena *arena, size_t size)
 {
+    arena_note(arena);
     UNLESS_SCARCE(NULL, __real_arena_allocate(arena, size));
 }
 
@@ -202,6 +211,7 @@ IN_PLACE_OF(void *, arena_allocate_array, struct arena *arena, size_t count, siz
 
 IN_PLACE_OF(int, arena_copy, struct arena *arena, struct slice bytes, struct slice *out_copy)
 {
+    arena_note(arena);
     UNLESS_SCARCE(-1, __real_arena_copy(arena, bytes, out_copy));
 }
 

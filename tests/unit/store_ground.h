@@ -6,6 +6,7 @@
 #define COLUMBA_TESTS_UNIT_STORE_GROUND_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 #define GROUND_LINKS_MAX 4
@@ -28,6 +29,7 @@ struct ground {
     bool is_spared;            /* for now nothing fails or is counted: it is the test that acts */
     unsigned blocks;           /* of memory, that were not freed */
     unsigned misrouted;        /* requests */
+    size_t arena_bytes;        /* the most that one of a store's has held */
     unsigned statements;
     unsigned commits;
     unsigned syncs;

@@ -651,6 +651,7 @@ int test_store_timed_calls(void);
 int test_store_timed_chat(void);
 int test_store_timed_lists(void);
 int test_store_timed_disk(void);
+int test_store_timed_meanwhile(void);
 int test_store_timed_client(void);
 int test_store_timed_keys(void);
 int test_store_timed_trouble(void);

@@ -557,6 +557,150 @@ static void of_look_ups_that_fail_only_those_are_told_whose_sockets_still_wait(v
     close(mute);
 }
 
+/* ---- more than one of each ---- */
+
+static unsigned members_heard;
+
+static bool hears_members_in_order(struct fake_node *whose, const struct message *request,
+                                   struct message *answer)
+{
+    const struct message_conversation_create *create = &request->conversation_create;
+    (void)whose;
+    (void)answer;
+    for (uint32_t i = 0; request->type == MESSAGE_CONVERSATION_CREATE && i < create->member_count;
+         i++) {
+        assert_int_equal(create->members[i].name.size, 1 + members_heard++ % 7);
+    }
+    return false;
+}
+
+static void each_member_of_a_large_conversation_is_named_once(void **state)
+{
+    (void)state;
+    static const char *names[2 * ACT_SUBJECTS_MAX];
+    for (size_t i = 0; i < COUNT(names); i++) {
+        names[i] = &"abcdefg"[6 - i % 7];
+    }
+    world.script = hears_members_in_order;
+    ENDS(columba_conversation_create(
+             client,
+             &(struct columba_conversation_new){
+                 .name = "yard", .members = names, .member_count = COUNT(names)},
+             NULL),
+         OK);
+    assert_int_equal(members_heard, COUNT(names));
+}
+
+static bool has_an_entry_for_each_message(struct fake_node *whose, const struct message *request,
+                                          struct message *answer)
+{
+    static struct message_inbox_row rows[3];
+    static struct message_history_row previews[COUNT(rows)];
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        const struct fake_row *row = &whose->rows[COUNT(rows) - 1 - i];
+        previews[i] = fake_history_row(row);
+        rows[i] = (struct message_inbox_row){row->conversation, row->message,
+                                             .draft = slice_of("\0abc", 2 + i)};
+    }
+    *answer = (struct message){.type = MESSAGE_INBOX,
+                               .inbox = {rows, COUNT(rows), false, previews, COUNT(rows)}};
+    return request->type == MESSAGE_INBOX_READ;
+}
+
+static void each_entry_has_its_own_draft_and_preview_and_that_all_its_marks(void **state)
+{
+    (void)state;
+    static const char *const texts[] = {"hello", "two", "one", "more"};
+    const struct columba_import_message old[] = {
+        {.id = columba_message_id_make(1, 0, "bob"), .from = "bob", .body = "one", .body_bytes = 3},
+        {.id = columba_message_id_make(2, 0, "eve"),
+         .from = "eve",
+         .body = "two",
+         .body_bytes = 3}};
+    columba_client_destroy(client);
+    client = hasty_client(key_one);
+    ENDS(columba_history_import(client, "yard", old, 2, NULL), OK);
+    for (size_t i = 0; i < 2 + COUNT(texts); i++) {
+        const struct slice name = slice_of_text(texts[i < 2 ? i : i - 2]);
+        fake_mark(node->rows,
+                  &(struct message_change){.kind = i < 2 ? CHANGE_REACTION : CHANGE_COLUMN,
+                                           .actor = name,
+                                           .key = name,
+                                           .content = slice_of("\0abcdef", 2 + i)});
+    }
+    name_keep(slice_of_text("yard"));
+    world.script = has_an_entry_for_each_message;
+    struct columba_future *future = waited(columba_inbox(
+        client, &(struct columba_inbox_read){.user = "alice", .with_previews = true}, NULL));
+    const struct columba_inbox_entry *entries = columba_future_inbox(future)->entries;
+    for (size_t i = 0; i < 3; i++) {
+        assert_string_equal(entries[i].preview->body, texts[i]);
+        assert_int_equal(strlen(entries[i].draft), 1 + i);
+    }
+    struct columba_message marked = *entries[2].preview;
+    assert_int_equal(marked.column_count, COUNT(texts));
+    for (size_t i = 0; i < COUNT(texts); i++) {
+        assert_string_equal(marked.columns[i].name, texts[i]);
+        assert_true(marked.columns[i].value_bytes == 3 + i && !marked.columns[i].is_encrypted);
+    }
+    assert_false(marked.reactions[1].is_encrypted);
+    call_message_vouch(&marked, true);
+    assert_true(marked.reactions[0].is_encrypted && marked.reactions[1].is_encrypted);
+    columba_future_destroy(future);
+}
+
+static void a_mistake_is_found_at_the_end_of_what_is_given(void **state)
+{
+    (void)state;
+    const struct columba_row_column columns[] = {{.name = "b"}, {.name = "a"}, {.name = "b"}};
+    ENDS(columba_row_put(client,
+                         &(struct columba_row_write){0, "t", "p", 1, "r", 1, .columns = columns,
+                                                     .column_count = 3},
+                         NULL),
+         INVALID);
+    const struct {
+        struct columba_call call;
+        uint8_t more[8];
+    } later = {{.size = sizeof(later)}, {[7] = 1}};
+    ENDS(columba_connect(client, &later.call), INVALID);
+}
+
+static void only_a_command_keeps_to_the_first_contact_and_only_while_that_is_connected(void **state)
+{
+    (void)state;
+    ENDS(columba_connect(client, NULL), OK);
+    for (unsigned is_command = 0; is_command < 2; is_command++) {
+        struct columba_future *future = is_command
+                                            ? columba_admin(client, NULL, "info", NULL, 0, NULL)
+                                            : columba_ping(client, NULL, NULL);
+        assert_int_equal(future->first.request.node, CLIENT_NODE_ANY);
+        columba_future_destroy(future);
+        goes_offline();
+    }
+}
+
+static void an_identity_that_lies_ready_has_no_end_unless_it_was_given_one(void **state)
+{
+    (void)state;
+    const struct identity cluster = trust_cluster(1);
+    char issuer[IDENTITY_FILE_MAX_BYTES], laid[sizeof(issuer)] = "",
+                                          problem[IDENTITY_PROBLEM_BYTES];
+    struct identity token, ada;
+    struct certificate shown;
+    identity_format(&cluster, "", issuer);
+    struct columba_future *future =
+        columba_token(client, &(struct columba_token_wish){.issuer = issuer, .user = "ada"}, NULL);
+    assert_true(columba_future_identity(future) == NULL &&
+                columba_future_public_key(future) == NULL);
+    OK(enrolment_parse(slice_of_text(columba_future_identity(waited(future))), &token, problem));
+    columba_future_destroy(future);
+    assert_true(
+        enrolment_open(&token, slice_of(group_values->bytes, group_values->size), (uint8_t *)laid));
+    OK(identity_parse(slice_of_text(laid), &ada, problem));
+    assert_true(certificate_view(ada.credentials, &shown));
+    assert_true(shown.expires_ms == 0 && shown.issued_ms == ground.now_ms);
+}
+
 int test_store_timed_client(void)
 {
     const struct CMUnitTest tests[] = {
@@ -579,6 +723,11 @@ int test_store_timed_client(void)
         TIMED_TEST(what_lay_ready_for_a_token_is_taken_only_as_it_was_sealed),
         TIMED_TEST(a_sealed_connection_without_memory_ends_with_that_reason),
         TIMED_TEST(of_look_ups_that_fail_only_those_are_told_whose_sockets_still_wait),
+        TIMED_TEST(each_member_of_a_large_conversation_is_named_once),
+        TIMED_TEST(each_entry_has_its_own_draft_and_preview_and_that_all_its_marks),
+        TIMED_TEST(a_mistake_is_found_at_the_end_of_what_is_given),
+        TIMED_TEST(only_a_command_keeps_to_the_first_contact_and_only_while_that_is_connected),
+        TIMED_TEST(an_identity_that_lies_ready_has_no_end_unless_it_was_given_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -78,6 +78,9 @@ static void many_messages_are_saved_some_at_a_time_and_count_as_saved_when_all_o
     columba_future_destroy(columba_archive_sync(store, NULL)); /* it goes on by itself */
     settle();
     assert_int_equal(archive_now().unsaved, 0);
+    ENDS(columba_archive_join(store, key, NULL), OK);
+    assert_int_equal(archive_now().loaded, 34);
+    assert_in_range(ground.arena_bytes, 1, 4 * KIB); /* of one at a time */
 }
 
 static void what_is_over_or_has_no_text_here_is_not_saved_and_holds_up_nothing(void **state)
@@ -297,6 +300,40 @@ static void no_call_leaves_its_secrets_on_the_stack(void **state)
     IS_WIPED(&recovery, sizeof(recovery));
 }
 
+/* ---- runs ---- */
+
+static bool holds_the_second_page(struct fake_node *whose, const struct message *request,
+                                  struct message *answer)
+{
+    (void)whose;
+    if (request->type != MESSAGE_WIDE_READ) {
+        return false;
+    }
+    struct message_wide_read read = request->wide_read;
+    read.limit = read.limit > 1 ? 2 : 1;
+    world.held_type = read.from.size > 0 ? MESSAGE_WIDE_READ : 0;
+    *answer = group_rows(&read);
+    return true;
+}
+
+static void what_is_loaded_is_shown_page_by_page_and_a_call_takes_over_from_a_run_of_nobodys(
+    void **state)
+{
+    (void)state;
+    archive_begins();
+    laptop_saves("garden", "x");
+    laptop_saves("garden", "x");
+    world.script = holds_the_second_page;
+    columba_future_destroy(columba_archive_join(store, key, NULL));
+    settle();
+    assert_int_equal(world.messages.count, 2);
+    world.script = NULL;
+    world.held_type = 0;
+    ENDS(columba_archive_sync(store, NULL), OK);
+    arrive();
+    assert_true(world.messages.count == 3 && archive_now().loaded == 2);
+}
+
 int test_store_timed_keys(void)
 {
     const struct CMUnitTest tests[] = {
@@ -311,6 +348,8 @@ int test_store_timed_keys(void)
         ARCHIVE_TEST(a_conversation_that_is_not_here_yet_is_shown_as_encrypted),
         ARCHIVE_TEST(a_plain_message_does_not_get_the_retention_of_an_encrypted_one),
         ARCHIVE_TEST(no_call_leaves_its_secrets_on_the_stack),
+        ARCHIVE_TEST(
+            what_is_loaded_is_shown_page_by_page_and_a_call_takes_over_from_a_run_of_nobodys),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
