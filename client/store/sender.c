@@ -70,6 +70,7 @@ static void post_seal(struct sender *sender, struct post *post, enum way way,
                         ? send_time(desk, &id, row->content, &content)
                         : send_seal(desk, &post->conversation, &id, row->content, &content);
     if (is_ready && arena_copy(&sender->arena, content, &row->content) == 0) {
+        arena_reset(&store->scratch);
         post_rewrite(store, post, &id, row->content);
         post->id = id;
     } else {
@@ -434,7 +435,7 @@ static void sender_go(struct sender *sender)
         sender_wait(sender, direct_make(store, &direct), conversation_made);
         return;
     }
-    if (change_take(sender)) {
+    if (store->database.error == COLUMBA_OK && change_take(sender)) {
         sender_wait(sender, change_send(sender), sending_answered);
         return;
     }
@@ -468,6 +469,11 @@ static void senders_fill(struct columba_store *store)
             continue;
         }
         if (!conversation_find(store, &conversation)) {
+            if (store->database.error != COLUMBA_OK) { /* this one looks again */
+                sender->is_busy = true;
+                sender->conversation = (struct id){{0}};
+                retry_later(&sender->retry);
+            }
             return;
         }
         sender->is_busy = true;

@@ -4,6 +4,8 @@
  */
 #include "store_timed_world.h"
 
+#include "client/store/internal.h"
+
 static unsigned turn; /* each errand that is begun is another one */
 static char word[16];
 static struct id subject;
@@ -12,7 +14,8 @@ static size_t subject_bytes;
 /* A call that fails says why, and has changed nothing. */
 #define INSIST(call)                                                                               \
     for (enum columba_error_code code; (code = (call)) != COLUMBA_ERROR_OK;) {                     \
-        assert_true(code == COLUMBA_ERROR_NO_MEMORY || code == COLUMBA_ERROR_DISK_FULL);           \
+        assert_true(code == COLUMBA_ERROR_NO_MEMORY || code == COLUMBA_ERROR_DISK_FULL ||          \
+                    code == COLUMBA_ERROR_IO);                                                     \
         assert_string_not_equal(columba_store_error(store), "");                                   \
     }
 
@@ -323,6 +326,22 @@ static void ends_with_the_store(const struct errand *errand)
     arrive();
 }
 
+/* A program may end without closing its store: nothing is written or asked for then. */
+static void ends_with_the_client(const struct errand *errand)
+{
+    device_opens();
+    world.held_type = (int)errand->request;
+    errand_begin(errand);
+    until_asked(errand->request);
+    struct columba_client *next = hasty_client(NULL);
+    ground.statements = 0;
+    columba_client_destroy(client);
+    EXPECT(ground.statements == 0);
+    /* Only so that its memory can be freed. */
+    store->client = world.reader->client = client = next;
+    session_forget(store->follower.session);
+}
+
 static void under_trouble(void **state)
 {
     const struct errand *errand = *state;
@@ -336,6 +355,15 @@ static void under_trouble(void **state)
     }
     is_given_up(errand);
     ends_with_the_store(errand);
+    ends_with_the_client(errand);
+}
+
+static bool is_over(const struct errand *errand)
+{
+    ground.is_spared = true;
+    const bool is = errand->is_done() && status_now().queued == 0;
+    ground.is_spared = false;
+    return is;
 }
 
 static void sweep(const struct errand *errand, unsigned *left)
@@ -344,7 +372,7 @@ static void sweep(const struct errand *errand, unsigned *left)
         *left = nth;
         errand_begin(errand);
         pass(SOON_MS);
-        for (unsigned waits = 0; !errand->is_done() || status_now().queued > 0; waits++) {
+        for (unsigned waits = 0; !is_over(errand); waits++) {
             EXPECT(waits < 10);
             pass(SECOND);
         }
@@ -358,6 +386,7 @@ static void sweep(const struct errand *errand, unsigned *left)
 static void whichever_write_or_allocation_fails(void **state)
 {
     sweep(*state, &ground.commits_left);
+    sweep(*state, &ground.begins_left);
     sweep(*state, &ground.allocations_left);
 }
 
@@ -396,6 +425,10 @@ int main(void)
     }
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
     failed += test_store_timed_chat();
+    failed += test_store_timed_trouble();
+    failed += test_store_timed_keys();
+    failed += test_store_timed_client();
+    failed += test_store_timed_meanwhile();
     return failed + test_store_timed_news() + test_store_timed_calls() + test_store_timed_lists() +
            test_store_timed_disk() + test_store_timed_archive();
 }
