@@ -87,6 +87,7 @@ static bool check_tree_operation(struct vector_case *v, struct mls_tree *tree)
     VECTOR_EXPECT(v, tree_encodes_to(v, tree, "tree_before"));
     VECTOR_EXPECT(v, vector_equals(v, v->json, "tree_hash_before", mls_tree_root_hash(tree), n));
     VECTOR_EXPECT(v, mls_read_proposal(&reader, &v->arena, &proposal) == MLS_OK);
+    VECTOR_EXPECT(v, reader_is_done(&reader));
     VECTOR_EXPECT(v, apply_proposal(tree, &proposal,
                                     (uint32_t)vector_number(v->json, "proposal_sender")) == MLS_OK);
     VECTOR_EXPECT(v, tree_encodes_to(v, tree, "tree_after"));
@@ -169,6 +170,8 @@ static bool member_load(struct vector_case *v, const struct mls_tree *tree, cons
     memcpy(out->keys[0], priv.data, priv.size);
     out->by_level[0] = out->keys[0];
     v->suite->signature_keys(seed.data, public_key, out->signature_private);
+    VECTOR_EXPECT(v, slice_equal(mls_tree_leaf(tree, out->leaf)->signature_key,
+                                 slice_of(public_key, v->suite->signature_public_bytes)));
     for (size_t i = 0; i < json_array_size(secrets); i++) {
         const json_t *entry = json_array_get(secrets, i);
         uint32_t node = (uint32_t)vector_number(entry, "node");
