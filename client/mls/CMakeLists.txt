@@ -31,6 +31,9 @@ if(COLUMBA_TESTS)
                     $<TARGET_FILE:columba_mls> $<TARGET_FILE:columba_base>)
         set_tests_properties(mls_header PROPERTIES SKIP_RETURN_CODE 77)
     endif()
+    add_test(NAME mls_peer
+        COMMAND ${CMAKE_SOURCE_DIR}/tests/mls/peer $<TARGET_FILE:columba-mls-peer>)
+    set_tests_properties(mls_peer PROPERTIES TIMEOUT 120)
     add_test(NAME mls_interop
         COMMAND ${CMAKE_SOURCE_DIR}/tests/mls/interop $<TARGET_FILE:columba-mls-peer>
                 ${COLUMBA_SHARED}/peers ${CMAKE_BINARY_DIR}/peers)

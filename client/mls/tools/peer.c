@@ -447,9 +447,14 @@ static json_t *do_add_psk(struct peer *peer, const json_t *request)
         return failure("id and secret, and not too many");
     }
     struct mls_psk psk = {.id = bytes_slice(&id), .secret = bytes_slice(&secret)};
-    peer->psks[peer->psk_count++] = psk;
     enum mls_error error = peer->group == NULL ? MLS_OK : mls_group_add_psk(peer->group, &psk);
-    return error == MLS_OK ? json_object() : failed(error);
+    if (error != MLS_OK) {
+        free(id.data);
+        free(secret.data);
+        return failed(error);
+    }
+    peer->psks[peer->psk_count++] = psk;
+    return json_object();
 }
 
 static json_t *do_self_add(struct peer *peer, const json_t *request)
@@ -461,6 +466,10 @@ static json_t *do_self_add(struct peer *peer, const json_t *request)
         return failure("no group_info");
     }
     json_t *made = do_key_package(peer, request);
+    if (json_object_get(made, "key_package") == NULL) {
+        free(info.data);
+        return made;
+    }
     enum mls_error error = mls_peek(bytes_slice(&info), &view);
     if (error == MLS_OK) {
         error = mls_external_propose_self(peer->identity, peer->packages[peer->package_count - 1],
