@@ -142,18 +142,6 @@ bool talk_put(struct talk *talk, const struct post *post)
     return true;
 }
 
-bool talk_remove(struct talk *talk, const struct columba_id *id)
-{
-    struct post *post = talk_find(talk, id);
-    if (!post) {
-        return false;
-    }
-    post_clear(post);
-    talk->count--;
-    memmove(post, post + 1, (size_t)(talk->posts + talk->count - post) * sizeof(*post));
-    return true;
-}
-
 /* What was there before stays if there is no memory. */
 static void replace(char **text, const char *new_text)
 {
@@ -219,21 +207,6 @@ void talk_set_writer(struct talk *talk, const char *name, uint64_t until_ms)
     }
 }
 
-bool talk_expire(struct talk *talk, uint64_t now_ms)
-{
-    size_t kept = 0;
-    size_t count = talk->count;
-    for (size_t i = 0; i < count; i++) {
-        if (talk->posts[i].gone_at_ms > 0 && talk->posts[i].gone_at_ms <= now_ms) {
-            post_clear(&talk->posts[i]);
-        } else {
-            talk->posts[kept++] = talk->posts[i];
-        }
-    }
-    talk->count = kept;
-    return kept < count;
-}
-
 void talk_trim(struct talk *talk, size_t kept)
 {
     size_t gone = talk->count > kept ? talk->count - kept : 0;
@@ -244,6 +217,5 @@ void talk_trim(struct talk *talk, size_t kept)
         memmove(talk->posts, talk->posts + gone, kept * sizeof(*talk->posts));
         talk->count = kept;
         talk->has_older = true;
-        talk->older_before = kept > 0 ? talk->posts[0].id : (struct columba_id){0};
     }
 }

@@ -32,7 +32,6 @@ struct post {
     const char *reactions; /* "👍 ❤"; NULL: none */
     const char *reply;     /* what it replies to: "bob: Who?"; NULL: nothing */
     uint64_t at_ms;
-    uint64_t gone_at_ms; /* 0: it stays */
     enum post_state state;
     bool is_own;
     bool is_edited;
@@ -59,10 +58,9 @@ struct talk {
     struct post *posts;
     size_t count;
     size_t capacity;
-    bool has_older;                 /* than the first of `posts` */
-    struct columba_id older_before; /* where their page begins; zero: at the newest */
-    bool is_loading;                /* a page of history is on its way */
-    bool is_loaded;                 /* a first one has come */
+    bool has_older;  /* than the first of `posts` */
+    bool is_loading; /* a page of history is on its way */
+    bool is_loaded;  /* a first one has come */
     struct columba_id read_up_to;
     struct columba_id new_after; /* "new messages" stands after it; zero: nowhere */
     /* The last message shown, and how many of its lines are not; zero: the newest one. */
@@ -84,8 +82,7 @@ bool talk_put(struct talk *talk, const struct post *post);
 /* NULL: there is none. */
 struct post *talk_post(const struct talk *talk, uint64_t number);
 struct post *talk_find(const struct talk *talk, const struct columba_id *id);
-/* False: it was not there. */
-bool talk_remove(struct talk *talk, const struct columba_id *id);
+
 void talk_set_title(struct talk *talk, const char *title);
 const char *talk_title(const struct talk *talk);
 void talk_set_preview(struct talk *talk, const char *text);
@@ -96,8 +93,6 @@ void talk_set_reply(struct talk *talk, const struct post *post);
 void talk_edit(struct talk *talk, const struct post *post);
 /* NULL: nobody writes any more. */
 void talk_set_writer(struct talk *talk, const char *name, uint64_t until_ms);
-/* Forgets the messages whose time is over. False: there were none. */
-bool talk_expire(struct talk *talk, uint64_t now_ms);
 /* Forgets all but the newest `kept` messages. */
 void talk_trim(struct talk *talk, size_t kept);
 

@@ -93,22 +93,6 @@ static void a_remark_stands_below_a_text_or_in_its_place(void **state)
     screen_destroy(screen);
 }
 
-static void a_message_goes_when_its_time_is_over(void **state)
-{
-    (void)state;
-    struct screen *screen = screen_of(10, 30);
-    open_talk(screen, "picnic");
-    say_at(screen, "picnic", "bob", NOON, "stays");
-    say_at(screen, "picnic", "bob", NOON + 1, "goes");
-    screen->open->posts[1].gone_at_ms = NOON + 60000;
-    assert_false(talk_expire(screen->open, NOON + 59999));
-    assert_true(talk_expire(screen->open, NOON + 60000));
-    screen_changed(screen, screen->open);
-    assert_true(shows(screen, "stays"));
-    assert_false(shows(screen, "goes"));
-    screen_destroy(screen);
-}
-
 /* Every cell is one sign that may be shown, whatever names and texts are. */
 static void check_cells(struct screen *screen)
 {
@@ -659,7 +643,6 @@ int main(void)
         cmocka_unit_test(a_narrow_screen_has_one_or_the_other),
         cmocka_unit_test(a_narrow_list_says_what_is_wrong),
         cmocka_unit_test(a_remark_stands_below_a_text_or_in_its_place),
-        cmocka_unit_test(a_message_goes_when_its_time_is_over),
         cmocka_unit_test(nothing_steers_the_terminal),
         cmocka_unit_test(who_is_writing_is_shown_for_a_while),
         cmocka_unit_test(no_name_forges_the_lock_or_hides_it),

@@ -136,19 +136,6 @@ static void lines_are_made_anew_for_another_width(void **state)
 
 /* --- what is kept ----------------------------------------------------------------------------- */
 
-static void a_message_is_taken_out_from_among_the_others(void **state)
-{
-    struct screen *screen = picnic_of(state, 1, 4);
-    const struct columba_id second = talk_post(screen->open, 2)->id;
-    assert_true(screen->open->is_counted);
-    SHOWS("m2.");
-    assert_true(talk_remove(screen->open, &second));
-    assert_false(talk_remove(screen->open, &second));
-    assert_null(talk_post(screen->open, 2));
-    screen_loaded(screen, screen->open, false);
-    SHOWS("bob 12:00\n  m1.\n  m3.\n  m4.\n─");
-}
-
 static void of_a_conversation_that_is_left_the_newest_stay(void **state)
 {
     struct screen *screen = picnic_of(state, 1, TALK_POSTS_KEPT + 5);
@@ -157,9 +144,6 @@ static void of_a_conversation_that_is_left_the_newest_stay(void **state)
     assert_int_equal(picnic->count, TALK_POSTS_KEPT);
     assert_int_equal(picnic->posts[0].number, 6);
     assert_true(picnic->has_older);
-    assert_memory_equal(&picnic->older_before, &picnic->posts[0].id, sizeof(struct columba_id));
-    talk_trim(picnic, 0);
-    assert_true(columba_id_is_zero(&picnic->older_before));
 }
 
 static void what_has_not_left_yet_is_nothing_to_be_read(void **state)
@@ -541,7 +525,6 @@ int test_screen_talk(void)
         SCREEN_TEST(a_line_stands_above_what_was_unread),
         SCREEN_TEST(the_line_below_says_what_matters_most),
         SCREEN_TEST(lines_are_made_anew_for_another_width),
-        SCREEN_TEST(a_message_is_taken_out_from_among_the_others),
         SCREEN_TEST(of_a_conversation_that_is_left_the_newest_stay),
         SCREEN_TEST(what_has_not_left_yet_is_nothing_to_be_read),
         SCREEN_TEST(keys_and_the_wheel_scroll_by_lines_and_pages),
