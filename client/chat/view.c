@@ -13,12 +13,18 @@
 
 /* ---- conversations ---- */
 
+/* The new text of a message that is being edited is none. */
+static struct draft *draft_of(struct talk *talk)
+{
+    return talk->editing ? &talk->aside : &talk->draft;
+}
+
 /* Of the one that is open, what is on the screen counts. */
 static void take_draft(struct chat *chat, struct talk *talk, const char *draft)
 {
-    if (talk != chat->shown && strcmp(draft_text(&talk->draft), draft) != 0) {
-        draft_clear(&talk->draft);
-        draft_insert(&talk->draft, slice_of_text(draft), COLUMBA_BODY_MAX_BYTES);
+    if (talk != chat->shown && strcmp(draft_text(draft_of(talk)), draft) != 0) {
+        draft_clear(draft_of(talk));
+        draft_insert(draft_of(talk), slice_of_text(draft), COLUMBA_BODY_MAX_BYTES);
     }
 }
 
@@ -207,7 +213,7 @@ void chat_keep_draft(struct chat *chat)
     if (!stored || !chat->draft) {
         return;
     }
-    struct draft *draft = talk->editing ? &talk->aside : &talk->draft;
+    struct draft *draft = draft_of(talk);
     if (strcmp(draft_text(draft), chat->draft) != 0) {
         columba_store_set_draft(chat->store, talk->name, draft_text(draft));
         draft_is(chat, draft_text(draft));
@@ -226,7 +232,7 @@ void chat_show(struct chat *chat, struct talk *talk)
         chat->post_limit = POSTS_FIRST;
         chat->posts = columba_store_messages(chat->store, talk->name, chat->post_limit);
         chat->shown = chat->posts ? talk : NULL;
-        draft_is(chat, draft_text(&talk->draft));
+        draft_is(chat, draft_text(draft_of(talk)));
     }
     chat->posts_loaded = 0;
 }

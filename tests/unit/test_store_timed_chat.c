@@ -255,6 +255,23 @@ static void the_chat_makes_a_conversation_in_her_name_or_says_why_not(void **sta
     }
 }
 
+static void the_chat_keeps_an_edit_and_the_draft_apart_while_she_is_elsewhere(void **state)
+{
+    (void)state;
+    chat_opens();
+    struct talk *talk = talk_opens("garden");
+    types("begun");
+    talk_edit(talk, talk->posts);
+    talk_opens("yard");
+    assert_string_equal(draft_text(&talk->draft), "hello");
+    talk_opens("garden");
+    OK(columba_store_set_draft(store, "garden", "newer"));
+    turn();
+    chat_keep_draft(&chat);
+    assert_string_equal(draft_text(&talk->draft), "hello");
+    assert_string_equal(draft_text(&talk->aside), "newer");
+}
+
 #define CHAT_TEST(test) cmocka_unit_test_setup_teardown(test, world_begin, chat_end)
 
 int test_store_timed_chat(void)
@@ -266,6 +283,7 @@ int test_store_timed_chat(void)
         CHAT_TEST(the_chat_reaches_what_is_older_than_it_follows),
         CHAT_TEST(the_chat_tells_who_else_is_there_and_how_far_they_are),
         CHAT_TEST(the_chat_makes_a_conversation_in_her_name_or_says_why_not),
+        CHAT_TEST(the_chat_keeps_an_edit_and_the_draft_apart_while_she_is_elsewhere),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
