@@ -139,8 +139,8 @@ struct screen_layout screen_layout(const struct screen *screen)
         layout.list_columns = screen->columns;
         layout.talk_column = screen->columns;
     }
-    int columns = screen->columns - layout.talk_column;
-    int rows = screen->open && columns > 2 ? rows_of_draft(&screen->open->draft, columns - 2) : 1;
+    int columns = screen->columns - layout.talk_column - 3; /* without "› " and the cursor */
+    int rows = screen->open && columns > 0 ? rows_of_draft(&screen->open->draft, columns) : 1;
     layout.question_rows =
         screen_between(rows, 1, screen_between(screen->rows / 4, 1, DRAFT_ROWS_MAX));
     layout.talk_bottom = screen->rows - layout.question_rows - 1;

@@ -252,6 +252,18 @@ static void what_is_pasted_has_plain_line_breaks_and_nothing_that_cannot_be_show
     assert_string_equal(picture_cell(screen_draw(screen, NOON), 40 - 8, 26)->text, "›");
 }
 
+static void a_draft_gets_another_row_with_the_first_letter_that_needs_one(void **state)
+{
+    struct screen *screen = *state;
+    screen_resize(screen, 10, 12);
+    open_talk(screen, "picnic");
+    type(screen, "abcdefghi");
+    SHOWS("─\n› abcdefghi\n");
+    CURSOR_AT(9, 11);
+    type(screen, "j");
+    SHOWS("─\n› abcdefghi\n  j\n");
+}
+
 int test_screen_texts(void)
 {
     const struct CMUnitTest tests[] = {
@@ -265,6 +277,7 @@ int test_screen_texts(void)
         SCREEN_TEST(a_screen_has_what_it_has_room_for),
         SCREEN_TEST(the_keys_are_explained_until_one_is_pressed),
         SCREEN_TEST(what_is_pasted_has_plain_line_breaks_and_nothing_that_cannot_be_shown),
+        SCREEN_TEST(a_draft_gets_another_row_with_the_first_letter_that_needs_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
