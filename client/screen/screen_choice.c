@@ -91,8 +91,10 @@ void screen_react(struct screen *screen, const char *text)
         screen_notice(screen, true, "that is too long for a reaction");
         return;
     }
-    finish(screen, (struct screen_action){.type = SCREEN_DO_REACT,
-                                          .text = strdup(is_usual ? usual[text[0] - '1'] : text)});
+    char *reaction = strdup(is_usual ? usual[text[0] - '1'] : text);
+    if (reaction) {
+        finish(screen, (struct screen_action){.type = SCREEN_DO_REACT, .text = reaction});
+    }
 }
 
 static bool delete_letter(struct screen *screen, const struct post *post, char letter)

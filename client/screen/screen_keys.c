@@ -136,13 +136,13 @@ static void send_draft(struct screen *screen)
     struct talk *talk = screen->open;
     struct screen_action send = {.type = talk->editing ? SCREEN_DO_EDIT : SCREEN_DO_SEND,
                                  .talk = talk,
-                                 .text = strdup(draft_text(draft)),
+                                 .text = draft->text,
                                  .number = talk->editing,
                                  .replied = talk->replied};
+    *draft = (struct draft){0};
     if (talk->editing) {
         talk_edit(talk, NULL);
     } else {
-        draft_clear(draft);
         talk_set_reply(talk, NULL);
         talk->bottom = (struct columba_id){0};
         talk->bottom_cut = 0;

@@ -201,10 +201,10 @@ void talk_edit(struct talk *talk, const struct post *post)
 
 void talk_set_writer(struct talk *talk, const char *name, uint64_t until_ms)
 {
-    talk->writes_until_ms = name ? until_ms : 0;
     if (name) {
         replace(&talk->writer, name);
     }
+    talk->writes_until_ms = name && talk->writer ? until_ms : 0;
 }
 
 void talk_trim(struct talk *talk, size_t kept)

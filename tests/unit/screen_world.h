@@ -243,6 +243,7 @@ int test_screen_texts(void);
 int test_screen_talk(void);
 int test_screen_list(void);
 int test_screen_looks(void);
+int test_screen_memory(void);
 int test_screen_terminal(void);
 
 #endif

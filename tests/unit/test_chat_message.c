@@ -11,6 +11,7 @@
 #include <cmocka.h>
 
 #include "client/chat/chat.h"
+#include "counted_heap.h"
 
 static struct chat chat = {.user = "alice"};
 
@@ -145,5 +146,6 @@ int main(void)
         cmocka_unit_test(a_message_shows_how_far_it_is_and_what_belongs_to_it),
         cmocka_unit_test(without_a_text_the_medium_or_the_reason_stands_there),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    const int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    return failed + heap_leaks();
 }

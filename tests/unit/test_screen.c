@@ -1,6 +1,8 @@
 /* The terminal chat without a terminal: what is pressed, what comes, and what stands there then. */
 #include "screen_world.h"
 
+#include "counted_heap.h"
+
 /* --- what stands there ------------------------------------------------------------------------ */
 
 static void a_wide_screen_has_the_list_and_a_conversation(void **state)
@@ -666,6 +668,7 @@ int main(void)
         cmocka_unit_test(any_size_and_any_keys_leave_a_screen),
     };
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
-    return failed + test_screen_texts() + test_screen_talk() + test_screen_list() +
-           test_screen_looks() + test_screen_terminal();
+    failed += test_screen_texts() + test_screen_talk() + test_screen_list() + test_screen_looks() +
+              test_screen_terminal() + test_screen_memory();
+    return failed + heap_leaks();
 }
