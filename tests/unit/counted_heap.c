@@ -4,7 +4,10 @@
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unicase.h>
+
+#include "base/assert.h"
 
 /* Declares the original, and begins the definition of what is called in its place. */
 #define IN_PLACE_OF(type, name, ...)                                                               \
@@ -15,8 +18,18 @@
 /* More than the longest conversation of any test has messages. */
 #define BLOCKS_MAX 8192u
 
+/* Behind a block of malloc or realloc; the address sanitizer does better without. */
+#ifdef __SANITIZE_ADDRESS__
+#define GUARD ""
+#else
+#define GUARD "\xa5guard\xa5"
+#endif
+
 unsigned heap_blocks_left;
-static void *blocks[BLOCKS_MAX];
+static struct {
+    void *begin;
+    const char *guard;
+} blocks[BLOCKS_MAX];
 static size_t count;
 
 static bool is_refused(void)
@@ -29,15 +42,24 @@ static void *counted(void *block)
     if (count == BLOCKS_MAX) {
         exit(heap_leaks());
     }
-    blocks[count] = block;
+    blocks[count].begin = block;
+    blocks[count].guard = GUARD;
     count += block != NULL;
+    return block;
+}
+
+static void *guarded(char *block, size_t size)
+{
+    counted(block);
+    blocks[count - 1].guard = memcpy(block + size, GUARD, strlen(GUARD));
     return block;
 }
 
 static void *uncounted(void *block)
 {
     for (size_t i = count; block != NULL && i-- > 0;) {
-        if (blocks[i] == block) {
+        if (blocks[i].begin == block) {
+            COLUMBA_ASSERT(memcmp(blocks[i].guard, GUARD, strlen(GUARD)) == 0);
             blocks[i] = blocks[--count];
             break;
         }
@@ -57,7 +79,7 @@ IN_PLACE_OF(void, free, void *block)
 
 IN_PLACE_OF(void *, malloc, size_t size)
 {
-    return is_refused() ? NULL : counted(__real_malloc(size));
+    return is_refused() ? NULL : guarded(__real_malloc(size + strlen(GUARD)), size);
 }
 
 IN_PLACE_OF(void *, calloc, size_t times, size_t size)
@@ -67,7 +89,8 @@ IN_PLACE_OF(void *, calloc, size_t times, size_t size)
 
 IN_PLACE_OF(void *, realloc, void *old, size_t size)
 {
-    return is_refused() ? NULL : counted(__real_realloc(uncounted(old), size));
+    return is_refused() ? NULL
+                        : guarded(__real_realloc(uncounted(old), size + strlen(GUARD)), size);
 }
 
 IN_PLACE_OF(char *, strdup, const char *text)

@@ -244,6 +244,7 @@ int test_screen_talk(void);
 int test_screen_list(void);
 int test_screen_looks(void);
 int test_screen_memory(void);
+int test_screen_edges(void);
 int test_screen_terminal(void);
 
 #endif

@@ -138,6 +138,63 @@ static void without_a_text_the_medium_or_the_reason_stands_there(void **state)
     talk_destroy(talk);
 }
 
+static void a_line_begins_with_a_whole_word_shortly_before_the_one_that_was_found(void **state)
+{
+    (void)state;
+    static const char *const lines[][2] = {{"FOUR x", "bob: …two a four five"},
+                                           {"five", "bob: …four five"},
+                                           {"a", "bob: …two a four five"},
+                                           {"two", "bob: one two a four five"},
+                                           {"six", "bob: one two a four five"}};
+    const struct columba_stored_message one = said(1, "one two a four five", true);
+    for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++) {
+        char *line = chat_line_of(&chat, &(struct columba_stored_conversation){0}, &one.message,
+                                  lines[i][0]);
+        assert_string_equal(line, lines[i][1]);
+        free(line);
+    }
+}
+
+static void nothing_is_shown_of_a_body_that_cannot_be_opened(void **state)
+{
+    (void)state;
+    struct talk *talk = talk_create("garden");
+    struct columba_stored_message one = said(1, "noise", true);
+    one.message.from = "alice";
+    one.message.problem = COLUMBA_ERROR_WRONG_KEY;
+    one.message.problem_text = "sealed";
+    one.message.reactions = &(struct columba_reaction){.text = "a"};
+    one.message.reaction_count = 1;
+    chat_put_message(&chat, talk, &one);
+    assert_true(talk->posts->text_bytes == 0 && talk->posts->is_own && !talk->posts->reply[0]);
+    assert_string_equal(talk->posts->reactions, "a");
+    for (unsigned k = 1; k <= 2; k++) { /* nor where memory is short */
+        heap_blocks_left = k;
+        char *line =
+            chat_line_of(&chat, &(struct columba_stored_conversation){0}, &one.message, "x");
+        assert_true(k == 1 ? strcmp(line, "you: sealed") == 0 : line == NULL);
+        free(line);
+    }
+    talk_destroy(talk);
+}
+
+static void a_conversation_is_called_by_its_title_and_a_direct_one_else_by_the_other(void **state)
+{
+    (void)state;
+    static const char *const names[][3] = {{"direct:#1", "direct:#1", "bob"},
+                                           {"direct:#2", "Us", "Us"},
+                                           {"directors", "directors", "directors"}};
+    chat.screen = screen_create("alice");
+    assert_null(chat_talk(&chat, &(struct columba_stored_conversation){.name = "", .title = "x"}));
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        struct talk *talk = chat_talk(&chat, &(struct columba_stored_conversation){
+                                                 .name = names[i][0], .title = names[i][1]});
+        chat_know_members(talk, "bob");
+        assert_string_equal(talk_title(talk), names[i][2]);
+    }
+    screen_destroy(chat.screen);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -145,6 +202,9 @@ int main(void)
         cmocka_unit_test(a_preview_or_a_hit_is_marked),
         cmocka_unit_test(a_message_shows_how_far_it_is_and_what_belongs_to_it),
         cmocka_unit_test(without_a_text_the_medium_or_the_reason_stands_there),
+        cmocka_unit_test(a_line_begins_with_a_whole_word_shortly_before_the_one_that_was_found),
+        cmocka_unit_test(nothing_is_shown_of_a_body_that_cannot_be_opened),
+        cmocka_unit_test(a_conversation_is_called_by_its_title_and_a_direct_one_else_by_the_other),
     };
     const int failed = cmocka_run_group_tests(tests, NULL, NULL);
     return failed + heap_leaks();

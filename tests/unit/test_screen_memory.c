@@ -41,6 +41,7 @@ static void she_does_a_bit_of_everything(struct screen *screen, struct talk *tal
         screen_draw(screen, NOON);
         screen_press(screen, steps[i].key);
         type(screen, steps[i].typed);
+        assert_int_equal(talk->reply == NULL, columba_id_is_zero(&talk->replied));
     }
     screen_created(screen, talk);
     for (size_t i = 0; i < screen->action_count; i++) {
@@ -60,11 +61,13 @@ static void a_screen_goes_on_whichever_allocation_fails(void **state)
         struct screen *screen = screen_create("alice");
         struct talk *talk = screen ? screen_talk(screen, "picnic") : NULL;
         if (talk) {
+            assert_true(talk->name && talk->is_counted);
+            screen_talk(screen, "garden");
             screen_resize(screen, 16, 60);
             bob_writes(screen, talk);
             she_does_a_bit_of_everything(screen, talk);
         }
-        assert_true(!screen || screen->talk_count == (talk != NULL));
+        assert_true(!screen || (screen->talk_count > 0) == (talk != NULL));
         screen_destroy(screen);
     }
 }

@@ -338,7 +338,7 @@ static void a_reaction_is_as_long_as_the_nodes_take_it(void **state)
         type(screen, "x");
     }
     screen_press(screen, SCREEN_ENTER);
-    SHOWS("that is too long for a reaction");
+    assert_int_equal(style_of(screen, "that is too long for a reaction"), STYLE_TROUBLE);
     ASKS("");
     screen_press(screen, SCREEN_DELETE_LEFT);
     screen_press(screen, SCREEN_ENTER);

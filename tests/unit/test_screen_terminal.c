@@ -1,8 +1,10 @@
 /* Part of test_screen: between a screen and an xterm, which is the far end of a pseudo-terminal. */
 #include "screen_world.h"
 
+#include <fcntl.h>
 #include <pty.h>
 #include <sched.h>
+#include <signal.h>
 #include <unistd.h>
 
 #include "client/chat/terminal.h"
@@ -154,6 +156,86 @@ static void a_terminal_is_told_what_is_new_and_is_left_as_it_was(void **state)
     picture_clear(&picture);
 }
 
+static void reopens_as(struct screen *screen, const char *kind, bool has_mouse)
+{
+    terminal_close();
+    xterm_got();
+    setenv("TERM", kind, 1);
+    assert_true(terminal_open(screen, has_mouse));
+}
+
+static const char *shown_in(enum style style)
+{
+    struct picture picture = {0};
+    assert_true(picture_begin(&picture, 16, 80));
+    picture_put(&picture, 15, 70, 80, style, slice_of_text("word"));
+    terminal_show(&picture);
+    picture_clear(&picture);
+    return xterm_got();
+}
+
+static void a_terminal_gets_only_what_it_can_do_and_what_is_wanted(void **state)
+{
+    assert_non_null(strstr(xterm_got(), "1000h")); /* the mouse */
+    const char *got = shown_in(STYLE_FAINT);
+    assert_true(strstr(got, "38;5;244mword") && !strstr(got, ";2m") && strstr(got, "\033[?25l"));
+    assert_non_null(strstr(shown_in(STYLE_PERSON + 5), "1m\033[38;5;167mword"));
+    reopens_as(*state, "xterm", false);
+    assert_null(strstr(xterm_got(), "1000h"));
+    assert_non_null(strstr(shown_in(STYLE_TROUBLE), "1m\033[31mword"));
+    assert_non_null(strstr(shown_in(STYLE_FAINT), ";2m"));
+    reopens_as(*state, "vt100", false); /* it has no title */
+    terminal_title(5);
+    terminal_close();
+    got = xterm_got();
+    assert_false(strstr(got, ";2t") || strstr(got, "columba"));
+    for (int fd = 0; fd < 2; fd++) {
+        const int none = open("/dev/null", O_RDWR);
+        dup2(none, fd);
+        assert_false(terminal_open(*state, true));
+        dup2(1 - fd, fd);
+        close(none);
+    }
+    assert_true(terminal_open(*state, true));
+}
+
+static void a_screen_has_the_size_of_its_terminal_if_that_tells_one(void **state)
+{
+    static const struct winsize sizes[] = {
+        {.ws_row = 20, .ws_col = 70}, {.ws_row = 9}, {.ws_col = 9}};
+    struct screen *screen = *state;
+    assert_true(screen->rows == 16 && screen->columns == 80);
+    for (size_t i = 0; i < COUNT(sizes); i++) {
+        assert_int_equal(ioctl(xterm, TIOCSWINSZ, &sizes[i]), 0);
+        screen_resize(screen, 1, 1);
+        terminal_read(screen);
+        assert_true(screen->rows == 20 && screen->columns == 70);
+    }
+}
+
+static volatile sig_atomic_t stops;
+
+static void stop_count(int number)
+{
+    stops += number == SIGTSTP;
+}
+
+static void control_keys_draw_all_anew_and_stop_the_program_and_none_is_text(void **state)
+{
+    struct screen *screen = *state;
+    shown_in(STYLE_TEXT);
+    xterm_sends(screen, "word");
+    assert_null(strstr(shown_in(STYLE_TEXT), "word")); /* nor is it echoed */
+    xterm_sends(screen, "\f");
+    assert_non_null(strstr(shown_in(STYLE_TEXT), "word"));
+    void (*const usual)(int) = signal(SIGTSTP, stop_count);
+    xterm_sends(screen, "\32");
+    signal(SIGTSTP, usual);
+    assert_int_equal(stops, 1);
+    xterm_sends(screen, "\033\033OP\7"); /* Alt and F1, and a key that means nothing */
+    SHOWS("any of them leads back");
+}
+
 #define XTERM_TEST(test) cmocka_unit_test_setup_teardown(test, xterm_begin, xterm_end)
 
 int test_screen_terminal(void)
@@ -161,6 +243,9 @@ int test_screen_terminal(void)
     const struct CMUnitTest tests[] = {
         XTERM_TEST(keys_and_the_mouse_of_a_terminal_come_to_the_screen),
         XTERM_TEST(a_terminal_is_told_what_is_new_and_is_left_as_it_was),
+        XTERM_TEST(a_terminal_gets_only_what_it_can_do_and_what_is_wanted),
+        XTERM_TEST(a_screen_has_the_size_of_its_terminal_if_that_tells_one),
+        XTERM_TEST(control_keys_draw_all_anew_and_stop_the_program_and_none_is_text),
     };
     unsetenv("LINES");
     unsetenv("COLUMNS");

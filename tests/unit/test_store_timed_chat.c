@@ -49,10 +49,17 @@ static struct talk *chat_opens(void)
 
 static int chat_end(void **state)
 {
-    chat_forget_requests(&chat);
+    assert_null(chat.requests);
     chat_forget_view(&chat);
     screen_destroy(chat.screen);
     return world_end(state);
+}
+
+static void notice_is(bool is_trouble, const char *text)
+{
+    turn();
+    assert_string_equal(chat.screen->notice, text);
+    assert_int_equal(chat.screen->is_trouble, is_trouble);
 }
 
 static void types(const char *text)
@@ -99,11 +106,13 @@ static void the_chat_lists_a_conversation_as_the_store_has_it(void **state)
     pass(SECOND);
     turn();
     assert_string_equal(chat.screen->standing, "offline: what you write is sent later");
+    assert_true(chat.screen->is_offline);
     ground.is_offline = false;
     world.refusals[MESSAGE_SYNC].error = ERR_UNLINKED;
     pass(MINUTE);
     turn();
     assert_string_equal(chat.screen->standing, "unlinked: use a new --device");
+    assert_false(chat.screen->is_offline);
 }
 
 static void the_chat_keeps_a_draft_and_takes_another_over_unless_she_has_written(void **state)
@@ -141,6 +150,7 @@ static void the_chat_finds_messages_and_blocks_the_writer_of_a_request(void **st
     assert_int_equal(chat.screen->hit_count, 2);
     assert_string_equal(hits[0].text, "dan: seed, cheap");
     assert_string_equal(hits[1].text, "eve: …lot of Cheap old seed");
+    assert_int_equal(hits[0].at_ms, ground.now_ms);
     const uint64_t number = hits[1].number;
     assert_ptr_equal(hits[1].talk, talk_named("offer"));
     assert_int_equal(talk_opens("offer")->posts[0].number, number);
@@ -148,7 +158,7 @@ static void the_chat_finds_messages_and_blocks_the_writer_of_a_request(void **st
     chat_block(&chat, chat.screen->open, NULL);
     turn();
     assert_string_equal(node->contact_name, "eve");
-    assert_string_equal(chat.screen->notice, "eve is blocked (columba contacts undoes that)");
+    notice_is(false, "eve is blocked (columba contacts undoes that)");
 }
 
 static void the_chat_reaches_what_is_older_than_it_follows(void **state)
@@ -164,7 +174,8 @@ static void the_chat_reaches_what_is_older_than_it_follows(void **state)
     }
     chat_opens();
     struct talk *talk = talk_opens("garden");
-    assert_true(talk->count == 100 && talk->has_older);
+    assert_int_equal(chat.screen->talk_count, 201); /* any may be pinned */
+    assert_true(!talk->is_loading && talk->count == 100 && talk->has_older);
     screen_press(chat.screen, SCREEN_HOME);
     turn();
     assert_true(talk->count == 102 && !talk->has_older && !talk->is_loading);
@@ -172,9 +183,19 @@ static void the_chat_reaches_what_is_older_than_it_follows(void **state)
     screen_press(chat.screen, SCREEN_ESCAPE);
     types("t");
     assert_string_equal(draft_text(&talk_named(name)->draft), "far");
+
+    screen_press(chat.screen, SCREEN_DELETE_LEFT);
+    turn();
+    OK(columba_store_set_draft(store, name, "last"));
+    turn();
+    assert_string_equal(draft_text(&talk_named(name)->draft), "far");
+    chat.screen->chosen = talk_named(name);
+    turn();
+    assert_string_equal(draft_text(&talk_named(name)->draft), "last");
 }
 
 static char made[100];
+static const char *only_member; /* NULL: all are there */
 
 /* Two have read everything, one has got it, and one has not. */
 static bool members_answer(struct fake_node *whose, const struct message *request,
@@ -200,6 +221,11 @@ static bool members_answer(struct fake_node *whose, const struct message *reques
     }
     *answer = (struct message){.type = MESSAGE_MEMBERS,
                                .members = {.rows = rows, .row_count = COUNT(names)}};
+    for (size_t i = 0; only_member && i < COUNT(names); i++) {
+        if (strcmp(names[i], only_member) == 0) {
+            answer->members = (struct message_members){.rows = &rows[i], .row_count = 1};
+        }
+    }
     return request->type == MESSAGE_MEMBERS_READ;
 }
 
@@ -217,8 +243,7 @@ static void the_chat_tells_who_else_is_there_and_how_far_they_are(void **state)
     const struct id alice = id_of_name(ID_USER, slice_of_text("alice"));
     assert_memory_equal(&world.last[MESSAGE_MEMBERS_READ].members_read.reader, &alice, ID_BYTES);
     chat_tell_receipts(&chat, talk, &talk->posts[1].id);
-    turn();
-    assert_string_equal(chat.screen->notice, "read: r2, r1 · got: d · not yet: s");
+    notice_is(false, "read: r2, r1 · got: d · not yet: s");
     for (unsigned i = 0; i < 3; i++) { /* that she writes, every five seconds */
         chat_tell_typing(&chat, talk);
         pass(5 * SECOND / 2);
@@ -240,6 +265,7 @@ static void the_chat_makes_a_conversation_in_her_name_or_says_why_not(void **sta
         {"taken", "bob", "", "no"}};
     world.script = members_answer;
     chat_opens();
+    pass(SECOND);
     for (size_t i = 0; i < COUNT(cases); i++) {
         char others[32];
         world.refusals[MESSAGE_CONVERSATION_CREATE] = (struct message_status){
@@ -250,6 +276,8 @@ static void the_chat_makes_a_conversation_in_her_name_or_says_why_not(void **sta
         settle();
         assert_string_equal(made, cases[i][2]);
         assert_string_equal(chat.screen->notice, cases[i][3]);
+        assert_int_equal(chat.screen->is_trouble, i >= 2);
+        assert_string_equal(chat.screen->talks[0]->name, "trio");
         assert_int_equal(chat.screen->mode, SCREEN_IN_TALK);
         assert_int_equal(chat.screen->open->at_ms, ground.now_ms);
     }
@@ -272,6 +300,128 @@ static void the_chat_keeps_an_edit_and_the_draft_apart_while_she_is_elsewhere(vo
     assert_string_equal(draft_text(&talk->aside), "newer");
 }
 
+static void the_chat_tells_of_one_member_of_none_and_that_the_nodes_refuse(void **state)
+{
+    (void)state;
+    static const char *const cases[][2] = {
+        {"d", "got: d"}, {"s", "not yet: s"}, {"alice", "nobody else is here"}};
+    world.script = members_answer;
+    says("alice", "mine");
+    chat_opens();
+    struct talk *talk = talk_opens("garden");
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        only_member = cases[i][0];
+        chat_tell_receipts(&chat, talk, &talk->posts[1].id);
+        notice_is(false, cases[i][1]);
+    }
+    only_member = NULL;
+    world.refusals[MESSAGE_MEMBERS_READ] =
+        (struct message_status){.error = ERR_NOT_ALLOWED, .text = slice_of_text("no")};
+    for (unsigned is_ending = 0; is_ending < 2; is_ending++) {
+        chat_load_members(&chat, talk);
+        chat_load_members(&chat, talk);
+        chat_tell_receipts(&chat, talk, &talk->posts[1].id);
+        if (is_ending) {
+            screen_notice(chat.screen, false, "bye");
+            chat_forget_requests(&chat);
+        }
+        notice_is(!is_ending, is_ending ? "bye" : "no");
+    }
+    assert_null(talk->members);
+}
+
+static void the_chat_blocks_nobody_unless_it_knows_whom(void **state)
+{
+    (void)state;
+    listed("offer", written("offer", text_by("alice", "who?")), 0)->is_request = true;
+    listed("mute", (struct id){{0}}, 0)->is_request = true;
+    chat_opens();
+    for (size_t i = 0; i < chat.screen->talk_count; i++) {
+        chat_block(&chat, chat.screen->talks[i], NULL);
+        notice_is(true, "whom? choose a message of theirs, then d and b");
+    }
+    chat_block(&chat, talk_named("offer"), "");
+    notice_is(true, columba_store_error(store));
+    assert_string_equal(node->contact_name, "");
+}
+
+static void the_chat_waits_for_messages_only_while_a_node_answers(void **state)
+{
+    (void)state;
+    world.script = members_answer;
+    for (unsigned i = 0; i < 3; i++) {
+        node->inbox[0].last = written("garden", text_by("bob", "x"));
+    }
+    chat_opens();
+    assert_string_equal(chat.screen->standing, "");
+    world.held_type = MESSAGE_HISTORY_READ;
+    struct talk *talk = talk_opens("yard");
+    assert_true(talk->is_loading && talk->has_older);
+    goes_offline();
+    pass(SECOND);
+    turn();
+    assert_true(talk->is_loaded && !talk->is_loading && !talk->has_older);
+    talk = talk_opens("garden");
+    assert_true(talk->is_loaded && !talk->has_older && !talk->members);
+    world.held_type = 0;
+    ground.is_offline = false;
+    pass(MINUTE);
+    turn();
+    assert_int_equal(talk->count, 4);
+    assert_string_equal(talk->members, "r2, r1, s, d");
+    assert_string_equal(chat.screen->standing, "");
+}
+
+static void the_chat_moves_neither_a_conversation_nor_its_marker_without_a_reason(void **state)
+{
+    (void)state;
+    char bob[] = "bob";
+    listed("quiet", (struct id){{0}}, 0)->has_unread = false;
+    pass(SECOND);
+    struct talk *talk = chat_opens(), *quiet = chat.screen->talks[0];
+    const uint64_t begun_ms = ground.now_ms;
+    assert_string_equal(quiet->name, "quiet");
+    assert_true(!quiet->preview && !quiet->is_counted && quiet->writes_until_ms == 0);
+    talk->read_up_to.bytes[15] = 1;
+    pass(SECOND);
+    OK(columba_store_set_draft(store, "quiet", "a"));
+    OK(columba_store_set_draft(store, "garden", "b"));
+    chat_create(&chat, strdup("quiet"), bob); /* to have one more member */
+    turn();
+    assert_true(quiet->at_ms == begun_ms && talk->read_up_to.bytes[15] == 1);
+    assert_string_equal(draft_text(&quiet->draft), "a");
+    talk->draft.cursor = 0;
+    says("bob", "news");
+    turn();
+    assert_true(chat.screen->talks[0] == talk && talk->draft.cursor == 0);
+}
+
+static void the_chat_follows_drafts_hits_and_messages_more_than_once(void **state)
+{
+    (void)state;
+    chat_opens();
+    types("he");
+    says("bob", "help");
+    turn();
+    assert_int_equal(chat.screen->hit_count, 2);
+    types("lp");
+    assert_int_equal(chat.screen->hit_count, 1);
+    types("x");
+    assert_int_equal(chat.screen->hit_count, 0);
+    struct talk *talk = talk_opens("garden");
+    assert_null(chat.hits);
+    const struct id news = says("bob", "news");
+    types("mine");
+    assert_memory_equal(&talk->read_up_to, &news, ID_BYTES);
+    chat_keep_draft(&chat);
+    for (char draft[] = "1"; draft[0] <= '2'; draft[0]++) {
+        OK(columba_store_set_draft(store, "garden", draft));
+        turn();
+        chat_keep_draft(&chat);
+        assert_string_equal(draft_text(&talk->draft), draft);
+    }
+}
+
 #define CHAT_TEST(test) cmocka_unit_test_setup_teardown(test, world_begin, chat_end)
 
 int test_store_timed_chat(void)
@@ -284,6 +434,11 @@ int test_store_timed_chat(void)
         CHAT_TEST(the_chat_tells_who_else_is_there_and_how_far_they_are),
         CHAT_TEST(the_chat_makes_a_conversation_in_her_name_or_says_why_not),
         CHAT_TEST(the_chat_keeps_an_edit_and_the_draft_apart_while_she_is_elsewhere),
+        CHAT_TEST(the_chat_tells_of_one_member_of_none_and_that_the_nodes_refuse),
+        CHAT_TEST(the_chat_blocks_nobody_unless_it_knows_whom),
+        CHAT_TEST(the_chat_waits_for_messages_only_while_a_node_answers),
+        CHAT_TEST(the_chat_moves_neither_a_conversation_nor_its_marker_without_a_reason),
+        CHAT_TEST(the_chat_follows_drafts_hits_and_messages_more_than_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
