@@ -23,6 +23,19 @@ static const struct status_row status_rows[] = {
     {"IO error: While lock file", ERR_IN_USE, 0},
 };
 
+/* RocksDB calls it corruption when it cannot get at a table, for whatever reason. These say nothing
+ * of the file, and for damage a store is written anew. */
+static bool is_of_the_process(const char *text)
+{
+    static const int causes[] = {EMFILE, ENFILE, ENOMEM, EACCES};
+    for (size_t i = 0; i < sizeof(causes) / sizeof(causes[0]); i++) {
+        if (strstr(text, strerror(causes[i])) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static enum columba_error status_error(const char *text)
 {
     for (size_t i = 0; i < sizeof(status_rows) / sizeof(status_rows[0]); i++) {
@@ -41,6 +54,9 @@ enum columba_error rocksdb_status_take(char *errptr, char *out_text)
         return COLUMBA_OK;
     }
     enum columba_error error = status_error(errptr);
+    if (error == ERR_CORRUPT && is_of_the_process(errptr)) {
+        error = ERR_IO;
+    }
     if (out_text != NULL) {
         snprintf(out_text, ENGINE_TEXT_MAX_BYTES, "%s", errptr);
     }
