@@ -33,7 +33,8 @@ columba_unit_test(row_merge LIBS columba_store)
 columba_unit_test(row_growth LIBS columba_store)
 columba_unit_test(activity LIBS columba_store)
 columba_unit_test(union LIBS columba_store)
-columba_unit_test(scan LIBS columba_store)
+columba_unit_test(scan LIBS columba_store_locked
+    SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/test_scan_edges.c)
 columba_unit_test(file_cipher LIBS columba_store_files)
 columba_unit_test(engine_memory LIBS columba_store_locked)
 columba_unit_test(engine LIBS ${engine_libs} LABELS threads)
@@ -54,7 +55,9 @@ if(COLUMBA_ROCKSDB)
     columba_unit_test(engine_grown LIBS columba_store_rocksdb)
     columba_unit_test(engine_kept LIBS columba_store_rocksdb)
     columba_unit_test(engine_room LIBS columba_store_rocksdb)
-    columba_unit_test(engine_unreadable LIBS columba_store_rocksdb)
+    columba_unit_test(engine_unreadable LIBS columba_store_rocksdb ${COLUMBA_FAULTY_CALLS}
+        SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/call_faults.c
+            ${CMAKE_SOURCE_DIR}/tests/unit/test_engine_faults.c)
 endif()
 
 columba_fuzz_target(chunk LIBS columba_store)

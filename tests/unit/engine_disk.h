@@ -18,12 +18,14 @@ static char *directory;
 static const struct data_keys *engine_keys; /* that it is opened with */
 static uint64_t engine_log_kept_s;
 static uint64_t engine_bytes_per_s;
+static size_t files_before; /* no test leaves more open */
 static char text[ENGINE_TEXT_MAX_BYTES];
 
 static inline int make_directory(void **state)
 {
     (void)state;
     directory = directory_create();
+    files_before = files_open();
     text[0] = '\0';
     engine_log_kept_s = 0;
     engine_bytes_per_s = 0;
@@ -34,6 +36,7 @@ static inline int remove_directory(void **state)
 {
     (void)state;
     directory_destroy(directory);
+    assert_int_equal(files_open(), files_before);
     return 0;
 }
 
@@ -111,5 +114,7 @@ static inline bool flip_is_noticed(const char *path, off_t at, int bits)
     bits_flip(path, at, bits);
     return error == ERR_CORRUPT || result.damaged > 0;
 }
+
+int test_engine_faults(void);
 
 #endif

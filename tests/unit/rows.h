@@ -74,4 +74,6 @@ static inline struct slice message_row(struct arena *arena, uint64_t timestamp, 
     return row_build(arena, &cell, 1);
 }
 
+int test_scan_edges(void);
+
 #endif

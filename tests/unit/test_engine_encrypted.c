@@ -351,12 +351,18 @@ static void a_file_that_was_there_is_not_written_to(void **state)
 }
 
 static _Atomic unsigned headers_synced;
+static _Atomic off_t unsyncable_bytes = -1; /* of a file whose next sync fails */
 
 /* In front of the C library's. */
 __attribute__((visibility("default"))) int fdatasync(int fd)
 {
     struct stat status;
     headers_synced += fstat(fd, &status) == 0 && status.st_size == FILE_HEADER_BYTES;
+    if (status.st_size == unsyncable_bytes) {
+        unsyncable_bytes = -1;
+        errno = EIO;
+        return -1;
+    }
     return (int)syscall(SYS_fdatasync, fd);
 }
 
@@ -426,6 +432,38 @@ static void no_stream_is_used_twice_where_logs_are_torn_and_stores_opened_again(
     }
 }
 
+static void nothing_is_written_behind_a_header_that_could_not_be_synced(void **state)
+{
+    (void)state;
+    struct engine *engine = opened_with(&old_key);
+    put_rows(engine, 0);
+    unsyncable_bytes = FILE_HEADER_BYTES;
+    assert_int_equal(engine->table->flush(engine), ERR_IO);
+    engine->table->close(engine);
+    must_have(opened(), ROWS);
+}
+
+static void a_periodic_sync_that_fails_is_the_last_and_vouches_for_nothing(void **state)
+{
+    (void)state;
+    struct stat log;
+    struct engine *engine = opened_with(&old_key);
+    struct engine_batch *batch = engine->table->batch_create(engine);
+    put_rows(engine, 0);
+    engine->table->batch_put(batch, slice_of_text(WORD "lost"), slice_of_text(WORD));
+    assert_int_equal(engine->table->commit(engine, batch, false), COLUMBA_OK);
+    assert_int_equal(stat(path_of("*.log"), &log), 0);
+    unsyncable_bytes = log.st_size;
+    assert_true(engine->table->sync(engine) == ERR_IO && engine->table->sync(engine) == ERR_IO);
+    assert_int_equal(engine->table->commit(engine, batch, false), ERR_IO);
+    engine->table->failure(engine, text);
+    assert_non_null(strstr(text, strerror(EIO)));
+    engine->table->batch_destroy(batch);
+    engine->table->close(engine);
+    assert_int_equal(truncate(path_of("*.log"), log.st_size - 1), 0);
+    must_have(opened(), ROWS);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, make_directory, remove_directory)
 
 int main(void)
@@ -445,6 +483,8 @@ int main(void)
         TEST(a_file_that_was_there_is_not_written_to),
         TEST(a_header_is_on_the_disk_before_anything_behind_it),
         TEST(no_stream_is_used_twice_where_logs_are_torn_and_stores_opened_again),
+        TEST(nothing_is_written_behind_a_header_that_could_not_be_synced),
+        TEST(a_periodic_sync_that_fails_is_the_last_and_vouches_for_nothing),
     };
     return sodium_init() < 0 ? 1 : cmocka_run_group_tests(tests, NULL, NULL);
 }

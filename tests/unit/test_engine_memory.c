@@ -391,6 +391,32 @@ static void a_quarter_of_a_maps_entries_are_short_cuts_and_it_serves_again_when_
     }
 }
 
+static void what_is_removed_is_gone_before_a_sync_and_damage_ends_a_scan_backwards(void **state)
+{
+    struct engine *engine = *state;
+    struct engine_batch *batch = engine->table->batch_create(engine);
+    char text[100] = "";
+    for (const char *key = "abcd"; *key != '\0'; key++) {
+        engine->table->batch_put(batch, slice_of(key, 1), slice_of_text("1"));
+    }
+    engine->table->batch_remove(batch, slice_of_text("d"));
+    assert_int_equal(engine->table->commit(engine, batch, false), COLUMBA_OK);
+    engine->table->batch_destroy(batch);
+    engine->table->batch_destroy(NULL);
+    assert_int_equal(
+        engine->table->get(engine, SPACE_LOCAL, TIER_ALL, slice_of_text("d"), NULL, NULL),
+        ERR_NOT_FOUND);
+    engine_memory_damage(engine, SPACE_LOCAL, slice_of_text("b"));
+    const struct engine_scan scan = {.space = SPACE_LOCAL,
+                                     .backwards = true,
+                                     .begin = slice_of_text("a"),
+                                     .end = slice_of_text("z"),
+                                     .visit = visit_text,
+                                     .context = text};
+    assert_int_equal(engine->table->scan(engine, &scan), ERR_CORRUPT);
+    assert_string_equal(text, "c=1 ");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -410,6 +436,7 @@ int main(void)
         TEST(a_bound_of_ids_that_is_not_as_it_was_written_is_damage),
         cmocka_unit_test(
             a_quarter_of_a_maps_entries_are_short_cuts_and_it_serves_again_when_cleared),
+        TEST(what_is_removed_is_gone_before_a_sync_and_damage_ends_a_scan_backwards),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -7,6 +7,8 @@
 
 #include "engine_disk.h"
 
+#include "node/store/file_cipher.h"
+
 #define ROWS 200u
 #define VALUE_BYTES 4000u /* one table, longer than what is read of its end when it is opened */
 
@@ -65,7 +67,7 @@ static struct check_result checked(enum engine_reading reading)
     const struct check_watch watch = {.damaged = damage_keep};
     struct check_result result;
     struct engine *engine;
-    assert_int_equal(engine_rocksdb_open_to_read(directory, NULL, reading, &engine, text),
+    assert_int_equal(engine_rocksdb_open_to_read(directory, engine_keys, reading, &engine, text),
                      COLUMBA_OK);
     assert_int_equal(check_store(engine, &watch, &result), COLUMBA_OK);
     engine->table->close(engine);
@@ -124,7 +126,7 @@ static void in_a_log_that_is_only_kept_it_prevents_no_snapshot(void **state)
     store_make(true);
     struct stat file;
     assert_int_equal(stat(path_at("archive/*.log", 0), &file), 0);
-    bad_at = 0;
+    bad_at = engine_keys == NULL ? 0 : FILE_HEADER_BYTES;
     bad_file = file.st_ino;
     struct engine *engine = opened();
     assert_int_equal(engine->table->snapshot(engine, snapshot, text), COLUMBA_OK);
@@ -152,5 +154,9 @@ int main(void)
         TEST(in_a_log_that_is_only_kept_it_prevents_no_snapshot),
         TEST(a_read_that_fails_otherwise_is_no_damage),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    static const struct data_keys keys = {1, {{.id = {0xaa}, .secret = {1}}}};
+    int failed = test_engine_faults();
+    failed += cmocka_run_group_tests_name("plain", tests, NULL, NULL);
+    engine_keys = &keys;
+    return failed + cmocka_run_group_tests_name("encrypted", tests, NULL, NULL);
 }

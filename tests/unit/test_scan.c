@@ -789,5 +789,5 @@ int main(void)
         TEST(behind_a_page_come_the_keys_that_begin_with_its_last_one),
         TEST(a_row_may_be_merged_any_number_of_times_and_stays_damaged_in_a_compaction),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, NULL, NULL) + test_scan_edges();
 }

@@ -1,0 +1,274 @@
+/* Part of test_engine_unreadable: each of a store's own calls fails in turn, and nothing is left.
+ */
+#include <errno.h>
+#include <malloc.h>
+#include <sys/stat.h>
+
+#include "call_faults.h"
+#include "rows.h"
+
+#include "engine_disk.h"
+
+#include "base/memory.h"
+#include "node/store/deep_rows.h"
+#include "node/store/file_cipher.h"
+#include "node/store/key.h"
+#include "node/store/rocksdb_status.h"
+
+static const struct data_keys keys = {1, {{.id = {0xaa}, .secret = {1}}}};
+static struct engine *engine;
+
+static struct key_bytes key_of(uint64_t token)
+{
+    return row_key_encode(&(struct row_key){.token = token, .table = TABLE_CONVERSATION});
+}
+
+static void versions_write(uint64_t token, unsigned count)
+{
+    const struct key_bytes key = key_of(token);
+    struct engine_batch *batch = engine->table->batch_create(engine);
+    struct arena arena;
+    arena_init(&arena, memory_system(), MIB);
+    for (unsigned i = 1; i <= count; i++) {
+        const struct cell cell = {COLUMN_CONVERSATION_KIND, .timestamp = i,
+                                  .value = slice_of_text("2")};
+        engine->table->batch_merge(batch, key_slice(&key), row_build(&arena, &cell, 1));
+    }
+    assert_int_equal(engine->table->commit(engine, batch, true), COLUMBA_OK);
+    engine->table->batch_destroy(batch);
+    arena_clear(&arena);
+}
+
+static enum columba_error row_get(uint64_t token)
+{
+    const struct key_bytes key = key_of(token);
+    struct arena arena;
+    arena_init(&arena, memory_system(), MIB);
+    const enum columba_error error = engine->table->get(
+        engine, SPACE_ROWS, TIER_ALL, key_slice(&key), &arena, &(struct slice){0});
+    arena_clear(&arena);
+    return error;
+}
+
+static bool row_pass(void *context, struct slice key, struct slice value)
+{
+    return context == NULL && key.size > 0 && value.size > 0;
+}
+
+static void rows_scan(uint64_t token, bool is_one)
+{
+    const struct key_bytes begin = key_of(token);
+    struct key_bytes end = key_of(is_one ? token : UINT64_MAX);
+    end.bytes[end.size++] = 0;
+    const struct engine_scan scan = {
+        .tier = TIER_ALL, .begin = key_slice(&begin), .end = key_slice(&end), .visit = row_pass};
+    assert_int_equal(engine->table->scan(engine, &scan), COLUMBA_OK);
+}
+
+/* One row in a table, and a deep one in the log. */
+static void store_make(const struct data_keys *given)
+{
+    engine_keys = given;
+    engine_log_kept_s = 100;
+    engine = opened();
+    versions_write(1, 1);
+    assert_int_equal(engine->table->flush(engine), COLUMBA_OK);
+    versions_write(2, DEEP_VERSIONS);
+}
+
+/* For damage a store would be written anew. */
+static void a_call_that_fails_while_a_store_opens_is_told_and_is_no_damage(void **state)
+{
+    (void)state;
+    store_make(&keys);
+    engine->table->close(engine);
+    for (unsigned is_node = 0; is_node < 2; is_node++) {
+        for (unsigned k = 1; fault_is_due("open read calloc", k, EMFILE); k++) {
+            text[0] = '\0';
+            engine = NULL;
+            const enum columba_error error =
+                is_node ? open_engine(&engine)
+                        : engine_rocksdb_open_to_read(directory, &keys, READING_TO_CHECK, &engine,
+                                                      text);
+            const char *call = fault_end();
+            if (error == COLUMBA_OK) {
+                assert_true(row_get(1) == COLUMBA_OK && row_get(2) == COLUMBA_OK);
+                engine->table->close(engine);
+                continue;
+            }
+            assert_null(engine);
+            assert_int_equal(error, strcmp(call, "calloc") == 0 ? ERR_NO_MEMORY : ERR_IO);
+            assert_non_null(strstr(text, error == ERR_IO ? strerror(EMFILE) : "out of memory"));
+        }
+    }
+}
+
+static void nor_is_a_file_whose_header_cannot_be_looked_at_just_now(void **state)
+{
+    (void)state;
+    store_make(&keys);
+    engine->table->close(engine);
+    for (unsigned k = 1; fault_is_due("fopen", k, EMFILE); k++) {
+        enum columba_error error =
+            engine_rocksdb_open_to_read(directory, &keys, READING_TO_CHECK, &engine, text);
+        fault_end();
+        if (error == COLUMBA_OK) {
+            assert_true(row_get(1) == COLUMBA_OK && row_get(2) == COLUMBA_OK);
+            engine->table->close(engine);
+        } else if (error != ERR_IO || !strstr(text, "cannot open the database in") ||
+                   !strstr(text, strerror(EMFILE))) {
+            fail_msg("%s: %s", error_name(error), text);
+        }
+    }
+    fault_set("fopen", 1, EIO); /* but that is the disk */
+    assert_int_equal(file_cipher_open(&(struct file_cipher){0}, &keys, path_of("*.sst"), text),
+                     ERR_CORRUPT);
+    fault_end();
+}
+
+static void a_first_start_that_fails_anywhere_does_not_spoil_the_second(void **state)
+{
+    engine_keys = NULL;
+    for (unsigned k = 1; fault_is_due("write pwrite fsync rename", k, ENOSPC); k++) {
+        const enum columba_error error = open_engine(&engine);
+        if (fault_end() != NULL) {
+            assert_true(error == ERR_IO && strstr(text, strerror(ENOSPC)) != NULL);
+            engine = opened();
+        }
+        engine->table->close(engine);
+        assert_int_equal(remove_directory(state), 0);
+        make_directory(state);
+    }
+}
+
+static void without_memory_or_word_of_its_disk_a_store_goes_on(void **state)
+{
+    (void)state;
+    store_make(NULL);
+    for (unsigned k = 1; fault_is_due("malloc", k, ENOMEM); k++) {
+        const enum columba_error error = row_get(2);
+        assert_int_equal(error == COLUMBA_OK, fault_end() == NULL);
+    }
+    fault_set("malloc", 1, ENOMEM);
+    assert_null(engine->table->batch_create(engine));
+    engine->table->batch_destroy(NULL);
+    fault_set("statvfs", 1, EIO);
+    assert_false(engine->table->is_full(engine, 0));
+    fault_end();
+    engine->table->close(engine);
+}
+
+static void all_deep_rows_that_a_scan_has_met_are_written_anew_once(void **state)
+{
+    (void)state;
+    struct engine_stats stats;
+    store_make(NULL);
+    versions_write(3, DEEP_VERSIONS);
+    versions_write(4, DEEP_VERSIONS - 1);
+    for (unsigned round = 1; round <= 2; round++) {
+        rows_scan(0, false);
+        versions_write(5, 1);
+        engine->table->stats(engine, &stats);
+        assert_int_equal(stats.rows_flattened, 2);
+        assert_int_equal(stats.commits, 4 + round);
+        assert_int_equal(stats.rows_written, 3 * DEEP_VERSIONS + round);
+    }
+    assert_true(stats.bytes_in_memory > 0 && stats.compaction_pending_bytes == 0);
+    engine->table->close(engine);
+}
+
+static enum columba_error commit_pass(void *context, const struct engine_commit *commit)
+{
+    (void)context;
+    return engine->table->log->apply(engine, commit);
+}
+
+static void everyday_work(void)
+{
+    const uint64_t end = engine->table->log->end(engine);
+    assert_true(row_get(1) == COLUMBA_OK && row_get(2) == COLUMBA_OK &&
+                row_get(9) == ERR_NOT_FOUND);
+    rows_scan(2, true);
+    rows_scan(0, false);
+    assert_int_equal(
+        engine->table->log->read(engine, &(struct engine_log_scan){1, end, commit_pass, NULL}),
+        COLUMBA_OK);
+    assert_int_equal(commit_pass(NULL, &(struct engine_commit){end + 1, 0, {(uint8_t[12]){0}, 12}}),
+                     COLUMBA_OK);
+    engine->table->batch_destroy(engine->table->batch_create(engine));
+    assert_int_equal(rocksdb_status_take(strdup("Corruption"), NULL), ERR_CORRUPT);
+}
+
+static void whole_check(void)
+{
+    assert_false(flip_is_noticed(path_of("*.sst"), 0, 0));
+}
+
+/* What leaks grows in every round; caches and other threads come to rest. */
+static void keeps_no_memory(void (*work)(void), unsigned times)
+{
+    size_t before = 0;
+    for (unsigned round = 0; round < 500; round++) {
+        for (unsigned i = 0; i < times; i++) {
+            work();
+        }
+        const struct mallinfo2 heap = mallinfo2();
+        if (heap.uordblks + heap.hblkhd <= before) {
+            return;
+        }
+        before = heap.uordblks + heap.hblkhd;
+    }
+    fail();
+}
+
+static void a_node_reads_and_checks_for_ever_in_the_same_memory(void **state)
+{
+    (void)state;
+    store_make(&keys);
+    keeps_no_memory(everyday_work, 8);
+    engine->table->close(engine);
+    keeps_no_memory(whole_check, 1);
+}
+
+static void what_rocksdb_says_is_told_apart_by_its_beginning_and_its_cause(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *said;
+        enum columba_error error;
+        const char *told;
+    } cases[] = {
+        {"IO error: While lock file: x", ERR_IN_USE,
+         "another node uses the data directory /d: stop"},
+        {"IO error: While reading: Input/output error", ERR_CORRUPT,
+         "in /d is damaged (IO error: While reading"},
+        {"IO error: While reading: Is a directory", ERR_IO,
+         "cannot open the database in /d: IO error"},
+        {"IO error: While appending: Input/output error", ERR_IO, "cannot open"},
+        {"Corruption: Can't access x: Permission denied", ERR_IO, "cannot open"},
+        {"Corruption: Can't access x: Cannot allocate memory", ERR_IO, "cannot open"},
+        {"Corruption: Can't access x: No such file or directory", ERR_CORRUPT, "is damaged"},
+        {"Invalid argument: Corruption", ERR_IO, "cannot open"}};
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        assert_int_equal(rocksdb_status_take(strdup(cases[i].said), text), cases[i].error);
+        assert_string_equal(text, cases[i].said);
+        rocksdb_open_failure_tell(cases[i].error, "/d", cases[i].said, text);
+        assert_non_null(strstr(text, cases[i].told));
+    }
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, make_directory, remove_directory)
+
+int test_engine_faults(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(a_call_that_fails_while_a_store_opens_is_told_and_is_no_damage),
+        TEST(nor_is_a_file_whose_header_cannot_be_looked_at_just_now),
+        TEST(a_first_start_that_fails_anywhere_does_not_spoil_the_second),
+        TEST(without_memory_or_word_of_its_disk_a_store_goes_on),
+        TEST(all_deep_rows_that_a_scan_has_met_are_written_anew_once),
+        TEST(a_node_reads_and_checks_for_ever_in_the_same_memory),
+        TEST(what_rocksdb_says_is_told_apart_by_its_beginning_and_its_cause),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,260 @@
+/* Part of test_scan: what peers and damaged stores give, and what is done without memory. */
+#include "rows.h"
+#include "scarce_memory.h"
+
+#include "node/store/chunk.h"
+#include "node/store/data_identity.h"
+#include "node/store/message_end.h"
+#include "node/store/newest.h"
+#include "node/store/salvage.h"
+#include "node/store/scan.h"
+#include "node/store/summary.h"
+
+static struct arena arena;
+static struct scarce_memory scarce;
+static struct engine *engine;
+
+static struct slice key_of(uint64_t token)
+{
+    struct key_bytes *key = arena_allocate(&arena, sizeof *key);
+    *key = row_key_encode(
+        &(struct row_key){.token = token, .table = TABLE_MESSAGE, .clustering_size = ID_BYTES});
+    return key_slice(key);
+}
+
+/* Messages of the tokens 1 to 4, which are kept for 4 to 1 seconds. */
+static int make(void **state)
+{
+    (void)state;
+    arena_init(&arena, memory_system(), 256 * MIB);
+    scarce = scarce_memory(1000);
+    engine = engine_locked_open(engine_memory_open(&scarce.memory));
+    struct engine_batch *batch = engine->table->batch_create(engine);
+    for (uint32_t token = 1; token <= 4; token++) {
+        struct kept room;
+        const struct slice text = slice_of_text("text");
+        const struct cell cells[] = {{COLUMN_MESSAGE_CONTENT, .value = text},
+                                     kept_cell(text, 5 - token, &room)};
+        engine->table->batch_merge(batch, key_of(token), row_build(&arena, cells, 2));
+    }
+    assert_int_equal(engine->table->commit(engine, batch, true), COLUMBA_OK);
+    engine->table->batch_destroy(batch);
+    return 0;
+}
+
+static int destroy(void **state)
+{
+    (void)state;
+    engine->table->close(engine);
+    arena_clear(&arena);
+    return (int)scarce.out;
+}
+
+/* From the token 2 on, with bytes of its own. */
+static struct scan_result run(struct read_query query)
+{
+    query.begin = key_of(2);
+    query.end = key_of(9);
+    query.limit_bytes = MIB;
+    const size_t size = query.begin.size + query.end.size + query.keys.size;
+    uint8_t *place = arena_allocate(&arena, size);
+    assert_int_equal(read_query_bytes(&query), size);
+    read_query_move(&query, place);
+    assert_true(query.begin.data == place && query.end.data == place + query.begin.size);
+    assert_true(query.keys.size == 0 || query.keys.data + query.keys.size == place + size);
+    return scan_run(engine, &query, TIER_ALL, arena_allocate(&arena, scan_buffer_bytes(&query)));
+}
+
+static void a_scan_of_any_kind_begins_where_it_is_asked_to_and_ends_with_its_rows(void **state)
+{
+    (void)state;
+    static struct summary summary;
+    struct chunk chunk;
+    struct scan_result result = run((struct read_query){.is_chunk = true, .limit_rows = 1});
+    assert_true(chunk_read(result.packed, key_of(2), key_of(9), &chunk));
+    assert_true(result.looked == 1 && chunk.count == 1);
+    assert_bytes_equal(chunk.stop, key_of(3));
+    result = run((struct read_query){.finds_garbage = true, .finds_all = true, .limit_rows = 9});
+    assert_int_equal(result.row_count, 3);
+
+    struct writer bounds = writer_of(arena_allocate(&arena, KIB), KIB);
+    writer_sized(&bounds, key_of(3));
+    writer_sized(&bounds, key_of(7));
+    for (uint32_t limit = 1; limit <= 3; limit++) {
+        struct summary_question question = {key_of(2), key_of(9), true, 2, false};
+        result = run((struct read_query){.summary_key = 7,
+                                         .has_bounds = true,
+                                         .keys = writer_done(&bounds),
+                                         .limit_rows = limit});
+        assert_true(summary_read(result.packed, &question, &summary));
+        assert_true(summary.count == (limit < 3 ? 1 : 3) && summary.parts[0].rows == 1);
+        assert_true(limit == 3 || slice_equal(key_slice(&summary.stop), key_of(2 + limit)));
+        question.bounds = 0; /* it has more parts than were asked for */
+        assert_false(summary_read(result.packed, &question, &summary));
+    }
+    result = run((struct read_query){.summary_key = 7, .limit_rows = 9});
+    for (unsigned i = 0; i < 3; i++) { /* its range; one that begins later; one that ends sooner */
+        const struct summary_question question = {.begin = key_of(2 + (i == 1)),
+                                                  .end = key_of(5 - (i == 2))};
+        assert_int_equal(summary_read(result.packed, &question, &summary), i == 0);
+    }
+    assert_true(scan_buffer_bytes(&(struct read_query){.limit_bytes = 1}) >
+                ROW_MAX_BYTES + KEY_MAX_BYTES);
+    assert_true(scan_buffer_bytes(&(struct read_query){.limit_bytes = 2 * ROW_MAX_BYTES}) >
+                2 * ROW_MAX_BYTES);
+}
+
+static void a_summary_that_a_limit_has_ended_has_got_somewhere(void **state)
+{
+    (void)state;
+    static struct summary summary;
+    uint8_t bytes[6 + 2 * 22] = {[4] = 1, 'd', 1, 'b', [11] = 1, [28] = 1, 'c', [33] = 1};
+    struct summary_question question = {.begin = slice_of_text("a"), .end = slice_of_text("z")};
+    for (; bytes[5] >= 'c'; bytes[5]--) {
+        assert_int_equal(summary_read(slice_of(bytes, sizeof bytes), &question, &summary),
+                         bytes[5] == 'd');
+        assert_int_equal(summary_read(slice_of(bytes, 6), &question, &summary),
+                         question.is_of_some_tables);
+        question.is_of_some_tables = true;
+    }
+}
+
+/* Digits are the tokens of rows; behind one, "." takes its row away and "-" a byte of its key. */
+static void a_chunk_has_whole_rows_of_its_range_in_their_order(void **state)
+{
+    (void)state;
+    static const char *const chunks[] = {"",   "24",  "23.", "1",    "25",
+                                         "22", "243", "2.",  "23.4", "3-"};
+    for (size_t i = 0; i < COUNT_OF(chunks); i++) {
+        struct writer writer = writer_of(arena_allocate(&arena, KIB), KIB);
+        struct chunk chunk;
+        for (const char *at = chunks[i]; *at != '\0'; at += 1 + strspn(at + 1, ".-")) {
+            const struct slice key = key_of((uint64_t)(*at - '0'));
+            writer_sized(&writer, slice_of(key.data, key.size - (at[1] == '-')));
+            writer_sized(&writer, slice_of("\1", at[1] != '.'));
+        }
+        assert_int_equal(chunk_read(writer_done(&writer), key_of(2), key_of(5), &chunk), i < 3);
+        assert_true(i >= 3 || chunk.rows.size == chunk.count * (key_of(0).size + 3));
+    }
+}
+
+static void a_compaction_forgets_all_that_is_over_or_says_that_it_could_not(void **state)
+{
+    (void)state;
+    const struct id id = clustering_to_id(TABLE_MESSAGE, key_of(1).data + KEY_PREFIX_BYTES);
+    engine->table->forget(engine, message_id_unix_ms(&id) + 2000);
+    for (unsigned has_memory = 0; has_memory < 2; has_memory++) {
+        scarce.left = 9 * has_memory;
+        assert_int_equal(engine->table->compact(engine, NULL),
+                         has_memory ? COLUMBA_OK : ERR_NO_MEMORY);
+        for (uint64_t token = 1; token <= 4; token++) {
+            struct slice row;
+            assert_int_equal(
+                engine->table->get(engine, SPACE_ROWS, TIER_ALL, key_of(token), &arena, &row),
+                COLUMBA_OK);
+            assert_int_equal(message_is_left(row), has_memory && token >= 3);
+        }
+    }
+}
+
+static void a_salvage_without_memory_says_so(void **state)
+{
+    (void)state;
+    enum columba_error error = ERR_NO_MEMORY;
+    for (unsigned blocks = 1; error == ERR_NO_MEMORY; blocks++) {
+        struct scarce_memory little = scarce_memory(blocks);
+        struct engine *fresh = engine_memory_open(&little.memory);
+        struct engine_stats stats;
+        error = salvage_run(&(struct salvage){.damaged = engine, .fresh = fresh},
+                            &(struct salvaged){0});
+        fresh->table->stats(fresh, &stats);
+        assert_int_equal(stats.keys_estimate, error == COLUMBA_OK ? 4 : 0);
+        fresh->table->close(fresh);
+        assert_int_equal(little.out, 0);
+    }
+    assert_int_equal(error, COLUMBA_OK);
+}
+
+static void what_is_no_row_of_an_inbox_has_no_place_in_it(void **state)
+{
+    (void)state;
+    const struct slice id = slice_of_text("sixteen letters."), cut = slice_of(id.data, 15);
+    const struct slice row = row_build(&arena, &(struct cell){COLUMN_INBOX_LAST, .value = id}, 1);
+    const struct packed_row rows[] = {
+        {.table = TABLE_INBOX, .clustering = id, .row = row},
+        {.table = TABLE_MEMBER, .clustering = id, .row = row},
+        {.table = TABLE_INBOX, .clustering = cut, .row = row},
+        {.table = TABLE_INBOX, .clustering = id, .row = id},
+        {.table = TABLE_INBOX,
+         .clustering = id,
+         .row = row_build(&arena, &(struct cell){COLUMN_INBOX_LAST, .value = cut}, 1)}};
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        struct newest newest = {0};
+        newest_note(&newest, &rows[i]);
+        assert_int_equal(newest.count, i == 0);
+        assert_int_equal(activity_place_of_row(&rows[i], ACTIVITY_ALL, newest.places), i == 0);
+    }
+    assert_int_equal(newest_places(id).size + row_growth_bytes(id), 0);
+    const struct key_bytes wide =
+        row_key_encode(&(struct row_key){.table = TABLE_WIDE, .clustering_size = 1});
+    assert_false(row_is_garbage(key_slice(&wide), id, &(struct garbage_times){5, 5}));
+
+    struct writer packed = writer_of(arena_allocate(&arena, KIB), KIB);
+    packed_row_write(&packed, &rows[0]);
+    enum columba_error error = ERR_NO_MEMORY;
+    for (size_t cap = 0; error == ERR_NO_MEMORY; cap += 8) {
+        struct activity_page page;
+        struct arena small;
+        arena_init(&small, memory_system(), cap);
+        activity_page_init(&page, &small, ACTIVITY_ALL, NULL, 9, KIB);
+        error = activity_page_add(&page, writer_done(&packed));
+        assert_int_equal(page.row_count, error != ERR_NO_MEMORY);
+        arena_clear(&small);
+    }
+}
+
+static void another_directory_is_taken_if_it_is_meant_newer_and_the_old_one_gone(void **state)
+{
+    (void)state;
+    static const struct {
+        uint64_t made_ms;
+        bool accepts_loss, is_connected;
+        enum identity_verdict verdict;
+    } cases[] = {{5, false, true, IDENTITY_KNOWN},
+                 {6, false, false, IDENTITY_WIPED},
+                 {4, true, false, IDENTITY_WIPED},
+                 {6, true, true, IDENTITY_TAKEN},
+                 {9 + CLOCK_AHEAD_MAX_MS, true, false, IDENTITY_REPLACED},
+                 {10 + CLOCK_AHEAD_MAX_MS, true, false, IDENTITY_AHEAD}};
+    const struct id none = {{0}}, known = message_id_make(5, 0, &none);
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        const struct data_identity told = {message_id_make(cases[i].made_ms, 0, &none),
+                                           cases[i].accepts_loss};
+        const struct identity_witness witness = {9, cases[i].is_connected};
+        assert_int_equal(data_identity_judge(&known, &told, &witness), cases[i].verdict);
+        assert_int_equal(data_identity_judge(NULL, &told, &witness),
+                         cases[i].verdict == IDENTITY_AHEAD ? IDENTITY_AHEAD : IDENTITY_FIRST);
+        assert_int_equal(data_identity_judge(NULL, &(struct data_identity){none, true}, &witness),
+                         IDENTITY_WIPED);
+    }
+    const struct data_identity ahead = {message_id_make(2 * CLOCK_AHEAD_MAX_MS, 0, &none), false};
+    assert_int_equal(data_identity_judge(&ahead.id, &ahead, &(struct identity_witness){0}),
+                     IDENTITY_KNOWN);
+    assert_int_equal(log_incarnation_of(&(struct data_identity){id_of_number(6), false}), 7);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, make, destroy)
+
+int test_scan_edges(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(a_scan_of_any_kind_begins_where_it_is_asked_to_and_ends_with_its_rows),
+        TEST(a_summary_that_a_limit_has_ended_has_got_somewhere),
+        TEST(a_chunk_has_whole_rows_of_its_range_in_their_order),
+        TEST(a_compaction_forgets_all_that_is_over_or_says_that_it_could_not),
+        TEST(a_salvage_without_memory_says_so),
+        TEST(what_is_no_row_of_an_inbox_has_no_place_in_it),
+        TEST(another_directory_is_taken_if_it_is_meant_newer_and_the_old_one_gone),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
