@@ -224,8 +224,8 @@ static void control_keys_draw_all_anew_and_stop_the_program_and_none_is_text(voi
 {
     struct screen *screen = *state;
     shown_in(STYLE_TEXT);
-    xterm_sends(screen, "word");
-    assert_null(strstr(shown_in(STYLE_TEXT), "word")); /* nor is it echoed */
+    xterm_sends(screen, "zz");
+    assert_string_equal(shown_in(STYLE_TEXT), ""); /* nor is it echoed */
     xterm_sends(screen, "\f");
     assert_non_null(strstr(shown_in(STYLE_TEXT), "word"));
     void (*const usual)(int) = signal(SIGTSTP, stop_count);

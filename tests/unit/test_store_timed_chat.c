@@ -1,9 +1,12 @@
 /* Part of test_store_timed: the terminal chat on alice's store, without its terminal. */
+#include "directory.h"
 #include "store_timed_world.h"
 
 #include "client/chat/chat.h"
+#include "columba_secure.h"
 
 static struct chat chat;
+static char *keys_folder;
 
 /* Until the screen has all that the store can get. */
 static void turn(void)
@@ -52,6 +55,11 @@ static int chat_end(void **state)
     assert_null(chat.requests);
     chat_forget_view(&chat);
     screen_destroy(chat.screen);
+    if (world.open.secure != NULL) {
+        device_closes();
+        columba_secure_close(world.open.secure);
+        directory_destroy(keys_folder);
+    }
     return world_end(state);
 }
 
@@ -92,6 +100,7 @@ static void the_chat_lists_a_conversation_as_the_store_has_it(void **state)
         assert_int_equal(talk->muted_until_ms + 2u * talk->is_archived + 4u * talk->is_pinned +
                              8u * talk->is_marked_unread,
                          bits);
+        assert_false(talk->is_encrypted);
     }
     happens(HAPPENED_TYPING, "dan", NULL);
     turn();
@@ -192,6 +201,20 @@ static void the_chat_reaches_what_is_older_than_it_follows(void **state)
     chat.screen->chosen = talk_named(name);
     turn();
     assert_string_equal(draft_text(&talk_named(name)->draft), "last");
+
+    chat.screen->mode = SCREEN_IN_TALK;
+    goes_offline();
+    pass(SECOND);
+    turn();
+    OK(columba_store_set_draft(store, name, "back"));
+    turn();
+    assert_string_equal(draft_text(&talk_named(name)->draft), "last");
+    talk_opens("t2");
+    assert_true(talk_opens("garden")->has_older); /* in the file */
+    ground.is_offline = false;
+    pass(MINUTE);
+    turn();
+    assert_string_not_equal(draft_text(&talk_named(name)->draft), "last");
 }
 
 static char made[100];
@@ -259,7 +282,7 @@ static void the_chat_makes_a_conversation_in_her_name_or_says_why_not(void **sta
 {
     (void)state;
     static const char *const cases[][4] = {
-        {"trio", " bob  ,, , carol", "kind 2, 13 letters, by alice", ""},
+        {"trio", " bob  ,, ,  caroline ", "kind 2, 16 letters, by alice", ""},
         {"", "bob", "kind 1, 8 letters, by alice", ""},
         {"", "alice", "", "that is nobody else's name: alice"},
         {"taken", "bob", "", "no"}};
@@ -382,6 +405,7 @@ static void the_chat_moves_neither_a_conversation_nor_its_marker_without_a_reaso
     const uint64_t begun_ms = ground.now_ms;
     assert_string_equal(quiet->name, "quiet");
     assert_true(!quiet->preview && !quiet->is_counted && quiet->writes_until_ms == 0);
+    chat_create(&chat, NULL, bob); /* there was no memory for its name */
     talk->read_up_to.bytes[15] = 1;
     pass(SECOND);
     OK(columba_store_set_draft(store, "quiet", "a"));
@@ -422,6 +446,50 @@ static void the_chat_follows_drafts_hits_and_messages_more_than_once(void **stat
     }
 }
 
+static void the_chat_waits_for_each_older_page_which_is_half_as_long_as_all_before(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < 230; i++) {
+        node->inbox[0].last = written("garden", text_by("bob", "x"));
+    }
+    chat_opens();
+    struct talk *talk = talk_opens("garden");
+    screen_press(chat.screen, SCREEN_HOME);
+    turn();
+    assert_true(talk->count == 150 && !talk->is_loading);
+    screen_press(chat.screen, SCREEN_HOME);
+    turn();
+    assert_true(talk->count == 225 && chat.posts_loaded == 150);
+    talk_opens("yard");
+    assert_true(talk_opens("garden")->count == 100 && !talk->is_loading);
+}
+
+static void the_chat_tells_other_trouble_in_the_words_of_the_store(void **state)
+{
+    (void)state;
+    struct columba_store_status status;
+    chat_opens();
+    ground.is_damaged = true;
+    chat_update(&chat);
+    columba_store_status_get(store, &status);
+    ground.is_damaged = false;
+    assert_true(status.error.text[0] != '\0' && !chat.screen->is_offline);
+    assert_string_equal(chat.screen->standing, status.error.text);
+}
+
+static void the_chat_shows_the_lock_on_a_device_with_keys(void **state)
+{
+    (void)state;
+    char name[4096];
+    snprintf(name, sizeof(name), "%s/keys", keys_folder = directory_create());
+    world.open.secure = columba_secure_open(
+        client, &(struct columba_secure_new){.path = name, .user = "alice", .device = "phone"},
+        NULL);
+    assert_true(chat_opens()->is_encrypted);
+    assert_true(talk_opens("yard")->is_encrypted); /* which is in no list yet */
+    assert_string_equal(talk_opens("garden")->posts[0].remark, "not encrypted");
+}
+
 #define CHAT_TEST(test) cmocka_unit_test_setup_teardown(test, world_begin, chat_end)
 
 int test_store_timed_chat(void)
@@ -439,6 +507,9 @@ int test_store_timed_chat(void)
         CHAT_TEST(the_chat_waits_for_messages_only_while_a_node_answers),
         CHAT_TEST(the_chat_moves_neither_a_conversation_nor_its_marker_without_a_reason),
         CHAT_TEST(the_chat_follows_drafts_hits_and_messages_more_than_once),
+        CHAT_TEST(the_chat_waits_for_each_older_page_which_is_half_as_long_as_all_before),
+        CHAT_TEST(the_chat_tells_other_trouble_in_the_words_of_the_store),
+        CHAT_TEST(the_chat_shows_the_lock_on_a_device_with_keys),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
