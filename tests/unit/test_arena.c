@@ -154,6 +154,21 @@ static void all_of_the_cap_is_there_again_after_a_reset(void **state)
     arena_clear(&arena);
 }
 
+static void the_cap_holds_for_each_use_and_for_sizes_that_overflow(void **state)
+{
+    (void)state;
+    struct arena used;
+    arena_init(&used, memory_system(), 1024);
+    for (unsigned use = 0; use < 4; use++) {
+        assert_null(arena_allocate_array(&used, SIZE_MAX / 16 + 2, 16));
+        assert_null(arena_allocate_zero(&used, 1025));
+        (void)arena_allocate_array(&used, 5, 0);
+        uint8_t *block = arena_allocate_zero(&used, 64u << use);
+        assert_true(block != NULL && block[63]++ == 0);
+        (use % 2 == 0 ? arena_reset : arena_clear)(&used);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -165,6 +180,7 @@ int main(void)
         cmocka_unit_test(an_empty_memory_source_is_an_answer),
         cmocka_unit_test(a_copy_is_ones_own),
         cmocka_unit_test(all_of_the_cap_is_there_again_after_a_reset),
+        cmocka_unit_test(the_cap_holds_for_each_use_and_for_sizes_that_overflow),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -69,6 +69,7 @@ static void other_numbers_are_internal_errors(void **state)
     (void)state;
     assert_int_equal(error_from_number(9999), ERR_INTERNAL);
     assert_string_equal(error_name((enum columba_error)9999), "UNKNOWN");
+    assert_false(error_is_retryable((enum columba_error)9999));
 }
 
 static void what_passes_is_retryable(void **state)

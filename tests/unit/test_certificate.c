@@ -390,6 +390,8 @@ static void the_old_key_vouches_for_the_next_until_it_ends_itself(void **state)
     const struct identity next = trust_next(&cluster, UNTIL_MS);
     const struct identity new = trust_somebody(&next, CERTIFICATE_NODE, "node1", 0);
     const struct identity theirs = trust_somebody(&other, CERTIFICATE_NODE, "node1", 0);
+    struct certificate own;
+    assert_true(certificate_view(next.credentials, &own) && own.issued_ms == TRUST_ISSUED_MS);
     assert_int_equal(check_by(&cluster, &new, UNTIL_MS - 1), CERTIFICATE_FLAWLESS);
     assert_int_equal(check_by(&cluster, &new, UNTIL_MS), CERTIFICATE_EXPIRED);
     assert_int_equal(check_by(&next, &theirs, UNTIL_MS), CERTIFICATE_FOREIGN);
@@ -404,6 +406,46 @@ static void the_key_of_gossip_follows_from_the_clusters_for_ever(void **state)
                        32);
     const struct identity node = trust_somebody(&cluster, CERTIFICATE_NODE, "node1", 0);
     assert_memory_equal(node.gossip, key, sizeof key);
+}
+
+static void each_flaw_and_kind_has_its_words(void **state)
+{
+    (void)state;
+    static const char *const flaws[] = {[CERTIFICATE_MALFORMED] = "newer version",
+                                        [CERTIFICATE_FOREIGN] = "not signed for this",
+                                        [CERTIFICATE_EXPIRED] = "has expired",
+                                        [CERTIFICATE_OUTLIVED] = "given up",
+                                        [CERTIFICATE_EXCEEDED] = "may not sign"};
+    static const char *const kinds[] = {
+        [CERTIFICATE_NONE] = "nobody",         [CERTIFICATE_NODE] = "node",
+        [CERTIFICATE_OPERATOR] = "operator",   [CERTIFICATE_SERVICE] = "service",
+        [CERTIFICATE_USER] = "user",           [CERTIFICATE_ISSUER] = "issuer",
+        [CERTIFICATE_AUTHORITY] = "authority", [CERTIFICATE_TOKEN] = "token"};
+    for (unsigned i = 1; i < sizeof flaws / sizeof *flaws; i++) {
+        assert_non_null(strstr(certificate_flaw_text(i), flaws[i]));
+    }
+    for (unsigned i = 0; i < sizeof kinds / sizeof *kinds; i++) {
+        assert_string_equal(certificate_kind_name(i), kinds[i]);
+        assert_int_equal(certificate_kind_find(slice_of_text(kinds[i])),
+                         i < CERTIFICATE_AUTHORITY ? i : 0);
+    }
+}
+
+static void a_signature_that_is_remembered_is_not_verified_again(void **state)
+{
+    (void)state;
+    const struct identity theirs = trust_somebody(&other, CERTIFICATE_NODE, "node1", 0);
+    const struct slice key = slice_of(cluster.cluster.key, SIGNING_PUBLIC_BYTES);
+    const struct slice parts[] = {identity_credentials(&theirs), key, key};
+    struct memo memo = {.rows = (struct memo_row[MEMO_WAYS]){{.value = {0}}}, .count = MEMO_WAYS};
+    const struct credentials_judge judge = {.cluster = &cluster.cluster, .memo = &memo};
+    struct certificate shown;
+    for (enum memo_purpose purpose = MEMO_SECRET; purpose <= MEMO_SIGNATURE; purpose++) {
+        const struct memo_name name = memo_name_of(purpose, parts, 3);
+        memo_keep(&memo, &name, key.data);
+        assert_int_equal(credentials_check(parts[0], &judge, &shown) == CERTIFICATE_FLAWLESS,
+                         purpose == MEMO_SIGNATURE);
+    }
 }
 
 int main(void)
@@ -430,6 +472,8 @@ int main(void)
         cmocka_unit_test(a_key_of_the_cluster_counts_whole_and_the_one_before_for_its_time),
         cmocka_unit_test(the_old_key_vouches_for_the_next_until_it_ends_itself),
         cmocka_unit_test(the_key_of_gossip_follows_from_the_clusters_for_ever),
+        cmocka_unit_test(each_flaw_and_kind_has_its_words),
+        cmocka_unit_test(a_signature_that_is_remembered_is_not_verified_again),
     };
     return cmocka_run_group_tests(tests, setup, NULL);
 }

@@ -586,6 +586,59 @@ static void a_certificate_is_of_the_whole_key_and_a_greeting_is_no_record(void *
         CHANNEL_UNKNOWN);
 }
 
+static unsigned rows_used(const struct memo *memo)
+{
+    unsigned count = 0;
+    for (uint32_t i = 0; i < memo->count; i++) {
+        count += !sodium_is_zero(memo->rows[i].name.bytes, sizeof memo->rows[i].name);
+    }
+    return count;
+}
+
+/* A client knows a node by its address. What is too long to be said early waits. */
+static void keys_are_kept_by_whom_a_client_has_called_and_apart_from_what_is_worked_out(
+    void **state)
+{
+    (void)state;
+    static const uint8_t early[CHANNEL_EARLY_MAX_BYTES + 1];
+    struct memo memo = {.rows = (struct memo_row[MEMO_WAYS]){{.value = {0}}}, .count = MEMO_WAYS};
+    struct line line;
+    line_prepare(&line, LINE_XX);
+    for (unsigned round = 1; round <= 2; round++) {
+        line_begin(&line);
+        const struct channel_setup own = {.identity = &line.client.identity,
+                                          .is_initiator = true,
+                                          .fresh_secret = line.client.fresh,
+                                          .memo = &memo,
+                                          .met = &line.client.memo,
+                                          .whom = {{7}},
+                                          .early = slice_of(early, sizeof early)};
+        for (line.size = channel_begin(&line.client.channel, &own, line.bytes); line.size > 0;) {
+            assert_int_equal(line_pass(&line), CHANNEL_FINE);
+        }
+        assert_int_equal(line.client.channel.pattern, round == 1 ? NOISE_XX : NOISE_IK);
+        assert_int_equal(rows_used(&line.client.memo), 1);
+        assert_int_equal(rows_used(&memo), round); /* a signature, then a secret */
+    }
+    channel_wipe(&line.client.channel);
+    assert_true(sodium_is_zero((const uint8_t *)&line.client.channel, sizeof(struct channel)));
+}
+
+static void an_answer_that_is_cut_anywhere_is_not_genuine(void **state)
+{
+    (void)state;
+    struct line whole;
+    line_prepare(&whole, LINE_XX);
+    line_begin(&whole);
+    assert_int_equal(line_pass(&whole), CHANNEL_FINE);
+    for (size_t size = CHANNEL_HEADER_BYTES; size < whole.size; size += 11) {
+        struct line line = whole;
+        line.size = size;
+        line.bytes[1] = (uint8_t)(size - CHANNEL_HEADER_BYTES);
+        assert_int_equal(line_pass(&line), CHANNEL_NOT_GENUINE);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -614,6 +667,9 @@ int main(void)
         cmocka_unit_test(a_key_serves_its_number_of_records_and_no_other),
         cmocka_unit_test(a_first_message_of_another_kind_is_unknown_and_a_bad_key_is_not_answered),
         cmocka_unit_test(a_certificate_is_of_the_whole_key_and_a_greeting_is_no_record),
+        cmocka_unit_test(
+            keys_are_kept_by_whom_a_client_has_called_and_apart_from_what_is_worked_out),
+        cmocka_unit_test(an_answer_that_is_cut_anywhere_is_not_genuine),
     };
     return cmocka_run_group_tests(tests, setup, NULL);
 }

@@ -281,6 +281,25 @@ static void each_part_stands_alone_and_a_mention_is_of_a_whole_id(void **state)
     }
 }
 
+static void a_new_one_is_whole_and_of_a_time_that_ids_can_have(void **state)
+{
+    (void)state;
+    struct content content = {.sender = slice_of_text("alice"),
+                              .lifetime_s = 9,
+                              .media_hash = slice_of((uint8_t[32]){1}, 32)};
+    for (unsigned i = 0; i < 3; i++) { /* the latest; later; cut */
+        struct content decoded = {0};
+        uint8_t bytes[128];
+        content.created_at_ms = TIME_MAX_MS + (i == 1);
+        content_encode(&content, bytes);
+        const struct slice encoded = slice_of(bytes, content_size(&content) - (i == 2));
+        assert_int_equal(content_decode_new(encoded, &decoded),
+                         i == 0 ? COLUMBA_OK : ERR_MALFORMED);
+        assert_int_equal(decoded.media_hash.size, i == 0 ? 32 : 0); /* though no size is said */
+        assert_int_equal(content_lifetime(encoded), i == 2 ? 0 : 9);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -294,6 +313,7 @@ int main(void)
         cmocka_unit_test(texts_have_limits),
         cmocka_unit_test(a_sender_has_a_name),
         cmocka_unit_test(each_part_stands_alone_and_a_mention_is_of_a_whole_id),
+        cmocka_unit_test(a_new_one_is_whole_and_of_a_time_that_ids_can_have),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

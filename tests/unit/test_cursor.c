@@ -95,6 +95,16 @@ static void a_writer_that_failed_writes_nothing_more(void **state)
     assert_memory_equal(buffer, "\0\0\0\0", 4);
 }
 
+static void a_number_is_not_read_past_the_end_and_is_zero_if_it_is_none(void **state)
+{
+    (void)state;
+    const struct slice wrong[] = {slice_of("\1", 0), slice_of("\x81\1", 1), slice_of("\x81\0", 2)};
+    for (size_t i = 0; i < 3; i++) {
+        struct reader reader = reader_of(wrong[i]);
+        assert_true(reader_varint(&reader) == 0 && reader.failed);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -104,6 +114,7 @@ int main(void)
         cmocka_unit_test(a_reader_that_failed_stays_failed),
         cmocka_unit_test(a_length_beyond_the_end_is_refused),
         cmocka_unit_test(a_writer_that_failed_writes_nothing_more),
+        cmocka_unit_test(a_number_is_not_read_past_the_end_and_is_zero_if_it_is_none),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -84,6 +84,15 @@ static void the_text_is_bounded(void **state)
     assert_string_equal(problem, "it is too long for a list of keys");
 }
 
+static void the_last_of_several_lines_needs_no_end(void **state)
+{
+    (void)state;
+    static struct data_keys read;
+    char given[80], why[DATA_KEYS_PROBLEM_BYTES];
+    snprintf(given, sizeof given, "# one\n%064dx\n", 1);
+    assert_true(data_keys_parse(&read, slice_of(given, 6 + 64), why));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -92,6 +101,7 @@ int main(void)
         cmocka_unit_test(what_is_no_list_of_keys_is_refused_by_its_line),
         cmocka_unit_test(keys_are_bounded),
         cmocka_unit_test(the_text_is_bounded),
+        cmocka_unit_test(the_last_of_several_lines_needs_no_end),
     };
     return sodium_init() < 0 ? 1 : cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -126,6 +126,8 @@ static void senders_do_not_mix(void **state)
         datagrams_init(&sender, key, &host, START_MS - i, random_bytes);
         seal(sealed);
         assert_true(open_at(0, sealed));
+        seal(sealed);
+        assert_true(open_at(0, sealed) && !open_at(0, sealed));
     }
 }
 

@@ -121,6 +121,24 @@ static void what_begins_like_a_token_is_meant_as_one(void **state)
     assert_false(identity_is_token(&emptied));
 }
 
+static void one_has_one_to_three_certificates_of_which_the_first_is_a_tokens(void **state)
+{
+    (void)state;
+    const struct identity ada = trust_somebody(&cluster, CERTIFICATE_USER, "ada", 0);
+    for (uint8_t count = 0; count <= 4; count++) {
+        uint8_t bytes[66 + 4 * CERTIFICATE_BYTES] = {1, count};
+        char text[2 * sizeof bytes] = ENROLMENT_BEGIN;
+        memcpy(bytes + 34, ada.pair.secret, NOISE_KEY_BYTES);
+        memcpy(bytes + 66, ada.credentials, CERTIFICATE_BYTES);
+        sodium_bin2base64(text + strlen(text), sizeof text - strlen(text), bytes,
+                          66u + count * CERTIFICATE_BYTES,
+                          sodium_base64_VARIANT_URLSAFE_NO_PADDING);
+        problem_is(text, count % 4 == 0 ? "it is not whole" : "do not fit");
+    }
+    problem_is(ENROLMENT_BEGIN, "it is not whole");
+    assert_false(enrolment_is_meant(slice_of(" " ENROLMENT_BEGIN, strlen(ENROLMENT_BEGIN))));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -129,6 +147,7 @@ int main(void)
         cmocka_unit_test(nobody_else_is_one),
         cmocka_unit_test(what_lies_ready_is_for_one),
         cmocka_unit_test(what_begins_like_a_token_is_meant_as_one),
+        cmocka_unit_test(one_has_one_to_three_certificates_of_which_the_first_is_a_tokens),
     };
     return cmocka_run_group_tests(tests, setup, NULL);
 }

@@ -35,11 +35,22 @@ static void it_is_remembered_for_a_span_and_forgotten_after_two(void **state)
     assert_int_equal(fastest_clock_unix_ms(&fastest, 9 * span_ms), UNIX_MS);
 }
 
+static void a_faster_one_counts_at_once_and_one_that_was_never_set_not_at_all(void **state)
+{
+    (void)state;
+    struct fastest_clock fastest = {0};
+    fastest_clock_hear(&fastest, 1000, UNIX_MS);
+    fastest_clock_hear(&fastest, 1000, UNIX_MS + 1);
+    fastest_clock_hear(&fastest, 1000, 5);
+    assert_int_equal(fastest_clock_unix_ms(&fastest, 1000), UNIX_MS + 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(it_goes_on_while_nobody_hears_it),
         cmocka_unit_test(it_is_remembered_for_a_span_and_forgotten_after_two),
+        cmocka_unit_test(a_faster_one_counts_at_once_and_one_that_was_never_set_not_at_all),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

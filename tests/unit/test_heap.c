@@ -168,6 +168,19 @@ static void room_that_is_there_takes_no_memory(void **state)
     heap_clear(&small);
 }
 
+static void an_early_one_that_fills_a_gap_among_late_ones_is_not_late(void **state)
+{
+    (void)state;
+    static const uint64_t times[] = {1, 50, 2, 51, 52, 60, 3};
+    for (size_t i = 0; i < 7; i++) {
+        heap_insert(&heap, &items[i].due, times[i]);
+    }
+    heap_remove(&heap, &items[3].due);
+    for (uint64_t at = 1; at <= 3; at++) {
+        assert_int_equal(take_first()->due.at, at);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -178,6 +191,7 @@ int main(void)
         TEST(without_memory_nothing_changes),
         TEST(any_may_leave_at_any_time),
         TEST(room_that_is_there_takes_no_memory),
+        TEST(an_early_one_that_fills_a_gap_among_late_ones_is_not_late),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -109,6 +109,15 @@ static void the_largest_of_both_is_the_largest_after_a_merge(void **state)
     assert_int_equal(histogram_quantile(&one, 1.0), 9);
 }
 
+static void no_quantile_is_above_the_maximum_and_none_is_above_everything(void **state)
+{
+    (void)state;
+    histogram_clear(&one);
+    histogram_add(&one, 1u << 20);
+    assert_int_equal(histogram_quantile(&one, 0.5), 1u << 20);
+    assert_int_equal(histogram_count_up_to(&one, UINT64_MAX), 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -120,6 +129,7 @@ int main(void)
         cmocka_unit_test(merging_gives_the_histogram_of_all),
         cmocka_unit_test(a_step_ends_before_the_next_begins),
         cmocka_unit_test(the_largest_of_both_is_the_largest_after_a_merge),
+        cmocka_unit_test(no_quantile_is_above_the_maximum_and_none_is_above_everything),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

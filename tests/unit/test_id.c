@@ -132,6 +132,21 @@ static void digits_and_dashes_have_their_places(void **state)
     }
 }
 
+static void what_is_no_id_of_a_message_is_nobodys_and_only_digits_are_read(void **state)
+{
+    (void)state;
+    const struct id ada = id_of_name(ID_USER, slice_of_text("ada"));
+    struct id id = message_id_make(1, 0, &ada);
+    char text[ID_TEXT_BYTES];
+    id.bytes[6] ^= 0x80;
+    assert_false(message_id_is_of_sender(&id, &ada));
+    for (const char *other = "/:@G`g"; *other != '\0'; other++) {
+        id_to_text(&ada, text);
+        text[1] = *other;
+        assert_false(id_from_text(text, &id));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -143,6 +158,7 @@ int main(void)
         cmocka_unit_test(a_message_id_serves_its_sender_only),
         cmocka_unit_test(the_next_id_is_above_even_over_a_carry),
         cmocka_unit_test(digits_and_dashes_have_their_places),
+        cmocka_unit_test(what_is_no_id_of_a_message_is_nobodys_and_only_digits_are_read),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

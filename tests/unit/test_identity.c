@@ -24,7 +24,12 @@ static void what_is_written_is_read(void **state)
     const struct identity issuer = trust_somebody(&cluster, CERTIFICATE_ISSUER, "backend", 0);
     const struct identity next = trust_next(&cluster, 9000);
     const struct identity next_issuer = trust_somebody(&next, CERTIFICATE_ISSUER, "backend", 0);
+    const struct identity sudden = trust_next(&cluster, 0);
+    struct identity anybody;
+    certify_public(&next, &anybody);
     const struct identity all[] = {cluster,
+                                   anybody,
+                                   trust_somebody(&sudden, CERTIFICATE_NODE, "node1", 0),
                                    issuer,
                                    trust_somebody(&issuer, CERTIFICATE_USER, "ada", 0),
                                    trust_somebody(&cluster, CERTIFICATE_NODE, "node1", 9000),
@@ -38,6 +43,8 @@ static void what_is_written_is_read(void **state)
         identity_format(&all[i], "somebody", text);
         assert_int_equal(identity_parse(slice_of_text(text), &read, problem), COLUMBA_OK);
         assert_memory_equal(&read, &all[i], sizeof read);
+        identity_wipe(&read);
+        assert_true(sodium_is_zero((const uint8_t *)&read, sizeof read));
     }
 }
 
@@ -105,6 +112,7 @@ static void a_file_that_is_no_identity_is_named(void **state)
         struct identity read;
         assert_int_equal(identity_load(cases[i].path, &read, problem), cases[i].error);
         assert_string_equal(problem, cases[i].problem);
+        assert_int_equal(close(STDIN_FILENO), -1);
     }
     dup2(input, STDIN_FILENO);
     close(input);
@@ -149,6 +157,25 @@ static void a_line_that_is_missing_is_missed(void **state)
     problem_is("cluster " KEY "x\nkey\n", "line 1: too few or too many");
 }
 
+static void a_certificate_for_a_key_that_is_elsewhere_is_no_identity_by_itself(void **state)
+{
+    (void)state;
+    const uint8_t key[NOISE_KEY_BYTES] = {1, [31] = 2};
+    const struct certify_wish wish = {
+        .kind = CERTIFICATE_USER, .name = slice_of_text("ada"), .key = key};
+    char text[IDENTITY_FILE_MAX_BYTES], path[32], problem[IDENTITY_PROBLEM_BYTES];
+    struct identity ada, read;
+    assert_true(certify(&cluster, &wish, key, &ada));
+    identity_format(&ada, "", text);
+    FILE *file = tmpfile();
+    assert_true(fputs(text, file) >= 0 && fflush(file) == 0);
+    snprintf(path, sizeof path, "/proc/self/fd/%d", fileno(file));
+    assert_int_equal(identity_load(path, &read, problem), ERR_INVALID);
+    assert_int_equal(identity_load_certified(path, &read, problem), COLUMBA_OK);
+    assert_memory_equal(read.credentials + CERTIFICATE_KEY_AT, key, sizeof key);
+    fclose(file);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -158,6 +185,7 @@ int main(void)
         cmocka_unit_test(a_file_that_is_no_identity_is_named),
         cmocka_unit_test(one_may_come_through_a_link_and_with_the_line_ends_of_windows),
         cmocka_unit_test(a_line_that_is_missing_is_missed),
+        cmocka_unit_test(a_certificate_for_a_key_that_is_elsewhere_is_no_identity_by_itself),
     };
     return cmocka_run_group_tests(tests, setup, NULL);
 }

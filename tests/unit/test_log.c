@@ -3,6 +3,7 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
+#include <time.h>
 #include <stdint.h>
 #include <string.h>
 
@@ -124,6 +125,32 @@ static void no_line_is_longer_than_the_limit_whatever_its_event(void **state)
     assert_int_equal(line_count, 65);
 }
 
+static void every_day_is_that_of_the_calendar(void **state)
+{
+    (void)state;
+    for (time_t at = 0; at < INT64_C(140) * 365 * 86400; at += 86399) {
+        char ours[LOG_TIME_BYTES], theirs[LOG_TIME_BYTES];
+        log_time((uint64_t)at * 1000 + 7, ours);
+        strftime(theirs, sizeof theirs, "%FT%T.007Z", gmtime(&at));
+        assert_string_equal(ours, theirs);
+    }
+}
+
+static void each_level_has_its_word(void **state)
+{
+    (void)state;
+    static const char *const words[][2] = {{" DEBUG x", "\"debug\""},
+                                           {" INFO  x", "\"info\""},
+                                           {" WARN  x", "\"warning\""},
+                                           {" ERROR x", "\"error\""}};
+    for (unsigned i = 0; i < 8; i++) {
+        struct log log = log_of(i % 2);
+        log.level = LOG_DEBUG;
+        log_write(&log, i / 2, "x", "y");
+        assert_non_null(strstr(last_line, words[i / 2][i % 2]));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -133,6 +160,8 @@ int main(void)
         cmocka_unit_test(hostile_bytes_cannot_forge_a_line),
         cmocka_unit_test(a_long_message_is_cut_and_still_ends_its_line),
         cmocka_unit_test(no_line_is_longer_than_the_limit_whatever_its_event),
+        cmocka_unit_test(every_day_is_that_of_the_calendar),
+        cmocka_unit_test(each_level_has_its_word),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -48,11 +48,23 @@ static void all_that_is_left_can_be_had(void **state)
     memory_release(&budget.memory, first);
 }
 
+static void what_its_source_refuses_is_not_counted_and_all_goes_back_there(void **state)
+{
+    (void)state;
+    struct memory_budget source, budget;
+    memory_budget_init(&source, memory_system(), 1000);
+    memory_budget_init(&budget, &source.memory, 10000);
+    assert_null(memory_allocate(&budget.memory, 5000));
+    memory_release(&budget.memory, memory_allocate(&budget.memory, 500));
+    assert_int_equal(budget.held_bytes + source.held_bytes, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(what_is_out_stays_below_the_limit),
         cmocka_unit_test(all_that_is_left_can_be_had),
+        cmocka_unit_test(what_its_source_refuses_is_not_counted_and_all_goes_back_there),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

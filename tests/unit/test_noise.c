@@ -471,6 +471,39 @@ static void a_protocols_name_that_fits_is_not_hashed(void **state)
     assert_memory_equal(symmetric.hash, name, sizeof name);
 }
 
+/* Its secret with any key is known to everybody. */
+static void a_static_key_that_is_none_is_refused_and_not_remembered(void **state)
+{
+    (void)state;
+    static const uint8_t none[NOISE_KEY_BYTES];
+    struct memo liars = {.rows = (struct memo_row[MEMO_WAYS]){{.value = {0}}}, .count = MEMO_WAYS};
+    struct memo kept = {.rows = (struct memo_row[MEMO_WAYS]){{.value = {0}}}, .count = MEMO_WAYS};
+    struct noise_pair node, liar = {0};
+    struct noise_handshake handshake;
+    uint8_t message[96], payload[96];
+    noise_pair_init(&node, (const uint8_t[NOISE_KEY_BYTES]){8, 1});
+    const struct slice both[] = {slice_of(none, sizeof none), slice_of(node.public, sizeof none)};
+    const struct memo_name name = memo_name_of(MEMO_SECRET, both, 2);
+    memo_keep(&liars, &name, none);
+    noise_begin(&handshake,
+                &(struct noise_setup){NOISE_IK, true, both[0], &liar, &node, node.public, &liars});
+    assert_true(noise_write(&handshake, slice_of(none, 0), message));
+    noise_begin(&handshake,
+                &(struct noise_setup){NOISE_IK, false, both[0], &node, &node, NULL, &kept});
+    assert_false(noise_read(&handshake, slice_of(message, sizeof message), payload, &(size_t){0}));
+    assert_memory_equal(&kept.rows[0].name, none, sizeof none);
+}
+
+static void a_longer_name_of_a_protocol_is_hashed(void **state)
+{
+    (void)state;
+    uint8_t name[NOISE_HASH_BYTES + 1] = {1}, hash[NOISE_HASH_BYTES];
+    struct noise_symmetric symmetric;
+    noise_symmetric_init(&symmetric, slice_of(name, sizeof name));
+    crypto_generichash(hash, sizeof hash, name, sizeof name, NULL, 0);
+    assert_memory_equal(symmetric.chain, hash, sizeof hash);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -489,6 +522,8 @@ int main(void)
         cmocka_unit_test(the_last_nonce_is_no_messages),
         cmocka_unit_test(the_nonce_has_every_bit_of_the_counter),
         cmocka_unit_test(a_protocols_name_that_fits_is_not_hashed),
+        cmocka_unit_test(a_static_key_that_is_none_is_refused_and_not_remembered),
+        cmocka_unit_test(a_longer_name_of_a_protocol_is_hashed),
     };
     return cmocka_run_group_tests(tests, setup, NULL);
 }

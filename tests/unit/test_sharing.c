@@ -5,6 +5,7 @@
 
 #include <cmocka.h>
 
+#include "proto/pair.h"
 #include "proto/request.h"
 #include "proto/sharing.h"
 
@@ -209,6 +210,53 @@ static void a_user_asks_in_nobody_elses_name(void **state)
     assert_false(request_may(&(struct message){.type = MESSAGE_TYPING}, &nobody));
 }
 
+static void claims_are_everybodys_and_a_name_opens_no_other_place(void **state)
+{
+    (void)state;
+    struct sharing_place place = {.kind = ID_REGISTER, .name = NAME("mls claims x")};
+    struct id found = ada;
+    found.bytes[ID_BYTES - 1] = SHARED_WITH_NOBODY; /* it only begins like her own */
+    assert_false(sharing_may_write(&found, &ada));
+    place.id = sharing_id(ID_REGISTER, place.name);
+    assert_int_equal(sharing_writers_of(&place, &found), WRITERS_CLAIMANTS);
+    assert_int_equal(sharing_readers_of(&place, &bob, &found), READERS_THIS_USER);
+    place = table(NAME("mls hidings\0ada"), NAME(""));
+    place.name = NAME("mls hidings\0bob");
+    assert_false(sharing_is_private(&place, &bob));
+    assert_int_equal(sharing_readers_of(&place, &bob, &found), READERS_NOT_THIS_USER);
+    place = table(NAME("mls commits\0fifteen letters"), NAME(""));
+    assert_int_equal(sharing_writers_of(&place, &found), WRITERS_NONE);
+    found = sharing_id(ID_REGISTER, slice_of("mls ", 3));
+    assert_false(sharing_may_read(&found));
+}
+
+/* They are stored under these ids. */
+static void the_registers_of_tokens_makers_and_rows_keep_their_names(void **state)
+{
+    (void)state;
+    const struct id zero = {{0}};
+    const struct id ids[][2] = {
+        {sharing_token_id((uint8_t[32]){0}),
+         sharing_id(ID_REGISTER, slice_of((char[38]){"token"}, 38))},
+        {sharing_maker_id(&zero), sharing_id(ID_REGISTER, slice_of((char[22]){"maker"}, 22))},
+        {sharing_row_id(&zero, NAME("\0")),
+         sharing_id(ID_REGISTER, slice_of((char[21]){"row"}, 21))}};
+    for (size_t i = 0; i < 3; i++) {
+        assert_true(id_equal(&ids[i][0], &ids[i][1]));
+    }
+}
+
+static void what_is_no_request_or_names_nobody_is_no_users(void **state)
+{
+    (void)state;
+    assert_false(request_may(&(struct message){.type = MESSAGE_STATUS}, &ada));
+    assert_false(request_may(&(struct message){.type = MESSAGE_SEND}, &ada));
+    assert_string_equal(message_type_name(255), "UNKNOWN");
+    assert_false(pair_is_named(slice_of("direct:", 6)));
+    assert_int_equal(pair_other(NAME("garden:ada,bob"), NAME("ada")).size, 0);
+    assert_int_equal(pair_other(NAME("direct:ada"), NAME("ada")).size, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -222,6 +270,9 @@ int main(void)
         cmocka_unit_test(a_groups_rows_begin_with_its_whole_id),
         cmocka_unit_test(a_table_that_only_begins_like_a_special_one_is_its_groups),
         cmocka_unit_test(a_user_asks_in_nobody_elses_name),
+        cmocka_unit_test(claims_are_everybodys_and_a_name_opens_no_other_place),
+        cmocka_unit_test(the_registers_of_tokens_makers_and_rows_keep_their_names),
+        cmocka_unit_test(what_is_no_request_or_names_nobody_is_no_users),
     };
     return cmocka_run_group_tests(tests, setup, NULL);
 }
