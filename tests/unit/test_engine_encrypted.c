@@ -454,9 +454,10 @@ static void a_periodic_sync_that_fails_is_the_last_and_vouches_for_nothing(void 
     assert_int_equal(engine->table->commit(engine, batch, false), COLUMBA_OK);
     assert_int_equal(stat(path_of("*.log"), &log), 0);
     unsyncable_bytes = log.st_size;
-    assert_true(engine->table->sync(engine) == ERR_IO && engine->table->sync(engine) == ERR_IO);
-    assert_int_equal(engine->table->commit(engine, batch, false), ERR_IO);
+    assert_int_equal(engine->table->sync(engine), ERR_IO);
     engine->table->failure(engine, text);
+    assert_int_equal(engine->table->sync(engine), ERR_IO);
+    assert_int_equal(engine->table->commit(engine, batch, false), ERR_IO);
     assert_non_null(strstr(text, strerror(EIO)));
     engine->table->batch_destroy(batch);
     engine->table->close(engine);

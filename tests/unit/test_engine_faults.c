@@ -11,6 +11,7 @@
 
 #include "base/memory.h"
 #include "node/store/deep_rows.h"
+#include "node/store/durable_mark.h"
 #include "node/store/file_cipher.h"
 #include "node/store/key.h"
 #include "node/store/rocksdb_status.h"
@@ -204,16 +205,16 @@ static void whole_check(void)
     assert_false(flip_is_noticed(path_of("*.sst"), 0, 0));
 }
 
-/* What leaks grows in every round; caches and other threads come to rest. */
+/* What leaks grows in all rounds but those few in which another thread gives something back. */
 static void keeps_no_memory(void (*work)(void), unsigned times)
 {
     size_t before = 0;
-    for (unsigned round = 0; round < 500; round++) {
+    for (unsigned round = 0, calm = 0; round < 500; round++) {
         for (unsigned i = 0; i < times; i++) {
             work();
         }
         const struct mallinfo2 heap = mallinfo2();
-        if (heap.uordblks + heap.hblkhd <= before) {
+        if (heap.uordblks + heap.hblkhd <= before && ++calm == 4) {
             return;
         }
         before = heap.uordblks + heap.hblkhd;
@@ -257,6 +258,88 @@ static void what_rocksdb_says_is_told_apart_by_its_beginning_and_its_cause(void 
     }
 }
 
+static void a_mark_that_was_written_by_half_leaves_the_one_before_alone(void **state)
+{
+    (void)state;
+    struct durable_mark mark;
+    uint64_t sequence;
+    assert_int_equal(durable_mark_open(&mark, directory, false, text), COLUMBA_OK);
+    for (uint64_t i = 1; i <= 3; i++) {
+        mark.synced_ns -= UINT64_C(2000000000); /* a sync is due */
+        fault_set("pwrite", i > 1, FAULT_SHORT);
+        durable_mark_set(&mark, i << 40);
+        fault_end();
+    }
+    durable_mark_close(&mark);
+    assert_int_equal(durable_mark_read(directory, &sequence, text), COLUMBA_OK);
+    assert_int_equal(sequence, UINT64_C(1) << 40);
+}
+
+static bool bytes_sum(void *context, uint64_t bytes, uint64_t all_bytes)
+{
+    uint64_t *sums = context;
+    sums[0] += bytes;
+    sums[1] = all_bytes;
+    return true;
+}
+
+static void a_check_of_files_reads_as_much_as_it_says_or_fails(void **state)
+{
+    (void)state;
+    store_make(&keys);
+    assert_int_equal(engine->table->flush(engine), COLUMBA_OK);
+    for (unsigned k = 1; fault_is_due("fopen", k, EMFILE); k++) {
+        uint64_t sums[2] = {0};
+        const enum columba_error error = engine->table->files_check(
+            engine, &(struct engine_files_watch){sums, damage_keep, bytes_sum});
+        assert_true((fault_end() != NULL && error == ERR_IO) ||
+                    (error == COLUMBA_OK && sums[0] == sums[1] && sums[0] > 0));
+        assert_string_equal(text, "");
+    }
+    engine->table->close(engine);
+}
+
+static void each_read_of_damage_counts_and_only_one_that_may_wait_passes_over_it(void **state)
+{
+    (void)state;
+    const struct key_bytes bad = key_of(2), end = key_of(3);
+    struct engine_damage damage;
+    store_make(NULL);
+    struct engine_batch *batch = engine->table->batch_create(engine);
+    engine->table->batch_merge(batch, key_slice(&bad), slice_of_text("no row"));
+    assert_int_equal(engine->table->commit(engine, batch, false), COLUMBA_OK);
+    engine->table->batch_destroy(batch);
+    for (unsigned i = 0; i < 3; i++) {
+        const struct engine_scan scan = {.tier = i == 1 ? TIER_MEMORY : TIER_ALL,
+                                         .begin = key_slice(&bad),
+                                         .end = key_slice(&end),
+                                         .visit = row_pass,
+                                         .damaged = i < 2 ? damage_keep : NULL};
+        assert_int_equal(engine->table->scan(engine, &scan), i == 0 ? COLUMBA_OK : ERR_CORRUPT);
+        engine->table->damage(engine, &damage);
+        assert_int_equal(damage.count, i + 1);
+    }
+    assert_true(strstr(damage.text, "keys 0000000000000002") &&
+                strstr(damage.text, " to 0000000000000003"));
+    versions_write(5, 1); /* it is deep, but cannot be written anew */
+    assert_int_equal(row_get(2), ERR_CORRUPT);
+    engine->table->close(engine);
+}
+
+static void deep_rows_are_noted_once_among_others_and_with_keys_that_fit(void **state)
+{
+    (void)state;
+    static const uint8_t key[KEY_MAX_BYTES + 1];
+    static struct deep_rows rows;
+    deep_rows_init(&rows);
+    for (unsigned i = 0; i < 8; i++) {
+        deep_rows_tell(
+            &rows, &(struct merged_row){slice_of(key, sizeof key - i % 4), 1, DEEP_VERSIONS, 1});
+    }
+    assert_int_equal(rows.count, 3);
+    deep_rows_clear(&rows);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, make_directory, remove_directory)
 
 int test_engine_faults(void)
@@ -269,6 +352,10 @@ int test_engine_faults(void)
         TEST(all_deep_rows_that_a_scan_has_met_are_written_anew_once),
         TEST(a_node_reads_and_checks_for_ever_in_the_same_memory),
         TEST(what_rocksdb_says_is_told_apart_by_its_beginning_and_its_cause),
+        TEST(a_mark_that_was_written_by_half_leaves_the_one_before_alone),
+        TEST(a_check_of_files_reads_as_much_as_it_says_or_fails),
+        TEST(each_read_of_damage_counts_and_only_one_that_may_wait_passes_over_it),
+        TEST(deep_rows_are_noted_once_among_others_and_with_keys_that_fit),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

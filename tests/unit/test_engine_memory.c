@@ -417,6 +417,43 @@ static void what_is_removed_is_gone_before_a_sync_and_damage_ends_a_scan_backwar
     assert_string_equal(text, "c=1 ");
 }
 
+static enum columba_error get_from_disk(struct engine *engine, enum engine_space space,
+                                        enum engine_tier tier, struct slice key,
+                                        struct arena *arena, struct slice *out_value)
+{
+    (void)engine, (void)space, (void)key, (void)arena, (void)out_value;
+    return tier == TIER_MEMORY ? ERR_OVERLOADED : ERR_IO;
+}
+
+static enum columba_error compact_if_watched(struct engine *engine,
+                                             const struct engine_compact_watch *watch)
+{
+    (void)engine;
+    return watch != NULL ? ERR_CANCELLED : COLUMBA_OK;
+}
+
+static void a_lock_hands_on_what_is_asked_and_what_goes_wrong(void **state)
+{
+    static struct engine_table slow;
+    struct engine *inner = *state;
+    struct engine *locked = *state = engine_locked_open(inner);
+    slow = *inner->table;
+    slow.get = get_from_disk;
+    slow.compact = compact_if_watched;
+    inner->table = &slow;
+    assert_int_equal(
+        locked->table->get(locked, SPACE_LOCAL, TIER_MEMORY, slice_of_text("a"), NULL, NULL),
+        ERR_OVERLOADED);
+    assert_int_equal(id_bound_get(locked, &heap.memory, NULL), ERR_IO);
+    assert_int_equal(locked->table->compact(locked, &(struct engine_compact_watch){0}),
+                     ERR_CANCELLED);
+    put(locked, "a", "1", false);
+    assert_true(locked->table->flush(locked) == COLUMBA_OK && engine_memory_unsynced(inner) == 0);
+    engine_memory_fail_commit(inner, 1);
+    put(locked, "a", "1", false);
+    assert_true(locked->table->flush(locked) == ERR_IO && locked->table->sync(locked) == ERR_IO);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -437,6 +474,7 @@ int main(void)
         cmocka_unit_test(
             a_quarter_of_a_maps_entries_are_short_cuts_and_it_serves_again_when_cleared),
         TEST(what_is_removed_is_gone_before_a_sync_and_damage_ends_a_scan_backwards),
+        TEST(a_lock_hands_on_what_is_asked_and_what_goes_wrong),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -243,6 +243,22 @@ static void another_directory_is_taken_if_it_is_meant_newer_and_the_old_one_gone
     assert_int_equal(log_incarnation_of(&(struct data_identity){id_of_number(6), false}), 7);
 }
 
+static void a_scan_shows_and_sums_up_what_lasts_at_its_time_from_either_end(void **state)
+{
+    (void)state;
+    const struct id id = clustering_to_id(TABLE_MESSAGE, key_of(1).data + KEY_PREFIX_BYTES);
+    const uint64_t sent_ms = message_id_unix_ms(&id);
+    assert_bytes_equal(
+        run((struct read_query){.summary_key = 7, .limit_rows = 9, .unix_ms = sent_ms}).packed,
+        run((struct read_query){.summary_key = 7, .limit_rows = 9}).packed);
+    const struct scan_result result = run((struct read_query){.passes = PASSES_OVER,
+                                                              .run_min = 9,
+                                                              .backwards = true,
+                                                              .limit_rows = 1,
+                                                              .unix_ms = sent_ms + 1000});
+    assert_true(result.row_count == 1 && result.looked == 2 && result.more);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, make, destroy)
 
 int test_scan_edges(void)
@@ -255,6 +271,7 @@ int test_scan_edges(void)
         TEST(a_salvage_without_memory_says_so),
         TEST(what_is_no_row_of_an_inbox_has_no_place_in_it),
         TEST(another_directory_is_taken_if_it_is_meant_newer_and_the_old_one_gone),
+        TEST(a_scan_shows_and_sums_up_what_lasts_at_its_time_from_either_end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
