@@ -391,6 +391,69 @@ static void a_quarter_of_a_maps_entries_are_short_cuts_and_it_serves_again_when_
     }
 }
 
+static void what_is_removed_is_gone_before_a_sync_and_damage_ends_a_scan_backwards(void **state)
+{
+    struct engine *engine = *state;
+    struct engine_batch *batch = engine->table->batch_create(engine);
+    char text[100] = "";
+    for (const char *key = "abcd"; *key != '\0'; key++) {
+        engine->table->batch_put(batch, slice_of(key, 1), slice_of_text("1"));
+    }
+    engine->table->batch_remove(batch, slice_of_text("d"));
+    assert_int_equal(engine->table->commit(engine, batch, false), COLUMBA_OK);
+    engine->table->batch_destroy(batch);
+    engine->table->batch_destroy(NULL);
+    assert_int_equal(
+        engine->table->get(engine, SPACE_LOCAL, TIER_ALL, slice_of_text("d"), NULL, NULL),
+        ERR_NOT_FOUND);
+    engine_memory_damage(engine, SPACE_LOCAL, slice_of_text("b"));
+    const struct engine_scan scan = {.space = SPACE_LOCAL,
+                                     .backwards = true,
+                                     .begin = slice_of_text("a"),
+                                     .end = slice_of_text("z"),
+                                     .visit = visit_text,
+                                     .context = text};
+    assert_int_equal(engine->table->scan(engine, &scan), ERR_CORRUPT);
+    assert_string_equal(text, "c=1 ");
+}
+
+static enum columba_error get_from_disk(struct engine *engine, enum engine_space space,
+                                        enum engine_tier tier, struct slice key,
+                                        struct arena *arena, struct slice *out_value)
+{
+    (void)engine, (void)space, (void)key, (void)arena, (void)out_value;
+    return tier == TIER_MEMORY ? ERR_OVERLOADED : ERR_IO;
+}
+
+static enum columba_error compact_if_watched(struct engine *engine,
+                                             const struct engine_compact_watch *watch)
+{
+    (void)engine;
+    return watch != NULL ? ERR_CANCELLED : COLUMBA_OK;
+}
+
+static void a_lock_hands_on_what_is_asked_and_what_goes_wrong(void **state)
+{
+    static struct engine_table slow;
+    struct engine *inner = *state;
+    struct engine *locked = *state = engine_locked_open(inner);
+    slow = *inner->table;
+    slow.get = get_from_disk;
+    slow.compact = compact_if_watched;
+    inner->table = &slow;
+    assert_int_equal(
+        locked->table->get(locked, SPACE_LOCAL, TIER_MEMORY, slice_of_text("a"), NULL, NULL),
+        ERR_OVERLOADED);
+    assert_int_equal(id_bound_get(locked, &heap.memory, NULL), ERR_IO);
+    assert_int_equal(locked->table->compact(locked, &(struct engine_compact_watch){0}),
+                     ERR_CANCELLED);
+    put(locked, "a", "1", false);
+    assert_true(locked->table->flush(locked) == COLUMBA_OK && engine_memory_unsynced(inner) == 0);
+    engine_memory_fail_commit(inner, 1);
+    put(locked, "a", "1", false);
+    assert_true(locked->table->flush(locked) == ERR_IO && locked->table->sync(locked) == ERR_IO);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -410,6 +473,8 @@ int main(void)
         TEST(a_bound_of_ids_that_is_not_as_it_was_written_is_damage),
         cmocka_unit_test(
             a_quarter_of_a_maps_entries_are_short_cuts_and_it_serves_again_when_cleared),
+        TEST(what_is_removed_is_gone_before_a_sync_and_damage_ends_a_scan_backwards),
+        TEST(a_lock_hands_on_what_is_asked_and_what_goes_wrong),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
