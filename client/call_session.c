@@ -296,6 +296,7 @@ static void page_finish(struct columba_future *future)
         page_hand_out(future);
     } else {
         opener->page = future;
+        opener->event_room = count;
         opener->open(opener);
     }
 }
@@ -315,12 +316,16 @@ struct columba_session_event *session_events(struct session_opener *opener, size
 bool session_event_add(struct session_opener *opener, const struct columba_session_event *event)
 {
     struct columba_session_page *page = &opener->page->result.session;
-    struct columba_session_event *events =
-        call_allocate(opener->page, page->count + 1, sizeof(events[0]));
-    if (events == NULL) {
-        return false;
+    size_t count;
+    struct columba_session_event *events = session_events(opener, &count);
+    if (count == opener->event_room) {
+        opener->event_room = 2 * count + 1; /* the page's arena keeps all arrays before */
+        events = call_allocate(opener->page, opener->event_room, sizeof(events[0]));
+        if (events == NULL) {
+            return false;
+        }
+        memcpy(events, page->events, count * sizeof(events[0]));
     }
-    memcpy(events, page->events, page->count * sizeof(events[0]));
     events[page->count++] = *event;
     page->events = events;
     return true;

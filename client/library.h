@@ -432,6 +432,7 @@ struct session_opener {
     /* The nodes know that, and no page follows. */
     void (*closed)(struct session_opener *opener);
     struct columba_future *page; /* NULL: none, or nobody waits for it any more */
+    size_t event_room;           /* of that page */
 };
 void session_open_by(struct columba_session *session, struct session_opener *opener);
 /* Events of the opener's page, to be changed. */

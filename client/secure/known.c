@@ -293,8 +293,9 @@ enum columba_error known_notices(struct device *device, notice_told told, void *
     struct database *database = &device->database;
     database_begin(database, DATABASE_READ);
     sqlite3_stmt *statement = database_ask(
-        database, "SELECT user, text, is_problem, number FROM notices ORDER BY number", NO_VALUES);
-    while (database_row(database, statement)) {
+        database, "SELECT user, text, is_problem, number FROM notices ORDER BY number LIMIT ?1",
+        VALUES(of_number(NOTICES_AT_ONCE_MAX)));
+    while (database->error == COLUMBA_OK && database_row(database, statement)) {
         if (!told(context, column_bytes(statement, 0), column_bytes(statement, 1),
                   column_number(statement, 2) != 0)) {
             database_fail(database, ERR_NO_MEMORY, error_text(ERR_NO_MEMORY));

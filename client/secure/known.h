@@ -6,6 +6,8 @@
 
 /* So long a roster is taken for what the nodes would show now. */
 #define KNOWN_FRESH_S 60u
+/* Other users make any number of them, and a page has room for so many: the rest comes next. */
+#define NOTICES_AT_ONCE_MAX 1024u
 
 /* In the task's memory; a user who is not known has an empty roster. False: the task has failed. */
 bool known_read(struct device *device, struct slice user, struct known *out);
