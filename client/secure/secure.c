@@ -210,6 +210,14 @@ static enum columba_error messages_note(struct device *device,
     return database_end(&device->database);
 }
 
+/* With what the device's file has said. */
+static void page_fail(struct columba_secure *secure)
+{
+    struct columba_error_info error;
+    error_fill(&error, secure->device->database.error, "%s", secure->device->database.text);
+    session_unopened(&secure->opener, &error);
+}
+
 /* The page is on the disk before the application has it, and so before it is confirmed. */
 static void event_next(struct columba_secure *secure)
 {
@@ -233,19 +241,18 @@ static void event_next(struct columba_secure *secure)
     if (error == COLUMBA_OK && page->result.session.is_complete) {
         withheld_judge(secure->device);
     }
+    const uint64_t noticed = secure->device->noticed;
     if (error == COLUMBA_OK && !secure->has_store) {
         error = known_notices(secure->device, notice_add, secure);
-    }
-    if (page->is_done) {
-        return; /* there was no memory for them */
     }
     if (error == COLUMBA_OK && secure->has_read) {
         error = file_make_sure(secure->device);
     }
     if (error != COLUMBA_OK) {
-        struct columba_error_info info;
-        error_fill(&info, error, "%s", secure->device->database.text);
-        session_unopened(&secure->opener, &info);
+        secure->device->noticed = noticed; /* else the next question takes them as told */
+        if (!page->is_done) {              /* as where there was no memory for them */
+            page_fail(secure);
+        }
         return;
     }
     secure->has_given = secure->has_read;
