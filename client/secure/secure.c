@@ -276,8 +276,9 @@ static void page_confirmed(struct session_opener *opener)
 static void page_begin(struct columba_secure *secure)
 {
     page_confirmed(&secure->opener);
-    if (!secure->has_given && secure->has_read) {
-        (void)file_texts_again(secure->device);
+    if (secure->has_given || (secure->has_read && file_texts_again(secure->device) != COLUMBA_OK)) {
+        page_fail(secure); /* the texts of two pages would be confirmed as one */
+        return;
     }
     secure->pages++;
     secure->event = 0;
