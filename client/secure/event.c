@@ -197,9 +197,7 @@ static bool reaction_keep(struct columba_future *page, const struct columba_sess
         .kind = MARK_REACTION, .key = slice_of(user->bytes, ID_BYTES), .value = text};
     struct writer writer = writer_of(room, sizeof(room));
     mark_write(&mark, &writer);
-    if (!writer.failed) { /* a longer one is no reaction, whoever has sealed it */
-        kept.marks = writer_done(&writer);
-    }
+    kept.marks = writer_done(&writer);
     return session_row_set(page, event, ROW_OPENED, &kept);
 }
 
@@ -212,6 +210,9 @@ static bool reaction_open(struct columba_future *page, struct columba_session_ev
     const struct message_history_row sent = as_sent(row);
     if (reaction == NULL || !event_fill(page, event, &sent)) {
         return false;
+    }
+    if (text.size > COLUMBA_REACTION_MAX_BYTES) {
+        text = slice_of("", 0); /* that is no reaction, whoever has sealed it */
     }
     *reaction = (struct columba_reaction){
         .user = id_out(&user), .text = (const char *)text.data, .is_encrypted = true};
