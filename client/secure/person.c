@@ -87,6 +87,8 @@ static void person_told(struct task *task, const struct columba_error_info *erro
             future->result_kind = RESULT_PERSON;
         }
         job_end(job, error);
+    } else {
+        job_free(job);
     }
 }
 

@@ -160,7 +160,9 @@ void secure_go(struct columba_secure *secure)
         secure->asking =
             device->series.count > 0 ? series_next(secure) : ask_begin(secure, &device->ask);
         if (secure->asking == NULL) {
-            device_answer(device, &(struct answer){.error = columba_future_error(NULL)});
+            struct columba_error_info error;
+            error_fill(&error, ERR_NO_MEMORY, "%s", error_text(ERR_NO_MEMORY));
+            device_answer(device, &(struct answer){.error = &error});
         }
         columba_future_set_callback(secure->asking, secure_answered, secure);
     }

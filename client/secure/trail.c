@@ -115,7 +115,10 @@ bool trail_commit(struct device *device, uint64_t epoch, struct mls_buffer *out)
         mls_write_bytes(out, column_bytes(row, 0));
     }
     database_enough(row);
-    return task_file_end(device) && !out->failed && mls_buffer_done(out).size > 0;
+    if (out->failed) {
+        database_fail(&device->database, ERR_NO_MEMORY, "no memory for a commit");
+    }
+    return task_file_end(device) && mls_buffer_done(out).size > 0;
 }
 
 bool trail_is_missed(struct device *device)
