@@ -125,7 +125,9 @@ static void deletion_unproven(struct device *device)
                                  : "the nodes say that it was deleted, and none of "
                                    "the devices that its sender has now has signed that";
     }
-    task_finish(device);
+    if (!device->is_over) {
+        task_finish(device);
+    }
 }
 
 /* Whether the key is, or was, one of a user who may do that. */

@@ -678,8 +678,7 @@ bool file_has_read(struct device *device, const struct task *task)
         VALUES(of_id(&device->conversation), of_bytes(slice_of(task->message.bytes, ID_BYTES))));
     bool is_there = database_row(database, statement);
     database_enough(statement);
-    database_end(database);
-    return is_there;
+    return task_file_end(device) && is_there;
 }
 
 /* That they were there stays: nodes tell some things twice. */

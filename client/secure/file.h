@@ -39,7 +39,7 @@ bool file_text(struct device *device, struct task *task);
 struct slice file_own_text(struct device *device, const struct id *conversation,
                            const struct id *message, uint8_t kind, struct slice sealed,
                            struct arena *arena, uint32_t *out_retention_s);
-/* Whether the task's message was read here. */
+/* Whether the task's message was read here. False too where the task has failed. */
 bool file_has_read(struct device *device, const struct task *task);
 /* Texts that were given out are the application's now. */
 enum columba_error file_texts_given(struct device *device);
