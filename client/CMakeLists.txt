@@ -173,10 +173,13 @@ columba_unit_test(secure LIBS columba_client
 columba_unit_test(secure_calls LIBS columba_client LABELS threads
     SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/test_secure_calls_people.c)
 columba_unit_test(secure_mishaps LIBS columba_client LABELS threads
-    SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/test_secure_mishaps_calls.c)
+    SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/test_secure_mishaps_calls.c
+        ${CMAKE_SOURCE_DIR}/tests/unit/mishap.c)
 if(COLUMBA_TESTS)
-    foreach(name malloc calloc arena_allocate_zero arena_allocate_array arena_copy arena_clear
-            sqlite3_step database_begin database_make_sure device_do device_answer)
+    foreach(name malloc calloc realloc free strdup asprintf future_create
+            arena_allocate arena_allocate_zero arena_allocate_array arena_copy arena_clear
+            sqlite3_step database_begin database_make_sure device_do device_answer
+            known_is_fresh file_last_resort)
         target_link_options(test_secure_mishaps PRIVATE -Wl,--wrap=${name})
     endforeach()
 endif()

@@ -246,6 +246,93 @@ static void a_secret_is_handed_on_by_any_linked_device_and_by_no_other(void **st
     ENDS(handover_take(alice.secure, NULL), WRONG_KEY);
 }
 
+/* Whoever links and unlinks a device again and again makes as many. */
+static void any_number_of_notices_comes_each_once_and_in_order(void **state)
+{
+    (void)state;
+    struct device *device = bob.secure->device;
+    char text[20];
+    database_begin(&device->database, DATABASE_WRITE);
+    for (unsigned i = 0; i < 1500; i++) {
+        snprintf(text, sizeof(text), "%u", i);
+        known_notice_add(device, slice_of_text("carl"), text, false);
+    }
+    assert_int_equal(database_end(&device->database), COLUMBA_OK);
+    for (unsigned i = 0; i < 1500; i++) {
+        assert_int_equal(atoi(bob_gets(COLUMBA_SESSION_DEVICES)->message.body), i);
+        assert_in_range(columba_future_session(page)->count, 1, 1024);
+    }
+    bob_says("no more");
+    bob_gets(COLUMBA_SESSION_MESSAGE);
+}
+
+static void sealed_told(struct task *task, const struct columba_error_info *error)
+{
+    assert_string_equal(error->text, "");
+    job_free(container_of(task, struct job, task));
+}
+
+/* As a program would that heeds no limit of the library's. */
+static void alice_seals(uint8_t kind, const struct columba_id *message, struct slice body)
+{
+    struct job *job = job_new(alice.secure, message_send, sealed_told);
+    job->task.conversation = "garden";
+    job->task.conversation_id = id_of_name(ID_CONVERSATION, slice_of_text("garden"));
+    job->task.kind = kind;
+    job->task.message = *message;
+    job->task.change = columba_message_id_make(fake_unix_ms(), body.size, "alice");
+    job->task.body = body;
+    job_begin(job);
+    ENDS(columba_secure_person(alice.secure, NULL, NULL), OK);
+}
+
+static void a_reaction_that_is_too_long_is_none_whoever_has_sealed_it(void **state)
+{
+    (void)state;
+    char text[COLUMBA_REACTION_MAX_BYTES + 1];
+    const struct columba_id message = bob_says("first");
+    memset(text, 'a', sizeof(text));
+    bob_gets(COLUMBA_SESSION_MESSAGE);
+    for (size_t size = sizeof(text) - 1; size <= sizeof(text); size++) {
+        struct message_history_row kept;
+        struct mark_reader marks;
+        struct mark mark;
+        alice_seals(TEXT_REACTION, &message, slice_of(text, size));
+        const struct columba_session_event *event = bob_gets(COLUMBA_SESSION_REACTION);
+        assert_int_equal(event->message.reaction_count, size < sizeof(text));
+        assert_true(session_row(page, event, &kept));
+        mark_reader_init(&marks, kept.marks);
+        assert_true(mark_next(&marks, &mark));
+        assert_int_equal(mark.value.size, size % sizeof(text));
+    }
+}
+
+/* Inside its seal it is encrypted once more, with a key that Bob does not have. */
+static void a_message_that_opens_to_no_text_is_still_missed(void **state)
+{
+    (void)state;
+    const struct content locked = {
+        .type = COLUMBA_TYPE_TEXT,
+        .is_encrypted = true,
+        .sender = slice_of_text("alice"),
+        .body = slice_of_text("long enough for a nonce, a text and its tag, all of them")};
+    const struct content open = {.type = COLUMBA_TYPE_TEXT, .sender = locked.sender};
+    struct columba_secure_refusals refusals;
+    uint8_t bytes[200];
+    for (unsigned i = 0; i < 4; i++) {
+        const struct content *content = i == 1 ? &locked : &open;
+        const struct columba_id id = columba_message_id_make(fake_unix_ms() + i, i, "alice");
+        content_encode(content, bytes);
+        alice_seals(TEXT_MESSAGE, &id, slice_of(bytes, content_size(content)));
+        told_s = fake_unix_ms() / 1000 + i * 2 * WITHHELD_AFTER_S;
+        bob.secure->device->environment.now_s = told_now_s;
+        assert_int_equal(bob_gets(COLUMBA_SESSION_MESSAGE)->message.problem != COLUMBA_ERROR_OK,
+                         i == 1);
+    }
+    assert_int_equal(columba_secure_refused(bob.secure, &refusals), COLUMBA_OK);
+    assert_int_equal(refusals.withheld, 1);
+}
+
 int test_secure_calls_people(void)
 {
     const struct CMUnitTest tests[] = {
@@ -257,6 +344,9 @@ int test_secure_calls_people(void)
         TEST(all_that_a_message_and_its_edit_say_is_sealed_and_comes),
         TEST(a_hiding_brings_the_id_and_whether_it_is_signed),
         TEST(a_secret_is_handed_on_by_any_linked_device_and_by_no_other),
+        TEST(any_number_of_notices_comes_each_once_and_in_order),
+        TEST(a_reaction_that_is_too_long_is_none_whoever_has_sealed_it),
+        TEST(a_message_that_opens_to_no_text_is_still_missed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

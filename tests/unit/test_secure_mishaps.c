@@ -2,108 +2,37 @@
  * and when it is repeated nothing was lost. */
 #include "secure_trio.h"
 
-#include <execinfo.h>
-
 #include "client/secure/attachment.h"
 #include "client/secure/job.h"
 #include "mishap.h"
 
 /* ---- what fails ---- */
 
-#define PLACES_MAX 8192u
-#define CALLERS 7
-
-_Thread_local enum mishap mishap_due;
 static enum mishap trouble; /* is due in each step of a task */
-static unsigned mishaps;
 static unsigned syncs;
 
-static bool is_first_time(const void *place, size_t size)
-{
-    static uint64_t seen[PLACES_MAX];
-    static size_t count;
-    uint64_t hash;
-    crypto_shorthash((uint8_t *)&hash, place, size, (uint8_t[crypto_shorthash_KEYBYTES]){0});
-    for (size_t i = 0; i < count; i++) {
-        if (seen[i] == hash) {
-            return false;
-        }
-    }
-    assert_true(count < PLACES_MAX);
-    seen[count++] = hash;
-    mishaps++;
-    return true;
-}
-
-static bool happens(enum mishap kind)
-{
-    void *callers[CALLERS] = {NULL};
-    if (mishap_due != kind) {
-        return false;
-    }
-    backtrace(callers, CALLERS);
-    mishap_due = is_first_time(callers, sizeof(callers)) ? MISHAP_NONE : kind;
-    return mishap_due == MISHAP_NONE;
-}
-
-#define WRAP(type, name, parameters)                                                               \
-    type __real_##name parameters;                                                                 \
-    type __wrap_##name parameters;                                                                 \
-    type __wrap_##name parameters
-
-WRAP(void *, malloc, (size_t size))
-{
-    return happens(MISHAP_MEMORY) ? NULL : __real_malloc(size);
-}
-
-WRAP(void *, calloc, (size_t count, size_t size))
-{
-    return happens(MISHAP_MEMORY) || (size == sizeof(struct job) && happens(MISHAP_JOB))
-               ? NULL
-               : __real_calloc(count, size);
-}
-
-WRAP(void *, arena_allocate_zero, (struct arena * arena, size_t size))
-{
-    return happens(MISHAP_MEMORY) ? NULL : __real_arena_allocate_zero(arena, size);
-}
-
-WRAP(void *, arena_allocate_array, (struct arena * arena, size_t count, size_t size))
-{
-    return happens(MISHAP_MEMORY) ? NULL : __real_arena_allocate_array(arena, count, size);
-}
-
-WRAP(int, arena_copy, (struct arena * arena, struct slice bytes, struct slice *out))
-{
-    return happens(MISHAP_MEMORY) ? -1 : __real_arena_copy(arena, bytes, out);
-}
-
-static const char *failing_sql; /* a part of it; NULL: none */
-
-WRAP(int, sqlite3_step, (sqlite3_stmt * statement))
-{
-    if (failing_sql != NULL && strstr(sqlite3_sql(statement), failing_sql) != NULL) {
-        return SQLITE_IOERR;
-    }
-    return strcmp(sqlite3_sql(statement), "COMMIT") == 0 && happens(MISHAP_FILE)
-               ? SQLITE_IOERR
-               : __real_sqlite3_step(statement);
-}
-
+/* They are counted, and not waited for. */
 WRAP(void, database_begin, (struct database * database, enum database_use use))
 {
     syncs += use == DATABASE_MAKE_SURE;
-    __real_database_begin(database, use);
+    __real_database_begin(database, use == DATABASE_MAKE_SURE ? DATABASE_WRITE : use);
 }
 
-WRAP(enum columba_error, database_make_sure, (struct database * database))
+static int begin_counting(void **state)
 {
-    if (happens(MISHAP_SYNC)) {
-        database_fail(database, ERR_IO, "no sync");
-        return ERR_IO;
-    }
-    return __real_database_make_sure(database);
+    mishaps_begin();
+    return begin(state);
 }
+
+static int end_counting(void **state)
+{
+    end(state);
+    mishaps_end();
+    return 0;
+}
+
+#undef TEST
+#define TEST(name) cmocka_unit_test_setup_teardown(name, begin_counting, end_counting)
 
 static _Thread_local const struct arena *task_memory;
 static _Thread_local unsigned task_clearings;
@@ -128,19 +57,81 @@ WRAP(void, device_answer, (struct device * device, const struct answer *answer))
     mishap_due = trouble != MISHAP_NONE ? MISHAP_NONE : mishap_due;
 }
 
+/* Where these two fail the roster is asked for, and a new package is made. */
+WRAP(bool, known_is_fresh, (struct device * device, struct slice user))
+{
+    const enum mishap due = mishap_due;
+    mishap_due = MISHAP_NONE;
+    const bool is_fresh = __real_known_is_fresh(device, user);
+    mishap_due = due;
+    return is_fresh;
+}
+
+WRAP(struct mls_key_package *, file_last_resort, (struct device * device))
+{
+    const enum mishap due = mishap_due;
+    mishap_due = MISHAP_NONE;
+    struct mls_key_package *package = __real_file_last_resort(device);
+    mishap_due = due;
+    return package;
+}
+
 /* ---- a life full of it ---- */
 
 static enum mishap story; /* NONE: the nodes fail */
 
-static void step(struct device *device)
+/* Does something, once, just before a commit is offered. */
+static void (*rival)(void);
+
+/* What a task can do without: it is asked again, or only counted, or tidies up. */
+static bool is_needless(const char *sql)
 {
-    const void *place[] = {(void *)device->heard, (void *)device->series.heard,
-                           (void *)device_task(device)->begin};
-    if (story == MISHAP_NONE && is_first_time(place, sizeof(place))) {
-        world_refuse(device, ERR_UNAVAILABLE);
-    } else {
-        assert_true(world_step(device));
+    static const char *const parts[] = {
+        "refusals",       "last_sent",      "SELECT members_version", "SELECT read_epoch",
+        "SELECT batches", "roster_bytes <", "SET state = 2",          "REPLACE INTO awaited"};
+    for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
+        if (strstr(sql, parts[i]) != NULL) {
+            return true;
+        }
     }
+    return false;
+}
+
+/* Nothing that has failed since `before` was passed over. */
+static void assert_is_told(const struct doing *doing, unsigned before)
+{
+    if (mishaps > before && doing->code == COLUMBA_ERROR_OK &&
+        (story != MISHAP_FILE || !is_needless(mishap_sql))) {
+        fail_msg("the task goes on: %s", story == MISHAP_FILE ? mishap_sql : "without memory");
+    }
+}
+
+static void step(struct device *device, const struct doing *doing)
+{
+    const unsigned before = mishaps;
+    const void *place[] = {(void *)device->heard, (void *)device->series.heard,
+                           (void *)device->series.done, (void *)device_task(device)->begin,
+                           (void *)(uintptr_t)device->ask.type};
+    if (story == MISHAP_NONE && mishap_is_first(place, sizeof(place))) {
+        const struct ask *ask = &device->ask;
+        const bool is_spared =
+            (ask->type == ASK_PUT && device->series.count == 2 &&
+             strcmp(ask->of.write.table, "mls counts") == 0) ||
+            ask->type == ASK_CLEAR ||
+            (ask->type == ASK_REGISTER && strstr(ask->of.name, "roster") != NULL &&
+             doing->task.begin == message_send);
+        world_refuse(device, ERR_UNAVAILABLE);
+        assert_true(is_spared || doing->code == COLUMBA_ERROR_UNAVAILABLE);
+        return;
+    }
+    if (rival != NULL && changes(device, "mls epoch")) {
+        trouble = MISHAP_NONE;
+        rival();
+        rival = NULL;
+        trouble = story;
+    }
+    assert_true(world_step(device));
+    assert_is_told(doing, before);
 }
 
 /* Until it succeeds. */
@@ -152,8 +143,10 @@ static struct doing insist(struct device *device, task_step what, struct task ta
         trouble = story;
         task_memory = &device->arena;
         task_clearings = 0;
-        for (doing_begin(device, &doing, what); !doing.is_done;) {
-            step(device);
+        doing_begin(device, &doing, what);
+        assert_is_told(&doing, before);
+        while (!doing.is_done) {
+            step(device, &doing);
         }
         trouble = MISHAP_NONE;
         assert_int_equal(device->ask.type, ASK_NOTHING);
@@ -162,7 +155,7 @@ static struct doing insist(struct device *device, task_step what, struct task ta
         if (doing.code == COLUMBA_ERROR_OK) {
             return doing;
         }
-        assert_true(mishaps > before && doing.said[0] != '\0');
+        assert_string_not_equal(doing.said, mishaps > before ? "" : doing.said);
         if (story != MISHAP_MEMORY) {
             assert_int_equal(doing.code, story == MISHAP_FILE ? ERR_IO : ERR_UNAVAILABLE);
         } else if (doing.code != COLUMBA_ERROR_TOO_LARGE) { /* as a full arena is taken */
@@ -200,20 +193,40 @@ static struct device *opened(const char *user, const char *name)
         if (device != NULL) {
             return device;
         }
-        assert_int_equal(error.code, story == MISHAP_FILE ? ERR_IO : ERR_NO_MEMORY);
+        const bool is_of_file =
+            story == MISHAP_FILE || strstr(error.text, strerror(ENOMEM)) != NULL;
+        assert_int_equal(error.code, is_of_file ? ERR_IO : ERR_NO_MEMORY);
     }
+}
+
+static const uint8_t long_info[70000] = {1, 2, 3};
+
+static void parts_swept(struct device *device, const struct answer *answer)
+{
+    (void)answer;
+    task_finish(device);
 }
 
 static void parts_told(struct device *device, struct slice whole)
 {
+    assert_true(slice_equal(whole, slice_of(long_info, sizeof(long_info))));
+    parts_sweep(device, 1, parts_swept);
+}
+
+static void parts_told_once(struct device *device, struct slice whole)
+{
     (void)whole;
-    task_finish(device);
+    parts_read(device, PARTS_INFO, 0, device->parts.reference, parts_told);
+}
+
+static void parts_written(struct device *device, struct slice reference)
+{
+    parts_read(device, PARTS_INFO, 0, reference, parts_told_once);
 }
 
 static void parts_look(struct device *device)
 {
-    static const uint8_t reference[38] = {0xff, 1, 0, 1};
-    parts_read(device, PARTS_INFO, 0, slice_of(reference, sizeof(reference)), parts_told);
+    parts_write(device, PARTS_INFO, 0, slice_of(long_info, sizeof(long_info)), parts_written);
 }
 
 static void assert_packages_are_whole(struct device *device)
@@ -222,6 +235,114 @@ static void assert_packages_are_whole(struct device *device)
     assert_int_equal(
         database_do(&device->database, "DELETE FROM packages WHERE package = x''", NO_VALUES), 0);
     assert_int_equal(database_end(&device->database), COLUMBA_OK);
+}
+
+/* ---- rarer days: each in a new conversation of ann and bob ---- */
+
+static void bob_speaks(void)
+{
+    say(bob, "quicker");
+}
+
+static void another_founds_the_group(void)
+{
+    rival = bob_speaks;
+    tells(ann, bob);
+}
+
+static void bob_adds_carl(void)
+{
+    assert_string_equal(change(bob, members_add, "carl"), "");
+}
+
+static void a_removal_loses_its_race(void)
+{
+    say(ann, "first");
+    rival = bob_adds_carl;
+    insist_on(ann, members_remove, "bob", NULL);
+    assert_int_equal(mls_group_member_count(ann->group->mls), 2);
+}
+
+static struct entry *register_here(uint64_t epoch)
+{
+    return register_of(group_register(ann, epoch), true);
+}
+
+static void an_announcement_is_waited_for(void)
+{
+    say(ann, "first");
+    register_set(register_here(1), ANNOUNCEMENT, strlen(ANNOUNCEMENT));
+    insist_on(ann, members_add, "carl", NULL);
+    assert_int_equal(mls_group_member_count(ann->group->mls), 3);
+}
+
+static void a_removal_is_lost_and_given_back(void)
+{
+    say(ann, "first");
+    assert_string_equal(change(ann, members_remove, "bob"), "");
+    register_here(1)->key[0] = '\0';
+    member_set("bob", true);
+    tells(ann, ann);
+    assert_int_equal(sents[sent_count - 1].reader_count, 1);
+    assert_true(file_group(ann));
+    assert_int_equal(mls_group_epoch(ann->group->mls), 2);
+}
+
+static void a_commit_has_won_unheard(void)
+{
+    struct doing doing;
+    say(ann, "first");
+    change_begin(ann, &doing, members_remove, "bob");
+    go_to_the_register(ann);
+    world_step_but(ann, ERR_TIMEOUT);
+    insist_on(ann, group_look, "", NULL);
+    assert_int_equal(mls_group_epoch(ann->group->mls), 2);
+}
+
+static void the_file_is_an_old_copy(void)
+{
+    say(ann, "first");
+    database_begin(&ann->database, DATABASE_WRITE);
+    database_do_once(&ann->database, "UPDATE owner SET uses = 0");
+    assert_int_equal(database_end(&ann->database), COLUMBA_OK);
+    ann->rollback.is_checked = false;
+    const uint64_t before = mls_group_epoch(ann->group->mls);
+    tells(ann, bob);
+    assert_true(mls_group_epoch(ann->group->mls) > before);
+}
+
+static void the_nodes_lie_about_a_message(void)
+{
+    const struct sent *sent = &sents[say(ann, "first")];
+    struct task told = {
+        .message = sent->id, .from = "carl", .body = slice_of(sent->body, sent->size)};
+    assert_int_equal(insist(bob, message_read, told).task.problem, ERR_WRONG_KEY);
+    assert_int_equal(insist(ann, message_read, told).task.problem, ERR_WRONG_KEY);
+    told.from = "ann";
+    assert_int_equal(insist(carl, message_read, told).task.problem, ERR_WRONG_KEY);
+    assert_int_equal(insist(ann, deletion_read, told).task.problem, ERR_WRONG_KEY);
+    assert_int_equal(insist(ann, hiding_read, told).task.problem, ERR_WRONG_KEY);
+}
+
+/* A task that is repeated takes another way. So the whole day is, until nothing fails any more. */
+static void rare_days_go_by(void)
+{
+    static void (*const days[])(void) = {
+        another_founds_the_group,         a_removal_loses_its_race, an_announcement_is_waited_for,
+        a_removal_is_lost_and_given_back, a_commit_has_won_unheard, the_nodes_lie_about_a_message,
+        the_file_is_an_old_copy};
+    static char name[32];
+    world_conversation = name;
+    for (unsigned day = 0, round = 0; day < sizeof(days) / sizeof(days[0]); round++) {
+        const unsigned before = mishaps;
+        snprintf(name, sizeof(name), "garden %u", round);
+        member_set("bob", true);
+        member_set("carl", false);
+        days[day]();
+        day += mishaps == before;
+    }
+    insist_on(carl, people_reset, "", NULL);
+    assert_int_equal(register_of(roster_name("carl"), false)->revision > 1, true);
 }
 
 static void life_goes_on(enum mishap kind)
@@ -269,6 +390,7 @@ static void life_goes_on(enum mishap kind)
         assert_string_equal(refusals_of(all[i]), "00000000");
     }
     device_close(laptop);
+    rare_days_go_by();
 }
 
 static void wherever_memory_runs_out_nothing_is_lost(void **state)
@@ -366,6 +488,13 @@ static void the_disk_is_waited_for_where_a_known_roster_changes_and_before_keys_
     device_close(laptop);
 }
 
+static void no_text_stays_in_memory_that_is_freed(void **state)
+{
+    (void)state;
+    mishap_secret = "the heron nests by the mill";
+    assert_string_equal(hear(bob, say(ann, mishap_secret)), mishap_secret);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -375,6 +504,7 @@ int main(void)
         TEST(an_update_of_a_group_that_cannot_be_noted_fails_and_stays_due),
         TEST(the_disk_is_waited_for_once_for_each_text_that_leaves_and_each_commit),
         TEST(the_disk_is_waited_for_where_a_known_roster_changes_and_before_keys_leave),
+        TEST(no_text_stays_in_memory_that_is_freed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL) + test_secure_mishaps_calls();
 }

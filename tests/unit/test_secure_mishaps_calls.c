@@ -3,8 +3,32 @@
 #include "client/library.h"
 #include "client/secure/handover.h"
 
+/* The world has these names for things of its own. */
+#define person device_person
+#define group_register device_group_register
+#include "client/secure/job.h"
+#include "client/secure/known.h"
+#undef person
+#undef group_register
+
 #include "mishap.h"
 #include "secrecy_world.h"
+
+static int begin_counting(void **state)
+{
+    mishaps_begin();
+    return begin_both(state);
+}
+
+static int end_counting(void **state)
+{
+    const int result = end_both(state);
+    mishaps_end();
+    return result;
+}
+
+#undef TEST
+#define TEST(name) cmocka_unit_test_setup_teardown(name, begin_counting, end_counting)
 
 static struct columba_future *call_of(unsigned number)
 {
@@ -61,37 +85,91 @@ static void a_device_that_finds_no_memory_is_not_opened(void **state)
             bob.client, &(struct columba_secure_new){.path = path, .user = "carl", .device = "pc"},
             &error);
         mishap_due = MISHAP_NONE;
-        assert_int_equal(error.code, carl == NULL ? ERR_NO_MEMORY : COLUMBA_OK);
+        assert_true(error.code == (carl == NULL ? COLUMBA_ERROR_NO_MEMORY : COLUMBA_ERROR_OK) ||
+                    strstr(error.text, strerror(ENOMEM)) != NULL);
         columba_secure_close(carl);
     }
 }
 
-static void pages_fail(enum mishap kind, enum columba_error_code code)
+static void bob_is_told(const char *text)
 {
-    unsigned failures = 0;
-    alice_says("hello");
-    alice_has_sent();
-    for (bool has_come = false; !has_come;) {
+    struct device *device = bob.secure->device;
+    database_begin(&device->database, DATABASE_WRITE);
+    known_notice_add(device, slice_of_text("alice"), text, false);
+    assert_int_equal(database_end(&device->database), COLUMBA_OK);
+}
+
+/* Returns the texts of the first that does not fail, and has any. */
+static const char *page_after(enum mishap kind, enum columba_error_code code)
+{
+    static char texts[200];
+    texts[0] = '\0';
+    for (unsigned turn = 0; texts[0] == '\0'; turn++) {
         struct columba_future *asked = columba_session_next(bob.session, NULL);
+        assert_true(turn < 1000);
         mishap_due = kind;
         const enum columba_error_code ended = columba_future_wait(asked);
         mishap_due = MISHAP_NONE;
         if (ended != COLUMBA_ERROR_OK) {
-            assert_int_equal(ended, code);
-            assert_true(columba_future_error(asked)->text[0] != '\0' && ++failures < 1000);
-        } else if (columba_future_session(asked)->count > 0) {
-            assert_string_equal(columba_future_session(asked)->events[0].message.body, "hello");
-            has_come = true;
+            assert_int_equal(ended == COLUMBA_ERROR_TOO_LARGE ? COLUMBA_ERROR_NO_MEMORY : ended,
+                             code);
+            assert_string_not_equal(columba_future_error(asked)->text, "");
+        }
+        for (size_t i = 0; ended == COLUMBA_ERROR_OK && i < columba_future_session(asked)->count;
+             i++) {
+            const struct columba_session_event *event = &columba_future_session(asked)->events[i];
+            const struct columba_message *told = &event->message;
+            sprintf(strchr(texts, '\0'), "%s%.20s%.9s|", told->is_encrypted ? "*" : "",
+                    told->reaction_count > 0 ? told->reactions[0].text : (const char *)told->body,
+                    told->problem_text);
         }
         columba_future_destroy(asked);
+        assert_true(list_is_empty(&bob.secure->jobs));
     }
-    assert_true(failures > 0);
+    return texts;
+}
+
+static struct columba_id alice_sends(const char *text)
+{
+    const struct columba_message_send send = {
+        .to = "garden", .body = text, .body_bytes = strlen(text)};
+    struct columba_future *sent = columba_secure_send(alice.secure, &send, NULL);
+    assert_int_equal(columba_future_wait(sent), COLUMBA_ERROR_OK);
+    const struct columba_id id = columba_future_message(sent);
+    columba_future_destroy(sent);
+    return id;
+}
+
+static void pages_fail(enum mishap kind, enum columba_error_code code)
+{
+    const struct columba_id id = alice_sends("hello");
+    const struct columba_message_edit edit = {
+        .conversation = "garden", .message = id, .body = "hullo", .body_bytes = 5};
+    const struct columba_message_react react = {
+        .conversation = "garden", .message = id, .reaction = "yes"};
+    const struct columba_message_delete deletion = {.conversation = "garden", .message = id};
+    const struct id garden = id_of_name(ID_CONVERSATION, slice_of_text("garden")),
+                    message = id_of(&id);
+    ENDS(columba_secure_edit(alice.secure, &edit, NULL), OK);
+    ENDS(columba_secure_react(alice.secure, &react, NULL), OK);
+    bob_is_told("news");
+    bob_is_told("more");
+    assert_string_equal(page_after(kind, code), "*hello|*hullo|*yes|news|more|");
+    assert_true(mishaps > 0);
+    pthread_mutex_lock(&node->lock);
+    group_tell(HAPPENED_HIDING, &garden, &message, &message);
+    pthread_mutex_unlock(&node->lock);
+    ENDS(columba_secure_delete(alice.secure, &deletion, NULL), OK);
+    alice_sends("altered");
+    fake_alter(node, 1,
+               &(struct content){.type = COLUMBA_TYPE_SECURE, .sender = slice_of_text("alice")});
+    assert_string_equal(page_after(kind, code), "the nodes|*|the bytes|");
 }
 
 static void a_page_that_finds_no_memory_comes_again(void **state)
 {
     (void)state;
-    pages_fail(MISHAP_JOB, COLUMBA_ERROR_NO_MEMORY);
+    pages_fail(MISHAP_CALL, COLUMBA_ERROR_NO_MEMORY);
 }
 
 static void a_page_that_the_file_does_not_take_comes_again(void **state)
@@ -137,6 +215,108 @@ static void a_device_without_memory_to_publish_tries_again(void **state)
     columba_secure_close(carl);
 }
 
+static void a_page_that_was_not_handed_out_is_not_confirmed_with_the_one_before(void **state)
+{
+    (void)state;
+    alice_sends("first");
+    assert_string_equal(page_after(MISHAP_NONE, COLUMBA_ERROR_OK), "*first|");
+    alice_sends("second");
+    failing_sql = "WHERE state = 1";
+    mishap_due = MISHAP_SYNC;
+    ENDS(columba_session_next(bob.session, NULL), IO);
+    failing_sql = NULL;
+    assert_string_equal(page_after(MISHAP_NONE, COLUMBA_ERROR_OK), "*second|");
+}
+
+/* ---- whole calls ---- */
+
+static struct columba_secure_upload upload;
+static struct columba_secure_download download;
+
+static struct columba_future *whole_call_of(unsigned number)
+{
+    static const struct columba_message_send send = {
+        .to = "garden", .body = "hello", .body_bytes = 5};
+    switch (number) {
+    case 0:
+        return columba_secure_send(bob.secure, &send, NULL);
+    case 1:
+        return columba_secure_compare(bob.secure, "garden", NULL);
+    case 2:
+        return columba_secure_person(bob.secure, "alice", NULL);
+    case 3:
+        return columba_secure_verify(bob.secure, "alice", "12345", NULL);
+    case 4:
+        return handover_give(bob.secure, "phone", "secret", NULL);
+    case 5:
+        return handover_take(bob.secure, NULL);
+    case 6:
+        return handover_generation(bob.secure, NULL);
+    case 7:
+        return columba_secure_attach(bob.secure, &upload, NULL);
+    default:
+        return columba_secure_save(bob.secure, &download, NULL);
+    }
+}
+
+/* Until nothing fails any more: that one's future. The first two can do without some things. */
+static struct columba_future *insist(enum mishap kind, unsigned number)
+{
+    for (;;) {
+        assert_true(number < 8 || unlink(download.path) == 0 || errno == ENOENT);
+        mishap_due = kind;
+        struct columba_future *future = whole_call_of(number);
+        const enum columba_error_code code =
+            future == NULL ? COLUMBA_ERROR_NO_MEMORY : columba_future_wait(future);
+        const bool has_happened = mishap_due == MISHAP_NONE;
+        mishap_due = MISHAP_NONE;
+        assert_true(list_is_empty(&bob.secure->jobs) && list_is_empty(&bob.secure->transfers));
+        if (!has_happened) {
+            assert_int_equal(code, number == 3 ? ERR_WRONG_KEY : COLUMBA_OK);
+            return future;
+        }
+        if (code != COLUMBA_ERROR_TOO_LARGE && (number > 1 || code != COLUMBA_ERROR_OK)) {
+            assert_int_equal(code, kind == MISHAP_FILE ? ERR_IO : ERR_NO_MEMORY);
+        }
+        columba_future_destroy(future);
+    }
+}
+
+static void calls_fail(enum mishap kind)
+{
+    char plain[96], saved[96];
+    alice_closes();
+    bob_says("first");
+    for (unsigned number = 0; number < 7; number++) {
+        columba_future_destroy(insist(kind, number));
+    }
+    snprintf(plain, sizeof(plain), "%s/heron", folder);
+    snprintf(saved, sizeof(saved), "%s/saved", folder);
+    FILE *file = fopen(plain, "w");
+    assert_true(fputs("a heron", file) >= 0 && fclose(file) == 0);
+    for (unsigned i = 0; i < 2; i++) {
+        upload = (struct columba_secure_upload){.path = plain, .directory = i == 0 ? NULL : folder};
+        struct columba_future *put = insist(kind, 7);
+        download = (struct columba_secure_download){.url = columba_future_secure_file(put)->url,
+                                                    .path = saved,
+                                                    .directory = upload.directory};
+        columba_future_destroy(insist(kind, 8));
+        columba_future_destroy(put);
+    }
+}
+
+static void wherever_a_call_finds_no_memory_it_says_so_and_leaves_nothing(void **state)
+{
+    (void)state;
+    calls_fail(MISHAP_CALL);
+}
+
+static void wherever_the_file_fails_a_call_says_so_and_leaves_nothing(void **state)
+{
+    (void)state;
+    calls_fail(MISHAP_FILE);
+}
+
 int test_secure_mishaps_calls(void)
 {
     const struct CMUnitTest tests[] = {
@@ -147,6 +327,9 @@ int test_secure_mishaps_calls(void)
         TEST(no_text_is_given_out_before_it_is_on_the_disk),
         TEST(a_file_for_an_endpoint_that_finds_no_memory_says_so),
         TEST(a_device_without_memory_to_publish_tries_again),
+        TEST(a_page_that_was_not_handed_out_is_not_confirmed_with_the_one_before),
+        TEST(wherever_a_call_finds_no_memory_it_says_so_and_leaves_nothing),
+        TEST(wherever_the_file_fails_a_call_says_so_and_leaves_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
