@@ -128,7 +128,14 @@ bool mls_peek_welcome(struct slice message, size_t *index, struct slice *out_ref
 {
     struct mls_welcome welcome;
     struct mls_welcome_entry entry;
-    if (mls_read_welcome_message(message, &welcome) != MLS_OK || *index > welcome.secrets.size) {
+    /* Its form is judged once: that reads all entries, and there may be tens of thousands. */
+    if (*index == 0 && mls_read_welcome_message(message, &welcome) != MLS_OK) {
+        return false;
+    }
+    struct reader head = reader_of(message);
+    (void)reader_bytes(&head, 3 * sizeof(uint16_t)); /* version, wire format, suite */
+    welcome.secrets = mls_read_vector(&head);
+    if (*index >= welcome.secrets.size) {
         return false;
     }
     struct reader rest =
