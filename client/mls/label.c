@@ -143,6 +143,7 @@ enum mls_error mls_sign_with_label(const struct mls_suite *suite, struct memory 
     }
     suite->sign(private_key, slice_of(content, size), out_signature);
     if (content != stack) {
+        sodium_memzero(content, size);
         memory_release(memory, content);
     }
     return MLS_OK;
@@ -165,6 +166,7 @@ enum mls_error mls_verify_with_label(const struct mls_suite *suite, struct memor
     }
     bool valid = suite->verify(public_key.data, slice_of(content, size), signature.data);
     if (content != stack) {
+        sodium_memzero(content, size);
         memory_release(memory, content);
     }
     return valid ? MLS_OK : otherwise;
