@@ -42,7 +42,16 @@ endif()
 set(MLS_WORLD ${CMAKE_SOURCE_DIR}/tests/unit/mls_world.c)
 columba_unit_test(mls_group LIBS columba_mls SOURCES ${MLS_WORLD})
 columba_unit_test(mls_storage LIBS columba_mls
-    SOURCES ${MLS_WORLD} ${CMAKE_SOURCE_DIR}/tests/unit/test_mls_storage_damage.c TIMEOUT 300)
+    SOURCES ${MLS_WORLD} ${CMAKE_SOURCE_DIR}/tests/unit/test_mls_storage_damage.c
+            ${CMAKE_SOURCE_DIR}/tests/unit/test_mls_storage_wiping.c TIMEOUT 300)
+if(COLUMBA_TESTS)
+    foreach(name arena_allocate arena_allocate_zero arena_allocate_array arena_copy
+            mls_write_bytes mls_write_vector sodium_memzero crypto_scalarmult crypto_scalarmult_base
+            crypto_auth_hmacsha256_init mls_expand mls_extract mls_derive_secret
+            mls_expand_with_label mls_derive_tree_secret mls_secret_take_copy mls_secret_give)
+        target_link_options(test_mls_storage PRIVATE -Wl,--wrap=${name})
+    endforeach()
+endif()
 columba_unit_test(mls_records LIBS columba_mls SOURCES ${MLS_WORLD} TIMEOUT 300)
 columba_unit_test(mls_crash LIBS columba_mls SOURCES ${MLS_WORLD} TIMEOUT 300)
 columba_unit_test(mls_reads LIBS columba_mls SOURCES ${MLS_WORLD})
@@ -59,7 +68,8 @@ columba_unit_test(mls_views LIBS columba_mls
     SOURCES ${MLS_WORLD} ${CMAKE_SOURCE_DIR}/tests/unit/test_mls_views_proposals.c
             ${CMAKE_SOURCE_DIR}/tests/unit/test_mls_views_members.c)
 columba_unit_test(mls_rules LIBS columba_mls
-    SOURCES ${MLS_WORLD} ${CMAKE_SOURCE_DIR}/tests/unit/test_mls_rules_forms.c)
+    SOURCES ${MLS_WORLD} ${CMAKE_SOURCE_DIR}/tests/unit/test_mls_rules_forms.c
+            ${CMAKE_SOURCE_DIR}/tests/unit/test_mls_rules_edges.c)
 columba_unit_test(mls_rules_join LIBS columba_mls SOURCES ${MLS_WORLD})
 
 # Under valgrind, which cannot run what is built with sanitizers.

@@ -6,6 +6,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "wrap.h"
+
 enum mishap {
     MISHAP_NONE,
     MISHAP_MEMORY, /* of the heap, or of an arena */
@@ -31,11 +33,6 @@ bool mishap_is_first(const void *place, size_t size);
 void mishaps_begin(void);
 /* All that was allocated since was freed. */
 void mishaps_end(void);
-
-#define WRAP(type, name, parameters)                                                               \
-    type __real_##name parameters;                                                                 \
-    type __wrap_##name parameters;                                                                 \
-    type __wrap_##name parameters
 
 int test_secure_mishaps_calls(void);
 

@@ -15,6 +15,18 @@
 
 /* -- memory -- */
 
+/* Behind each block, where no sanitizer may have a better one. */
+#if defined(__SANITIZE_ADDRESS__) || defined(__clang__)
+#define FENCE_BYTES 0u
+#else
+#define FENCE_BYTES 8u
+#endif
+
+struct block {
+    size_t size;
+    _Alignas(max_align_t) uint8_t bytes[];
+};
+
 static void *counted_allocate(struct memory *memory, size_t size)
 {
     struct world_memory *world = (struct world_memory *)memory;
@@ -23,16 +35,43 @@ static void *counted_allocate(struct memory *memory, size_t size)
     }
     world->live++;
     world->bytes += size;
-    void *block = malloc(size);
-    return block == NULL ? NULL : memset(block, 0xa5, size); /* nothing is zero by luck */
+    struct block *block = malloc(sizeof(*block) + size + FENCE_BYTES);
+    assert_non_null(block);
+    block->size = size;
+    return memset(block->bytes, 0xa5, size + FENCE_BYTES); /* nothing is zero by luck */
 }
 
-static void counted_release(struct memory *memory, void *block)
+static struct block *block_of(void *bytes)
+{
+    return (struct block *)(void *)((uint8_t *)bytes - offsetof(struct block, bytes));
+}
+
+static void counted_release(struct memory *memory, void *bytes)
 {
     struct world_memory *world = (struct world_memory *)memory;
+    struct block *block = block_of(bytes);
+    for (size_t at = block->size; at < block->size + FENCE_BYTES; at++) {
+        assert_int_equal(block->bytes[at], 0xa5);
+    }
+    explicit_bzero(bytes, block->size < KIB ? block->size : KIB); /* nor still there by luck */
     world->live--;
     free(block);
 }
+
+static void *guarded_allocate(struct memory *memory, size_t size)
+{
+    (void)memory;
+    return counted_allocate(&world_memory()->memory, size);
+}
+
+static void guarded_release(struct memory *memory, void *bytes)
+{
+    (void)memory;
+    assert_true(sodium_is_zero(bytes, block_of(bytes)->size));
+    counted_release(&world_memory()->memory, bytes);
+}
+
+static struct memory guarded = {.allocate = guarded_allocate, .release = guarded_release};
 
 struct world_memory *world_memory(void)
 {
@@ -315,7 +354,7 @@ void world_client_open(struct world_client *client, const char *name)
     *client = (struct world_client){0};
     client->environment = (struct mls_environment){
         .memory = &world_memory()->memory,
-        .guarded = &world_memory()->memory,
+        .guarded = &guarded,
         .random = world_fill,
         .now_s = world_now_s,
         .policy = {.takes_open_members = true, .takes_outside_proposals = true},

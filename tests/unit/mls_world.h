@@ -100,5 +100,7 @@ int test_mls_views_members(void);
 int test_mls_rules_forms(void);
 int test_mls_misuse_limits(void);
 int test_mls_storage_damage(void);
+int test_mls_storage_wiping(void);
+int test_mls_rules_edges(void);
 
 #endif

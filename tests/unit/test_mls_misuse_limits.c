@@ -439,6 +439,14 @@ static void a_newcomer_takes_leaves_that_are_unmerged_since_different_times(void
     WELL(mls_tree_decode(memory(), suite(), unusable_key(0).data, kept_of(&encoded), &tree));
     assert_true(
         slice_equal(mls_parent_unmerged(&tree->nodes[11]->parent), BYTES("\0\0\0\5\0\0\0\7")));
+    for (size_t k = 1; world_memory()->fail_at <= world_memory()->allocations; k++) {
+        world_memory()->fail_at = world_memory()->allocations + k;
+        const enum mls_error error = mls_tree_check_parents(tree);
+        assert_int_equal(error, world_memory()->fail_at > world_memory()->allocations
+                                    ? MLS_OK
+                                    : MLS_ERR_NO_MEMORY);
+    }
+    world_memory()->fail_at = 0;
     assert_true(mls_parent_add_unmerged(tree->nodes[7], 7)); /* twice */
     assert_int_equal(mls_tree_check_parents(tree), MLS_ERR_UNMERGED_LEAVES);
     mls_tree_destroy(tree);

@@ -555,5 +555,5 @@ int main(void)
         T(every_allocation_may_fail),
     };
     const int failed = cmocka_run_group_tests(tests, NULL, NULL);
-    return failed + test_mls_storage_damage();
+    return failed + test_mls_storage_damage() + test_mls_storage_wiping();
 }

@@ -1,6 +1,7 @@
 /* Of test_mls_storage: records that cannot be ours are refused, each for its one flaw; and a call
  * that finds no memory says just that, wherever its buffers have to grow. */
 #include "mls_forger.h"
+#include "wrap.h"
 
 #include "client/mls/state.h"
 
@@ -320,11 +321,70 @@ static struct slice saved(struct world_client *client)
     return kept_of(&blob);
 }
 
+/* With other lengths a buffer or an arena would have had to grow at any other place. So each
+ * counts as an allocation, once in a call. */
+static bool is_scarce;
+static const void *places[400];
+static size_t place_count;
+
+static bool is_full(const struct memory *of, const void *place)
+{
+    size_t i = 0;
+    if (!is_scarce || of != memory()) {
+        return false;
+    }
+    while (i < place_count && places[i] != place) {
+        i++;
+    }
+    if (i < place_count) {
+        return false;
+    }
+    assert_true(place_count < COUNT(places));
+    places[place_count++] = place;
+    return ++world_memory()->allocations == world_memory()->fail_at;
+}
+
+#define IS_FULL(what) is_full((what)->memory, __builtin_return_address(0))
+
+WRAP(void *, arena_allocate, (struct arena * from, size_t size))
+{
+    return IS_FULL(from) ? NULL : __real_arena_allocate(from, size);
+}
+
+WRAP(void *, arena_allocate_zero, (struct arena * from, size_t size))
+{
+    return IS_FULL(from) ? NULL : __real_arena_allocate_zero(from, size);
+}
+
+WRAP(void *, arena_allocate_array, (struct arena * from, size_t count, size_t size))
+{
+    return IS_FULL(from) ? NULL : __real_arena_allocate_array(from, count, size);
+}
+
+WRAP(int, arena_copy, (struct arena * from, struct slice bytes, struct slice *out))
+{
+    return IS_FULL(from) ? -1 : __real_arena_copy(from, bytes, out);
+}
+
+WRAP(void, mls_write_bytes, (struct mls_buffer * buffer, struct slice bytes))
+{
+    buffer->failed |= bytes.size > 0 && IS_FULL(buffer);
+    __real_mls_write_bytes(buffer, bytes);
+}
+
+WRAP(void, mls_write_vector, (struct mls_buffer * buffer, struct slice bytes))
+{
+    buffer->failed |= IS_FULL(buffer);
+    __real_mls_write_vector(buffer, bytes);
+}
+
 static void scarce_begin(struct world_client *client)
 {
     watched = client;
     before = client == NULL ? nothing() : saved(client);
     failing = 1;
+    is_scarce = true;
+    place_count = 0;
     world_memory()->fail_at = world_memory()->allocations + failing;
 }
 
@@ -332,12 +392,15 @@ static bool scarce_goes_on(enum mls_error error)
 {
     const bool has_failed = world_memory()->allocations >= world_memory()->fail_at;
     world_memory()->fail_at = 0;
+    is_scarce = false;
     assert_int_equal(error, has_failed ? MLS_ERR_NO_MEMORY : MLS_OK);
     if (has_failed && watched != NULL) {
         struct mls_buffer after = world_save(watched);
         assert_true(slice_equal(mls_buffer_done(&after), before));
         mls_buffer_clear(&after);
     }
+    is_scarce = has_failed;
+    place_count = 0;
     world_memory()->fail_at = has_failed ? world_memory()->allocations + ++failing : 0;
     return has_failed;
 }
@@ -354,7 +417,7 @@ static void what_is_made_without_a_group_may_find_no_memory_at_any_length(void *
     struct mls_buffer message;
     struct mls_identity *identity;
     struct mls_key_package *package;
-    for (size_t size = 0; size < sizeof(filler); size += 37) {
+    for (size_t size = 0; size < sizeof(filler); size += 148) {
         const struct slice some = slice_of(filler, size);
         SCARCELY(NULL, mls_identity_create(&dan->environment, SUITE, some, &identity));
         SCARCELY(NULL, mls_key_package_create(
@@ -417,6 +480,9 @@ static void every_step_of_a_groups_life_may_find_no_memory(void **state)
     commits_scarcely(
         COMMIT(.add = packages, .add_count = 2, .psk_ids = &shared[0].id, .psk_count = 1));
     commits_scarcely(COMMIT(.remove = &(uint32_t){2}, .remove_count = 1));
+    loads_scarcely(bob);
+    staged_by(bob, COMMIT(.reinit = &next));
+    loads_scarcely(bob);
     commits_scarcely(COMMIT(.reinit = &next));
     loads_scarcely(bob);
 }
@@ -604,6 +670,48 @@ static void a_removal_that_was_not_merged_has_removed_nobody(void **state)
     world_talk(ann, 3, 2);
 }
 
+static void a_newcomer_below_a_filled_node_may_find_no_memory(void **state)
+{
+    (void)state;
+    struct mls_buffer message;
+    committed_by(ann, COMMIT(.with_path = true));
+    SCARCELY(bob,
+             mls_group_propose(bob->group, &PROPOSAL(.key_package = *package_of(dan)), &message));
+    WELL(taken_by(ann, kept_of(&message)));
+    commits_scarcely(COMMIT(.with_path = false));
+    SCARCELY(NULL, mls_tree_check_parents(bob->group->current->tree));
+    commits_scarcely(COMMIT(ADDING(eve), .with_path = true, .coat = MLS_COAT_PUBLIC));
+}
+
+static void keys_in_records_have_their_size_and_lists_their_form(void **state)
+{
+    (void)state;
+    struct mls_buffer value = mls_buffer_of(memory());
+    bob_has_all();
+    records_take(bob);
+    for (size_t size = 31; size <= 33; size++) {
+        mls_write_vector(&value, mls_buffer_done(&bob->group->pending[0].authenticated));
+        mls_write_vector(&value, slice_of((uint8_t[33]){0}, size));
+        mls_write_u8(&value, 0);
+        record_of(ID(PENDING))->value = kept_of(&value);
+        assert_int_equal(restored(), size == 32 ? MLS_OK : MLS_ERR_STATE_MALFORMED);
+    }
+    /* A past epoch ends with its removed leaves and its signers. */
+    const struct slice ends[] = {BYTES("\0\0"), BYTES("\3\0\0\0\0"), BYTES("\0\4\0\0\0\0"),
+                                 BYTES("\0\5\0\0\0\4\0")};
+    for (size_t i = 0; i < COUNT(ends); i++) {
+        struct mls_record *past = record_of(ID(EPOCH, .epoch = 2));
+        mls_write_bytes(&value, slice_of(past->value.data, past->value.size - 2));
+        mls_write_bytes(&value, ends[i]);
+        past->value = kept_of(&value);
+        assert_int_equal(restored(), i == 0 ? MLS_OK : MLS_ERR_STATE_MALFORMED);
+    }
+    /* Bob's last key, a byte shorter: he has three, of 34 bytes with level and length. */
+    uint8_t *end = bytes_of(ID(EPOCH, .epoch = 3)) + record_of(ID(EPOCH, .epoch = 3))->value.size--;
+    assert_true(end[-33]-- == 32 && end[-103]-- == 102);
+    REFUSED();
+}
+
 int test_mls_storage_damage(void)
 {
     const struct CMUnitTest tests[] = {
@@ -623,6 +731,8 @@ int test_mls_storage_damage(void)
         FIVE_TEST(a_slot_of_the_ring_gives_the_key_of_its_own_epoch_only),
         FIVE_TEST(newcomers_and_long_messages_may_find_no_memory),
         FIVE_TEST(every_operation_of_the_storage_may_fail),
+        FIVE_TEST(a_newcomer_below_a_filled_node_may_find_no_memory),
+        FIVE_TEST(keys_in_records_have_their_size_and_lists_their_form),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
