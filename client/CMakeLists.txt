@@ -167,11 +167,13 @@ columba_unit_test(secure LIBS columba_client
         ${CMAKE_SOURCE_DIR}/tests/unit/test_secure_apart.c
         ${CMAKE_SOURCE_DIR}/tests/unit/test_secure_commits.c
         ${CMAKE_SOURCE_DIR}/tests/unit/test_secure_keeping.c
+        ${CMAKE_SOURCE_DIR}/tests/unit/test_secure_lies.c
         ${CMAKE_SOURCE_DIR}/tests/unit/test_secure_tables.c
         ${CMAKE_SOURCE_DIR}/tests/unit/test_secure_turns.c
         ${CMAKE_SOURCE_DIR}/tests/unit/test_secure_withheld.c)
 columba_unit_test(secure_calls LIBS columba_client LABELS threads
-    SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/test_secure_calls_people.c)
+    SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/test_secure_calls_people.c
+        ${CMAKE_SOURCE_DIR}/tests/unit/test_secure_calls_pages.c)
 columba_unit_test(secure_mishaps LIBS columba_client LABELS threads
     SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/test_secure_mishaps_calls.c
         ${CMAKE_SOURCE_DIR}/tests/unit/mishap.c)

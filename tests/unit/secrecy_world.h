@@ -63,6 +63,18 @@ static inline struct bytes forged(uint8_t type, const char *text)
     return bytes;
 }
 
+/* Past her store. */
+static inline struct columba_id alice_sends(const char *text)
+{
+    const struct columba_message_send send = {
+        .to = "garden", .body = text, .body_bytes = strlen(text)};
+    struct columba_future *sent = columba_secure_send(alice.secure, &send, NULL);
+    assert_int_equal(columba_future_wait(sent), COLUMBA_ERROR_OK);
+    const struct columba_id id = columba_future_message(sent);
+    columba_future_destroy(sent);
+    return id;
+}
+
 static inline void bob_reacts(const struct columba_id *message)
 {
     const struct columba_message_react react = {
@@ -179,7 +191,8 @@ static inline void laptop_is_linked(void)
     columba_future_destroy(own);
 }
 
-/* The other file of test_secure_calls. */
+/* The other files of test_secure_calls. */
+int test_secure_calls_pages(void);
 int test_secure_calls_people(void);
 
 #endif

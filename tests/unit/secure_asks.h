@@ -86,6 +86,13 @@ static inline void ask_check(const struct device *device, const struct ask *ask)
         assert_quorum_decides(ask, ask->of.write.table);
     } else if (ask->type == ASK_GET) {
         assert_quorum_decides(ask, ask->of.read.table);
+        assert_int_equal(ask->of.read.column_count,
+                         strcmp(ask->of.read.table, "mls packages") == 0);
+    } else if (ask->type == ASK_SCAN && strcmp(ask->of.range.table, "mls changes") == 0) {
+        /* Not their group infos, of which a few fill a page. */
+        assert_true(ask->of.range.column_count == 1 && ask->of.range.backwards);
+        assert_string_equal(ask->of.range.columns[0], "by");
+        assert_in_range(ask->of.range.limit, 1, task->begin == alerts_write ? 1 : 64);
     } else if (ask->type == ASK_CONVERSATION) {
         assert_string_equal(ask->of.name, task->conversation);
     } else if (ask->type == ASK_INBOX) {

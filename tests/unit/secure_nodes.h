@@ -132,19 +132,23 @@ static struct columba_row_column answer_columns[128][COLUMNS_MAX];
 static struct columba_row answer_rows[128];
 static struct columba_row_page answer_page;
 
-static inline void row_answer(const struct entry *entry)
+/* With the columns of these names; without any, with all. */
+static inline void row_answer(const struct entry *entry, const char *const *names,
+                              size_t name_count)
 {
-    size_t at = answer_page.row_count++;
-    assert_true(at < 128);
+    size_t at = answer_page.row_count++, count = 0;
+    assert_true(at < 128 && name_count <= 1);
     for (size_t i = 0; i < entry->column_count; i++) {
-        answer_columns[at][i] = (struct columba_row_column){.name = entry->columns[i].name,
-                                                            .value = entry->columns[i].value,
-                                                            .value_bytes = entry->columns[i].size};
+        answer_columns[at][count] =
+            (struct columba_row_column){.name = entry->columns[i].name,
+                                        .value = entry->columns[i].value,
+                                        .value_bytes = entry->columns[i].size};
+        count += name_count == 0 || strcmp(names[0], entry->columns[i].name) == 0;
     }
     answer_rows[at] = (struct columba_row){.row = entry->row,
                                            .row_bytes = entry->row_bytes,
                                            .columns = answer_columns[at],
-                                           .column_count = entry->column_count};
+                                           .column_count = count};
 }
 
 static inline bool is_in_range(const struct entry *entry, const struct columba_row_range *range,
@@ -172,7 +176,7 @@ static inline void rows_scan(const struct columba_row_range *range)
     char *start = row_key(range->table, range->partition, range->partition_bytes, "", 0);
     for (size_t i = 0; i < entry_count; i++) {
         if (is_in_range(&entries[i], range, start)) {
-            row_answer(&entries[i]);
+            row_answer(&entries[i], range->columns, range->column_count);
         }
     }
     free(start);
@@ -343,7 +347,7 @@ static inline struct told world_carry_out(const struct ask *ask)
         const struct entry *entry = entry_find(key, false);
         free(key);
         if (entry != NULL) {
-            row_answer(entry);
+            row_answer(entry, read->columns, read->column_count);
         }
         break;
     }

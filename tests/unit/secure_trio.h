@@ -88,6 +88,7 @@ static inline struct doing say_try(struct device *device)
 int test_secure_apart(void);
 int test_secure_commits(void);
 int test_secure_keeping(void);
+int test_secure_lies(void);
 int test_secure_rosters(void);
 int test_secure_tables(void);
 int test_secure_turns(void);

@@ -92,12 +92,28 @@ static inline struct told world_do(const struct device *device)
     return told;
 }
 
+/* Between two steps the file is free, and nothing is left over for the next call of MLS. */
+static inline void assert_is_at_rest(const struct device *device)
+{
+    assert_true(sqlite3_get_autocommit(device->database.handle));
+    for (unsigned i = 0; i < device->database.statement_count; i++) {
+        assert_false(sqlite3_stmt_busy(device->database.statements[i].prepared));
+    }
+    assert_true(!device->can_wait && device->storing == NULL && device->joined_by.size == 0);
+    if (device->ask.type == ASK_NOTHING) {
+        assert_true(device->draft == NULL && device->gathered == NULL);
+        assert_true(device->bundle.commit.data == NULL && device->step.commit.size == 0);
+        assert_true(device->series.count == 0 && device->arena.used_bytes == 0);
+    }
+}
+
 /* A step that neither asks nor ends would have its task begin anew, in empty memory. */
 static inline void world_answer(struct device *device, const struct answer *answer)
 {
     const struct task *task = device_task(device);
     const size_t before = device->arena.used_bytes;
     device_answer(device, answer);
+    assert_is_at_rest(device);
     assert_true(device->ask.type == ASK_NOTHING || device_task(device) != task ||
                 device->arena.used_bytes >= before);
 }
@@ -244,6 +260,7 @@ static inline void doing_begin(struct device *device, struct doing *doing, task_
     doing->task.conversation_id = id_of_name(ID_CONVERSATION, slice_of_text(world_conversation));
     doing->task.done = doing_done;
     device_do(device, &doing->task);
+    assert_is_at_rest(device);
 }
 
 static inline void doing_end(struct device *device, const struct doing *doing)

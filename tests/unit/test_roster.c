@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include "base/cursor.h"
 #include "client/secure/roster.h"
 #include "tests/unit/trust_cast.h"
 
@@ -459,6 +460,24 @@ static void a_device_has_a_name_that_may_be_one_and_a_key_has_one_name(void **st
     assert_true(roster_digits_equal("1/2:3x", "123"));
 }
 
+static void a_voucher_is_no_longer_than_what_can_be_signed(void **state)
+{
+    (void)state;
+    static const uint8_t zeros[CREDENTIALS_MAX_BYTES + XEDDSA_BYTES + 1];
+    for (size_t size = sizeof(zeros) - 1; size <= sizeof(zeros); size++) {
+        struct writer writer = writer_of(room, sizeof(room));
+        struct roster roster;
+        writer_u8(&writer, ROSTER_BEGIN);
+        writer_bytes(&writer, slice_of(zeros, 8 + ROSTER_KEY_BYTES));
+        writer_sized(&writer, slice_of(memset((char[NAME_MAX_BYTES]){0}, 'n', NAME_MAX_BYTES),
+                                       NAME_MAX_BYTES));
+        writer_sized(&writer, slice_of(zeros, size));
+        writer_bytes(&writer, slice_of(zeros, crypto_sign_BYTES));
+        assert_non_null(strstr(judge(writer_done(&writer), &anybody, &roster),
+                               size < sizeof(zeros) ? "altered" : "cut short"));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -486,6 +505,7 @@ int main(void)
         cmocka_unit_test(what_does_not_go_on_from_the_known_roster_is_checked_whole),
         cmocka_unit_test(an_operators_word_does_not_outweigh_the_users),
         cmocka_unit_test(a_device_has_a_name_that_may_be_one_and_a_key_has_one_name),
+        cmocka_unit_test(a_voucher_is_no_longer_than_what_can_be_signed),
     };
     return cmocka_run_group_tests(tests, setup, NULL);
 }

@@ -43,17 +43,6 @@ static void script_set(fake_script *script)
     pthread_mutex_unlock(&node->lock);
 }
 
-static struct columba_id alice_sends(const char *text)
-{
-    const struct columba_message_send send = {
-        .to = "garden", .body = text, .body_bytes = strlen(text)};
-    struct columba_future *sent = columba_secure_send(alice.secure, &send, NULL);
-    assert_int_equal(columba_future_wait(sent), COLUMBA_ERROR_OK);
-    const struct columba_id id = columba_future_message(sent);
-    columba_future_destroy(sent);
-    return id;
-}
-
 static void alice_reacts(const struct columba_id *message, const char *reaction)
 {
     const struct columba_message_react react = {
@@ -766,5 +755,6 @@ int main(void)
         TEST(nothing_is_missed_or_taken_as_read_before_the_last_page),
         TEST(a_file_that_cannot_be_read_is_taken_to_have_the_group),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL) + test_secure_calls_people();
+    return cmocka_run_group_tests(tests, NULL, NULL) + test_secure_calls_people() +
+           test_secure_calls_pages();
 }

@@ -287,6 +287,98 @@ static void a_url_has_all_its_parts_and_nothing_else(void **state)
     assert_non_null(attachment_read(written, &read));
 }
 
+static _Atomic enum { CHUNKS_REFUSED, LOOK_REFUSED, LOOK_IS_ODD, ALL_IS_WELL } node_mood;
+
+static bool moody_answer(struct fake_node *whose, const struct message *request,
+                         struct message *answer)
+{
+    static uint8_t key[CHUNK_KEY_BYTES + 1];
+    static struct message_wide_row row = {.key = {key, sizeof(key)}};
+    const bool is_look = request->type == MESSAGE_WIDE_READ && request->wide_read.backwards;
+    *answer = (struct message){.type = MESSAGE_STATUS, .status = {.error = ERR_FORBIDDEN}};
+    if (is_look && node_mood == LOOK_IS_ODD) {
+        const struct group_value *newest = &group_values[group_value_count - 1];
+        memcpy(key, request->wide_read.from.data, ID_BYTES);
+        row.columns = slice_of(newest->bytes, newest->size);
+        *answer = (struct message){.type = MESSAGE_WIDE_PAGE,
+                                   .wide_page = {.rows = &row, .row_count = 1}};
+    }
+    return (is_look && node_mood != ALL_IS_WELL) ||
+           (request->type == MESSAGE_WIDE_WRITE && node_mood == CHUNKS_REFUSED) ||
+           group_answer(whose, request, answer);
+}
+
+static void an_upload_goes_on_from_the_start_where_the_nodes_show_no_chunk_of_it(void **state)
+{
+    (void)state;
+    const struct columba_secure_upload file = {.path = plain};
+    file_make(10);
+    errands_end();
+    pthread_mutex_lock(&node->lock);
+    node->script = moody_answer;
+    pthread_mutex_unlock(&node->lock);
+    for (unsigned is_odd = 0; is_odd < 2; is_odd++) {
+        node_mood = CHUNKS_REFUSED;
+        assert_int_equal(finish(columba_secure_attach(ann, &file, NULL)), COLUMBA_ERROR_FORBIDDEN);
+        node_mood = LOOK_REFUSED;
+        assert_int_equal(finish(columba_secure_attach(ann, &file, NULL)), COLUMBA_ERROR_FORBIDDEN);
+        node_mood = is_odd ? LOOK_IS_ODD : ALL_IS_WELL;
+        assert_int_equal(save(attach(NULL), NULL), COLUMBA_ERROR_OK);
+        assert_int_equal(unlink(saved), 0);
+    }
+}
+
+/* It has a chunk of zeros, which cannot be cut off, or is while the call is under way. */
+static void a_part_that_cannot_be_emptied_or_read_fails_the_call(void **state)
+{
+    (void)state;
+    file_make(FILE_BYTES);
+    errands_end();
+    const struct columba_secure_download file = {
+        .url = attach(folder), .path = saved, .directory = folder};
+    columba_future_destroy(columba_secure_save(ann, &file, NULL));
+    assert_int_equal(truncate(part_path(), CHUNK_BYTES), 0);
+    fault_set("ftruncate", 1, EIO);
+    assert_int_equal(ended(columba_secure_save(ann, &file, NULL)), COLUMBA_ERROR_IO);
+    assert_true(fault_end() != NULL && strstr(said, ".part: ") != NULL);
+    struct columba_future *future = columba_secure_save(ann, &file, NULL);
+    assert_int_equal(truncate(part_path(), 1), 0);
+    assert_true(ended(future) != COLUMBA_ERROR_OK && strstr(said, ".part: ") != NULL);
+    assert_int_equal(save(file.url, folder), COLUMBA_ERROR_OK);
+}
+
+static void a_chunk_opens_whole_and_unaltered_or_not_at_all(void **state)
+{
+    (void)state;
+    static uint8_t sealed[CHUNK_SEALED_BYTES + 1], opened[CHUNK_BYTES + 1];
+    const struct attachment attachment = {.key = {1}};
+    struct chunks chunks;
+    for (size_t size = CHUNK_BYTES; size <= CHUNK_BYTES + 1; size++) {
+        chunks_begin(&chunks, &attachment);
+        crypto_secretstream_xchacha20poly1305_push(&chunks.state, sealed, NULL, opened, size, NULL,
+                                                   0, 0);
+        chunks_begin(&chunks, &attachment);
+        assert_false(chunk_open(&chunks, slice_of(sealed, 16), false, opened));
+        assert_int_equal(chunk_open(&chunks, slice_of(sealed, size + 17), false, opened),
+                         size == CHUNK_BYTES);
+    }
+    assert_int_equal(attachment_chunks((uint64_t)CHUNK_BYTES << 32), UINT32_MAX);
+}
+
+static void an_upload_whose_key_is_damaged_gets_a_new_one(void **state)
+{
+    (void)state;
+    struct attachment file = {.owner = ""};
+    struct database *database = &ann->device->database;
+    for (unsigned turn = 0; turn < 2; turn++) {
+        bool is_new = false;
+        assert_true(file_upload(ann->device, &file, NULL, &is_new) == COLUMBA_OK && is_new);
+        database_begin(database, DATABASE_WRITE);
+        database_do_once(database, "UPDATE uploads SET key = zeroblob(33)");
+        assert_int_equal(database_end(database), COLUMBA_OK);
+    }
+}
+
 int test_secure_file_faults(void)
 {
     const struct CMUnitTest tests[] = {
@@ -299,6 +391,10 @@ int test_secure_file_faults(void)
         TEST(a_part_in_a_directory_is_no_link_and_goes_on_behind_whole_chunks),
         TEST(programs_that_the_application_starts_get_none_of_the_files),
         TEST(sizes_beyond_4_gib_count_whole),
+        TEST(an_upload_goes_on_from_the_start_where_the_nodes_show_no_chunk_of_it),
+        TEST(a_part_that_cannot_be_emptied_or_read_fails_the_call),
+        TEST(a_chunk_opens_whole_and_unaltered_or_not_at_all),
+        TEST(an_upload_whose_key_is_damaged_gets_a_new_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

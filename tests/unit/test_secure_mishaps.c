@@ -493,6 +493,15 @@ static void no_text_stays_in_memory_that_is_freed(void **state)
     (void)state;
     mishap_secret = "the heron nests by the mill";
     assert_string_equal(hear(bob, say(ann, mishap_secret)), mishap_secret);
+    char text[2000] = "";
+    uint8_t bytes[2100];
+    const struct content content = {.type = COLUMBA_TYPE_TEXT,
+                                    .sender = slice_of_text("ann"),
+                                    .body = slice_of(strcpy(text, mishap_secret), sizeof(text))};
+    struct doing long_one = say_begin(ann, "");
+    content_encode(&content, bytes);
+    long_one.task.body = slice_of(bytes, content_size(&content));
+    assert_string_equal(hear(bob, say_doing(ann, long_one)), mishap_secret);
 }
 
 int main(void)

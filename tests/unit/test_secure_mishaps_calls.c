@@ -129,17 +129,6 @@ static const char *page_after(enum mishap kind, enum columba_error_code code)
     return texts;
 }
 
-static struct columba_id alice_sends(const char *text)
-{
-    const struct columba_message_send send = {
-        .to = "garden", .body = text, .body_bytes = strlen(text)};
-    struct columba_future *sent = columba_secure_send(alice.secure, &send, NULL);
-    assert_int_equal(columba_future_wait(sent), COLUMBA_ERROR_OK);
-    const struct columba_id id = columba_future_message(sent);
-    columba_future_destroy(sent);
-    return id;
-}
-
 static void pages_fail(enum mishap kind, enum columba_error_code code)
 {
     const struct columba_id id = alice_sends("hello");
@@ -293,7 +282,7 @@ static void calls_fail(enum mishap kind)
     snprintf(plain, sizeof(plain), "%s/heron", folder);
     snprintf(saved, sizeof(saved), "%s/saved", folder);
     FILE *file = fopen(plain, "w");
-    assert_true(fputs("a heron", file) >= 0 && fclose(file) == 0);
+    assert_true(fputs(mishap_secret = "a heron", file) >= 0 && fclose(file) == 0);
     for (unsigned i = 0; i < 2; i++) {
         upload = (struct columba_secure_upload){.path = plain, .directory = i == 0 ? NULL : folder};
         struct columba_future *put = insist(kind, 7);

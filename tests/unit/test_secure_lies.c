@@ -1,0 +1,215 @@
+/* Of test_secure: nodes that show what cannot be, and members who sign what they should not. */
+#include "secure_trio.h"
+
+#include "client/mls/group.h"
+
+static void a_row_with_a_key_of_another_length_names_no_commit(void **state)
+{
+    (void)state;
+    const uint8_t key[ID_BYTES + CHANGE_KEY_BYTES + 1] = {0};
+    for (unsigned i = 0; i < 4; i++) {
+        const bool is_alert = i < 2;
+        const struct columba_row row = {
+            .row = key, .row_bytes = (is_alert ? 0 : ID_BYTES) + CHANGE_KEY_BYTES - 1 + i % 2 * 2};
+        struct doing doing;
+        for (change_begin(ann, &doing, is_alert ? alerts_write : group_look, "");
+             ann->ask.type != ASK_SCAN;) {
+            assert_true(world_step(ann));
+        }
+        world_pretend(
+            ann, (struct answer){.rows = &(struct columba_row_page){.rows = &row, .row_count = 1}});
+        assert_true(doing.is_done);
+        assert_string_equal(doing.said, is_alert ? "" : NOT_IN_TEXT);
+    }
+}
+
+/* Returns how many claims ann makes when the nodes name carl's phone 40 times for each user. */
+static size_t claims_for(size_t users, enum columba_error_code code)
+{
+    const struct columba_row_column phone = {.name = "device", .value = "phone", .value_bytes = 5};
+    const char *names[GROUP_DEVICES_MAX / ROSTER_DEVICES_MAX + 1];
+    struct columba_row rows[40];
+    struct doing doing = {.task = {.members = names, .member_count = users}};
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        names[i] = "carl";
+        rows[i % 40] = (struct columba_row){.columns = &phone, .column_count = 1};
+    }
+    for (doing_begin(ann, &doing, members_add); !doing.is_done && !changes(ann, "mls claims");) {
+        if (ann->ask.type == ASK_SCAN) {
+            world_pretend(ann, (struct answer){.rows = &(struct columba_row_page){
+                                                   .rows = rows, .row_count = 40}});
+        } else {
+            assert_true(world_step(ann));
+        }
+    }
+    const size_t claims = ann->series.count;
+    if (!doing.is_done) {
+        world_refuse(ann, ERR_TIMEOUT);
+    }
+    assert_int_equal(doing.code, code);
+    return claims;
+}
+
+static void no_more_devices_are_claimed_than_users_and_groups_can_have(void **state)
+{
+    (void)state;
+    say(ann, "first");
+    assert_int_equal(claims_for(2, COLUMBA_ERROR_TIMEOUT), 2 * ROSTER_DEVICES_MAX);
+    assert_int_equal(claims_for(128, COLUMBA_ERROR_TIMEOUT), GROUP_DEVICES_MAX);
+    assert_int_equal(claims_for(129, COLUMBA_ERROR_TOO_LARGE), 0);
+}
+
+/* Her tree only says that it has so many; she gets as far as to announce her commit, or not. */
+static void a_full_group_takes_a_newcomer_only_for_one_who_leaves(void **state)
+{
+    (void)state;
+    say(ann, "first");
+    struct mls_tree *tree = ann->group->mls->current->tree;
+    for (unsigned i = 0; i < 4; i++) {
+        struct doing doing = say_begin(ann, "second");
+        tree->member_count = GROUP_DEVICES_MAX - (i == 0) + 2u * (i == 3);
+        member_set("carl", i < 3);
+        member_set("bob", i < 2);
+        for (doing_begin(ann, &doing, message_send); !doing.is_done;) {
+            changes(ann, "mls epoch") ? world_refuse(ann, ERR_TIMEOUT) : (void)world_step(ann);
+        }
+        assert_int_equal(doing.code, i == 1 ? ERR_TOO_LARGE : ERR_TIMEOUT);
+    }
+}
+
+static void announcements_that_never_end_are_given_up_on(void **state)
+{
+    (void)state;
+    struct doing doing;
+    unsigned waits = 0;
+    say(ann, "first");
+    for (change_begin(ann, &doing, members_remove, "bob"); !doing.is_done; world_step(ann)) {
+        register_set(epoch_register(1), ANNOUNCEMENT, strlen(ANNOUNCEMENT));
+        waits += ann->ask.after_ms > 0;
+        assert_true(waits <= RACES_MAX + 1);
+    }
+    assert_true(doing.code == COLUMBA_ERROR_OVERLOADED && waits == RACES_MAX + 1);
+}
+
+static void a_commit_that_loses_the_last_race_ends_its_task(void **state)
+{
+    (void)state;
+    struct doing doing;
+    say(ann, "first");
+    change_begin(ann, &doing, members_remove, "bob");
+    go_to_the_register(ann);
+    ann->races = RACES_MAX;
+    world_pretend(ann, (struct answer){.value = &(struct columba_cas_value){0}});
+    assert_true(doing.code == COLUMBA_ERROR_OVERLOADED && ann->ask.type == ASK_NOTHING);
+    assert_int_equal(sents[say(ann, "alone")].reader_count, 1);
+}
+
+/* Bob came by a welcome, and cannot give the first commit back. */
+static void a_lost_group_is_made_anew_by_one_who_sends_and_only_once(void **state)
+{
+    (void)state;
+    struct doing doing = say_begin(bob, "anew");
+    hear(bob, say(ann, "first"));
+    epoch_register(0)->key[0] = '\0';
+    struct doing nameless = {.task = {.begin = members_update, .done = doing_done}};
+    device_do(bob, &nameless.task);
+    doing_end(bob, &nameless);
+    assert_true(nameless.code == COLUMBA_ERROR_OK && epoch_register(0)->value == NULL);
+    doing_begin(bob, &doing, message_send);
+    go_to_the_register(bob);
+    say(ann, "given back");
+    doing_end(bob, &doing);
+    assert_true(doing.code == COLUMBA_ERROR_STALE_MEMBERS && strstr(doing.said, "anew") != NULL);
+    assert_string_equal(hear(ann, say(bob, "again")), "again");
+}
+
+/* Every member has the keys of every leaf, but not those that sign. */
+static void a_text_from_anothers_leaf_is_a_forgery(void **state)
+{
+    (void)state;
+    member_set("carl", true);
+    say(ann, "first");
+    say(ann, "second");
+    ann->group->mls->current->own_leaf = 2;
+    assert_non_null(
+        strstr(hear(bob, say(ann, "as if by carl")), mls_error_text(MLS_ERR_BAD_SIGNATURE)));
+    assert_string_equal(refusals_of(bob), "00000100");
+}
+
+static void a_device_that_is_out_sees_no_split(void **state)
+{
+    (void)state;
+    hear(bob, say(ann, "first"));
+    const struct sent *altered = &sents[say(ann, "second")];
+    altered->body[altered->size - 1] ^= 1;
+    assert_string_equal(change(ann, members_remove, "bob"), "");
+    hear(bob, say(ann, "without bob"));
+    assert_non_null(strstr(hear(bob, 1), "altered"));
+    assert_string_equal(refusals_of(bob), "00000000");
+}
+
+/* Ann's group info has a wrong key for those who come from outside, as bob has to. */
+static void who_was_misled_by_a_group_info_is_followed_by_the_others(void **state)
+{
+    (void)state;
+    struct mls_buffer info;
+    say(ann, "first");
+    newest_row("mls welcomes")->key[0] = '\0';
+    ann->group->mls->current->secrets->external[0] ^= 1;
+    assert_int_equal(mls_group_info(ann->group->mls, true, &info), MLS_OK);
+    ann->group->mls->current->secrets->external[0] ^= 1;
+    memcpy(newest_row("mls changes")->columns[1].value, info.data, info.size);
+    mls_buffer_clear(&info);
+    say(bob, "misled");
+    assert_string_equal(hear(bob, say(ann, "behind him")), "behind him");
+    assert_int_equal(mls_group_epoch(ann->group->mls), 3);
+    assert_string_equal(refusals_of(ann), "00100000");
+}
+
+/* Dave's device has not asked to be his first yet. */
+static void there_are_no_digits_before_ones_own_user_has_a_device(void **state)
+{
+    (void)state;
+    struct device *dave = device_of("dave", "phone");
+    char number[ROSTER_NUMBER_BYTES];
+    struct known none, anns;
+    assert_true(known_read(dave, slice_of_text("dave"), &none) &&
+                known_read(ann, slice_of_text("ann"), &anns));
+    roster_number(&none.roster, &anns.roster, number);
+    assert_int_equal(person_do(dave, people_verify, "ann", number).code, COLUMBA_ERROR_WRONG_KEY);
+    device_close(dave);
+}
+
+static void a_group_that_is_damaged_in_the_file_is_not_made_anew(void **state)
+{
+    (void)state;
+    say(ann, "first");
+    restart(&ann, "ann");
+    database_begin(&ann->database, DATABASE_WRITE);
+    database_do_once(&ann->database, "UPDATE records SET value = x'00'");
+    assert_int_equal(database_end(&ann->database), COLUMBA_OK);
+    for (unsigned turn = 0; turn < 2; turn++) {
+        const struct doing doing = say_try(ann);
+        assert_true(doing.code == COLUMBA_ERROR_INVALID &&
+                    strstr(doing.said, "reading the group") != NULL);
+        assert_non_null(strstr(doing.said, mls_error_text(MLS_ERR_STATE_MALFORMED)));
+    }
+}
+
+int test_secure_lies(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(a_row_with_a_key_of_another_length_names_no_commit),
+        TEST(no_more_devices_are_claimed_than_users_and_groups_can_have),
+        TEST(a_full_group_takes_a_newcomer_only_for_one_who_leaves),
+        TEST(announcements_that_never_end_are_given_up_on),
+        TEST(a_commit_that_loses_the_last_race_ends_its_task),
+        TEST(a_lost_group_is_made_anew_by_one_who_sends_and_only_once),
+        TEST(a_text_from_anothers_leaf_is_a_forgery),
+        TEST(a_device_that_is_out_sees_no_split),
+        TEST(who_was_misled_by_a_group_info_is_followed_by_the_others),
+        TEST(there_are_no_digits_before_ones_own_user_has_a_device),
+        TEST(a_group_that_is_damaged_in_the_file_is_not_made_anew),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
