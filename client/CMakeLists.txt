@@ -181,7 +181,7 @@ if(COLUMBA_TESTS)
     foreach(name malloc calloc realloc free strdup asprintf future_create
             arena_allocate arena_allocate_zero arena_allocate_array arena_copy arena_clear
             sqlite3_step database_begin database_make_sure device_do device_answer
-            known_is_fresh file_last_resort)
+            known_is_fresh file_last_resort mls_outgoing_init)
         target_link_options(test_secure_mishaps PRIVATE -Wl,--wrap=${name})
     endforeach()
 endif()

@@ -17,7 +17,8 @@
 #include "client/secure/job.h"
 
 #define PLACES_MAX 8192u
-#define CALLERS 7
+#define CALLERS 7u
+#define FAR_CALLERS 14
 #define BLOCKS_MAX 65536u
 
 _Thread_local enum mishap mishap_due;
@@ -28,30 +29,47 @@ const char *mishap_secret;
 
 /* ---- places ---- */
 
-bool mishap_is_first(const void *place, size_t size)
+static uint64_t seen[PLACES_MAX]; /* hashes, by open addressing */
+static size_t seen_count;
+
+static bool is_new(const void *place, size_t size)
 {
-    static uint64_t seen[PLACES_MAX];
     uint64_t hash;
     crypto_shorthash((uint8_t *)&hash, place, size, (uint8_t[crypto_shorthash_KEYBYTES]){0});
-    for (size_t i = 0; i < mishaps; i++) {
-        if (seen[i] == hash) {
-            return false;
-        }
+    size_t at = hash % PLACES_MAX;
+    while (seen[at] != 0 && seen[at] != hash) {
+        at = (at + 1) % PLACES_MAX;
     }
-    assert_true(mishaps < PLACES_MAX);
-    seen[mishaps++] = hash;
+    if (seen[at] == hash) {
+        return false;
+    }
+    assert_true(++seen_count < PLACES_MAX);
+    seen[at] = hash;
     return true;
 }
 
+bool mishap_is_first(const void *place, size_t size)
+{
+    const bool is_first = is_new(place, size);
+    mishaps += is_first;
+    return is_first;
+}
+
+/* A place is known by its nearest callers; and each farther one sees a failure once. */
 static bool happens(enum mishap kind)
 {
-    void *callers[CALLERS + 1] = {NULL};
+    void *callers[FAR_CALLERS] = {NULL};
     if (mishap_due != kind) {
         return false;
     }
-    backtrace(callers, CALLERS + (kind == MISHAP_FILE));
-    mishap_due = mishap_is_first(callers, sizeof(callers)) ? MISHAP_NONE : kind;
-    return mishap_due == MISHAP_NONE;
+    backtrace(callers, FAR_CALLERS);
+    bool is_first = is_new(callers, (CALLERS + (kind == MISHAP_FILE)) * sizeof(callers[0]));
+    for (size_t i = 0; i < FAR_CALLERS; i++) {
+        is_first = is_new(&callers[i], sizeof(callers[i])) || is_first;
+    }
+    mishaps += is_first;
+    mishap_due = is_first ? MISHAP_NONE : kind;
+    return is_first;
 }
 
 /* ---- what is allocated ---- */
@@ -93,7 +111,8 @@ void mishaps_begin(void)
     assert_true(sodium_init() >= 0);
     memory_release(mls_guarded_memory(), memory_allocate(mls_guarded_memory(), 1)); /* it stays */
     mishaps = unwiped = 0;
-    block_count = 0;
+    block_count = seen_count = 0;
+    memset(seen, 0, sizeof(seen));
 }
 
 void mishaps_end(void)

@@ -2,6 +2,7 @@
  * and when it is repeated nothing was lost. */
 #include "secure_trio.h"
 
+#include "client/mls/group.h"
 #include "client/secure/attachment.h"
 #include "client/secure/job.h"
 #include "mishap.h"
@@ -26,6 +27,7 @@ static int begin_counting(void **state)
 
 static int end_counting(void **state)
 {
+    trouble = MISHAP_NONE;
     end(state);
     mishaps_end();
     return 0;
@@ -74,6 +76,17 @@ WRAP(struct mls_key_package *, file_last_resort, (struct device * device))
     struct mls_key_package *package = __real_file_last_resort(device);
     mishap_due = due;
     return package;
+}
+
+/* A commit from outside throws away what this has written. */
+WRAP(void, mls_outgoing_init,
+     (struct mls_outgoing * out, struct mls_group *group, struct mls_epoch *epoch,
+      enum mls_content_type type, enum mls_coat coat, struct slice aad))
+{
+    const enum mishap due = mishap_due;
+    mishap_due = MISHAP_NONE;
+    __real_mls_outgoing_init(out, group, epoch, type, coat, aad);
+    mishap_due = due;
 }
 
 /* ---- a life full of it ---- */
@@ -299,6 +312,27 @@ static void a_commit_has_won_unheard(void)
     assert_int_equal(mls_group_epoch(ann->group->mls), 2);
 }
 
+static void a_commit_was_never_offered(void)
+{
+    struct doing doing;
+    say(ann, "first");
+    change_begin(ann, &doing, members_remove, "bob");
+    go_to_the_register(ann);
+    world_refuse(ann, ERR_TIMEOUT);
+    insist_on(ann, group_look, "", NULL);
+    assert_false(mls_group_has_staged(ann->group->mls, MLS_STAGED_OWN));
+}
+
+/* With one package, which the group takes once. */
+static void carl_is_named_twice(void)
+{
+    say(ann, "first");
+    claims_of(carl)->revision = 1000;
+    insist(ann, members_add,
+           (struct task){.members = (const char *[]){"carl", "carl"}, .member_count = 2});
+    assert_int_equal(mls_group_member_count(ann->group->mls), 3);
+}
+
 static void the_file_is_an_old_copy(void)
 {
     say(ann, "first");
@@ -328,8 +362,10 @@ static void the_nodes_lie_about_a_message(void)
 static void rare_days_go_by(void)
 {
     static void (*const days[])(void) = {
-        another_founds_the_group,         a_removal_loses_its_race, an_announcement_is_waited_for,
-        a_removal_is_lost_and_given_back, a_commit_has_won_unheard, the_nodes_lie_about_a_message,
+        another_founds_the_group,      a_removal_loses_its_race,
+        an_announcement_is_waited_for, a_removal_is_lost_and_given_back,
+        a_commit_has_won_unheard,      a_commit_was_never_offered,
+        carl_is_named_twice,           the_nodes_lie_about_a_message,
         the_file_is_an_old_copy};
     static char name[32];
     world_conversation = name;
