@@ -213,9 +213,9 @@ static enum columba_error messages_note(struct device *device,
 /* With what the device's file has said. */
 static void page_fail(struct columba_secure *secure)
 {
-    struct columba_error_info error;
-    error_fill(&error, secure->device->database.error, "%s", secure->device->database.text);
-    session_unopened(&secure->opener, &error);
+    struct columba_error_info info;
+    error_fill(&info, secure->device->database.error, "%s", secure->device->database.text);
+    session_unopened(&secure->opener, &info);
 }
 
 /* The page is on the disk before the application has it, and so before it is confirmed. */
