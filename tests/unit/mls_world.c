@@ -50,8 +50,8 @@ static void counted_release(struct memory *memory, void *bytes)
 {
     struct world_memory *world = (struct world_memory *)memory;
     struct block *block = block_of(bytes);
-    for (size_t at = block->size; at < block->size + FENCE_BYTES; at++) {
-        assert_int_equal(block->bytes[at], 0xa5);
+    if (memcmp(block->bytes + block->size, "\xa5\xa5\xa5\xa5\xa5\xa5\xa5\xa5", FENCE_BYTES) != 0) {
+        fail_msg("something was written behind a block of %zu bytes", block->size);
     }
     explicit_bzero(bytes, block->size < KIB ? block->size : KIB); /* nor still there by luck */
     world->live--;
@@ -67,7 +67,8 @@ static void *guarded_allocate(struct memory *memory, size_t size)
 static void guarded_release(struct memory *memory, void *bytes)
 {
     (void)memory;
-    assert_true(sodium_is_zero(bytes, block_of(bytes)->size));
+    static const uint8_t wiped[MLS_SECRET_BLOCK_MAX_BYTES];
+    assert_true(memcmp(bytes, wiped, block_of(bytes)->size) == 0);
     counted_release(&world_memory()->memory, bytes);
 }
 
