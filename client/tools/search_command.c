@@ -78,15 +78,18 @@ static bool search_run(struct tool *tool, struct columba_store *store,
     columba_list_update(found, NULL);
     struct columba_store_status status;
     columba_store_status_get(store, &status);
+    const char *problem = columba_store_error(store); /* a list that was not read is empty */
     if (status.state == COLUMBA_STORE_STOPPED) {
         tool_say_error(tool, "searching", &status.error);
+    } else if (problem[0]) {
+        tool_say(tool, "searching: %s", problem);
     } else if (tool->is_json) {
         print_json(tool, found);
     } else {
         print_text(found);
     }
     columba_list_destroy(found);
-    return status.state != COLUMBA_STORE_STOPPED;
+    return status.state != COLUMBA_STORE_STOPPED && !problem[0];
 }
 
 /* What is wrong with the options is said. */
