@@ -428,6 +428,7 @@ static bool read_lines(struct whatsapp *chat, struct line_reader *lines)
             }
             break;
         case LINE_TOO_LONG:
+            chat->is_in_message = false; /* it may have begun another one */
             chat_reading_bad(chat->reading, lines->number, "longer than 2 MiB: no message is");
             break;
         case LINE_END:
