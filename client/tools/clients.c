@@ -1,6 +1,8 @@
 #include "client/tools/clients.h"
 
+#include <errno.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/epoll.h>
 #include <unistd.h>
 
@@ -25,9 +27,12 @@ bool clients_open(struct clients *clients, struct tool *tool, size_t count)
 {
     enum tool_exit ignored;
     struct columba_options *options = tool_options(tool, &ignored);
-    *clients = (struct clients){.each = calloc(count, sizeof(struct columba_client *)),
-                                .fd = epoll_create1(EPOLL_CLOEXEC)};
+    *clients = (struct clients){.each = calloc(count, sizeof(struct columba_client *))};
+    clients->fd = clients->each ? epoll_create1(EPOLL_CLOEXEC) : -1;
     bool is_good = options && clients->each && clients->fd >= 0;
+    if (options && !is_good) {
+        tool_say(tool, "starting: %s", clients->each ? strerror(errno) : "out of memory");
+    }
     while (is_good && clients->count < count) {
         is_good = client_open(clients, tool, options);
     }

@@ -130,6 +130,8 @@ static void submit(struct import *import, struct columba_future *future, size_t 
                             .weight = weight,
                             .owner_count = import->row_count};
         memcpy(job->owners, import->row_owners, import->row_count * sizeof(size_t));
+    } else {
+        columba_future_destroy(future);
     }
     if (!job || !flight_submit(&import->flight, future, bytes, job_landed, job)) {
         tool_say(import->tool, "out of memory");

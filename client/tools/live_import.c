@@ -208,6 +208,9 @@ static bool lines_make(struct live *live)
     if (count > 0) {
         qsort(live->lines, count, sizeof(live->lines[0]), line_order);
     }
+    if (!live->lines) {
+        tool_say(live->tool, "out of memory");
+    }
     return live->lines != NULL;
 }
 
@@ -501,6 +504,7 @@ static void inboxes_check(struct live *live)
     for (size_t i = 0; i < live->devices.count && !live->is_aborted; i++) {
         struct inbox *inbox = malloc(sizeof(*inbox));
         if (!inbox) {
+            tool_say(live->tool, "out of memory");
             live->is_aborted = true;
             break;
         }

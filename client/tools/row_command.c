@@ -292,8 +292,8 @@ struct scan {
     struct row_bytes next; /* of the page before */
 };
 
-/* Takes the page. False: no memory. */
-static bool page_take(struct scan *scan, const struct columba_row_page *page)
+/* Takes the page. False: said. */
+static bool page_take(struct tool *tool, struct scan *scan, const struct columba_row_page *page)
 {
     for (size_t i = 0; i < page->row_count; i++) {
         json_array_append_new(scan->rows, row_json(&page->rows[i]));
@@ -306,6 +306,9 @@ static bool page_take(struct scan *scan, const struct columba_row_page *page)
     }
     scan->range.cursor = scan->next.data;
     scan->range.cursor_bytes = scan->next.size;
+    if (!scan->next.data) {
+        tool_say(tool, "out of memory");
+    }
     return scan->next.data != NULL;
 }
 
@@ -319,7 +322,7 @@ static bool scan_read(const struct row_tool *row, struct scan *scan)
         struct columba_future *future = columba_row_scan(row->tool->client, &scan->range, NULL);
         is_good = tool_wait(row->tool, future, "reading rows in %s %s", row->table,
                             row->partition_text) &&
-                  page_take(scan, columba_future_rows(future));
+                  page_take(row->tool, scan, columba_future_rows(future));
         columba_future_destroy(future);
     } while (is_good && scan->more && json_array_size(scan->rows) < scan->limit);
     return is_good;

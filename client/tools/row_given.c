@@ -13,12 +13,20 @@ static int digit_of(char text)
     return at ? (int)(at - digits) : -1;
 }
 
+/* False: said. */
+static bool is_allocated(const struct row_given *given, const void *memory)
+{
+    if (!memory) {
+        tool_say(given->tool, "out of memory");
+    }
+    return memory != NULL;
+}
+
 bool row_bytes_take(const struct row_given *given, const char *text, struct row_bytes *out_bytes)
 {
     size_t size = strlen(text);
     char *data = malloc(size + 1);
-    if (!data) {
-        tool_say(given->tool, "out of memory");
+    if (!is_allocated(given, data)) {
         return false;
     }
     memcpy(data, text, size + 1);
@@ -57,7 +65,7 @@ static bool number_take(const struct row_given *given, const char *text,
     if (out_bytes->data) {
         bytes_put_u64_be((uint8_t *)out_bytes->data, number);
     }
-    return out_bytes->data != NULL;
+    return is_allocated(given, out_bytes->data);
 }
 
 /* NAME=VALUE, or a NAME alone, where it is removed. False: said. */
@@ -87,7 +95,7 @@ static bool column_add(const struct row_given *given, struct row_columns *column
             .value_bytes = value.size,
             .rule = rule};
     }
-    return is_taken;
+    return is_taken && is_allocated(given, columns->columns[columns->count - 1].name);
 }
 
 static size_t texts_count(char **texts)
@@ -105,8 +113,7 @@ bool row_input_take(const struct row_given *given, struct row_columns *columns)
         return true;
     }
     struct row_bytes value = {malloc(COLUMBA_ROW_VALUE_MAX_BYTES + 1), 0};
-    if (!value.data) {
-        tool_say(given->tool, "out of memory");
+    if (!is_allocated(given, value.data)) {
         return false;
     }
     value.size = fread(value.data, 1, COLUMBA_ROW_VALUE_MAX_BYTES + 1, stdin);
@@ -120,7 +127,7 @@ bool row_input_take(const struct row_given *given, struct row_columns *columns)
     }
     columns->columns[columns->count++] = (struct columba_row_column){
         .name = strdup(given->input), .value = value.data, .value_bytes = value.size};
-    return true;
+    return is_allocated(given, columns->columns[columns->count - 1].name);
 }
 
 bool row_columns_take(const struct row_given *given, size_t first, bool needs_value,
@@ -137,7 +144,7 @@ bool row_columns_take(const struct row_given *given, size_t first, bool needs_va
         room += texts_count(others[i].texts);
     }
     columns->columns = calloc(room, sizeof(columns->columns[0]));
-    bool is_good = columns->columns != NULL;
+    bool is_good = is_allocated(given, columns->columns);
     for (size_t i = first; is_good && i < given->tool->argument_count; i++) {
         is_good =
             column_add(given, columns, given->tool->arguments[i], COLUMBA_RULE_LAST, needs_value);
@@ -157,7 +164,7 @@ bool row_conditions_take(const struct row_given *given, char **texts, bool have_
     const size_t rules = have_values ? 1 : COLUMBA_RULE_GREATEST + 1;
     const size_t room = texts_count(texts) * rules;
     columns->columns = calloc(room + 1, sizeof(columns->columns[0]));
-    bool is_good = columns->columns != NULL;
+    bool is_good = is_allocated(given, columns->columns);
     for (size_t i = 0; is_good && i < room; i++) {
         const char *text = texts[i / rules];
         if (!have_values && strchr(text, '=')) {
