@@ -69,7 +69,11 @@ static inline bool read_log(const char *format, const char *name, struct chat_lo
     options.say = complain;
     said[0] = '\0';
     chat_log_clear(&chat);
-    return chat_log_read(&chat, &options);
+    const size_t files = files_open();
+    const bool is_read = chat_log_read(&chat, &options);
+    assert_int_equal(files_open(), files);
+    assert_int_equal(is_read, strstr(said, "f 0 ") == NULL);
+    return is_read;
 }
 
 static inline void read_text(const char *format, const char *name, const char *content)

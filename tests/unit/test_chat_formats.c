@@ -1,6 +1,7 @@
 /*
  * Chat logs as other programs write them: what is read of each, and what is said about the rest.
  */
+#include "base/limits.h"
 #include "chat_files.h"
 
 #include <errno.h>
@@ -70,14 +71,24 @@ static void stamps_of_whatsapp_are_read_in_all_their_forms_and_no_others(void **
          {" \u200f\u00a0\ufeff[2024.5.1., 1.02] \u200e", "01:02:00 a: x|"},
          {"2024-5-1 11:02 a.m. -", "11:02:00 a: x|"}, {"2024-5-1 12:02am -", "00:02:00 a: x|"},
          {"2024-5-1 11:02 pm -", "23:02:00 a: x|"}, {"2024-5-1 12:02 PM -", "12:02:00 a: x|"},
-         {"5/5/26 1:02 -", "2026-05-05 01:02:00 a: x|"}, {"2024-5-1 13:02 pm -", NO_BEGIN},
-         {"2024-5-1 1:02 xm -", NO_BEGIN}, {"2024-5-1 1:02 px -", NO_BEGIN},
-         {"2024-5-1 24:00 -", NO_BEGIN}, {"2024-5-1 1:60 -", NO_BEGIN},
-         {"2024-5-1 1:02:60 -", NO_BEGIN}, {"2024-5-1 1:02.03 -", NO_BEGIN},
-         {"2024-5-1 001:02 -", NO_BEGIN}, {"2024-5-1 1h02 -", NO_BEGIN},
-         {"2024-5-1 1: -", NO_BEGIN}, {"2024-5-1 :02 -", NO_BEGIN}, {"2024-5/1 1:02 -", NO_BEGIN},
-         {"2024_5_1 1:02 -", NO_BEGIN}, {"[2024-5-1 1:02 -", NO_BEGIN},
-         {"2024-5-1 1:02 +", NO_BEGIN}, {"2024-2-30 1:02 -", "b 1 there is no such day\n"},
+         {"5/5/26 1:02 -", "2026-05-05 01:02:00 a: x|"},
+         {"\u202a2024-5-1 \u202c1:02 -", "01:02:00 a: x|"},
+         {"2024-5-1 0:02 pm -", "12:02:00 a: x|"}, {"2024-5-1 1:02]", NO_BEGIN},
+         {"2024-5-1 1:02: -", NO_BEGIN}, {"2024\n2024-5-1 1:02 -", "01:02:00 a: x|" NO_BEGIN},
+         {"2024-2-30 1:02 - b: y\n2024-5-1 1:02 -", "01:02:00 a: x|b 1 there is no such day\n"},
+         {"2/1/24 1:02 am - b: y\n1/2/24 1:02 am -",
+          "2024-01-02 01:02:00 b: y|2024-02-01 01:02:00 a: x|"},
+         {"3/3/24 1:02 - b: y\n4/5/24 1:02 am -",
+          "2024-03-03 01:02:00 b: y|2024-04-05 01:02:00 a: x|n 0 whether the day or the month "
+          "comes first cannot be told: the month is taken for it\n"},
+         {"2024-5-1 13:02 pm -", NO_BEGIN}, {"2024-5-1 1:02 xm -", NO_BEGIN},
+         {"2024-5-1 1:02 px -", NO_BEGIN}, {"2024-5-1 24:00 -", NO_BEGIN},
+         {"2024-5-1 1:60 -", NO_BEGIN}, {"2024-5-1 1:02:60 -", NO_BEGIN},
+         {"2024-5-1 1:02.03 -", NO_BEGIN}, {"2024-5-1 001:02 -", NO_BEGIN},
+         {"2024-5-1 1h02 -", NO_BEGIN}, {"2024-5-1 1: -", NO_BEGIN}, {"2024-5-1 :02 -", NO_BEGIN},
+         {"2024-5/1 1:02 -", NO_BEGIN}, {"2024_5_1 1:02 -", NO_BEGIN},
+         {"[2024-5-1 1:02 -", NO_BEGIN}, {"2024-5-1 1:02 +", NO_BEGIN},
+         {"2024-2-30 1:02 -", "b 1 there is no such day\n"},
          {"1969-12-31 23:59:59 -",
           "b 1 its time lies before 1970 (-1000 ms), which cannot be stored\n"},
          {"1/2/24 1:02 am - b: y\n3/3/24 1:02 -",
@@ -92,6 +103,11 @@ static void a_message_of_whatsapp_may_be_empty_or_tell_of_a_file(void **state)
 {
     (void)state;
     ROWS("whatsapp", "2024-5-1 0:00 - %s\n", {"a:", "00:00:00 a: |"}, {"a: b:", "00:00:00 a: b:|"},
+         {"a:\nb", "00:00:00 a: \nb|"}, {"a:b: c", "00:00:00 a:b: c|"},
+         {"a: b\r\n c\r\n\r\nd", "00:00:00 a: b\n c\n\nd|"},
+         {"a: see <attached: b.png\nc>", "00:00:00 a: see <attached: b.png\nc> {image b.png}|"},
+         {"a: IMG-1.jpg\nb (y)", "00:00:00 a: IMG-1.jpg\nb (y)|"},
+         {"a\xff: x", "b 1 the name in `sender` is not UTF-8\n"},
          {"a: <attached: b c.MOV> d", "00:00:00 a: <attached: b c.MOV> d {video b c.MOV}|"},
          {"a: \u200eDOC-1.x (y)", "00:00:00 a: \u200eDOC-1.x (y) {file DOC-1.x}|"},
          {"a: <attached b.jpg>", "00:00:00 a: <attached b.jpg>|"},
@@ -109,13 +125,18 @@ static void what_whatsapp_says_itself_has_no_sender(void **state)
 #define OWN ONCE("a line of WhatsApp's own", "line")
     ROWS("whatsapp", "2024-5-1 0:00 - %s\n", {"a changed the subject from `x` to `b: c`", OWN},
          {"a hat den Betreff zu „b: c“ geändert", OWN}, {"a a créé le groupe « b: c »", OWN},
-         {"a `b` c: `x`", "00:00:00 a `b` c: `x`|"}, {"a 6`: x", "00:00:00 a 6`: x|"});
+         {"a `b` c: `x`", "00:00:00 a `b` c: `x`|"}, {"a 6`: x", "00:00:00 a 6`: x|"},
+         {"a: 6`", "00:00:00 a: 6`|"}, {"a “b: c”", OWN}, {"a「b: c」", OWN}, {":", OWN});
     ROWS("whatsapp", "%s\n",
          {"[2024-5-1 0:00] g: \u200eEncrypted.\n[2024-5-1 0:01] a: \u200eLocation: x",
           "00:01:00 a: \u200eLocation: x|" OWN},
          {"[2024-5-1 0:00] a: \u200eEncrypted.\n[2024-5-1 0:01] a: x\n[2024-5-1 0:02] a: \u200eAt: "
           "http://x",
           "00:01:00 a: x|00:02:00 a: \u200eAt: http://x|" OWN},
+         {"[2024-5-1 0:00] a: x\n[2024-5-1 0:01] a: \u200eCall",
+          "00:00:00 a: x|00:01:00 a: \u200eCall|"},
+         {"[2024-5-1 0:00] g: \u200eEncrypted.\n[2024-5-1 0:01] gus: \u200eCall",
+          "00:01:00 gus: \u200eCall|" OWN},
          {"\u200e[2024-5-1 0:00] a: \u200eimage omitted", "00:00:00 a: \u200eimage omitted|"},
          {"[2024-5-1 0:00] a: \u200e<attached: b>", "00:00:00 a: \u200e<attached: b> {file b}|"});
     read_text("whatsapp", "log",
@@ -133,6 +154,12 @@ static void a_stamp_that_is_not_understood_is_no_part_of_the_message_before(void
         {"2024/5/1 下午10:00 - b: c", "00:00:00 a: x|00:01:00 a: y\nz|" LOST("2")},
         {"[2024/5/1 下午10.00.01] b: c", "00:00:00 a: x|00:01:00 a: y\nz|" LOST("2")},
         {"1.5.24 from 10:00 - 12:00", "00:00:00 a: x\n1.5.24 from 10:00 - 12:00|00:01:00 a: y\nz|"},
+        {"1.5.24 a.1 2.b 345 - b: c", "00:00:00 a: x\n1.5.24 a.1 2.b 345 - b: c|00:01:00 a: y\nz|"},
+        {"1.5.24 at 10:00 we shall meet at the old harbour - b: c",
+         "00:00:00 a: x\n1.5.24 at 10:00 we shall meet at the old harbour - b: c|00:01:00 a: "
+         "y\nz|"},
+        {"\u200e[1.5.24 at 10:00] b: c", "00:00:00 a: x|00:01:00 a: y\nz|" LOST("2")},
+        {"2024-5-1 0:00 - b: \b\nc", "00:00:00 a: x|00:01:00 a: y\nz|b 2 " TOO_LONG LOST("3")},
         {"1.5.24 - b: 10:00", "00:00:00 a: x\n1.5.24 - b: 10:00|00:01:00 a: y\nz|"});
 }
 
@@ -151,6 +178,18 @@ static void a_message_of_many_lines_may_be_as_long_as_a_body_and_is_never_cut(vo
         assert_int_equal(chat.bad_lines, i > 0);
         assert_true(i > 0 || chat.messages[0].text_bytes == size);
     }
+}
+
+static void a_long_chat_of_whatsapp_is_read_to_its_end(void **state)
+{
+    (void)state;
+    static char content[1100 * 32];
+    for (int i = 0, used = 0; i < 1100; i++) {
+        used += sprintf(content + used, "2024-5-1 0:00 - a: %d\n", i);
+    }
+    read_text("whatsapp", "log", content);
+    assert_int_equal(chat.message_count, 1100);
+    assert_string_equal(chat.messages[1099].text, "1099");
 }
 
 /* ---- Telegram ----------------------------------------------------------------------------------
@@ -235,26 +274,32 @@ static void all_chats_of_telegram(void **state)
 static void messages_of_telegram_have_times_and_media(void **state)
 {
     (void)state;
-    ROWS("telegram", TELEGRAM_FRAME, {"`text`:[1,`x`,{},{`text`:`y`}]", "01:02:03 a: xy|"},
-         {"`date_unixtime`:`1714521607`", "00:00:07 a: |"},
-         {"`date_unixtime`:`1714521607s`", NO_DATE},
-         {"`date_unixtime`:`18446745788231152`", NO_DATE},
-         {"`date_unixtime`:`-18446742359187951`", NO_DATE}, {"`date`:`2024-05-01T01:02`", NO_DATE},
-         {"`date`:`2024-04-31T01:02:03`", NO_DATE}, {"`date`:`2024-05-01T24:00:00`", NO_DATE},
-         {"`date`:`2024-05-02T-1:59:59`", NO_DATE},
-         {"`file`:`f`,`media_type`:`audio_file`", "01:02:03 a:  {audio f}|"},
-         {"`file`:`f`,`media_type`:`video_message`", "01:02:03 a:  {video f}|"},
-         {"`file`:`f`,`media_type`:`animation`", "01:02:03 a:  {video f}|"},
-         {"`file`:`f.tgs`,`media_type`:`sticker`", "01:02:03 a:  {image f.tgs}|"},
-         {"`file`:`f.png`", "01:02:03 a:  {image f.png}|"},
-         {"`from_id`:7", "01:02:03 a (user7): |"}, {"`file`:`f.pdf`", "01:02:03 a:  {file f.pdf}|"},
-         {"`type`:`service`,`actor_id`:`v`,`action`:`pin`,`photo`:`p`",
-          "01:02:03 v: pin {system -}|"},
-         {"`poll`:1,`location_information`:1,`contact_information`:1,`forwarded_from`:1,"
-          "`reply_to_message_id`:1,`inline_bot_buttons`:1",
-          "01:02:03 a: |" ONCE("`poll`", "message") ONCE("`location_information`", "message")
-              ONCE("`contact_information`", "message") ONCE("`forwarded_from`", "message") ONCE(
-                  "`reply_to_message_id`", "message") ONCE("`inline_bot_buttons`", "message")});
+    ROWS(
+        "telegram", TELEGRAM_FRAME, {"`text`:[1,`x`,{},{`text`:`y`}]", "01:02:03 a: xy|"},
+        {"`date_unixtime`:`1714521607`", "00:00:07 a: |"},
+        {"`date_unixtime`:`1714521607s`", NO_DATE},
+        {"`date_unixtime`:`18446745788231152`", NO_DATE},
+        {"`date_unixtime`:`-18446742359187951`", NO_DATE}, {"`date`:`2024-05-01T01:02`", NO_DATE},
+        {"`date`:`2024-04-31T01:02:03`", NO_DATE}, {"`date`:`2024-05-01T24:00:00`", NO_DATE},
+        {"`date`:`2024-05-02T-1:59:59`", NO_DATE},
+        {"`file`:`f`,`media_type`:`audio_file`", "01:02:03 a:  {audio f}|"},
+        {"`file`:`f`,`media_type`:`video_message`", "01:02:03 a:  {video f}|"},
+        {"`file`:`f`,`media_type`:`animation`", "01:02:03 a:  {video f}|"},
+        {"`file`:`f.tgs`,`media_type`:`sticker`", "01:02:03 a:  {image f.tgs}|"},
+        {"`file`:`f.png`", "01:02:03 a:  {image f.png}|"}, {"`from_id`:7", "01:02:03 a (user7): |"},
+        {"`type`:`service`,`actor_id`:8,`from_id`:7,`text`:`x`", "01:02:03 user8:  {system -}|"},
+        {"`from`:` b\\u200e `", "01:02:03 b: |"},
+        {"`photo`:`p`,`file`:`f`", "01:02:03 a:  {image p}|"},
+        {"`media_type`:`sticker`", "01:02:03 a: |"},
+        {"`file`:`f (1).ogg`", "01:02:03 a:  {audio f (1).ogg}|"},
+        {"`file`:`f.pdf`", "01:02:03 a:  {file f.pdf}|"},
+        {"`type`:`service`,`actor_id`:`v`,`action`:`pin`,`photo`:`p`",
+         "01:02:03 v: pin {system -}|"},
+        {"`poll`:1,`location_information`:1,`contact_information`:1,`forwarded_from`:1,"
+         "`reply_to_message_id`:1,`inline_bot_buttons`:1",
+         "01:02:03 a: |" ONCE("`poll`", "message") ONCE("`location_information`", "message")
+             ONCE("`contact_information`", "message") ONCE("`forwarded_from`", "message")
+                 ONCE("`reply_to_message_id`", "message") ONCE("`inline_bot_buttons`", "message")});
     read_text("telegram", "log", "{`messages`:[" SMALL("1", "a\\u0000b") "]}");
     assert_true(chat.message_count == 1 && chat.messages[0].text_bytes == 3);
 }
@@ -281,15 +326,20 @@ static void a_chat_of_telegram_has_a_name_in_any_case(void **state)
 static void what_is_no_export_of_telegram_is_refused(void **state)
 {
     (void)state;
-    ROWS("telegram", "%s", {"", BROKEN}, {"[]", BROKEN}, {"{`a` 1}", BROKEN}, {"{1 :1}", BROKEN},
-         {"{`a`:1 `b`:2}", BROKEN}, {"{`messages`: ", BROKEN}, {"{`messages`:[", BROKEN},
-         {"{`messages`:[1 2]}", NO_DATE BROKEN}, {"{`messages`:[1]}", NO_DATE},
-         {"{`chats`:{`list`:{}}}", BROKEN}, {"{`chats`:{`list`:[1]}}", BROKEN},
-         {"{`messages`:[{]}", DAMAGED "string or '}' expected near ']'\n"},
-         {"{`a`:`b``c`:1}", BROKEN}, {"{`a``b`}", BROKEN}, {"{`messages`:1]}", BROKEN},
-         {"{`a`:nil}", DAMAGED "no such value\n"},
-         {"{}", "f 0 it has no `messages`: it is no export of Telegram\n"},
-         {"PK\x03\x04", "f 0 this is a zip archive: unpack it first\n"});
+    ROWS(
+        "telegram", "%s", {"", BROKEN}, {"[]", BROKEN}, {"{`a` 1}", BROKEN}, {"{1 :1}", BROKEN},
+        {"{`a`:1 `b`:2}", BROKEN}, {"{`messages`: ", BROKEN}, {"{`messages`:[", BROKEN},
+        {"{`messages`:[1 2]}", NO_DATE BROKEN}, {"{`messages`:[1]}", NO_DATE},
+        {"{`chats`:{`list`:{}}}", BROKEN}, {"{`chats`:{`list`:[1]}}", BROKEN},
+        {"{`messages`:[{]}", DAMAGED "string or '}' expected near ']'\n"},
+        {"{`a`:`b``c`:1}", BROKEN}, {"{`a``b`}", BROKEN}, {"{`messages`:1]}", BROKEN},
+        {"{`messages`:[{`a`", DAMAGED "':' expected near end of file\n"},
+        {"{`chats`:{`list`:[{} {}]}}", BROKEN}, {"{`chats`:{`list`:[{},", BROKEN},
+        {"{`chats`:[]}", BROKEN}, {"{,", DAMAGED "no such value\n"},
+        {"{`a`:0.00000000000000000000000000000000000000000000000000000000000000000000001}", BROKEN},
+        {"{`a`:nil}", DAMAGED "no such value\n"},
+        {"{}", "f 0 it has no `messages`: it is no export of Telegram\n"},
+        {"PK\x03\x04", "f 0 this is a zip archive: unpack it first\n"});
 }
 
 /* ---- Slack -------------------------------------------------------------------------------------
@@ -347,8 +397,8 @@ static void what_is_no_folder_of_slack_is_refused(void **state)
     write_file("empty/users.json", "[]");
     assert_false(read_log("slack", "empty", (struct chat_log_options){0}));
     assert_true(was_said("no export of Slack"));
-    write_file("export.zip", "PK");
-    assert_false(read_log("slack", "export.zip", (struct chat_log_options){0}));
+    write_file("export.Zip", "PK");
+    assert_false(read_log("slack", "export.Zip", (struct chat_log_options){0}));
     assert_true(was_said("unpack it first"));
     write_file("broken/general/2024-05-01.json", "[{]");
     assert_false(read_log("slack", "broken", (struct chat_log_options){0}));
@@ -364,7 +414,14 @@ static void a_day_of_slack_has_senders_references_and_files(void **state)
          {"`ts`:`" MAY_1 ".5`,`user`:`U`,`username`:`n`", "00:00:00.500 U: |"},
          {"`username`:`n`,`bot_profile`:{`name`:`p`}", "00:00:00 n: |"},
          {"`bot_profile`:{`name`:`p`},`bot_id`:`B`", "00:00:00 p: |"},
-         {"`bot_id`:`B`", "00:00:00 B: |"}, {"`ts`:`0`", "1970-01-01 00:00:00 slack: |"},
+         {"`bot_id`:`B`", "00:00:00 B: |"},
+         {"`ts`:`" MAY_1 ".07`,`username`:` n\\u200e`", "00:00:00.070 n: |"},
+         {"`user`:`\\u200eU`,`x`:`\\u0000`", "00:00:00 U: |"},
+         {"`text`:`<u|a|b> <u|ux> <>`", "00:00:00 slack: a|b (u) ux (u) |"},
+         {"`files`:[{},{},{}]", "00:00:00 slack: |n 0 a second file of a message is left out 2 "
+                                "times, first in message 1\n"},
+         {"`files`:null,`file`:{`permalink`:`p`}", "00:00:00 slack:  {file p}|"},
+         {"`ts`:`0`", "1970-01-01 00:00:00 slack: |"},
          {"`text`:`<#C1> <!t^1|@team> <!t|all> <u|u> <@U|x> &gt;&amp;lt; &am <`",
           "00:00:00 slack: #C1 @team @all u @U >&lt; &am <|"},
          {"`text`:`<http://x?a&amp;b> <u|&lt;&gt;>`", "00:00:00 slack: http://x?a&b <> (u)|"},
@@ -430,6 +487,29 @@ static void a_folder_of_slack_that_cannot_be_read_is_not_passed_over(void **stat
     }
 }
 
+static void odd_lists_and_files_of_slack_cost_no_message(void **state)
+{
+    (void)state;
+    char dms[1024];
+    snprintf(dms, sizeof(dms), "[{`id`:`D`,`members`:[`%0300d`,`%0300d`,7]}]", 1, 2);
+    write_file("rare/dms.json", dms);
+    write_file("rare/users.json", "{");
+    write_file("rare/channels.json", "[{`name`:`\\u200eidle`,`members`:[`U`]}]");
+    write_file("rare/D/2024-05-01.json", "[{},{`ts`:`1`}]");
+    write_file("rare/D/2024-05-02.json", "no");
+    write_file("rare/D/2024-05-03.json", "[{`ts`:`2`}]");
+    write_file("rare/D/2024-05-03.json.bak", "[{`ts`:`3`}]");
+    assert_true(read_log("slack", "rare", (struct chat_log_options){0}));
+    assert_true(chat.message_count == 2 && chat.bad_lines == 3 && was_said("users.json: not JSON"));
+    assert_string_equal(chat.conversations[0].name + 299, "1, ?");
+    assert_int_equal(chat.conversations[0].member_count, 4);
+    assert_string_equal(chat.conversations[1].name, "idle");
+    assert_true(read_log("slack", "rare/D/2024-05-03.json", (struct chat_log_options){0}));
+    has(0, "D", "slack@2:|");
+    assert_false(read_log("slack", "rare/D/./2024-05-03.json", (struct chat_log_options){0}));
+    assert_false(read_log("csv", "rare", (struct chat_log_options){0}));
+}
+
 /* ---- all ---------------------------------------------------------------------------------------
  */
 
@@ -454,6 +534,13 @@ static void a_time_without_a_zone_is_of_the_zone_that_is_set(void **state)
         read_text(logs[i][0], "zone", logs[i][1]);
         has(0, "zone", "a@1603587000:1|a@1603587000:2|a@1603588200:3|a@1603590900:4|");
     }
+    /* Each chat begins anew. The hours around a change are there once, in whatever order. */
+    read_text("telegram", "zone",
+              "{`chats`:{`list`:[{`id`:1,`messages`:[" AT(
+                  "03:10", "1") "]},{`id`:2,`messages`:[" AT("02:50", "2") "]}]}}");
+    has(1, "2", "a@1603587000:2|");
+    read_text("irc", "zone", "2020-10-25 03:10 <a> 3\n01:50 <a> 2\n2020-03-29 03:10 <a> 1\n");
+    has(0, "zone", "a@1585444200:1|a@1603583400:2|a@1603591800:3|");
     setenv("TZ", "UTC", 1);
     tzset();
 }
@@ -526,7 +613,9 @@ static void a_log_is_read_whole_or_it_is_said_why_not(void **state)
         {"telegram", "log",
          "{`chats`:{`list`:[{`messages`:[" SMALL("1", "x") ",{`from`:`b`,`date_unixtime`:`" MAY_1
                                                            "`,`text`:[`y`]}]}]}}"},
-        {"slack", "team", NULL}};
+        {"slack", "team", NULL},
+        {"slack", "days", NULL},
+        {"slack", "days/a/1.json", NULL}};
     static const struct {
         const char *calls;
         int error;
@@ -536,6 +625,9 @@ static void a_log_is_read_whole_or_it_is_said_why_not(void **state)
                   {"read", EINTR, NULL}};
     const struct chat_log_options options = {.timezone = "UTC"};
     slack_write();
+    write_file("days/a/1.json", "[{`ts`:`1`},{`ts`:`2`}]");
+    write_file("days/a/2.json", "[{`ts`:`3`}]");
+    write_file("days/groups.json", "[{`name`:`idle`,`members`:[`U1`]}]");
     for (size_t i = 0; i < sizeof(logs) / sizeof(logs[0]); i++) {
         char whole[1024];
         write_file("log", logs[i][2] ? logs[i][2] : "");
@@ -549,6 +641,35 @@ static void a_log_is_read_whole_or_it_is_said_why_not(void **state)
             }
         }
     }
+}
+
+/* Wherever the memory that it has is used up. */
+static void no_part_of_a_message_is_lost_for_lack_of_memory(void **state)
+{
+    (void)state;
+    static char content[ARENA_CHUNK_BYTES + 256];
+    for (int size = ARENA_CHUNK_BYTES - 320; size < (int)ARENA_CHUNK_BYTES; size += 16) {
+        snprintf(content, sizeof(content),
+                 "{`conversation`:`c`,`sender`:`a`,`ts_ms`:1,`text`:`%0*d`,`media_url`:`u`,`"
+                 "mentions`:[`a`]}",
+                 size, 0);
+        write_file("log", content);
+        for (unsigned k = 1; fault_is_due("malloc", k, ENOMEM); k++) {
+            const bool is_read = read_log("jsonl", "log", (struct chat_log_options){0});
+            assert_int_equal(is_read, fault_end() == NULL);
+        }
+    }
+}
+
+static void a_line_that_is_too_long_may_be_the_last_or_break_off(void **state)
+{
+    (void)state;
+    ROWS("jsonl", "%s", {"\n\bx", "b 2 " TOO_LONG});
+    fault_set("read", 0, 0);
+    assert_true(read_log("jsonl", "log", (struct chat_log_options){0}));
+    fault_set("read", (unsigned)(strlen(fault_calls_made()) / strlen("read ")), EIO);
+    assert_false(read_log("jsonl", "log", (struct chat_log_options){0}));
+    assert_non_null(fault_end());
 }
 
 int main(void)
@@ -577,6 +698,10 @@ int main(void)
         cmocka_unit_test(the_kind_of_a_file_follows_from_its_ending),
         cmocka_unit_test(the_id_that_a_message_had_makes_its_id_here_and_not_its_text),
         cmocka_unit_test(a_log_is_read_whole_or_it_is_said_why_not),
+        cmocka_unit_test(odd_lists_and_files_of_slack_cost_no_message),
+        cmocka_unit_test(a_long_chat_of_whatsapp_is_read_to_its_end),
+        cmocka_unit_test(no_part_of_a_message_is_lost_for_lack_of_memory),
+        cmocka_unit_test(a_line_that_is_too_long_may_be_the_last_or_break_off),
     };
     return cmocka_run_group_tests(tests, make_folder, remove_folder) + chat_irc_tests();
 }

@@ -83,6 +83,7 @@ static void a_time_without_a_day_needs_one(void **state)
 }
 
 #define EVENT ONCE("an event (a join, a part, a mode)", "line")
+#define NO_DAY "b 1 there is no such day\n"
 #define NO_TIME "b 1 no line of an IRC log: it begins with no time\n"
 
 static void stamps_of_irc_are_read_in_all_their_forms_and_no_others(void **state)
@@ -91,13 +92,18 @@ static void stamps_of_irc_are_read_in_all_their_forms_and_no_others(void **state
     ROWS("irc", "%s <a> x\r\r\n \t\n", {"1:02", "01:02:00 a: x|"}, {"(23:59:60)", "23:59:59 a: x|"},
          {"2023-12-31T01:02:03.456Z", "2023-12-31 01:02:03 a: x|"},
          {"[Dec  3 01:02]", "2024-12-03 01:02:00 a: x|"},
-         {"Apr 30 01:02", "2024-04-30 01:02:00 a: x|"}, {"24:00", NO_TIME}, {"01:60", NO_TIME},
-         {"01:02:61", NO_TIME}, {"001:02", NO_TIME}, {"01:2", NO_TIME}, {"01:02:3", NO_TIME},
-         {"01.02", NO_TIME}, {"[01:02", NO_TIME}, {"2024/05-01 01:02", NO_TIME},
-         {"2024-05/01 01:02", NO_TIME}, {"2024-05-01_01:02", NO_TIME}, {"Mai 01 01:02", NO_TIME},
-         {"May01 01:02", NO_TIME}, {"May x 01:02", NO_TIME}, {"May 01,01:02", NO_TIME},
-         {"==", NO_TIME}, {"**", NO_TIME}, {"--- Log", NO_TIME}, {"===", EVENT}, {"***", EVENT},
-         {"2024-04-31 01:02", "b 1 there is no such day\n"},
+         {"Apr 30 01:02", "2024-04-30 01:02:00 a: x|"},
+         {"Mar 9 01:02:03.4", "2024-03-09 01:02:03 a: x|"},
+         {"Nov 30 01:02", "2024-11-30 01:02:00 a: x|"}, {"24-05-01 01:02", NO_TIME},
+         {"2024-5-01 01:02", NO_TIME}, {"2024-05-1 01:02", NO_TIME}, {"May 001 01:02", NO_TIME},
+         {"1899-05-01 01:02", NO_DAY}, {"2024-13-01 01:02", NO_DAY}, {"2024-00-01 01:02", NO_DAY},
+         {"2024-05-00 01:02", NO_DAY}, {"2024-05-32 01:02", NO_DAY}, {"24:00", NO_TIME},
+         {"01:60", NO_TIME}, {"01:02:61", NO_TIME}, {"001:02", NO_TIME}, {"01:2", NO_TIME},
+         {"01:02:3", NO_TIME}, {"01.02", NO_TIME}, {"[01:02", NO_TIME},
+         {"2024/05-01 01:02", NO_TIME}, {"2024-05/01 01:02", NO_TIME},
+         {"2024-05-01_01:02", NO_TIME}, {"Mai 01 01:02", NO_TIME}, {"May01 01:02", NO_TIME},
+         {"May x 01:02", NO_TIME}, {"May 01,01:02", NO_TIME}, {"==", NO_TIME}, {"**", NO_TIME},
+         {"--- Log", NO_TIME}, {"===", EVENT}, {"***", EVENT}, {"2024-04-31 01:02", NO_DAY},
          {"\b\n01:02", "01:02:00 a: x|b 1 " TOO_LONG});
 }
 
@@ -111,12 +117,28 @@ static void lines_of_irc_are_messages_actions_notices_or_events(void **state)
          {"\t*\ta x", "00:00:00 a: /me x|"}, {"\t=a\tx", "00:00:00 =a: x|"}, {" <a b> x", EVENT},
          {" <> x", EVENT}, {" <a x", EVENT}, {" + a x", EVENT}, {" *a x", EVENT}, {" * ", EVENT},
          {" ab- x", EVENT}, {" - x", EVENT}, {" --- x", EVENT}, {"\t<--\tx", EVENT},
-         {"\t=!=\tx", EVENT}, {"\tx", EVENT}, {" * a has joined", EVENT}, {" * a has left", EVENT},
-         {" * a (b@c) has joined #d", EVENT}, {" * a has left #d (e)", EVENT},
-         {" * a has quit (e)", EVENT}, {" * a has changed the topic to: b", EVENT},
-         {" * a is now known as b", EVENT}, {" * a sets mode +o b", EVENT},
-         {" * a has kicked b from #d", EVENT}, {" * a gives channel operator status to b", EVENT},
-         {" * a has set the topic: b", EVENT},
+         {"\t=!=\tx", EVENT}, {"\tx", EVENT}, {" a\tx", EVENT}, {" * a has quit", EVENT},
+         {" * a has quit [e]", EVENT}, {" * a has quit IRC (e)", EVENT},
+         {" * a sets mode: +o b", EVENT}, {" * a has joined &d", EVENT},
+         {" * a has joined (e)", EVENT}, {" * a has left &d", EVENT}, {" * a has left (e)", EVENT},
+         {" * a has kicked b from &d", EVENT},
+         {" * a has joined us", "00:00:00 a: /me has joined us|"},
+         {" * a sets models", "00:00:00 a: /me sets models|"},
+         {" * a (b@c)", "00:00:00 a: /me (b@c)|"},
+         {" * a b@c has left", "00:00:00 a: /me b@c has left|"},
+         {" * a (b) has left #c@d", "00:00:00 a: /me (b) has left #c@d|"},
+         {" *  a\tx", "00:00:00 a: /me x|"}, {" *\ta x", "00:00:00 a: /me x|"},
+         {" -a- x: y", "00:00:00 a: x: y|"}, {" <a>", "00:00:00 a: |"},
+         {" <a@b!> x", "00:00:00 a@b!: x|"},
+         {" <a> --- Day changed Jun 3 2024", "00:00:00 a: --- Day changed Jun 3 2024|"},
+         {" <a> \xe9\xe9\n00:01 <a> \xe8",
+          "00:00:00 a: éé|00:01:00 a: è|n 0 the encoding of a line in Latin-1 (its text is kept) "
+          "is left out 2 times, first in line 1\n"},
+         {" * a has joined", EVENT}, {" * a has left", EVENT}, {" * a (b@c) has joined #d", EVENT},
+         {" * a has left #d (e)", EVENT}, {" * a has quit (e)", EVENT},
+         {" * a has changed the topic to: b", EVENT}, {" * a is now known as b", EVENT},
+         {" * a sets mode +o b", EVENT}, {" * a has kicked b from #d", EVENT},
+         {" * a gives channel operator status to b", EVENT}, {" * a has set the topic: b", EVENT},
          {" * a has left her keys", "00:00:00 a: /me has left her keys|"},
          {" * a has quit smoking", "00:00:00 a: /me has quit smoking|"},
          {" * a has kicked a ball", "00:00:00 a: /me has kicked a ball|"},
@@ -134,6 +156,9 @@ static void the_day_of_irc_goes_on_by_marks_and_by_times_that_fall(void **state)
          {"--- Log closed Mon Jun 03 02:00:00 2024", "23:00:00 a: x|2024-06-03 01:00:00 a: y|"},
          {"Session Start: Jan x Feb1 2020 Jul 4 2024", "23:00:00 a: x|2024-07-04 01:00:00 a: y|"},
          {"Session Close: abc 1 2020 Aug 5 2024", "23:00:00 a: x|2024-08-05 01:00:00 a: y|"},
+         {"--- Log opened Mon Jun  3 02:00 2024", "23:00:00 a: x|2024-06-03 01:00:00 a: y|"},
+         {"2024-06-03 00:30 -!- b", "23:00:00 a: x|2024-06-03 01:00:00 a: y|n 0 an event (a join, "
+                                    "a part, a mode) is left out 1 times, first in line 2\n"},
          {"Session Time: Sep 6 24", "23:00:00 a: x|2024-05-02 01:00:00 a: y|"},
          {"**** ENDING LOGGING AT Oct 7 2024", "23:00:00 a: x|2024-10-07 01:00:00 a: y|"},
          {"2024-12-31 13:00:01 <a> z",
@@ -159,6 +184,17 @@ static void the_name_of_a_file_tells_the_conversation_unless_one_is_given(void *
         {"net/y//20240501.log", NULL, "y"},
         {"z/_chat 2.txt", NULL, "z"},
         {"z/12345.txt", NULL, "12345"},
+        {"z/_chat(1).txt", NULL, "z"},
+        {"z/_chat-1.txt", NULL, "z"},
+        {"z/19991231.log", NULL, "z"},
+        {"z/_chats.txt", NULL, "_chats"},
+        {"WhatsApp Chat with f.txt.gz", NULL, "f"},
+        {"my WhatsApp Chat - g", NULL, "my WhatsApp Chat - g"},
+        {"\u200eh .log", NULL, "h"},
+        {"i",
+         "a\u200e\u200f\u202a\u202c\u202b\u202c\u202d\u202c\u202e\u202c\u2067\u2069\u2068\u2069"
+         "\ufeff\tb",
+         "a b"},
         {"_2024-05-01.json", NULL, "_"},
         {"a2024-05-011", NULL, "a2024-05-011"},
         {"WhatsApp Chat - b.txt", NULL, "b"},
@@ -210,6 +246,30 @@ static void a_nick_has_up_to_127_bytes(void **state)
     assert_true(chat.message_count == 1 && strlen(chat.messages[0].sender) == 127);
 }
 
+static void a_year_and_a_day_are_not_guessed(void **state)
+{
+    (void)state;
+    write_file("2024-05-01/a.log", "May 01 00:00 <a> x\n");
+    assert_false(read_log("irc", "2024-05-01/a.log", (struct chat_log_options){0}));
+    assert_true(was_said("line 1 has a time and no day"));
+    read_text("irc", "log", "2024-07-01 00:00 <a> x\nJan 01 00:00 <a> y\n");
+    has(0, "log", "a@1704067200:y|a@1719792000:x|");
+    read_text("irc", "log", "00:00 -!- a has joined\n");
+    assert_string_equal(outcome(), EVENT);
+}
+
+static void an_action_that_is_too_long_is_a_bad_line_and_not_cut(void **state)
+{
+    (void)state;
+    static char content[COLUMBA_BODY_MAX_BYTES + 256];
+    for (int over = 0; over <= 100; over += 100) {
+        sprintf(content, "2024-05-01 00:00 * a %0*d\n", COLUMBA_BODY_MAX_BYTES - 4 + over, 0);
+        read_text("irc", "log", content);
+        assert_int_equal(chat.bad_lines, over > 0);
+        assert_true(over || chat.messages[0].text_bytes == COLUMBA_BODY_MAX_BYTES);
+    }
+}
+
 int chat_irc_tests(void)
 {
     const struct CMUnitTest tests[] = {
@@ -225,6 +285,8 @@ int chat_irc_tests(void)
         cmocka_unit_test(the_name_of_a_file_tells_the_conversation_unless_one_is_given),
         cmocka_unit_test(a_name_that_says_nothing_needs_a_folder_that_does_or_the_option),
         cmocka_unit_test(a_nick_has_up_to_127_bytes),
+        cmocka_unit_test(a_year_and_a_day_are_not_guessed),
+        cmocka_unit_test(an_action_that_is_too_long_is_a_bad_line_and_not_cut),
     };
     return cmocka_run_group_tests(tests, make_folder, remove_folder);
 }

@@ -460,6 +460,11 @@ static void each_bad_line_has_its_reason(void **state)
         {BY_A "`text_hex`:`g000`", NO_HEX},
         {BY_A "`text_hex`:`0\\u0000`", NO_HEX},
         {SAYS "`type`:true", NO_TYPE},
+        {SAYS "`type`:`images`", NO_TYPE},
+        {SAYS "`type`:`ima`", NO_TYPE},
+        {SAYS "`media_url_hex`:`7`", "\"media_url_hex\" is no even number of hexadecimal digits"},
+        {BY_A "`text`:null,`text_hex`:null", "\"text\" is not a text"},
+        {IN_C "`members`:[{}]", NO_MEMBER},
         {SAYS "`id`:1.5", "\"id\" is neither a text nor a whole number"},
         {SAYS "`problem`:`WRONG_KEY`", "its text could not be opened when it was written here"},
         {SAYS "`reply_to`:[1]", "\"reply_to\" is no message's id"},
@@ -644,6 +649,46 @@ static void a_message_is_told_from_a_stored_one_by_any_of_its_parts(void **state
     chat_log_clear(&log);
 }
 
+static void all_that_an_export_writes_is_read_without_a_remark(void **state)
+{
+    (void)state;
+    struct chat_log log;
+    read_made(&log,
+              "{" IN_C "`members`:[`b`,1,`a`],`members_are_all`:true,`created_at_ms`:1}\r\n \t\r\n"
+              "{" IN_C "`sender`:`a`,`ts_ms`:%llu,`text`:`a\\u0000b`,`type`:`secure`,`media_url`:`"
+              "v`,`media_url_hex`:`75`,`media_bytes`:1," HASH
+              ",`mentions`:[],`mentions_everybody`:true,`lifetime_s`:9,`reply_to`:" ID_ENDING(
+                  "1") ",`id`:`%036d`,`texts`:1,`tex`:1}",
+              (unsigned long long)NOW_MS, 1);
+    const struct chat_message *message = &log.messages[0];
+    assert_string_equal(notes.text, "0: \"texts\" is left out 1 times, first in line 3\n0: \"tex\" "
+                                    "is left out 1 times, first in line 3\n");
+    assert_true(log.bad_lines == 1 && !log.conversations[0].members[1].has_left);
+    assert_true(message->text_bytes == 3 && message->type == COLUMBA_TYPE_SECURE);
+    assert_true(message->has_foreign_id && !message->has_own_id);
+    assert_string_equal(message->media_url, "u");
+    chat_log_clear(&log);
+}
+
+static void the_time_in_an_id_decides_whether_it_is_ahead_or_over(void **state)
+{
+    (void)state;
+    struct chat_log log;
+    char ids[2][COLUMBA_ID_TEXT_BYTES];
+    for (size_t i = 0; i < 2; i++) {
+        const struct columba_id id =
+            columba_message_id_make(i ? 1 : NOW_MS + 60001, (UINT64_C(1) << 42) - 1, "a");
+        columba_id_to_text(&id, ids[i]);
+    }
+    read_made(&log,
+              "{" SAYS "`id`:`%s`}\n{" IN_C
+              "`sender`:`a`,`text`:``,`lifetime_s`:9,`id`:`%s`,`ts_ms`:%llu}",
+              ids[0], ids[1], (unsigned long long)NOW_MS);
+    assert_true(log.message_count == 0 && strstr(notes.text, "lifetime is over"));
+    assert_non_null(strstr(said.texts[0], "1700000060001 lies in the future"));
+    chat_log_clear(&log);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -670,6 +715,8 @@ int main(void)
         cmocka_unit_test(of_all_that_is_said_of_a_conversation_the_most_holds),
         cmocka_unit_test(of_many_kinds_that_are_left_out_the_last_are_told_together),
         cmocka_unit_test(a_message_is_told_from_a_stored_one_by_any_of_its_parts),
+        cmocka_unit_test(all_that_an_export_writes_is_read_without_a_remark),
+        cmocka_unit_test(the_time_in_an_id_decides_whether_it_is_ahead_or_over),
     };
     return cmocka_run_group_tests(tests, make_path, remove_path) + chat_log_bytes_tests();
 }

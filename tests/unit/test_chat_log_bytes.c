@@ -4,6 +4,7 @@
  */
 #include "chat_log_file.h"
 
+#include <fcntl.h>
 #include <sys/socket.h>
 
 #include "client/tools/line_reader.h"
@@ -117,6 +118,8 @@ static void a_file_that_is_not_there_or_breaks_off_is_said(void **state)
     chat_log_clear(&log);
 }
 
+static bool breaks_off; /* behind them a read fails */
+
 /* What the bytes are read as, or why not, if they come on standard input so many at a time. */
 static const char *read_in_pieces(const void *bytes, size_t size, size_t piece)
 {
@@ -128,7 +131,8 @@ static const char *read_in_pieces(const void *bytes, size_t size, size_t piece)
         assert_true(
             write(ends[1], (const char *)bytes + at, size - at < piece ? size - at : piece) > 0);
     }
-    assert_true(dup2(ends[0], STDIN_FILENO) == 0 && close(ends[0]) == 0 && close(ends[1]) == 0);
+    assert_true(dup2(ends[0], STDIN_FILENO) == 0 && close(ends[0]) == 0);
+    assert_true(breaks_off || shutdown(ends[1], SHUT_WR) == 0);
     assert_true(byte_source_open(&source, "-"));
     memset(text, '?', sizeof(text));
     size_t used = 0;
@@ -138,6 +142,7 @@ static const char *read_in_pieces(const void *bytes, size_t size, size_t piece)
     }
     strcpy(got < 0 ? text : text + used, got < 0 ? source.problem : "");
     byte_source_close(&source);
+    assert_true(close(ends[1]) == 0 && fcntl(STDIN_FILENO, F_GETFD) == 0);
     return text;
 }
 
@@ -169,6 +174,22 @@ static void a_pipe_may_give_its_bytes_in_any_pieces(void **state)
     }
 }
 
+static void a_read_that_fails_is_not_the_end_of_a_compressed_file(void **state)
+{
+    (void)state;
+    char packed[128] = "";
+    write_file("a", 1, true);
+    append("bcdef", true);
+    FILE *file = fopen(path, "r");
+    const size_t size = fread(packed, 1, sizeof(packed), file);
+    fclose(file);
+    breaks_off = true;
+    for (size_t cut = 0; cut < size + 4; cut++) {
+        assert_string_equal(read_in_pieces(packed, cut, 3), strerror(EAGAIN));
+    }
+    breaks_off = false;
+}
+
 int chat_log_bytes_tests(void)
 {
     const struct CMUnitTest tests[] = {
@@ -178,6 +199,7 @@ int chat_log_bytes_tests(void)
         cmocka_unit_test(the_same_file_gives_the_same_ids_plain_or_compressed),
         cmocka_unit_test(a_file_that_is_not_there_or_breaks_off_is_said),
         cmocka_unit_test(a_pipe_may_give_its_bytes_in_any_pieces),
+        cmocka_unit_test(a_read_that_fails_is_not_the_end_of_a_compressed_file),
     };
     return cmocka_run_group_tests(tests, make_path, remove_path);
 }

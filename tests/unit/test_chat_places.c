@@ -166,6 +166,26 @@ static void there_is_room_for_255_lines_between_two(void **state)
     }
 }
 
+/* Messages that were sent, not imported, have any place. */
+static void without_room_behind_the_last_lines_stand_before_the_first(void **state)
+{
+    (void)state;
+    after("ab", "");
+    store[1].place = CHAT_PLACES_MAX - 2;
+    chat_message_make_id(&store[1]);
+    assert_int_equal(import("cd"), 2);
+    assert_string_equal(history(), "cdab");
+    assert_int_equal(import("e"), 0);
+    assert_string_equal(history(), "cdabe");
+    store[0].place = 1;
+    chat_message_make_id(&store[0]);
+    assert_int_equal(import("fc"), 0);
+    assert_string_equal(history(), "fcdabe");
+    line_kind.has_own_id = true; /* which is where it belongs */
+    assert_int_equal(import("g"), 0);
+    line_kind.has_own_id = false;
+}
+
 static size_t count_of(const char *text, char letter)
 {
     size_t count = 0;
@@ -208,6 +228,7 @@ int main(void)
         cmocka_unit_test(a_hash_is_enough_where_texts_cannot_be_compared),
         cmocka_unit_test(an_import_that_broke_off_goes_on_with_the_ids_it_would_have_given),
         cmocka_unit_test(there_is_room_for_255_lines_between_two),
+        cmocka_unit_test(without_room_behind_the_last_lines_stand_before_the_first),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -187,7 +187,7 @@ static void progress_after(long passed_ms, uint64_t done)
 static void progress_is_drawn_ten_times_a_second_and_at_its_end_with_its_rate(void **state)
 {
     (void)state;
-    char shown[300] = "";
+    char shown[512] = "";
     int reader, writer;
     const int kept = dup(STDERR_FILENO);
     assert_int_equal(openpty(&reader, &writer, NULL, NULL, NULL), 0);
@@ -199,6 +199,13 @@ static void progress_is_drawn_ten_times_a_second_and_at_its_end_with_its_rate(vo
     progress_total(600);
     progress_after(1850, 390);
     progress_after(50, 600);
+    progress_begin("more", 30);
+    progress_after(10, 1);
+    progress_after(10, 2);
+    progress_hide();
+    progress_hide();
+    progress_after(10, 3);
+    progress_after(10, 40);
     progress_end();
     progress_after(1000, 600);
     dup2(kept, STDERR_FILENO);
@@ -210,6 +217,9 @@ static void progress_is_drawn_ten_times_a_second_and_at_its_end_with_its_rate(vo
                                "\rrows 3  30/s\033[K"
                                "\rrows [###################           ] 390/600  200/s\033[K"
                                "\rrows [##############################] 600/600  300/s\033[K"
+                               "\r\033[K\rmore [#                             ] 1/30  100/s\033[K"
+                               "\r\033[K\rmore [###                           ] 3/30  100/s\033[K"
+                               "\rmore [##############################] 40/30  1000/s\033[K"
                                "\r\033[K.");
     assert_true(close(kept) == 0 && close(writer) == 0 && close(reader) == 0);
 }
