@@ -27,11 +27,20 @@ columba_unit_test(chat_formats LIBS columba_tool ${COLUMBA_FAULTY_CALLS} -Wl,--w
     SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/call_faults.c
             ${CMAKE_SOURCE_DIR}/tests/unit/test_chat_irc.c)
 columba_fuzz_target(chat_log LIBS columba_tool)
-columba_unit_test(programs LIBS columba_tool columba_proto -Wl,--wrap=time LABELS threads
-    SOURCES live_devices.c live_import.c
-            ${CMAKE_SOURCE_DIR}/tests/unit/test_programs_ctl.c
-            ${CMAKE_SOURCE_DIR}/tests/unit/test_programs_live.c
-            ${CMAKE_SOURCE_DIR}/tests/unit/test_programs_pages.c)
+# It runs the programs, and has their commands in itself too (tests/unit/commands_inside.h).
+set(stood_in_for main time nanosleep isatty getpass reallocarray strdup strndup access
+    columba_admin columba_options_set_timeout_ms columba_archive_status_get
+    columba_secure_next_notice terminal_open terminal_close terminal_show terminal_read chat_now_ms)
+list(TRANSFORM stood_in_for PREPEND -Wl,--wrap=)
+set(program_tests call_faults.c commands_inside.c test_programs_admin.c test_programs_chat.c
+    test_programs_ctl.c test_programs_device.c test_programs_live.c test_programs_logs.c
+    test_programs_mishaps.c test_programs_pages.c test_programs_words.c)
+list(TRANSFORM program_tests PREPEND ${CMAKE_SOURCE_DIR}/tests/unit/)
+columba_unit_test(programs LABELS threads
+    SOURCES ${program_tests} $<TARGET_OBJECTS:columbactl>
+            $<FILTER:$<TARGET_OBJECTS:columba_cli>,EXCLUDE,/columba[.]c[.]o>
+    LIBS columba_tool columba_chat columba_proto columba_trust PkgConfig::SMARTCOLS
+         PkgConfig::SQLITE PkgConfig::QRENCODE ${COLUMBA_FAULTY_CALLS} ${stood_in_for})
 if(COLUMBA_TESTS)
     add_dependencies(test_programs columba_cli columbactl)
     set_tests_properties(programs PROPERTIES COST 30

@@ -77,7 +77,6 @@ static inline int end(void **state)
 #define PROGRAM_TEST(test) cmocka_unit_test_setup_teardown(test, begin, end)
 
 int programs_ctl_tests(void);
-int programs_live_tests(void);
 int programs_pages_tests(void);
 
 #endif

@@ -3,6 +3,8 @@
  */
 #include "programs_world.h"
 
+#include "commands_inside.h"
+
 #include <sys/stat.h>
 
 #include "base/bytes.h"
@@ -727,7 +729,9 @@ static void pings_are_timed_each_by_itself_and_without_the_connecting(void **sta
     assert_true(least > 0 && least <= middle + rounding && middle <= most + rounding);
 }
 
-int main(void)
+/* `main` is that of columbactl. */
+int __wrap_main(void);
+int __wrap_main(void)
 {
     const struct CMUnitTest tests[] = {
         PROGRAM_TEST(a_conversation_that_is_refused_is_counted_and_the_rest_goes_on),
@@ -754,5 +758,5 @@ int main(void)
         PROGRAM_TEST(pings_are_timed_each_by_itself_and_without_the_connecting),
     };
     return cmocka_run_group_tests(tests, NULL, NULL) + programs_ctl_tests() +
-           programs_live_tests() + programs_pages_tests();
+           programs_pages_tests() + commands_tests();
 }

@@ -1,0 +1,349 @@
+/*
+ * Part of test_programs: whom columbactl asks, how long it waits, and what it makes of odd answers.
+ * One node answers for all.
+ */
+#include "commands_world.h"
+
+#include <limits.h>
+#include <sys/stat.h>
+
+static char questions[4096]; /* "NODE:COMMAND WORD…|" */
+static char answer_due[2048];
+static const char *answers; /* "…|" each, the last one again and again; "!|": UNAVAILABLE */
+
+__typeof__(columba_admin) __real_columba_admin, __wrap_columba_admin;
+struct columba_future *__wrap_columba_admin(struct columba_client *asker, const char *whom,
+                                            const char *what, const char *const *words,
+                                            size_t count, const struct columba_call *call)
+{
+    FILE *out = fmemopen(questions, sizeof(questions), "a");
+    fprintf(out, "%s:%s", whom ? whom : "", what);
+    for (size_t i = 0; i < count; i++) {
+        fprintf(out, " %s", words[i]);
+    }
+    if (call != NULL) {
+        fprintf(out, " (%u ms)", call->timeout_ms);
+    }
+    fputc('|', out);
+    fclose(out);
+    const size_t size = strcspn(answers, "|");
+    pthread_mutex_lock(&node->lock);
+    for (size_t i = 0; i < size; i++) {
+        answer_due[i] = answers[i] == '`' ? '"' : answers[i];
+    }
+    answer_due[size] = '\0';
+    pthread_mutex_unlock(&node->lock);
+    answers += answers[size + 1] ? size + 1 : 0;
+    return __real_columba_admin(asker, NULL, what, words, count, NULL);
+}
+
+static bool due_answer(struct fake_node *fake, const struct message *request,
+                       struct message *answer)
+{
+    (void)fake;
+    *answer =
+        (struct message){.type = MESSAGE_ADMIN_REPLY, .admin_reply = {slice_of_text(answer_due)}};
+    if (answer_due[0] == '!') {
+        *answer = (struct message){
+            .type = MESSAGE_STATUS,
+            .status = {.error = ERR_UNAVAILABLE, .text = slice_of_text(answer_due + 1)}};
+    }
+    return request->type == MESSAGE_ADMIN;
+}
+
+static int answered(const char *words, const char *with)
+{
+    node->script = due_answer;
+    questions[0] = '\0';
+    answers = with;
+    inside.now_ms = 0;
+    return ctl_command("%s", words);
+}
+
+static void contacts_double(void)
+{
+    char contacts[64];
+    snprintf(contacts, sizeof(contacts), "127.0.0.1:%u,127.0.0.1:%u", node->port, node->port);
+    setenv("COLUMBA_CONTACT", contacts, 1);
+}
+
+#define NO "!|"
+#define EARLY "!b does not work by that yet|"
+#define BOTH "{`nodes`:[{`name`:`a`,`state`:`up`},{`name`:`b`,`state`:`up`}]}|"
+#define RUNS "{`state`:`running`}|"
+#define DONE "{`task`:`1`,`state`:`done`,`backups`:[{}]}|"
+#define HERE(name) "{`name`:`" name "`,`there`:true,`state`:`normal`,`refuses`:7}"
+#define RING(changing)                                                                             \
+    "{`node`:`me`,`version`:7,`waits_for`:null,`changing`:" changing                               \
+    ",`nodes`:[" HERE("g") "," HERE("h") "]}|"
+#define REST RING("false")
+#define BUSY RING("true")
+#define THRICE(text) text text text
+
+static void each_question_goes_to_the_node_that_it_is_about(void **state)
+{
+    (void)state;
+    static const char *const rows[][3] = {
+        {"repair -n b", DONE RUNS DONE,
+         "b:repair|b:tasks show 1|b:tasks show 1|b:repair progress|"},
+        {"repair -n b -d", DONE, "b:repair|"},
+        {"compact -n b", DONE, "b:compact|b:tasks show 1|"},
+        {"repair", BOTH DONE,
+         ":status|a:repair|a:tasks show 1|a:repair progress|b:repair|b:tasks show 1|b:repair "
+         "progress|"},
+        {"repair status", BOTH DONE, ":status|a:repair status|b:repair status|"},
+        {"hints list", BOTH DONE, ":status|a:hints list|b:hints list|"},
+        {"verify", BOTH DONE,
+         ":status|a:verify|a:tasks show 1|a:verify result|b:verify|b:tasks show 1|b:verify "
+         "result|"},
+        {"snapshot list", BOTH DONE, ":status|a:snapshot list|b:snapshot list|"},
+        {"snapshot delete x", BOTH DONE,
+         ":status|a:snapshot delete x|b:snapshot delete x|a:tasks show 1|b:tasks show 1|"},
+        {"backup verify x -n b", DONE, "b:backup verify x|b:tasks show 1|b:backup result|"},
+        {"decommission -n b", REST, "b:topology show|g:topology show (2000 ms)|g:decommission me|"},
+        {"decommission -n b", REST NO REST,
+         "b:topology show|g:topology show (2000 ms)|b:decommission|"},
+        {"decommission -n b", NO REST, "b:topology show|b:decommission|"},
+        {"decommission a --dry-run", REST, ":decommission a --dry-run|"},
+        {"removenode a -n b", NO BUSY REST,
+         "b:removenode a|b:topology show|b:topology agreed|b:removenode a|"},
+        {"topology abort -n b", EARLY REST, "b:topology abort|b:topology abort|"},
+        {"keyspace alter k --retention 1d", REST,
+         ":keyspace alter k retention 1d|:topology show|:keyspace describe k|"},
+        {"keyspace drop k --yes-drop k", NO BUSY REST,
+         ":keyspace drop k|:topology show|:topology agreed|:keyspace drop k|:topology show|"},
+    };
+    contacts_double();
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        ended(answered(rows[i][0], rows[i][1]), 0, "");
+        assert_string_equal(questions, rows[i][2]);
+    }
+}
+
+/* Such a one has a place where clients have none. */
+static void columbactl_alone_comes_as_an_administrator(void **state)
+{
+    (void)state;
+    for (int is_ctl = 0; is_ctl < 2; is_ctl++) {
+        struct frame frame;
+        struct message hello;
+        struct arena arena;
+        uint8_t bytes[512];
+        LOCKED(node->heard_bytes = 0);
+        ended(is_ctl ? answered("status", REST) : command("ping"), 0, "");
+        LOCKED(memcpy(bytes, node->heard, sizeof(bytes)));
+        arena_init(&arena, memory_system(), DECODE_ARENA_MAX_BYTES);
+        assert_int_equal(frame_header_decode(bytes, &frame), COLUMBA_OK);
+        const struct slice payload = slice_of(bytes + FRAME_HEADER_BYTES, frame.payload_bytes);
+        assert_int_equal(codec_decode(frame.type, payload, &arena, &hello), COLUMBA_OK);
+        assert_int_equal(hello.hello.role, is_ctl ? ROLE_ADMINISTRATOR : ROLE_CLIENT);
+        arena_clear(&arena);
+    }
+}
+
+static void what_takes_long_has_its_time_unless_another_is_given(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *words, *answers;
+        uint32_t minutes;
+    } rows[] = {
+        {"status", REST, 0},
+        {"keyspace list", REST, 0},
+        {"drain", DONE, 60},
+        {"tasks wait 1", DONE, 60},
+        {"topology wait", REST, 60},
+        {"verify -n b", DONE, 10},
+        {"backup verify", DONE, 10},
+        {"keyspace create k", REST, 2},
+        {"keyspace drop k --yes-drop k", REST, 2},
+    };
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        ended(answered(rows[i].words, rows[i].answers), 0, "");
+        assert_int_equal(inside.timeout_ms, rows[i].minutes * 60000);
+        ended(ctl_command("%s --timeout 77000", rows[i].words), 0, "");
+        assert_int_equal(inside.timeout_ms, 77000);
+        questions[0] = '\0';
+        ended(ctl_command("%s --contact a:b", rows[i].words), 1, "--contact: ");
+        ended(ctl_command("%s --identity nothing", rows[i].words), 2, "--identity: ");
+        ended(ctl_command("%s --help", rows[i].words), 0, "options of every command");
+        ended(ctl_command("%s a b", rows[i].words), 1, "usage: ");
+        assert_string_equal(questions, "");
+    }
+    ended(ctl_command("keys init --help"), 0, "--overlap");
+    ended(ctl_command("keys"), 1, "an argument is missing");
+    ended(ctl_command("keyspace"), 1, "an argument is missing");
+    ended(ctl_command("snapshot"), 1, "an argument is missing");
+    ended(ctl_command("snapshot create a b"), 1, "too many");
+    ended(ctl_command("--manual"), 0, ".TH columbactl 8 ");
+}
+
+static void nodes_get_a_pause_between_questions_and_patience_has_its_end(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *words, *answers;
+        int code;
+        uint64_t paused_ms;
+    } rows[] = {
+        {"tasks wait 1", RUNS THRICE(RUNS RUNS) DONE, 0, 15 + 31 + 62 + 125 + 250 + 500 + 500},
+        {"status --watch", REST REST NO, 2, 4000},
+        {"topology wait", BUSY NO REST, 0, 400},
+        {"topology wait --timeout 20000", BUSY, 2, 21000},
+        {"topology abort", EARLY, 2, 1800},
+        {"removenode a", NO, 2, 1800},
+        {"removenode a", NO BUSY THRICE(THRICE(BUSY)) REST, 0, 1800},
+        {"removenode a --timeout 20000", NO BUSY, 2, 21000},
+        {"removenode a", THRICE(THRICE(NO REST)) NO REST, 2, 1800},
+        /* Once it has waited for its turn, refusals are counted anew. */
+        {"removenode a", THRICE(THRICE(NO REST)) NO BUSY REST NO REST, 0, 2000},
+        {"keyspace create k", NO, 2, 1800},
+        {"keyspace create k", REST REST NO, 2, 0},
+        {"keyspace create k",
+         REST "{`version`:7,`nodes`:[" HERE("g") ",{`there`:true,`refuses`:6}]}|" REST, 0, 200},
+        {"keyspace alter k --replication dc1=2 --timeout 20000", BUSY, 2, 21000},
+    };
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        ended(answered(rows[i].words, rows[i].answers), rows[i].code, "");
+        assert_int_equal(inside.now_ms, rows[i].paused_ms);
+    }
+}
+
+#define DEEP "[[[[[[[[[[[[[[[[[]]]]]]]]]]]]]]]]]"
+#define DOWN "{`nodes`:[{`name`:`a`,`state`:`down`},{`name`:`b\\u001b`,`state`:`up`}]}|"
+#define TIMES                                                                                      \
+    "{`node`:{`name`:`n`},`cluster`:`c\\``,`latencies`:{`send`:{},`read`:{`count`:3,`up_to_us`:"   \
+    "{`1000`:1,`2000`:2}}}}|"
+#define LONG THRICE(THRICE(THRICE("xxxxxxxx")))
+
+static void all_of_an_answer_is_shown_or_the_command_fails(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *words, *answers;
+        int code;
+        const char *shown;
+    } rows[] = {
+        {"info", TIMES, 0, "\n  read  "},
+        {"metrics", TIMES, 0, "{node=`n`,of=`read`,le=`0.002`} 2\n"},
+        {"metrics", TIMES, 0, ",cluster=`c\\``,"},
+        {"netstats", "{`tasks`:[{},{`kind`:`gain`}]}|", 0, "\ngain: 0 ?\n"},
+        {"netstats",
+         "{`tasks`:[{`unit`:`" LONG "`,`waits_for`:`b`,`left_s`:1},"
+         "{`unit`:`" LONG "`,`state`:`running`}]}|",
+         0, "x\n0 pieces"},
+        {"tasks show 1 -n b", "{`waits_for`:`b`,`left_s`:4}|", 0, "waits for b, 4 s left"},
+
+        {"status", "{`nodes`:[{`state`:`up`,`leaving`:true,`rebuilding`:true}]}|", 0, "\nUL "},
+        {"status", "{`nodes`:[{`state`:`up`,`joining`:false,`disk_full`:false}]}|", 0, "\nUN "},
+        {"status", "{`nodes`:[{`clock_offset_ms`:1,`clock_wrong`:false}]}|", 0, "nodes'\n"},
+        {"datakeys -n b", "{`keys`:{`k`:{`writes`:false}}}|", 0, "k  needed no more"},
+        {"keyspace list", "{`keyspaces`:[{`default`:false,`own_replication`:true}]}|", 0,
+         "own rep"},
+        {"keyspace list", "{`keyspaces`:[{`name`:`a\\u202e`}]}|", 0, "a\\u{202e}"},
+        {"keyspace list", "{`keyspaces`:[{`replication`:{`" LONG "`:1,`b`:2}}]}|", 0, " b=2 "},
+        {"keyspace list", NO, 2, "keyspace list: UNAVAILABLE"},
+        {"version", "[1]|", 2, "not a JSON object"},
+        {"version", "no|", 2, "not a JSON object"},
+        {"version", "{`a`:[" DEEP ",1],`b`:1}|", 2, "cannot be shown"},
+        {"version", THRICE(THRICE("{`a`:{`a`:")) "1" THRICE(THRICE("}}")) "|", 2,
+         "cannot be shown"},
+        {"tasks wait 1 -n b", "{`state`:`done`,`a`:" DEEP "}|", 2, "cannot be shown"},
+        {"topology wait", "{`changing`:false,`waits_for`:null,`a`:" DEEP "}|", 2,
+         "cannot be shown"},
+        {"compact -n b", DONE "{`id`:`1`,`state`:`failed`}|", 2, ": b: task 1 failed\n"},
+        {"verify", DOWN DONE, 2, "b\\x1b: 0 rows"},
+        {"backup", DOWN DONE, 2, "b\\x1b: done"},
+        {"datakeys", DOWN DONE, 2, "b\\x1b:\n"},
+        {"snapshot list", DOWN "{`snapshots`:[{}]}|", 2, "b\\x1b: ?"},
+        {"snapshot list", BOTH DONE NO, 2, "snapshot on b: "},
+        {"datakeys", BOTH DONE NO, 2, "datakeys on b: "},
+        {"verify", BOTH DONE DONE DONE NO, 2, "verify on b: "},
+        {"backup", BOTH DONE NO DONE, 2, "a: done\n"},
+        {"verify -n b", DONE DONE NO, 2, "verify on b: "},
+        {"verify -n b --format json", DONE DONE "{`damaged`:2}|", 2, "[{`damaged`:2,`node`:`b`}]"},
+        {"verify --format json", NO, 2, "{`error`:{`code`:`UNAVAILABLE`"},
+        {"verify -n b --format json", "{}|", 2, "{`nodes`:[]}"},
+        {"backup verify --format json", "{}|", 2, "{`error`:{`code`:`FAILED`"},
+        {"drain", DONE, 1, "which node?"},
+        {"tasks wait 1", DONE, 1, "which node?"},
+        {"keyspace alter k", DONE, 1, "what is to change?"},
+    };
+    contacts_double();
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        ended(answered(rows[i].words, rows[i].answers), rows[i].code, rows[i].shown);
+    }
+    for (unsigned k = 1; fault_is_due("open_memstream", k, ENOMEM); k++) {
+        const int code = answered("version", "{`version`:`\\u001b`,`a`:[`b`,1]}|");
+        const bool has_failed = fault_end() != NULL;
+        ended(code, has_failed ? 2 : 0, has_failed ? "cannot be shown" : "\\x1b");
+    }
+    fault_set("calloc", 1, ENOMEM);
+    ended(answered("backup -n b", DONE), 2, "");
+}
+
+/* ---- keys ---- */
+
+static void a_file_of_keys_is_made_or_it_is_said_why_not(void **state)
+{
+    (void)state;
+    static const char *const rows[][2] = {
+        {"keys init", "cluster.key"}, {"keys node n", "n.node"},  {"keys data", "data.keys"},
+        {"keys rotate node n", NULL}, {"keys rotate data", NULL}, {"keys rotate --overlap 0", NULL},
+        {"enrol e.key", "e.key"},
+    };
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        const char *made = rows[i][1];
+        for (unsigned k = 1; fault_is_due("open write fsync rename scandir", k, EIO); k++) {
+            if (made != NULL) {
+                unlink(made);
+                unlink("cluster.identity");
+            }
+            const int code = (rows[i][0][0] == 'e' ? command : ctl_command)("%s", rows[i][0]);
+            const bool has_failed = fault_end() != NULL;
+            const bool is_warning =
+                strstr(inside.err, "outlast") || strstr(inside.err, "as it is: ./n.node: Input");
+            ended(code, has_failed && !is_warning ? 2 : 0, has_failed ? "Input/output error" : "");
+            assert_true(!made || (access(made, F_OK) == 0) == (code == 0));
+            assert_true(!made || (inside.out[0] != '\0') == (code == 0));
+        }
+    }
+}
+
+static void keys_are_where_the_option_says_and_a_path_is_never_cut(void **state)
+{
+    (void)state;
+    assert_int_equal(mkdir("k", 0700), 0);
+    ended(ctl_command("keys init --in k"), 0, "k/cluster.key\n");
+    ended(ctl_command("keys data --in k"), 0, "k/data.keys\n");
+    ended(ctl_command("keys rotate data --in k"), 0, "k/data.keys\n");
+    ended(ctl_command("keys node n --in k"), 0, "k/n.node\n");
+    ended(ctl_command("keys revoke node n --in k"), 0, "k/cluster.revoked\n");
+    assert_string_equal(inside.err, "");
+    ended(ctl_command("keys rotate node n --days 2 --signer k/cluster.key --in k"), 0, "");
+    ended(ctl_command("keys list --in k --format json"), 0, "`expires_ms`:1");
+    ended(ctl_command("keys service 'a b' --in k"), 1, "without spaces");
+    ended(ctl_command("keys operator o --key %064d --in k", 7), 0, "k/o.operator\n");
+
+    char folder[PATH_MAX] = "k";
+    memset(folder + 1, '/', PATH_MAX - sizeof("k/n.node"));
+    ended(ctl_command("keys node m --in %s", folder), 2, "");
+    assert_int_equal(times_in(inside.err, "\n"), 1);
+    ended(ctl_command("keys rotate node n --signer k/cluster.key --in %s", folder), 2, "");
+    ended(ctl_command("keys node mm --signer k/cluster.key --in %s", folder), 2, "");
+    assert_true(access("k/n.node", F_OK) == 0 && access("k/mm.nod", F_OK) != 0);
+}
+
+int commands_admin_tests(void)
+{
+    const struct CMUnitTest tests[] = {
+        COMMANDS_TEST(each_question_goes_to_the_node_that_it_is_about),
+        COMMANDS_TEST(columbactl_alone_comes_as_an_administrator),
+        COMMANDS_TEST(what_takes_long_has_its_time_unless_another_is_given),
+        COMMANDS_TEST(nodes_get_a_pause_between_questions_and_patience_has_its_end),
+        COMMANDS_TEST(all_of_an_answer_is_shown_or_the_command_fails),
+        COMMANDS_TEST(a_file_of_keys_is_made_or_it_is_said_why_not),
+        COMMANDS_TEST(keys_are_where_the_option_says_and_a_path_is_never_cut),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
