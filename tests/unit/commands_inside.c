@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <time.h>
+#include <wordexp.h>
 
 #include "call_faults.h"
 #include "client/tools/columba_commands.h"
@@ -145,16 +146,15 @@ static int run(int (*program)(int argc, char **argv), const char *format, va_lis
 {
     FILE *const kept[] = {stdin, stdout, stderr};
     const unsigned files = files_count();
-    const char **words;
-    int count;
-    vsnprintf(stpcpy(inside.line, "$ "), sizeof(inside.line) - 2, format, arguments);
-    assert_int_equal(poptParseArgvString(inside.line, &count, &words), 0);
+    wordexp_t words = {0};
+    vsnprintf(stpcpy(inside.line, "% "), sizeof(inside.line) - 2, format, arguments);
+    assert_int_equal(wordexp(inside.line, &words, WRDE_NOCMD), 0);
     inside.out[0] = inside.err[0] = '\0';
     inside.timeout_ms = 0;
     stdin = fmemopen((void *)(uintptr_t)inside.input, strlen(inside.input), "r");
     stdout = fmemopen(inside.out, INSIDE_BYTES, "w");
     stderr = fmemopen(inside.err, INSIDE_BYTES, "w");
-    const int code = program(count, (char **)(void *)words);
+    const int code = program((int)words.we_wordc, words.we_wordv);
     fclose(stdin);
     fclose(stdout);
     fclose(stderr);
@@ -163,7 +163,7 @@ static int run(int (*program)(int argc, char **argv), const char *format, va_lis
     stderr = kept[2];
     signal(SIGINT, SIG_DFL);
     signal(SIGTERM, SIG_DFL);
-    free((void *)words);
+    wordfree(&words);
     marks_turn(inside.out, '"', '`');
     marks_turn(inside.err, '"', '`');
     if (files_count() != files) {

@@ -577,7 +577,7 @@ static void of_all_that_is_said_of_a_conversation_the_most_holds(void **state)
         &log,
         "{`conversation`:`b`,`sender`:`z`,`ts_ms`:1,`text`:``,`created_at_ms`:3,`members_are_all`:"
         "true}\n"
-        "{" SAYS "`id`:`%s`,`created_at_ms`:5}\n{" SAYS "`id`:`%s`,`created_at_ms`:-1}\n"
+        "{" SAYS "`id`:`%s`,`created_at_ms`:4}\n{" SAYS "`id`:`%s`,`created_at_ms`:-1}\n"
         "{" IN_C "`members`:[`b`,`a`,{`name`:`b`,`read_up_to`:`%s`},`b`],`members_are_all`:true}\n"
         "{" IN_C "`members`:[],`created_at_ms`:5}\n{" IN_C "`members`:[],`created_at_ms`:-1}\n",
         id, id, id);

@@ -87,6 +87,11 @@ static void each_question_goes_to_the_node_that_it_is_about(void **state)
         {"repair -n b", DONE RUNS DONE,
          "b:repair|b:tasks show 1|b:tasks show 1|b:repair progress|"},
         {"repair -n b -d", DONE, "b:repair|"},
+        {"repair -d --range 1:2 --table t", BOTH DONE,
+         ":status|a:repair 1:2 --table t|b:repair 1:2 --table t|"},
+        {"removenode a --accept-data-loss", REST, ":removenode a --accept-data-loss|"},
+        {"tasks list -n b", DONE, "b:tasks list|"},
+        {"flush -n b", DONE, "b:flush|"},
         {"compact -n b", DONE, "b:compact|b:tasks show 1|"},
         {"repair", BOTH DONE,
          ":status|a:repair|a:tasks show 1|a:repair progress|b:repair|b:tasks show 1|b:repair "
@@ -266,6 +271,21 @@ static void all_of_an_answer_is_shown_or_the_command_fails(void **state)
         {"verify -n b --format json", "{}|", 2, "{`nodes`:[]}"},
         {"backup verify --format json", "{}|", 2, "{`error`:{`code`:`FAILED`"},
         {"drain", DONE, 1, "which node?"},
+        {"tasks show 1", DONE, 1, "which node?"},
+        {"forgetdirectory list", DONE, 1, "which node?"},
+        {"repair --range 1:2 --keyspace k", DONE, 1, "--keyspace: "},
+        {"topology --dry-run", DONE, 1, "goes with abort"},
+        {"topology wait --dry-run", DONE, 1, "goes with abort"},
+        {"topology history a", DONE, 1, "'a': show"},
+        {"keyspace list --dry-run", DONE, 1, "is for create"},
+        {"keyspace describe k --retention 1d", DONE, 1, "are for create"},
+        {"keyspace drop kk --yes-drop k", DONE, 1, "for good"},
+        {"keyspace drop", DONE, 1, "which keyspace?"},
+        {"backup --keep 1000001", DONE, 1, "is a number"},
+        {"keys rotate --key 00", DONE, 1, "whose?"},
+        {"keys init --signer s", DONE, 1, "an identity that is made"},
+        {"keys node n --overlap 1", DONE, 1, "the cluster's key"},
+        {"keys data a b", DONE, 1, "no kind"},
         {"tasks wait 1", DONE, 1, "which node?"},
         {"keyspace alter k", DONE, 1, "what is to change?"},
     };
@@ -334,6 +354,19 @@ static void keys_are_where_the_option_says_and_a_path_is_never_cut(void **state)
     assert_true(access("k/n.node", F_OK) == 0 && access("k/mm.nod", F_OK) != 0);
 }
 
+static void a_new_certificate_keeps_the_key_wherever_it_stands_and_nothing_else(void **state)
+{
+    (void)state;
+    char text[4096] = "";
+    ended(ctl_command("keys init"), 0, "");
+    ended(command("enrol key"), 0, "");
+    ended(ctl_command("keys user ada --key %.64s", inside.out), 0, "");
+    FILE *file = fopen("key", "r");
+    assert_true(fread(text, 1, sizeof(text) - 1, file) > 0 && fclose(file) == 0);
+    file_add("edited", "# my key is here\n%s\nno line of an identity\n", text);
+    ended(command("enrol edited ada.user"), 0, "edited\n");
+}
+
 int commands_admin_tests(void)
 {
     const struct CMUnitTest tests[] = {
@@ -344,6 +377,7 @@ int commands_admin_tests(void)
         COMMANDS_TEST(all_of_an_answer_is_shown_or_the_command_fails),
         COMMANDS_TEST(a_file_of_keys_is_made_or_it_is_said_why_not),
         COMMANDS_TEST(keys_are_where_the_option_says_and_a_path_is_never_cut),
+        COMMANDS_TEST(a_new_certificate_keeps_the_key_wherever_it_stands_and_nothing_else),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

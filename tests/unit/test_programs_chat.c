@@ -146,6 +146,35 @@ static void who_writes_on_is_told_of_again_and_the_draft_is_kept_meanwhile(void 
     ended(chat_with(writes, "--plain"), 0, "");
 }
 
+static struct columba_id first;
+
+static bool reads_one(struct screen *screen, unsigned step)
+{
+    screen_look(screen, false);
+    if (step > 0) {
+        return node->asked[MESSAGE_MARK_READ] > 0 && types(screen, "", SCREEN_QUIT);
+    }
+    if (!garden_opens(screen) || screen->open->count < 2) {
+        return false;
+    }
+    screen->open->read_up_to = first;
+    screen->actions[screen->action_count++] =
+        (struct screen_action){.type = SCREEN_DO_READ, .talk = screen->open};
+    return true;
+}
+
+static void no_more_is_marked_as_read_than_was_seen(void **state)
+{
+    (void)state;
+    struct id marked;
+    ended(command("send --from bob --to garden x"), 0, "");
+    ended(command("send --from bob --to garden y"), 0, "");
+    LOCKED(memcpy(&first, &node->rows[0].message, sizeof(first)));
+    ended(chat_with(reads_one, "--plain"), 0, "");
+    LOCKED(marked = node->last_up_to);
+    assert_memory_equal(&marked, &first, sizeof(first));
+}
+
 static char notices[2048];
 
 /* "!" is before what is trouble. */
@@ -262,6 +291,7 @@ int commands_chat_tests(void)
 {
     const struct CMUnitTest tests[] = {
         COMMANDS_TEST(who_writes_on_is_told_of_again_and_the_draft_is_kept_meanwhile),
+        COMMANDS_TEST(no_more_is_marked_as_read_than_was_seen),
         COMMANDS_TEST(what_the_store_does_not_take_is_told),
         COMMANDS_TEST(each_second_it_tells_once_of_a_lost_archive_and_of_peoples_devices),
         COMMANDS_TEST(it_does_not_wait_for_ever_for_what_was_written_last),

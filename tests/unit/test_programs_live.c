@@ -13,13 +13,15 @@
 #define LOST "l"
 #define TWICE "t"   /* the second time in another conversation, or the library would know it */
 #define TO_ALL "o"  /* to outsiders too */
-#define LATE "w"    /* 40 s after the one before */
+#define LATE "w"    /* to u1 only 40 s after the one before */
+#define READ "r"    /* and an event about it that is no message */
 #define TRAILED "e" /* 2 s later comes one that nobody has sent */
 
 struct sent {
     struct id message;
     unsigned conversation; /* 2: of no log */
     unsigned sender;
+    bool is_marker;
     unsigned receivers; /* a bit each */
     uint64_t due_ms;
 };
@@ -27,8 +29,9 @@ struct sent {
 static struct replay {
     unsigned listeners; /* a bit each */
     unsigned miscounted;
-    bool forgets; /* where a device was, when it comes back */
-    bool is_stuck;
+    bool forgets;        /* where a device was, when it comes back */
+    uint64_t opening_ms; /* a device is complete so long after the one before */
+    uint64_t begin_ms;
     uint32_t refused_type;
     unsigned refusals;
     enum columba_error refusal;
@@ -80,7 +83,8 @@ static void send_take(const struct message_send *send)
     sent.due_ms += text == *LATE ? 40000 : 0;
     replay.texts[strlen(replay.texts)] = text;
     replay.sent[replay.sent_count++] = sent;
-    if (text == *TWICE || text == *TRAILED) {
+    if (text == *TWICE || text == *TRAILED || text == *READ) {
+        sent.is_marker = text == *READ;
         sent.conversation = 2;
         sent.due_ms += text == *TRAILED ? 2000 : 0;
         sent.message.bytes[5] ^= text == *TRAILED;
@@ -113,16 +117,19 @@ static struct message sync_answer(const struct message_sync *sync)
     uint32_t count = 0;
     device_note(&replay.users[user], sync);
     uint64_t at = replay.users[user].place;
-    for (; at < replay.sent_count && replay.sent[at].due_ms <= inside.now_ms; at++) {
+    for (; at < replay.sent_count; at++) {
         const struct sent *sent = &replay.sent[at];
         const bool is_made_up = sent->conversation == 2;
+        if (sent->due_ms > inside.now_ms && (user == 1 || is_made_up)) {
+            break;
+        }
         rows[count] = fake_history_row(fake_row_of(node, &(sent - is_made_up)->message));
         rows[count].message = sent->message;
-        events[count] =
-            (struct message_sync_event){.kind = HAPPENED_MESSAGE,
-                                        .conversation = conversation_id(sent->conversation),
-                                        .message = sent->message,
-                                        .row = count + 1};
+        events[count] = (struct message_sync_event){
+            .kind = sent->is_marker ? HAPPENED_MARKER : HAPPENED_MESSAGE,
+            .conversation = conversation_id(sent->conversation),
+            .message = sent->message,
+            .row = count + 1};
         count += (sent->receivers & bit) != 0;
     }
     replay.idle = count == 0 ? replay.idle | bit : 0;
@@ -131,14 +138,16 @@ static struct message sync_answer(const struct message_sync *sync)
         inside.now_ms += 500;
     }
     here = (struct message_position){.host = {{1}}, .incarnation = 1, .sequence = at};
-    return (struct message){.type = MESSAGE_SYNC_EVENTS,
-                            .sync_events = {.positions = &here,
-                                            .position_count = 1,
-                                            .events = events,
-                                            .event_count = count,
-                                            .rows = rows,
-                                            .row_count = count,
-                                            .is_complete = !replay.is_stuck || user == 0}};
+    return (struct message){
+        .type = MESSAGE_SYNC_EVENTS,
+        .sync_events = {.positions = &here,
+                        .position_count = 1,
+                        .events = events,
+                        .event_count = count,
+                        .rows = rows,
+                        .row_count = count,
+                        .is_complete =
+                            inside.now_ms >= replay.begin_ms + user * replay.opening_ms}};
 }
 
 enum { B_WRONG = 1, B_AT_LEAST = 2, B_UNKNOWN = 4 };
@@ -218,6 +227,7 @@ static void node_renew(const struct replay *how)
         user_ids[i] = id_of_name(ID_USER, slice_of_text(user_names[i]));
     }
     commands_begin(NULL);
+    LOCKED(replay.begin_ms = inside.now_ms);
     conversation_name("a");
     conversation_name("b");
     node->script = replay_answer;
@@ -256,6 +266,7 @@ static void each_thing_that_a_node_does_wrong_is_counted_and_fails_a_replay(void
         const char *verdict;
     } rows[] = {
         {"", 0, ALL_WELL},
+        {READ, 0, ALL_WELL},
         {"xx" LATE LATE, 0, ALL_WELL},
         {"xxxx", B_AT_LEAST, ALL_WELL},
         {"xxxx", B_UNKNOWN, ALL_WELL},
@@ -300,6 +311,8 @@ static void a_replay_has_the_order_of_the_file_and_users_read_now_and_then(void 
     assert_int_equal(node->asked[MESSAGE_HISTORY_READ], 4); /* each has read what was there */
     assert_int_equal(seen.marks, 5);                        /* with each sixteenth */
 
+    replay_prepare("xxxx", &(struct replay){.listeners = 5});
+    ended(command("import log --live --devices 2 --format json"), 0, ALL_WELL);
     replay_prepare("xxxx", &(struct replay){.listeners = 5, .miscounted = B_WRONG});
     ended(command("import log --live --devices 2 --format json"), 2, VERDICT(0, 0, 0, 0, 1));
     assert_non_null(strstr(inside.err, "u2 has "));
@@ -335,10 +348,11 @@ static void a_replay_outlasts_what_passes_and_has_no_verdict_after_anything_else
         assert_int_equal(times_in(inside.out, "`missing`"), !rows[i].said);
         assert_int_equal(times_in(inside.err, "not now"), rows[i].said != NULL);
     }
-    replay_prepare("x", &(struct replay){.is_stuck = true});
-    const uint64_t begin_ms = inside.now_ms;
+    replay_prepare("x", &(struct replay){.opening_ms = 55000});
+    ended(command("import log --live --format json"), 0, ALL_WELL);
+    replay_prepare("x", &(struct replay){.opening_ms = 90000});
     ended(command("import log --live"), 2, "only 1 of 3 devices are complete");
-    assert_in_range(inside.now_ms - begin_ms, 60000, 90000);
+
     assert_int_equal(node->asked[MESSAGE_SEND], 0);
 }
 
@@ -411,6 +425,18 @@ static void devices_are_spread_over_users_and_clients(void **state)
     live_devices_close(&devices);
 }
 
+static void no_more_than_128_devices_are_being_linked_at_once(void **state)
+{
+    (void)state;
+    node_renew(&(struct replay){
+        .refused_type = MESSAGE_SYNC, .refusal = ERR_UNLINKED, .refusals = 1, .opening_ms = 90000});
+    devices_open(130, 0);
+    assert_false(live_devices_begin(&devices));
+    assert_true(devices.all[127].session_count == 1 && devices.all[129].session_count == 0);
+    live_devices_close(&devices);
+    json_decref(tool.error);
+}
+
 static void every_tenth_device_is_away_for_a_fifth_of_the_time_each_in_its_way(void **state)
 {
     (void)state;
@@ -473,6 +499,7 @@ int commands_live_tests(void)
         COMMANDS_TEST(a_replay_outlasts_what_passes_and_has_no_verdict_after_anything_else),
         COMMANDS_TEST(a_replay_without_memory_says_so),
         COMMANDS_TEST(devices_are_spread_over_users_and_clients),
+        COMMANDS_TEST(no_more_than_128_devices_are_being_linked_at_once),
         COMMANDS_TEST(every_tenth_device_is_away_for_a_fifth_of_the_time_each_in_its_way),
         COMMANDS_TEST(a_device_keeps_what_each_session_was_told_until_it_is_displaced),
     };

@@ -11,6 +11,7 @@
 
 static struct heard {
     uint32_t refused_type; /* for the conversation b */
+    bool forgets;          /* messages, which it would else have twice when they come again */
     char calls[1024];
 } heard;
 
@@ -61,14 +62,13 @@ static bool writes_note(struct fake_node *fake, const struct message *request,
     if (name == 'b' && request->type == heard.refused_type) {
         return refuse(answer, ERR_NOT_ALLOWED);
     }
-    /* Where something is refused nothing is stored, so that it can be done again. */
     return request->type == MESSAGE_CONVERSATION_GET ||
-           (request->type == MESSAGE_HISTORY_IMPORT && heard.refused_type != 0);
+           (request->type == MESSAGE_HISTORY_IMPORT && heard.forgets);
 }
 
 static void hearing_begin(uint32_t refused_type)
 {
-    LOCKED(heard = (struct heard){.refused_type = refused_type});
+    LOCKED(heard = (struct heard){.refused_type = refused_type, .forgets = refused_type != 0});
     if (node->script != writes_note) {
         conversation_name("a");
         conversation_name("b");
@@ -173,11 +173,13 @@ static void calls_wait_for_room_when_there_are_as_many_or_as_large_ones_as_may_b
 
 static _Atomic unsigned spared;
 
+/* Lesser refusals come after it. */
 static bool cluster_break(struct fake_node *fake, const struct message *request,
                           struct message *answer)
 {
     return request->type == heard.refused_type && fake->asked[request->type] > spared
-               ? refuse(answer, ERR_WRONG_CLUSTER)
+               ? refuse(answer,
+                        fake->asked[request->type] == spared + 1 ? ERR_WRONG_CLUSTER : ERR_INVALID)
                : group_answer(fake, request, answer);
 }
 
@@ -252,9 +254,20 @@ static void only_the_times_of_a_log_are_looked_at_and_what_was_edited_is_not_sen
     hearing_begin(0);
     node->script = pages_note;
     ended(command("verify log"), 2, "3 messages, 1 missing, 8 extra, 0 different");
-    LOCKED(heard.calls[0] = '\0');
+    LOCKED(heard = (struct heard){.forgets = true});
     ended(command("import log"), 0, "");
     was_written("0-56 0-56 49-56 b(x) a(x) a+1 a+1 a:55/55 ");
+
+    /* In an export the time in the id counts, whatever the sender has said. */
+    char id[COLUMBA_ID_TEXT_BYTES];
+    const struct columba_id own = columba_message_id_make(70, 1, "x");
+    columba_id_to_text(&own, id);
+    file_add("copy", "{`conversation`:`a`,`sender`:`x`,`ts_ms`:5,`text`:``,`id`:`%s`}\n", id);
+    LOCKED(heard = (struct heard){0});
+    ended(command("import copy"), 0, "");
+    was_written("69-71 a(x) a+1 a:70/70 ");
+    ended(command("export a"), 0, "`sender`:`x`,`ts_ms`:5,");
+    ended(command("verify copy"), 2, "0 missing, 10 extra, 0 different");
 }
 
 static void lines_of_one_time_are_verified_in_any_order(void **state)

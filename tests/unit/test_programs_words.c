@@ -57,7 +57,7 @@ static void so_are_those_of_secure_and_archive(void **state)
 {
     (void)state;
     static const char *const forms[] = {"secure send a c x", "secure save a u",
-                                        "secure delete a c " SOME_ID, "secure talk a c",
+                                        ("secure delete a c " SOME_ID), "secure talk a c",
                                         "secure remove a c b d"};
     static const char *const options[][2] = {{"--reply-to " SOME_ID, "+----"},
                                              {"--attach f", "+----"},
@@ -146,6 +146,53 @@ static void what_a_command_looks_up_by_the_way_it_reads_as_its_user(void **state
     ended(command("sync alice -d phone"), 0, "see the histories of garden, b\n");
 }
 
+static bool roles_tell(struct fake_node *fake, const struct message *request,
+                       struct message *answer)
+{
+    static struct message_member_row rows[2];
+    (void)fake;
+    for (uint32_t i = 0; i < 2; i++) {
+        const struct slice name = slice_of_text(i ? "bob" : "alice");
+        rows[i] = (struct message_member_row){.user = id_of_name(ID_USER, name),
+                                              .name = name,
+                                              .role = i ? COLUMBA_ROLE_ADMIN : COLUMBA_ROLE_OWNER};
+    }
+    *answer = (struct message){.type = MESSAGE_MEMBERS, .members = {.rows = rows, .row_count = 2}};
+    return request->type == MESSAGE_MEMBERS_READ;
+}
+
+static void no_admin_stands_before_the_owner_in_an_export(void **state)
+{
+    (void)state;
+    node->script = roles_tell;
+    ended(command("export garden"), 0, "`members`:[{`name`:`alice`");
+}
+
+static void each_setting_is_enough_by_itself_also_an_empty_one(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *option;
+        uint32_t set;
+    } rows[] = {{"--draft ''", COLUMBA_INBOX_SET_DRAFT},
+                {"--muted no", COLUMBA_INBOX_SET_MUTED},
+                {"--pinned no", COLUMBA_INBOX_SET_PINNED},
+                {"--archived no", COLUMBA_INBOX_SET_ARCHIVED},
+                {"--accept", COLUMBA_INBOX_SET_ACCEPTED}};
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        uint32_t set;
+        ended(command("inbox-set --user alice --conversation garden %s", rows[i].option), 0, "");
+        LOCKED(set = node->last_choice.choices);
+        assert_int_equal(set, rows[i].set);
+    }
+    ended(command("conversation title garden ''"), 0, "");
+    assert_int_equal(node->asked[MESSAGE_CONVERSATION_SET], 1);
+    ended(command("send --to-user bob x"), 1, "--from is missing");
+    inside.input = "unread";
+    ended(command("send --from alice --to garden -- -x"), 0, "");
+    ended(command("history garden"), 0, "alice: -x\n");
+}
+
 static const char *event_shown(struct columba_session_event event, bool is_json, bool has_keys)
 {
     static const struct columba_envelope none;
@@ -219,6 +266,8 @@ int commands_words_tests(void)
         COMMANDS_TEST(the_error_for_programs_is_the_last_one_with_a_code),
         COMMANDS_TEST(all_columns_and_reactions_of_a_message_are_shown),
         COMMANDS_TEST(what_a_command_looks_up_by_the_way_it_reads_as_its_user),
+        COMMANDS_TEST(no_admin_stands_before_the_owner_in_an_export),
+        COMMANDS_TEST(each_setting_is_enough_by_itself_also_an_empty_one),
         COMMANDS_TEST(rare_events_have_their_lines),
         COMMANDS_TEST(a_row_has_all_that_was_given_for_it),
     };
