@@ -14,7 +14,7 @@
 #define TWICE "t"   /* the second time in another conversation, or the library would know it */
 #define TO_ALL "o"  /* to outsiders too */
 #define LATE "w"    /* to u1 only 40 s after the one before */
-#define READ "r"    /* and an event about it that is no message */
+#define READ "r"    /* likewise, with an event that is no message */
 #define TRAILED "e" /* 2 s later comes one that nobody has sent */
 
 struct sent {
@@ -33,7 +33,7 @@ static struct replay {
     uint64_t opening_ms; /* a device is complete so long after the one before */
     uint64_t begin_ms;
     uint32_t refused_type;
-    unsigned refusals;
+    unsigned spared, refusals;
     enum columba_error refusal;
 
     struct sent sent[SENT_MAX];
@@ -80,7 +80,7 @@ static void send_take(const struct message_send *send)
                         .sender = user_of(id_of_name(ID_USER, content.sender)),
                         .due_ms = before_ms > inside.now_ms ? before_ms : inside.now_ms};
     sent.receivers = text == *LOST ? 0 : text == *TO_ALL ? ~0u : replay.members[sent.conversation];
-    sent.due_ms += text == *LATE ? 40000 : 0;
+    sent.due_ms += text == *LATE || text == *READ ? 40000 : 0;
     replay.texts[strlen(replay.texts)] = text;
     replay.sent[replay.sent_count++] = sent;
     if (text == *TWICE || text == *TRAILED || text == *READ) {
@@ -190,8 +190,9 @@ static bool replay_answer(struct fake_node *fake, const struct message *request,
                           struct message *answer)
 {
     const struct message_conversation_create *create = &request->conversation_create;
-    (void)fake;
-    if (request->type == replay.refused_type && replay.refusals > 0) {
+
+    if (request->type == replay.refused_type && replay.refusals > 0 &&
+        fake->asked[request->type] > replay.spared) {
         replay.refusals--;
         return refuse(answer, replay.refusal);
     }
@@ -266,7 +267,7 @@ static void each_thing_that_a_node_does_wrong_is_counted_and_fails_a_replay(void
         const char *verdict;
     } rows[] = {
         {"", 0, ALL_WELL},
-        {READ, 0, ALL_WELL},
+        {READ "xxx", 0, ALL_WELL},
         {"xx" LATE LATE, 0, ALL_WELL},
         {"xxxx", B_AT_LEAST, ALL_WELL},
         {"xxxx", B_UNKNOWN, ALL_WELL},
@@ -313,6 +314,7 @@ static void a_replay_has_the_order_of_the_file_and_users_read_now_and_then(void 
 
     replay_prepare("xxxx", &(struct replay){.listeners = 5});
     ended(command("import log --live --devices 2 --format json"), 0, ALL_WELL);
+    assert_true(inside.now_ms - replay_seen().begin_ms < 45000); /* nothing more was waited for */
     replay_prepare("xxxx", &(struct replay){.listeners = 5, .miscounted = B_WRONG});
     ended(command("import log --live --devices 2 --format json"), 2, VERDICT(0, 0, 0, 0, 1));
     assert_non_null(strstr(inside.err, "u2 has "));
@@ -331,7 +333,7 @@ static void a_replay_outlasts_what_passes_and_has_no_verdict_after_anything_else
     } rows[] = {
         {MESSAGE_SEND, ERR_RATE_LIMITED, 9, NULL},
         {MESSAGE_MARK_READ, ERR_RATE_LIMITED, 9, NULL},
-        {MESSAGE_SYNC, ERR_INVALID, 1, NULL},
+        {MESSAGE_SYNC, ERR_INVALID, 3, NULL},
         {MESSAGE_DEVICE_UNLINK, ERR_NOT_FOUND, 1, NULL},
         {MESSAGE_SEND, ERR_UNKNOWN_MESSAGE, 1, "sending: UNKNOWN_MESSAGE"},
         {MESSAGE_MARK_READ, ERR_INVALID, 1, "marking as read: INVALID"},
@@ -348,6 +350,13 @@ static void a_replay_outlasts_what_passes_and_has_no_verdict_after_anything_else
         assert_int_equal(times_in(inside.out, "`missing`"), !rows[i].said);
         assert_int_equal(times_in(inside.err, "not now"), rows[i].said != NULL);
     }
+    replay_prepare("x", &(struct replay){.listeners = 5,
+                                         .refused_type = MESSAGE_SYNC,
+                                         .refusal = ERR_UNLINKED,
+                                         .spared = 1,
+                                         .refusals = 1});
+    ended(command("import log --live"), 2, "u1: UNLINKED");
+    assert_int_equal(times_in(inside.err, "\n"), 1);
     replay_prepare("x", &(struct replay){.opening_ms = 55000});
     ended(command("import log --live --format json"), 0, ALL_WELL);
     replay_prepare("x", &(struct replay){.opening_ms = 90000});
@@ -422,7 +431,10 @@ static void devices_are_spread_over_users_and_clients(void **state)
         assert_true(devices.all[i].is_complete && devices.all[i].session_count == 1);
     }
     assert_int_equal(connections_count(), 2);
+    live_devices_leave(&devices);
+    assert_true(devices.all[250].session == NULL && devices.all[250].asking == NULL);
     live_devices_close(&devices);
+    node_settle();
 }
 
 static void no_more_than_128_devices_are_being_linked_at_once(void **state)
@@ -459,6 +471,12 @@ static void every_tenth_device_is_away_for_a_fifth_of_the_time_each_in_its_way(v
         assert_int_equal(user.goodbyes, i % 2);
         assert_int_equal(user.had_cursor, i < 2);
     }
+    devices.all[0].is_lost = true;
+    live_devices_come_and_go(&devices, 19, 100);
+    assert_true(devices.all[0].session != NULL && devices.all[20].session == NULL);
+    TURN_UNTIL(replay_seen().users[10].goodbyes == 2);
+    live_devices_come_and_go(&devices, 100, 100);
+    TURN_UNTIL(devices.all[10].is_complete);
     live_devices_close(&devices);
 }
 

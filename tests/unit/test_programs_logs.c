@@ -104,11 +104,13 @@ static void a_conversation_that_fails_takes_no_other_with_it(void **state)
                     "`read_up_to`:`00000000-0004-7000-8000-000000000001`}]}\n");
     for (size_t i = 0; i < COUNT_OF(rows); i++) {
         hearing_begin(rows[i].refused);
+        node->asked[MESSAGE_CONVERSATION_GET] = 0;
         ended(command("import log --format jsonl"), 2, "");
         assert_string_equal(inside.err, "columba: importing b: NOT_ALLOWED: not now\n");
         assert_string_equal(inside.out, "5 messages in 3 conversations with 3 members; 0 bad "
                                         "lines, 1 conversations failed\n");
         was_written(rows[i].calls);
+        assert_int_equal(node->asked[MESSAGE_CONVERSATION_GET], i == 0 ? 2 : 3);
     }
     assert_int_equal(inside.timeout_ms, 30000);
 }
@@ -116,7 +118,8 @@ static void a_conversation_that_fails_takes_no_other_with_it(void **state)
 static void inboxes_that_are_refused_fail_the_conversations_of_that_call(void **state)
 {
     (void)state;
-    for (unsigned i = 0; i < 499; i++) {
+    log_add("garden", "x", 1, "");
+    for (unsigned i = 0; i < 498; i++) {
         file_add("log", "{`conversation`:`a`,`members`:[`u%u`]}\n", i);
     }
     log_add("a", "x", 1, "");

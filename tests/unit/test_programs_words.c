@@ -193,6 +193,35 @@ static void each_setting_is_enough_by_itself_also_an_empty_one(void **state)
     ended(command("history garden"), 0, "alice: -x\n");
 }
 
+static _Atomic uint32_t limit_asked;
+
+static bool limit_note(struct fake_node *fake, const struct message *request,
+                       struct message *answer)
+{
+    (void)fake;
+    limit_asked = request->type == MESSAGE_INBOX_READ ? request->inbox_read.limit
+                                                      : request->history_read.limit;
+    return refuse(answer, ERR_INVALID);
+}
+
+static void no_more_rows_are_asked_for_than_are_wanted(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *words;
+        uint32_t limit;
+    } rows[] = {{"inbox alice --limit 3", 3},
+                {"inbox alice", COLUMBA_PREVIEWS_MAX},
+                {"history garden -n 5000", COLUMBA_PAGE_MAX_ROWS},
+                {"import log", COLUMBA_PAGE_MAX_ROWS}};
+    log_add("garden", "alice", 1, "");
+    node->script = limit_note;
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        ended(command("%s", rows[i].words), 2, "not now");
+        assert_int_equal(limit_asked, rows[i].limit);
+    }
+}
+
 static const char *event_shown(struct columba_session_event event, bool is_json, bool has_keys)
 {
     static const struct columba_envelope none;
@@ -268,6 +297,7 @@ int commands_words_tests(void)
         COMMANDS_TEST(what_a_command_looks_up_by_the_way_it_reads_as_its_user),
         COMMANDS_TEST(no_admin_stands_before_the_owner_in_an_export),
         COMMANDS_TEST(each_setting_is_enough_by_itself_also_an_empty_one),
+        COMMANDS_TEST(no_more_rows_are_asked_for_than_are_wanted),
         COMMANDS_TEST(rare_events_have_their_lines),
         COMMANDS_TEST(a_row_has_all_that_was_given_for_it),
     };
