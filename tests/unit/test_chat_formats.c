@@ -81,6 +81,8 @@ static void stamps_of_whatsapp_are_read_in_all_their_forms_and_no_others(void **
          {"3/3/24 1:02 - b: y\n4/5/24 1:02 am -",
           "2024-03-03 01:02:00 b: y|2024-04-05 01:02:00 a: x|n 0 whether the day or the month "
           "comes first cannot be told: the month is taken for it\n"},
+         {"3/3/24 1:02 - b: y\n4/4/24 1:02 - c: z\n2024-5-1 1:02 -",
+          "2024-03-03 01:02:00 b: y|2024-04-04 01:02:00 c: z|01:02:00 a: x|"},
          {"2024-5-1 13:02 pm -", NO_BEGIN}, {"2024-5-1 1:02 xm -", NO_BEGIN},
          {"2024-5-1 1:02 px -", NO_BEGIN}, {"2024-5-1 24:00 -", NO_BEGIN},
          {"2024-5-1 1:60 -", NO_BEGIN}, {"2024-5-1 1:02:60 -", NO_BEGIN},

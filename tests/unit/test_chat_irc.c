@@ -154,7 +154,8 @@ static void the_day_of_irc_goes_on_by_marks_and_by_times_that_fall(void **state)
     (void)state;
     ROWS("irc", "23:00 <a> x\n%s\n01:00 <a> y\n",
          {"--- Log closed Mon Jun 03 02:00:00 2024", "23:00:00 a: x|2024-06-03 01:00:00 a: y|"},
-         {"Session Start: Jan x Feb1 2020 Jul 4 2024", "23:00:00 a: x|2024-07-04 01:00:00 a: y|"},
+         {"Session Start: Jan x Feb1 2020 Mar 3 Jul 4 2024",
+          "23:00:00 a: x|2024-07-04 01:00:00 a: y|"},
          {"Session Close: abc 1 2020 Aug 5 2024", "23:00:00 a: x|2024-08-05 01:00:00 a: y|"},
          {"--- Log opened Mon Jun  3 02:00 2024", "23:00:00 a: x|2024-06-03 01:00:00 a: y|"},
          {"2024-06-03 00:30 -!- b", "23:00:00 a: x|2024-06-03 01:00:00 a: y|n 0 an event (a join, "

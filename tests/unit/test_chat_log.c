@@ -583,6 +583,7 @@ static void of_all_that_is_said_of_a_conversation_the_most_holds(void **state)
         id, id, id);
     const struct chat_conversation *b = &log.conversations[0], *c = &log.conversations[1];
     assert_true(b->created_at_ms == 3 && !b->members_are_all && !b->members[0].has_left);
+    assert_true(b->owner == NULL && c->owner == c->members[1].name);
     assert_true(c->created_at_ms == 5 && c->members_are_all && c->member_count == 2);
     assert_true(!c->members[0].has_left && !c->members[0].has_marker && c->members[1].has_marker);
     assert_memory_equal(&c->members[1].marker, &marker, sizeof(marker));
