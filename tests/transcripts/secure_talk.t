@@ -19,7 +19,7 @@ is too long for a message goes in pieces.
 While it waits for lines it prints what comes. No second program is that device meanwhile.
 
   $ mkfifo lines; talk() { command columba secure talk bob garden "$@" <lines >heard 2>&1 & exec 7>lines; }
-  $ talk; printf 'one\nin two ' >&7; eventually grep -q 'bob: one' heard
+  $ talk; printf 'zero\none\nin two ' >&7; eventually grep -q 'bob: one' heard
   $ quietly columba send --from ann --to garden plain; eventually grep -q plain heard
   $ columba secure refused bob
   ! columba: opening this device's keys: IN_USE: ~/share/columba/bob/secure%20terminal.keys: another process has this device open

@@ -13,7 +13,7 @@ static const struct {
     {"import log", false},
     {"verify log", false},
     {"export garden --user alice -o copy", true},
-    {"conversation create garden --by alice --member bob cid", true},
+    {"conversation create garden --by alice --member bob --member cid dan", true},
     {"conversation show garden", false},
     {"conversation members garden --as bob", false},
     {"conversation list alice", false},
@@ -21,7 +21,8 @@ static const struct {
     {"conversation set garden --history start --may-send all --may-add all --retention 1d", false},
     {"conversation leave garden --by bob", false},
     {"members add garden bob --by alice", true},
-    {"send --from alice --to b --mention bob --reply-to " SOME_ID " --expires 1h --type file "
+    {"send --from alice --to b --mention bob --mention cid --reply-to " SOME_ID
+     " --expires 1h --type file "
      "--media-url u x",
      false},
     {"edit x" OF_MESSAGE, false},

@@ -267,6 +267,12 @@ static void rare_events_have_their_lines(void **state)
 static void a_row_has_all_that_was_given_for_it(void **state)
 {
     (void)state;
+    char elements[1024] = "";
+    for (int i = 10; i < 50; i++) {
+        sprintf(elements + strlen(elements), " --set a=%d", i);
+    }
+    ended(command("row put t p s%s", elements), 0, "");
+    ended(command("row get t p s"), 0, " 48, 49\n");
     inside.input = "in";
     ended(command("row put t p r --stdin a --expires 1h"), 0, "");
     ended(command("row get t p r --format json"), 0, "`text`:`in`,`expires_at_ms`:");
