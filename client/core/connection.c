@@ -69,6 +69,7 @@ static void connection_ended(struct client *client, struct connection *connectio
     }
     if (!node_is_ready(client, node)) {
         node_tell(client, node, false);
+        node_choose_entry(client, node);
     }
     if (client->topology == NULL) {
         client->bootstrap_at_ms = client->now_ms;
@@ -155,6 +156,7 @@ static void connection_welcome(struct client *client, struct connection *connect
         return;
     }
     connection_move(connection, CONNECTION_READY);
+    node_choose_entry(client, connection->node);
     connection->node->vote = (struct clock_vote){.is_cast = false};
     time_heard(client, connection->node, 0, welcome->unix_ms);
     connection->failures = 0;

@@ -200,6 +200,8 @@ struct client_node *node_add(struct client *client, struct slice host, uint16_t 
 void nodes_destroy(struct client *client);
 enum columba_error node_welcomed(struct client *client, struct client_node *node,
                                  const struct message_welcome *welcome, struct text *problem);
+/* If the entry in use for this node is not connected and an alias is, they change roles. */
+void node_choose_entry(struct client *client, const struct client_node *node);
 void node_tell(struct client *client, struct client_node *node, bool is_up);
 bool node_is_ready(const struct client *client, const struct client_node *node);
 /* Every node, or this one, has failed often enough to say so. */

@@ -147,6 +147,19 @@ static void nodes_mark_aliases(struct client *client)
     }
 }
 
+void node_choose_entry(struct client *client, const struct client_node *node)
+{
+    if (node->topology_index == TOPOLOGY_NODE_NONE) {
+        return;
+    }
+    uint32_t *chosen = &client->node_of_topology[node->topology_index];
+    const struct client_node *best = node_by_host_id(client, &node->host_id);
+    if (!client_node_is_connected(client, *chosen) && best != NULL && node_is_ready(client, best)) {
+        *chosen = best->index;
+        nodes_mark_aliases(client);
+    }
+}
+
 static enum columba_error spec_fill(const struct message_welcome *welcome, struct memory *memory,
                                     struct topology_spec *out_spec, void **out_block)
 {

@@ -531,6 +531,7 @@ static void a_second_name_of_a_node_is_connected_only_when_it_is_asked_for(void 
     world_create(&world, &config);
     assert_int_equal(world_reach(&world, NULL), COLUMBA_OK);
     assert_int_equal(world_reach(&world, "first.example"), COLUMBA_OK);
+    world_close(&world, 1, "reset");
     world_cut(&world, 0);
     assert_int_equal(connects_within(0, 2 * RECONNECT_MIN_MS), 1);
     assert_int_equal(world_reach(&world, "first.example"), COLUMBA_OK);
@@ -688,11 +689,35 @@ static void a_second_name_of_a_node_gets_no_request_no_vote_and_no_blame(void **
         assert_int_not_equal(world.last_connection, 1);
     }
     world.nodes[0].refuses = world.nodes[1].refuses = true;
+    world_close(&world, 1, "reset");
     world_close(&world, 0, "reset");
     world_cut(&world, 1);
     assert_int_equal(world_do(&world, &ping), ERR_NO_NODE);
     assert_true(world.now_ms < 1000 && strstr(ping.error.text, "example") == NULL);
     world_end(&world);
+}
+
+static void a_second_name_that_is_connected_takes_over_from_a_first_that_is_dead(void **state)
+{
+    (void)state;
+    const struct client_contact contacts[] = {{world_text("10.0.0.1"), CLIENT_PORT_DEFAULT},
+                                              {world_text("first.example"), CLIENT_PORT_DEFAULT}};
+    const struct client_config config = world_config(contacts, 2);
+    for (unsigned dies_before = 0; dies_before <= 1; dies_before++) {
+        struct client_request request = world_send_request(&conversation);
+        world_init(&world, 1);
+        world_create(&world, &config);
+        assert_int_equal(world_reach(&world, NULL), COLUMBA_OK);
+        if (dies_before) {
+            world_close(&world, 0, "reset");
+        }
+        assert_int_equal(world_reach(&world, "first.example"), COLUMBA_OK);
+        world.nodes[0].refuses = true;
+        world_close(&world, 0, "reset");
+        assert_int_equal(world_do(&world, &request), COLUMBA_OK);
+        assert_int_equal(world_reach(&world, "node1"), COLUMBA_OK);
+        world_end(&world);
+    }
 }
 
 static void of_two_names_of_a_node_the_one_that_is_connected_stays(void **state)
@@ -762,6 +787,7 @@ int main(void)
         cmocka_unit_test(a_node_that_is_back_begins_with_a_clean_record),
         cmocka_unit_test(a_node_that_says_anything_is_not_silent_and_is_asked_for_no_sign_of_life),
         cmocka_unit_test(a_second_name_of_a_node_gets_no_request_no_vote_and_no_blame),
+        cmocka_unit_test(a_second_name_that_is_connected_takes_over_from_a_first_that_is_dead),
         cmocka_unit_test(of_two_names_of_a_node_the_one_that_is_connected_stays),
         cmocka_unit_test(a_sentence_that_does_not_fit_is_cut_between_characters),
     };
