@@ -1,5 +1,6 @@
 #include "ring/topology_check.h"
 
+#include "base/utf8.h"
 #include "ring/problem.h"
 
 /* The longest literal: an IPv6 address whose last 32 bits are written as IPv4. */
@@ -15,7 +16,7 @@ static bool name_is_valid(struct slice name)
             return false;
         }
     }
-    return true;
+    return utf8_is_valid(name); /* it goes into JSON */
 }
 
 static bool byte_is_of_literal(uint8_t byte)

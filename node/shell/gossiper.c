@@ -536,7 +536,8 @@ static json_t *value_report(enum gossip_key key, struct slice value)
         snprintf(text, sizeof text, "%" PRIu64, bytes_get_u64_be(value.data));
         return json_string(text);
     }
-    json_t *report = json_stringn((const char *)value.data, value.size);
+    const bool has_zero = memchr(value.data, 0, value.size) != NULL; /* readers refuse it */
+    json_t *report = has_zero ? NULL : json_stringn((const char *)value.data, value.size);
     return report == NULL ? json_string("(not text)") : report;
 }
 

@@ -5,8 +5,12 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "base/utf8.h"
 #include "node/shell/node.h"
 #include "ring/placement.h"
+
+/* Of a version no more is shown. */
+#define VERSION_TEXT_BYTES 61u
 
 json_t *report_text(struct slice text)
 {
@@ -27,10 +31,22 @@ static json_t *load_of(const struct node *node, uint16_t index)
     return gossiper_load(node, index, &bytes) ? json_integer((json_int_t)bytes) : json_null();
 }
 
+/* False: not heard yet. A peer may say any bytes, and JSON takes only UTF-8. */
+static bool version_text(const struct node *node, uint16_t index, char out_text[VERSION_TEXT_BYTES])
+{
+    struct slice heard = gossiper_version(node, index);
+    if (heard.size == 0) {
+        return false;
+    }
+    snprintf(out_text, VERSION_TEXT_BYTES, "%.*s", (int)heard.size, (const char *)heard.data);
+    utf8_hide(out_text);
+    return true;
+}
+
 static json_t *version_of(const struct node *node, uint16_t index)
 {
-    struct slice version = gossiper_version(node, index);
-    return version.size == 0 ? json_null() : report_text(version);
+    char version[VERSION_TEXT_BYTES];
+    return version_text(node, index, version) ? json_string(version) : json_null();
 }
 
 /* Signed: ahead of the others. null where gossip has not brought it yet. */
@@ -182,11 +198,8 @@ static json_t *versions_report(const struct node *node)
 {
     json_t *versions = json_object();
     for (uint16_t i = 0; i < node->topology->node_count; i++) {
-        char version[64];
-        struct slice heard = gossiper_version(node, i);
-        snprintf(version, sizeof version, "%.*s", (int)(heard.size < 60 ? heard.size : 60),
-                 (const char *)heard.data);
-        if (heard.size == 0) {
+        char version[VERSION_TEXT_BYTES];
+        if (!version_text(node, i, version)) {
             continue;
         }
         if (json_object_get(versions, version) == NULL) {

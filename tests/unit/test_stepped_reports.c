@@ -78,6 +78,17 @@ static const char *names_of(const struct replica_set *replicas, const char *befo
     return names;
 }
 
+static void a_version_that_is_no_text_hides_no_node(void **state)
+{
+    (void)state;
+    stepped_cluster(2, 2, "");
+    gossip_state_set(stepped.nodes[1].node->gossiper.gossip, GOSSIP_RACK, slice_of("a\0b", 3));
+    says(1, GOSSIP_RELEASE_VERSION, "9\xff\x1b");
+    await(0, "status", "{'nodes': [{'name': 'node0'}, {'version': '9?\?'}]}");
+    expect(0, "describecluster", "{'versions': {'9?\?': ['node1']}}");
+    expect(0, "gossipinfo", "{'nodes': ['among', {'values': {'rack': '(not text)'}}]}");
+}
+
 static void ranges_and_partitions_are_told_with_the_nodes_that_hold_them(void **state)
 {
     (void)state;
@@ -476,6 +487,7 @@ int test_stepped_reports(void)
 {
     const struct CMUnitTest tests[] = {
         STEPPED_TEST(the_cluster_is_told_by_data_centres_racks_and_versions),
+        STEPPED_TEST(a_version_that_is_no_text_hides_no_node),
         STEPPED_TEST(ranges_and_partitions_are_told_with_the_nodes_that_hold_them),
         STEPPED_TEST(what_store_and_core_have_counted_is_told_under_its_name),
         STEPPED_TEST(a_node_tells_of_its_process_and_its_connections),

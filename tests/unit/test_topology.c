@@ -156,6 +156,11 @@ static void no_keyspace_name(struct ring_cluster *cluster)
     cluster->spec.keyspace.name = slice_of_text("a\nb");
 }
 
+static void name_of_no_text(struct ring_cluster *cluster)
+{
+    cluster->spec.keyspace.name = slice_of_text("a\xff");
+}
+
 static void same_host(struct ring_cluster *cluster)
 {
     cluster->nodes[2].host_id = cluster->nodes[0].host_id;
@@ -272,6 +277,7 @@ static const struct {
     {too_many_nodes, "cluster \"test\" has more than 1024 nodes"},
     {no_cluster_name, "cluster \"\" needs a name of 1 to 64 bytes without control characters"},
     {no_keyspace_name, "keyspace \"a?b\" needs a name of 1 to 64 bytes without control characters"},
+    {name_of_no_text, "keyspace \"a?\" needs a name of 1 to 64 bytes without control characters"},
     {same_host, "nodes \"n0\" and \"n2\" have the same host id"},
     {no_host, "node \"n2\" has no host id"},
     {same_name, "nodes \"n1\" and \"n1\" have the same name"},
