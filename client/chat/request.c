@@ -122,11 +122,16 @@ void chat_create(struct chat *chat, char *name, char *others)
     const char *members[MEMBERS_MAX] = {chat->user, ""};
     size_t count = 1;
     char *rest = NULL;
-    for (char *other = strtok_r(others, ",", &rest); other && count < MEMBERS_MAX;
-         other = strtok_r(NULL, ",", &rest)) {
+    for (char *other = strtok_r(others, ",", &rest); other; other = strtok_r(NULL, ",", &rest)) {
         other += strspn(other, " ");
         for (size_t end = strlen(other); end > 0 && other[end - 1] == ' '; end--) {
             other[end - 1] = '\0';
+        }
+        if (other[0] && count == MEMBERS_MAX) {
+            screen_notice(chat->screen, true, "too many names: at most %u", MEMBERS_MAX - 1);
+            screen_created(chat->screen, NULL);
+            free(name);
+            return;
         }
         if (other[0]) {
             members[count++] = other;

@@ -306,6 +306,27 @@ static void the_chat_makes_a_conversation_in_her_name_or_says_why_not(void **sta
     }
 }
 
+static void the_chat_makes_no_conversation_of_only_some_of_the_names(void **state)
+{
+    (void)state;
+    world.script = members_answer;
+    chat_opens();
+    pass(SECOND);
+    for (size_t count = 999; count <= 1000; count++) {
+        char others[5001];
+        for (size_t i = 0; i < count; i++) {
+            snprintf(others + 5 * i, 6, "u%03zu,", i % 1000);
+        }
+        made[0] = '\0';
+        chat.screen->mode = SCREEN_IN_CREATION;
+        chat_create(&chat, strdup("crowd"), others);
+        settle();
+        assert_int_equal(made[0] != '\0', count == 999);
+        assert_int_equal(chat.screen->mode, SCREEN_IN_TALK);
+    }
+    assert_string_equal(chat.screen->notice, "too many names: at most 999");
+}
+
 static void the_chat_keeps_an_edit_and_the_draft_apart_while_she_is_elsewhere(void **state)
 {
     (void)state;
@@ -501,6 +522,7 @@ int test_store_timed_chat(void)
         CHAT_TEST(the_chat_reaches_what_is_older_than_it_follows),
         CHAT_TEST(the_chat_tells_who_else_is_there_and_how_far_they_are),
         CHAT_TEST(the_chat_makes_a_conversation_in_her_name_or_says_why_not),
+        CHAT_TEST(the_chat_makes_no_conversation_of_only_some_of_the_names),
         CHAT_TEST(the_chat_keeps_an_edit_and_the_draft_apart_while_she_is_elsewhere),
         CHAT_TEST(the_chat_tells_of_one_member_of_none_and_that_the_nodes_refuse),
         CHAT_TEST(the_chat_blocks_nobody_unless_it_knows_whom),
