@@ -49,8 +49,8 @@ static enum columba_error file_check(struct check *check, const char *folder, co
     }
     if (what != NULL) {
         wrong_say(check, what, path);
-        json_object_set_new(check->damaged, name, json_true());
-        return COLUMBA_OK;
+        return json_object_set_new(check->damaged, name, json_true()) == 0 ? COLUMBA_OK
+                                                                           : ERR_NO_MEMORY;
     }
     return error;
 }
@@ -87,7 +87,11 @@ static json_t *ring_names(const json_t *record)
     const json_t *node;
     json_array_foreach(json_object_get(record, "nodes"), i, node)
     {
-        json_array_append(names, json_object_get(node, "name"));
+        json_t *name = json_object_get(node, "name");
+        if (name != NULL && json_array_append(names, name) != 0) {
+            json_decref(names);
+            return NULL;
+        }
     }
     return names;
 }
@@ -111,14 +115,16 @@ static json_t *report_of(struct check *check, const json_t *manifest)
     return json_array_append_new(check->backups, report) == 0 ? report : NULL;
 }
 
-static void manifest_report(struct check *check, const json_t *manifest)
+/* False: no memory. */
+static bool manifest_report(struct check *check, const json_t *manifest)
 {
     json_t *report = report_of(check, manifest);
     const json_t *node = json_object_get(json_object_get(manifest, "record"), "node");
     json_int_t damaged = json_integer_value(json_object_get(report, "damaged"));
-    json_array_append(json_object_get(report, "nodes"), (json_t *)(uintptr_t)node);
     names_remove(json_object_get(report, "lacks"), json_string_value(node));
-    json_object_set_new(report, "damaged", json_integer(damaged + damaged_of(check, manifest)));
+    return json_array_append(json_object_get(report, "nodes"), (json_t *)(uintptr_t)node) == 0 &&
+           json_object_set_new(report, "damaged",
+                               json_integer(damaged + damaged_of(check, manifest))) == 0;
 }
 
 /* ---- one node's ---- */
@@ -146,7 +152,7 @@ static enum columba_error node_check(struct check *check, const char *name)
     const json_t *manifest;
     json_array_foreach(manifests, i, manifest)
     {
-        manifest_report(check, manifest);
+        error = manifest_report(check, manifest) ? error : ERR_NO_MEMORY;
     }
     json_decref(check->damaged);
     json_decref(files);
@@ -180,7 +186,11 @@ static json_t *backups_in_order(const json_t *backups)
     }
     qsort(reports, count, sizeof *reports, older_first);
     for (size_t i = 0; i < count; i++) {
-        json_array_append(list, reports[i]);
+        if (json_array_append(list, reports[i]) != 0) {
+            json_decref(list);
+            list = NULL;
+            break;
+        }
     }
     free(reports);
     return list;

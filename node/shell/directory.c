@@ -225,8 +225,9 @@ static json_t *known_keep(const struct directory_options *options, const json_t 
         char host_text[ID_TEXT_BYTES];
         id_to_text(&topology->nodes[i].host_id, host_text);
         json_t *id = json_object_get(known, host_text);
-        if (id != NULL) {
-            json_object_set(kept, host_text, id);
+        if (id != NULL && json_object_set(kept, host_text, id) != 0) {
+            json_decref(kept);
+            return NULL;
         }
     }
     return kept;
@@ -520,7 +521,10 @@ static enum columba_error peer_remember(struct directory *directory, const char 
         json_object_del(known, host_text);
     } else {
         id_to_text(id, id_text);
-        json_object_set_new(known, host_text, json_string(id_text));
+        if (json_object_set_new(known, host_text, json_string(id_text)) != 0) {
+            json_decref(before);
+            return ERR_NO_MEMORY;
+        }
     }
     enum columba_error error = node_file_write(directory->path, directory->record, why);
     if (error != COLUMBA_OK && before == NULL) {

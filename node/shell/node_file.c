@@ -23,8 +23,14 @@ enum columba_error node_file_read(const char *directory, json_t **out_json,
         snprintf(out_text, NODE_FILE_TEXT_BYTES, "cannot read node.json: %s", strerror(errno));
         return ERR_IO;
     }
+    errno = 0; /* jansson does not tell want of memory from bad syntax */
     json_t *json = json_loadf(file, JSON_REJECT_DUPLICATES, &problem);
+    const bool lacks_memory = json == NULL && errno == ENOMEM;
     fclose(file);
+    if (lacks_memory) {
+        snprintf(out_text, NODE_FILE_TEXT_BYTES, "out of memory");
+        return ERR_NO_MEMORY;
+    }
     if (!json_is_object(json)) {
         json_decref(json);
         snprintf(out_text, NODE_FILE_TEXT_BYTES,

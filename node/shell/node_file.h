@@ -12,7 +12,7 @@
 
 #define NODE_FILE_TEXT_BYTES 256u
 
-/* NULL in out_json: there is none. ERR_IO, ERR_CORRUPT: out_text says why. */
+/* NULL in out_json: there is none. ERR_IO, ERR_CORRUPT, ERR_NO_MEMORY: out_text says why. */
 enum columba_error node_file_read(const char *directory, json_t **out_json,
                                   char out_text[NODE_FILE_TEXT_BYTES]);
 /* ERR_NO_MEMORY, ERR_IO: out_text says why. */

@@ -1,5 +1,6 @@
 #include "node/shell/ring_record.h"
 
+#include <errno.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -83,11 +84,13 @@ enum columba_error ring_record_read(const char *directory, struct ring_record *o
     json_t *file = NULL;
     *out_record = (struct ring_record){0};
     enum columba_error error = node_file_read(directory, &file, out_text);
+    errno = 0;
     if (error == COLUMBA_OK && json_object_get(file, "ring") != NULL &&
         !ring_record_take(file, out_record)) {
-        snprintf(out_text, NODE_FILE_TEXT_BYTES,
-                 "node.json is damaged (ring); bring back a copy of it");
-        error = ERR_CORRUPT;
+        error = errno == ENOMEM ? ERR_NO_MEMORY : ERR_CORRUPT;
+        snprintf(out_text, NODE_FILE_TEXT_BYTES, "%s",
+                 error == ERR_NO_MEMORY ? "out of memory"
+                                        : "node.json is damaged (ring); bring back a copy of it");
     }
     json_decref(file);
     return error;

@@ -25,10 +25,11 @@ struct ring_record {
 
 /* Copies the document. ERR_NO_MEMORY. */
 enum columba_error ring_record_make(struct slice document, struct ring_record *out_record);
-/* That of a data directory, which need not exist. ERR_CORRUPT, ERR_IO: out_text says why. */
+/* That of a data directory, which need not exist. ERR_CORRUPT, ERR_IO, ERR_NO_MEMORY: out_text says
+ * why. */
 enum columba_error ring_record_read(const char *directory, struct ring_record *out_record,
                                     char out_text[NODE_FILE_TEXT_BYTES]);
-/* That in what a node.json says. False: there is none, or no memory. */
+/* That in what a node.json says. False: there is none, or no memory (errno is ENOMEM). */
 bool ring_record_take(const json_t *file, struct ring_record *out_record);
 /* Of a document as hex digits. False: `hex` is NULL or something else, or there is no memory. */
 bool ring_record_of_text(const char *hex, struct ring_record *out_record);

@@ -452,6 +452,24 @@ static void want_of_memory_costs_no_backup_a_file(void **state)
     }
 }
 
+static void want_of_memory_is_no_damage_of_node_json(void **state)
+{
+    (void)state;
+    struct ring_record ring;
+    file_put("data/node.json", "{\"ring\": {\"document\": \"00\"}}");
+    fault_set("malloc", 1, ENOMEM);
+    assert_int_equal(ring_record_read(at("data"), &ring, text), ERR_NO_MEMORY);
+    assert_string_equal(text, "out of memory");
+    json_malloc_t allocate;
+    json_free_t release;
+    json_get_alloc_funcs(&allocate, &release);
+    json_set_alloc_funcs(malloc, free); /* this program's */
+    fault_set("malloc", 1, ENOMEM);
+    const enum columba_error error = ring_record_read(at("data"), &ring, text);
+    json_set_alloc_funcs(allocate, release);
+    assert_int_equal(error, ERR_NO_MEMORY);
+}
+
 static void a_file_that_cannot_be_closed_does_not_get_its_name(void **state)
 {
     (void)state;
@@ -598,6 +616,7 @@ int main(void)
         TEST(one_goes_on_only_with_what_is_still_there),
         TEST(whichever_call_fails_it_is_told_and_no_half_backup_has_a_name),
         TEST(want_of_memory_costs_no_backup_a_file),
+        TEST(want_of_memory_is_no_damage_of_node_json),
         TEST(a_file_that_cannot_be_closed_does_not_get_its_name),
         TEST(a_check_compares_whole_hashes_and_names),
         TEST(neither_a_short_write_nor_descriptor_0_is_a_failure),

@@ -424,6 +424,23 @@ static void a_path_that_is_too_long_names_nothing_rather_than_something_else(voi
     assert_string_equal(path, "");
 }
 
+static void a_check_without_memory_forgets_neither_damage_nor_who_lacks(void **state)
+{
+    (void)state;
+    char whole[1000];
+    put("a", "x", 100, 0);
+    assert_int_equal(rename(at("a/files"), at("a/gone")), 0);
+    snprintf(whole, sizeof whole, "%s", checked(place, 0));
+    assert_like(whole, "OK *damaged:2,*");
+    for (unsigned k = 1; fault_is_due("growth", k, ENOMEM); k++) {
+        const char *said = checked(place, 0);
+        fault_end();
+        if (strstr(said, "NO_MEMORY") == NULL && strstr(seen.wrong, "out of memory") == NULL) {
+            assert_string_equal(said, whole);
+        }
+    }
+}
+
 static void a_check_that_cannot_read_a_file_or_lacks_memory_does_not_call_it_whole(void **state)
 {
     (void)state;
@@ -460,6 +477,7 @@ int test_backup_sets(void)
         TEST(backups_lie_in_the_configured_folder_or_below_it),
         TEST(a_tree_is_counted_and_removed_without_what_its_links_lead_to),
         TEST(a_path_that_is_too_long_names_nothing_rather_than_something_else),
+        TEST(a_check_without_memory_forgets_neither_damage_nor_who_lacks),
         TEST(a_check_that_cannot_read_a_file_or_lacks_memory_does_not_call_it_whole),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

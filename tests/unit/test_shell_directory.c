@@ -44,6 +44,15 @@ __attribute__((visibility("default"))) int rename(const char *from, const char *
     return (int)syscall(SYS_rename, from, to);
 }
 
+/* In front of jansson's: there is no memory for this key. */
+static char failing_key[ID_TEXT_BYTES];
+
+__attribute__((visibility("default"))) int json_object_set_new(json_t *object, const char *key,
+                                                               json_t *value)
+{
+    return json_object_set_new_nocheck(strcmp(key, failing_key) == 0 ? NULL : object, key, value);
+}
+
 static char *place;
 static char text[CONFIG_PROBLEM_BYTES];
 
@@ -472,6 +481,11 @@ static void what_cannot_be_written_down_is_not_remembered_nor_forgotten(void **s
     char beside[DIRECTORY_PATH_BYTES + 16];
     open_as(A, COLUMBA_OK, &directory);
     assert_int_equal(meet(&directory, &host, 1000, false), IDENTITY_FIRST);
+    id_to_text(&other, failing_key);
+    assert_int_equal(directory_meet(&directory, &other, &told,
+                                    &(struct identity_witness){.unix_ms = 5000}, &verdict),
+                     ERR_NO_MEMORY);
+    failing_key[0] = '\0';
     snprintf(beside, sizeof beside, "%s/node.json.new", directory.path);
     assert_int_equal(mkdir(beside, 0700), 0);
     assert_int_equal(directory_forget(&directory, &host), ERR_IO);
@@ -498,6 +512,9 @@ static void with_an_agreed_ring_it_is_kept_and_only_its_nodes_are_remembered(voi
     assert_int_equal(noted("format"), 2);
     directory_close(&directory);
     ring = (struct ring_record){.document = slice_of_text("ring"), .settled = 4};
+    id_to_text(&host, failing_key);
+    open_as(A, ERR_NO_MEMORY, NULL);
+    failing_key[0] = '\0';
     open_as(A, COLUMBA_OK, &directory);
     assert_non_null(known_of(&directory, &host));
     assert_null(known_of(&directory, &gone));
