@@ -292,6 +292,7 @@ static void failures_are_forgotten_with_a_success_and_a_node_whose_disk_broke_gi
     solo_disk_breaks();
     solo_wait(HINT_PAUSE_MS + 10);
     assert_given("2220");
+    assert_true(core_next_deadline_ms(solo.core) > solo.now_ms); /* or it would spin */
 }
 
 static void hints_are_outlived_row_by_row_and_only_by_a_clock_that_has_settled(void **state)

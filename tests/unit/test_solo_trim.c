@@ -253,6 +253,7 @@ static void whatever_is_in_the_way_each_row_goes_and_is_counted_once(void **stat
     solo.now_ms += ROUND_MS;
     solo_wait(10);
     assert_int_equal(solo.reads, 0);
+    assert_true(core_next_deadline_ms(solo.core) > solo.now_ms); /* or it would spin */
 }
 
 static void the_first_round_begins_soon_and_has_a_pause_between_two_users(void **state)

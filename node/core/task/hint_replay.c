@@ -491,5 +491,8 @@ void hint_replay_tick(struct core *core)
 
 uint64_t hint_replay_next_due_ms(const struct core *core)
 {
+    if (core->mode != NODE_SERVING) {
+        return UINT64_MAX;
+    }
     return core->hints.pending == 0 ? UINT64_MAX : core->hints.due_ms;
 }

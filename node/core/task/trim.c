@@ -240,5 +240,8 @@ void trim_tick(struct core *core)
 
 uint64_t trim_next_due_ms(const struct core *core)
 {
+    if (core->mode != NODE_SERVING) {
+        return UINT64_MAX;
+    }
     return core->trim.is_running || core->trim.due_ms == 0 ? UINT64_MAX : core->trim.due_ms;
 }
