@@ -410,6 +410,16 @@ static void what_idle_operations_have_kept_makes_room_for_the_next(void **state)
     op_end(solo.core, ops[0]);
 }
 
+static void a_peer_that_has_nothing_to_write_waits_for_nobody_elses_commit(void **state)
+{
+    (void)state;
+    const struct id club = conversation_of("club");
+    struct message *fanout = fanout_of(user_of("ann"), HAPPENED_ACT, club, club);
+    fanout->fanout.user_count = 0;
+    assert_peer_asked(write_of(PARTITION_CONVERSATION, club, NOTHING), COLUMBA_OK);
+    assert_peer_asked(fanout, COLUMBA_OK);
+}
+
 static void a_task_that_failed_says_why_after_a_start(void **state)
 {
     (void)state;
@@ -451,6 +461,7 @@ int test_solo_machine(void)
         TEST(clients_are_told_how_wrong_the_clock_is_now_and_the_node_itself_is_served),
         TEST(devices_are_served_by_a_quorum_of_where_their_keyspace_is_read),
         TEST(what_idle_operations_have_kept_makes_room_for_the_next),
+        TEST(a_peer_that_has_nothing_to_write_waits_for_nobody_elses_commit),
         TEST(a_task_that_failed_says_why_after_a_start),
         TEST(a_node_is_alive_to_itself_and_does_not_part_if_it_is_to_join_again),
     };

@@ -78,12 +78,12 @@ void batch_wait(struct batch *batch, const struct waiter *waiter)
     *place = *waiter;
     place->batch = batch->open;
     waiters->count++;
+    batch->has_writes = true; /* even if it has none: it ends the wait */
 }
 
 void batch_wait_op(struct batch *batch, struct op *op, op_next *committed)
 {
     COLUMBA_ASSERT(committed != NULL); /* replica_committed calls it */
-    batch->has_writes = true;          /* even if it has none: it ends the wait */
     op->committed = committed;
     batch_wait(batch, &(struct waiter){.kind = WAITER_OP, .to = {.op = op_reference(op)}});
 }

@@ -32,7 +32,6 @@ static void write_conflicts(struct core *core, const struct answer_to *to)
         write_refuse(core, to, ERR_ID_CONFLICT);
         return;
     }
-    core->batch.has_writes = true; /* even if it has none: it ends the wait */
     batch_wait(&core->batch,
                &(struct waiter){.kind = WAITER_WRITE, .to = *to, .is_conflict = true});
 }
