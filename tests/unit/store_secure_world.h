@@ -73,6 +73,14 @@ static inline void person_close(struct person *person)
     *person = (struct person){.client = NULL};
 }
 
+/* The last SYNC of a session that was closed may still be unread, and would move its user's place.
+ * The node reads each connection once in a round; the second answer is of a later one. */
+static inline void node_catches_up(void)
+{
+    ENDS(columba_ping(bob.client, NULL, NULL), OK);
+    ENDS(columba_ping(bob.client, NULL, NULL), OK);
+}
+
 static inline int begin_both(void **state)
 {
     (void)state;

@@ -252,6 +252,7 @@ static void a_device_without_a_group_heeds_a_deletion(void **state)
     ENDS(columba_archive_sync(alice.store, NULL), OK);
     assert_int_equal(columba_archive_key(alice.store, key), COLUMBA_ERROR_OK);
     person_close(&alice);
+    node_catches_up();
     pthread_mutex_lock(&node->lock);
     group_event_count = 0;
     memset(group_devices, 0, sizeof(group_devices));
@@ -520,6 +521,7 @@ static const char *text_from_the_keys(void)
 {
     alice_loses_her_store();
     person_close(&alice);
+    node_catches_up();
     pthread_mutex_lock(&node->lock);
     memset(group_devices, 0, sizeof(group_devices));
     node->script = group_answer;

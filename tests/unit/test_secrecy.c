@@ -335,6 +335,7 @@ static void a_store_leaves_nothing_plain_where_its_device_has_a_group(void **sta
     bob_says("secret");
     alice_sees("secret|");
     alice_loses_her_store();
+    node_catches_up();
     pthread_mutex_lock(&node->lock);
     free(node->rows[--node->row_count].content);
     group_event_count = 0;
