@@ -4,6 +4,10 @@
  */
 #include "store_timed_world.h"
 
+#include <sodium.h>
+
+#include "client/mls/secret_heap.h"
+
 #include "client/store/internal.h"
 
 static unsigned turn; /* each errand that is begun is another one */
@@ -423,6 +427,11 @@ int main(void)
             names[i], i % 2 == 0 ? under_trouble : whichever_write_or_allocation_fails,
             errand_world_begin, world_end, (void *)(uintptr_t)errand};
     }
+    /* The heap of secrets keeps its first region, which is no leak of the test that comes first. */
+    if (sodium_init() < 0) {
+        return 1;
+    }
+    memory_release(mls_guarded_memory(), memory_allocate(mls_guarded_memory(), 1));
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
     failed += test_store_timed_chat();
     failed += test_store_timed_trouble();
