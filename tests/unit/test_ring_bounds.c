@@ -374,7 +374,7 @@ static void each_byte_may_stand_in_an_address_or_a_name_or_not(void **state)
         spec_judged(strchr("0123456789abcdefABCDEF.:", byte) ? NULL : "needs an IPv4 or IPv6");
         node->address = slice_of_text("::1");
         node->datacenter = slice_of(&byte, 1);
-        spec_judged(byte >= ' ' && byte != 0x7f ? NULL : "needs a data centre and a rack");
+        spec_judged(byte >= ' ' && byte < 0x7f ? NULL : "needs a data centre and a rack");
         node->datacenter = slice_of_text("dc2");
     }
 }
