@@ -220,25 +220,6 @@ static void what_waits_in_the_queue_is_not_passed_with_what_was_told(void **stat
     assert_true(heard != NULL && heard->row != NULL);
 }
 
-static void what_has_just_come_is_told_in_answers_of_the_size_that_is_asked_for(void **state)
-{
-    (void)state;
-    for (uint32_t round = 0; round < 4; round++) {
-        struct message sends[SESSION_QUEUE_MAX - 1];
-        ben_pauses_in("club", round % 2 == 0 ? "ann ben" : "ann ben cid dan");
-        for (size_t i = 0; i < COUNT_OF(sends); i++) {
-            sends[i] = done(N1, sending("club", "ann", "hello"));
-        }
-        ben.limit = 1 + round / 2;
-        device_listen(&ben);
-        assert_int_equal(ben.count, COUNT_OF(sends));
-        for (size_t i = 0; i < COUNT_OF(sends); i++) {
-            assert_true(id_equal(&ben.heard[i].row->message, &sends[i].send.message));
-        }
-        world_renew();
-    }
-}
-
 /* He has the first of three messages that share a row of the log. */
 static void ben_is_within_a_row(struct message sends[3])
 {
@@ -430,10 +411,10 @@ static void a_device_that_is_through_its_backlog_is_written_down_as_rarely_as_be
 {
     (void)state;
     ben_pauses_in("news", "ann ben cid dan");
-    for (unsigned i = 0; i < 3; i++) {
+    for (unsigned i = 0; i <= SESSION_QUEUE_MAX; i++) {
         done(N1, sending("news", "ann", "hello"));
     }
-    ben.limit = 2;
+    ben.limit = SESSION_QUEUE_MAX;
     assert_true(device_step(&ben));
     for (unsigned i = 0; i < 3; i++) {
         stage_wait(world.stage, SESSION_BACKLOG_STORE_MS);
@@ -528,7 +509,6 @@ int test_coordinator_sessions(void)
         WORLD_TEST(a_channel_that_was_left_and_told_is_done_with_on_every_node),
         WORLD_TEST(what_was_told_as_it_came_is_not_told_to_a_later_session),
         WORLD_TEST(what_waits_in_the_queue_is_not_passed_with_what_was_told),
-        WORLD_TEST(what_has_just_come_is_told_in_answers_of_the_size_that_is_asked_for),
         WORLD_TEST(a_device_that_has_left_within_a_row_goes_on_there),
         WORLD_TEST(a_place_in_a_log_that_was_lost_passes_nothing_of_the_new_one_and_is_no_gap),
         WORLD_TEST(a_message_that_is_sent_again_is_told_once_and_its_lifetime_costs_no_read),

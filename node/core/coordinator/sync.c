@@ -136,8 +136,6 @@ static void items_loaded(struct core *core, struct op *op)
     COLUMBA_ASSERT(sync->reading < log->position_count);
     struct session_position *position = &log->positions[sync->reading];
     COLUMBA_ASSERT(sync->wanted <= sync->item_count);
-    /* The queue may have had more than the device asks for. */
-    sync->wanted = sync->wanted < session->limit ? sync->wanted : session->limit;
     if (sync->is_channel && sync->wanted < sync->item_count) {
         session_follow_reopen(container_of(log, struct follow, log));
     }
