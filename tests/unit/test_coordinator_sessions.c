@@ -352,6 +352,42 @@ static void columns_count_for_what_an_answer_has_room_for(void **state)
     assert_int_equal(ben.last->row_count, COUNT - 1);
 }
 
+/* With their edits the longest messages have too many bytes; else the limit is too low. */
+static void a_queue_that_fits_no_answer_is_told_whole_though_an_answer_is_lost(void **state)
+{
+    (void)state;
+    for (uint32_t round = 0; round < 6; round++) {
+        const uint32_t limit = round / 2;
+        const struct content content = {.body = filler(limit == 0 ? BODY_MAX_BYTES : 5)};
+        struct message sends[SESSION_QUEUE_MAX];
+        ben_pauses_in("club", round % 2 == 0 ? "ann ben" : "ann ben cid dan");
+        for (size_t i = 0; i < COUNT_OF(sends); i++) {
+            sends[i] = done(N1, sending_content("club", "ann", content));
+            struct message edit = changing(CHANGE_EDIT, &sends[i], "ann");
+            edit.change.content = sends[i].send.content;
+            done(N1, edit);
+        }
+        device_listen(&ben);
+        done(N1, sending("club", "ann", "hold on"));
+        assert_true(device_step(&ben));
+        for (size_t i = 0; i < COUNT_OF(sends); i++) {
+            done(N1, changing(CHANGE_REACTION, &sends[i], "ann"));
+        }
+        ben.limit = limit;
+        ben.count = 0;
+        struct device unheard = ben;
+        assert_true(device_step(&unheard));
+        assert_in_range(unheard.count, 1, COUNT_OF(sends) - 1);
+        device_listen(&ben);
+        for (size_t i = 0; i < unheard.count; i++) {
+            const struct message_sync_event *lost = &unheard.heard[i].event;
+            assert_non_null(device_heard(&ben, lost->kind, &lost->message));
+        }
+        assert_true(ben.count >= COUNT_OF(sends));
+        world_renew();
+    }
+}
+
 static bool loses_fanouts_to_n2(uint16_t node, struct effect *effect)
 {
     return loses_fanouts(node, effect) || effect->send.node != N2;
@@ -516,6 +552,7 @@ int test_coordinator_sessions(void)
         WORLD_TEST(a_device_that_is_back_is_there_at_once),
         WORLD_TEST(reactions_come_as_they_are_from_each_conversation_of_an_answer),
         WORLD_TEST(columns_count_for_what_an_answer_has_room_for),
+        WORLD_TEST(a_queue_that_fits_no_answer_is_told_whole_though_an_answer_is_lost),
         WORLD_TEST(a_busy_device_too_gets_what_its_own_replica_has_missed),
         WORLD_TEST(a_device_that_has_lost_an_answer_is_complete_only_when_it_has_that_again),
         WORLD_TEST(a_device_brings_its_place_in_a_channels_backlog_to_its_next_session),

@@ -122,6 +122,13 @@ static void sync_answer(struct core *core, struct op *op, struct session *sessio
 
 /* ---- events with their bodies ---- */
 
+/* The device has not got all that was taken for it: the log has the rest. */
+static void log_leave_unread(const struct sync *sync)
+{
+    sync->log->unread |= bit_of(sync->reading);
+    sync->log->covered &= (uint16_t)~bit_of(sync->reading);
+}
+
 static void items_loaded(struct core *core, struct op *op)
 {
     struct sync *sync = op->request;
@@ -140,20 +147,19 @@ static void items_loaded(struct core *core, struct op *op)
         session_follow_reopen(container_of(log, struct follow, log));
     }
     if (op->status.error != COLUMBA_OK) {
-        log->unread |= bit_of(sync->reading); /* the queue's are taken: from the log, then */
+        log_leave_unread(sync);
         sync_refuse(core, op, session, op->status.error);
         return;
     }
     log->was_told = true;
-    if (session_log_is_channels(session, log)) {
+    if (sync->is_channel) {
         session->told = container_of(log, struct follow, log);
         memcpy(session->told->before, log->positions,
                log->position_count * sizeof(log->positions[0]));
     }
     if (sync->wanted < sync->item_count) {
         *position = sync->items[sync->wanted].before;
-        log->unread |= bit_of(sync->reading);
-        log->covered &= (uint16_t)~bit_of(sync->reading);
+        log_leave_unread(sync);
         session->is_behind = true;
     } else if (sync->after.sequence >= position->sequence ||
                sync->after.incarnation != position->incarnation) {
@@ -200,6 +206,23 @@ static struct session_position queue_position(struct core *core, bool is_ahead)
                                      .sequence = sequence};
 }
 
+/* They are told all or not at all. No position lies between two of them, and only by its position
+ * does a device show whether an answer has reached it. In the log each has its own. */
+static void queue_loaded(struct core *core, struct op *op)
+{
+    const struct sync *sync = op->request;
+    const struct session *session = sync_session(core, op);
+    if (session == NULL || op->status.error != COLUMBA_OK ||
+        (sync->wanted == sync->item_count && sync->item_count <= session->limit)) {
+        items_loaded(core, op);
+        return;
+    }
+    op_deadline_clear(op);
+    op_phase_next(op);
+    log_leave_unread(sync);
+    sync_next(core, op);
+}
+
 /* All of the log's events that are ready leave the queue: its position is behind them. */
 static void queue_take(struct core *core, struct op *op, struct session *session,
                        struct session_log *log)
@@ -223,13 +246,12 @@ static void queue_take(struct core *core, struct op *op, struct session *session
         if (its != NULL && (i >= ready || its != log)) {
             session->queue[left++] = *event;
         } else if (its != NULL && !session_has_told(core, session, event)) {
-            sync->items[sync->item_count++] =
-                (struct sync_item){.event = *event, .before = log->positions[sync->reading]};
+            sync->items[sync->item_count++] = (struct sync_item){.event = *event};
         }
     }
     COLUMBA_ASSERT(sync->item_count <= ready);
     session->queue_count = left;
-    sync_content_load(core, op, true, items_loaded);
+    sync_content_load(core, op, true, queue_loaded);
 }
 
 /* ---- a replica's log ---- */
@@ -277,7 +299,7 @@ static void page_take(struct core *core, struct op *op, struct session *session,
                                       .is_own = (event.flags & EVENT_IS_OWN) != 0,
                                       .begins_following =
                                           event_begins_following(event.kind, event.flags),
-                                      .is_of_channel = session_log_is_channels(session, sync->log)};
+                                      .is_of_channel = sync->is_channel};
 #ifdef COLUMBA_BUG_cursor_by_clock
         is_had = is_had || message_id_unix_ms(&shown.message) < session->gap_since_ms;
 #endif
@@ -340,8 +362,7 @@ static void log_answered(struct core *core, struct op *op, uint16_t node,
     page_take(core, op, session, &message->log);
     if (sync->item_count > 0) {
         /* The device has nearly all of another replica's from this one, which is read first. */
-        sync_content_load(core, op, is_own || session_log_is_channels(session, sync->log),
-                          items_loaded);
+        sync_content_load(core, op, is_own || sync->is_channel, items_loaded);
         return;
     }
     sync->log->positions[sync->reading] = sync->after;
