@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "base/limits.h"
+#include "client/core/answer.h"
 #include "proto/codec.h"
 #include "tests/sim/host.h"
 
@@ -205,6 +206,24 @@ static void on_opened(void *context, uint64_t connection)
     }
 }
 
+/* What the library would not believe is no answer for an application, however true it is. */
+static void check_answer(struct caller *caller, const struct call *call,
+                         const struct message *answer)
+{
+    const struct slice payload =
+        slice_of(call->bytes + FRAME_HEADER_BYTES, call->size - FRAME_HEADER_BYTES);
+    struct frame frame;
+    struct message question;
+    if (answer->type == MESSAGE_STATUS || frame_header_decode(call->bytes, &frame) != COLUMBA_OK ||
+        codec_decode(frame.type, payload, &caller->arena, &question) != COLUMBA_OK) {
+        return;
+    }
+    const char *problem = answer_problem(&question, answer);
+    if (problem != NULL) {
+        findings_add(&caller->world->findings, "host %u answered with %s", call->host, problem);
+    }
+}
+
 static void take_answer(struct caller *caller, const struct frame *frame,
                         const struct message *answer)
 {
@@ -212,6 +231,7 @@ static void take_answer(struct caller *caller, const struct frame *frame,
     {
         struct call *call = container_of(node, struct call, node);
         if (call->request_id == frame->request_id) {
+            check_answer(caller, call, answer);
             call_end(caller->world, call, answer);
             return;
         }

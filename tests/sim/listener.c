@@ -370,6 +370,29 @@ static void live(struct listener *listener, const struct message_sync_events *an
     rest(listener, random_chance(random, 100) ? SLOW_US : AGAIN_US / 8);
 }
 
+static bool is_at(const struct listener *listener, const struct message_position *place)
+{
+    for (uint32_t i = 0; i < listener->position_count; i++) {
+        const struct message_position *its = &listener->positions[i];
+        if (id_equal(&its->host, &place->host) && id_equal(&its->channel, &place->channel)) {
+            return its->incarnation == place->incarnation && its->sequence == place->sequence &&
+                   its->skip == place->skip;
+        }
+    }
+    return false;
+}
+
+/* If such an answer were lost, the next question would pass for its confirmation. */
+static bool tells_without_moving(const struct listener *listener,
+                                 const struct message_sync_events *answer)
+{
+    bool does = answer->event_count > 0 && happening_about(answer->events[0].kind) != ABOUT_SIGNAL;
+    for (uint32_t i = 0; does && i < answer->position_count; i++) {
+        does = is_at(listener, &answer->positions[i]);
+    }
+    return does;
+}
+
 static void answered(void *context, const struct message *answer)
 {
     struct listener *listener = context;
@@ -385,6 +408,11 @@ static void answered(void *context, const struct message *answer)
         if (listener->must_be_refused) {
             findings_add(&listener->world->findings,
                          "a device of user %u was unlinked, and is answered in a later session",
+                         listener->user);
+        }
+        if (tells_without_moving(listener, &answer->sync_events)) {
+            findings_add(&listener->world->findings,
+                         "a device of user %u is told of events and stays where it was",
                          listener->user);
         }
         if (!listener->world->is_calm) {

@@ -212,6 +212,9 @@ static void queue_loaded(struct core *core, struct op *op)
 {
     const struct sync *sync = op->request;
     const struct session *session = sync_session(core, op);
+#ifdef COLUMBA_BUG_queue_is_told_whatever_its_size
+    session = NULL;
+#endif
     if (session == NULL || op->status.error != COLUMBA_OK ||
         (sync->wanted == sync->item_count && sync->item_count <= session->limit)) {
         items_loaded(core, op);
