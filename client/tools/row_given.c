@@ -25,7 +25,7 @@ static bool is_allocated(const struct row_given *given, const void *memory)
 bool row_bytes_take(const struct row_given *given, const char *text, struct row_bytes *out_bytes)
 {
     size_t size = strlen(text);
-    char *data = malloc(size + 1);
+    char *data = calloc(1, size + 1);
     if (!is_allocated(given, data)) {
         return false;
     }
