@@ -24,6 +24,7 @@ SANITIZED_CPU_SECONDS_MAX = 0.1  # without sanitizers
 NO_JUDGES = (r"package|installed|examples|core_cost|mls_(header|vectors_damaged|constant_time)"
              r"|golden_counters|sim_(usage|.*determinism|seeds|ring_several)"
              r"|cluster_(quickstart|chaos.*)")
+PROGRAMS = "columba", "columbactl", "columbad"
 
 Run = collections.namedtuple("Run", "has_passed reached seconds cpu_seconds")
 
@@ -97,6 +98,8 @@ class Test:
     def state(self):
         """What its measures hold for."""
         files = [pathlib.Path(word) for word in self.command]
+        # Scripts find the programs by themselves, and those hold the mutations' numbers.
+        files += [BUILDS[self.preset] / "bin" / name for name in PROGRAMS]
         return str([self.command, self.variables,
                     [file.stat().st_mtime_ns for file in files if file.is_file()]])
 
