@@ -10,8 +10,9 @@ columba_library(columba_core
         coordinator/act.c coordinator/act_rows.c coordinator/act_rules.c coordinator/act_tell.c coordinator/contact.c coordinator/invitation.c coordinator/maker.c coordinator/throttle.c
         coordinator/admission.c coordinator/attempts.c coordinator/device_row.c coordinator/channel_leave.c coordinator/channel_news.c coordinator/channel_rows.c coordinator/done.c coordinator/fanout.c coordinator/followed.c coordinator/heir.c coordinator/hints.c coordinator/levels.c coordinator/members.c
         coordinator/member_row.c coordinator/members_cache.c coordinator/message_row.c coordinator/pins.c coordinator/position.c coordinator/peer_answer.c coordinator/read.c
-        coordinator/read_activity.c coordinator/read_living.c coordinator/reader.c coordinator/reading.c coordinator/read_merge.c coordinator/register_state.c coordinator/registers.c coordinator/session_logs.c coordinator/settle.c coordinator/shared_read.c coordinator/sync.c coordinator/previews.c coordinator/receipt.c coordinator/watermark.c
-        coordinator/sync_channels.c coordinator/sync_content.c coordinator/sync_store.c coordinator/wide_row.c coordinator/write.c
+        coordinator/read_activity.c coordinator/read_living.c coordinator/reader.c coordinator/reading.c coordinator/read_merge.c coordinator/read_page.c coordinator/register_state.c coordinator/registers.c coordinator/session_logs.c coordinator/settle.c coordinator/shared_read.c coordinator/sync.c coordinator/previews.c coordinator/receipt.c coordinator/watermark.c
+        coordinator/sync_channels.c coordinator/sync_content.c coordinator/sync_log.c
+        coordinator/sync_store.c coordinator/wide_row.c coordinator/write.c
         ${requests}
         task/clean.c task/dispute.c task/gain.c task/garbage.c task/givers.c task/hint_replay.c task/logs_take.c task/mend.c task/peer_change.c task/push.c task/rebuild.c task/reconcile.c task/repair.c task/repair_map.c task/repair_order.c task/settling.c task/streaming.c task/takeover.c task/transfer.c task/trim.c
     LIBS columba_base columba_proto columba_ring columba_store PkgConfig::XXHASH)

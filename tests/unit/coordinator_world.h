@@ -171,6 +171,7 @@ void done_despite_trouble(uint16_t node, struct message request);
 int test_coordinator_acts(void);
 int test_coordinator_channels(void);
 int test_coordinator_devices(void);
+int test_coordinator_excess(void);
 int test_coordinator_node(void);
 int test_coordinator_reads(void);
 int test_coordinator_rows(void);

@@ -570,8 +570,9 @@ int main(void)
         WORLD_TEST(members_are_found_behind_pages_of_such_as_have_left),
     };
     return cmocka_run_group_tests(tests, NULL, NULL) + test_coordinator_acts() +
-           test_coordinator_channels() + test_coordinator_devices() + test_coordinator_node() +
-           test_coordinator_reads() + test_coordinator_rows() + test_coordinator_sessions() +
-           test_coordinator_following() + test_coordinator_steps() + test_coordinator_owners() +
-           test_coordinator_messages() + test_coordinator_replicas() + test_coordinator_races();
+           test_coordinator_excess() + test_coordinator_channels() + test_coordinator_devices() +
+           test_coordinator_node() + test_coordinator_reads() + test_coordinator_rows() +
+           test_coordinator_sessions() + test_coordinator_following() + test_coordinator_steps() +
+           test_coordinator_owners() + test_coordinator_messages() + test_coordinator_replicas() +
+           test_coordinator_races();
 }

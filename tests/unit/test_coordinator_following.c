@@ -319,7 +319,7 @@ static void a_device_that_was_unlinked_is_listed_no_more_and_keeps_no_session(vo
     const struct message list = REQUEST(DEVICES_READ, .devices_read.user = request.user);
     done(N1, REQUEST(SYNC, .sync = {request.user, id_of_number(1), .session = 1}));
     world.page_rows = 1;
-    assert_true(told(N1, list)->devices.more);
+    assert_false(told(N1, list)->devices.more);
     world.page_rows = 0;
     done(N1, REQUEST(DEVICE_UNLINK, .device_unlink = {request.user, request.device}));
     assert_answered(ERR_UNLINKED, N3, asking(&ben));

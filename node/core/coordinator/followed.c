@@ -2,7 +2,7 @@
 
 #include "base/assert.h"
 #include "base/cursor.h"
-#include "node/core/coordinator/read.h"
+#include "node/core/coordinator/read_page.h"
 #include "node/core/state.h"
 
 bool followed_row_show(const struct packed_row *packed, struct followed_row *out_row)
@@ -47,7 +47,7 @@ void followed_read(struct core *core, struct op *op, const struct id *user, stru
         query.begin = clustering_behind(behind, begin);
     }
     struct partition partition = partition_user(&core->cluster, user);
-    read_start(core, op, &partition, &query, level, next);
+    read_page_start(core, op, &partition, &query, level, next);
 }
 
 void followed_read_one(struct core *core, struct op *op, const struct id *user,

@@ -3,7 +3,7 @@
 #include "base/assert.h"
 #include "node/core/coordinator/act_rules.h"
 #include "node/core/coordinator/levels.h"
-#include "node/core/coordinator/read.h"
+#include "node/core/coordinator/read_page.h"
 #include "node/core/state.h"
 
 bool heir_is_needed(const struct act *act)
@@ -85,7 +85,7 @@ static void page_ask(struct core *core, struct op *op)
                                  .limit_rows = PAGE_MAX_ROWS,
                                  .limit_bytes = PAGE_MAX_BYTES};
     struct partition partition = partition_conversation(&core->cluster, &act->conversation);
-    read_start(core, op, &partition, &query, level_reads(core, &act->conversation), page_read);
+    read_page_start(core, op, &partition, &query, level_reads(core, &act->conversation), page_read);
 }
 
 void heir_look(struct core *core, struct op *op, op_next *next)

@@ -7,7 +7,7 @@
 #include "node/core/coordinator/levels.h"
 #include "node/core/coordinator/member_row.h"
 #include "node/core/coordinator/message_row.h"
-#include "node/core/coordinator/read.h"
+#include "node/core/coordinator/read_page.h"
 #include "node/core/coordinator/reading.h"
 #include "node/core/state.h"
 #include "proto/content.h"
@@ -271,7 +271,7 @@ static void page_ask(struct core *core, struct op *op, const struct packed_row *
         query.begin = slice_of(begin, sizeof(begin));
     }
     struct partition partition = partition_conversation(&core->cluster, &load->conversation);
-    read_start(core, op, &partition, &query, load->level, page_read);
+    read_page_start(core, op, &partition, &query, load->level, page_read);
 }
 
 /* The page's last row; false: it has none. */

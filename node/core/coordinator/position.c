@@ -1,6 +1,7 @@
 #include "node/core/coordinator/position.h"
 
 #include "base/assert.h"
+#include "base/bytes.h"
 #include "base/cursor.h"
 #include "node/core/machine/partition.h"
 
@@ -59,14 +60,21 @@ void position_confirmed(struct slice confirmed, const struct id *host,
 {
     struct reader reader = reader_of(confirmed);
     reader_u64(&reader);
-    while (reader_left(&reader) > 0) {
+    while (reader_left(&reader) >= POSITION_BYTES) {
         struct id its = reader_id(&reader);
         struct session_position position = {.incarnation = reader_u64(&reader)};
         position.sequence = reader_u64(&reader);
         position.skip = reader_u32(&reader);
-        if (!reader.failed && id_equal(&its, host)) {
+        if (id_equal(&its, host)) {
             *out_position = position;
             return;
         }
     }
+}
+
+uint64_t position_from(struct slice confirmed)
+{
+    const bool is_there = confirmed.size % POSITION_BYTES == 2 * sizeof(uint64_t);
+    return is_there ? bytes_get_u64_be(confirmed.data + confirmed.size - sizeof(uint64_t))
+                    : UINT64_MAX;
 }

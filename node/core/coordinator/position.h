@@ -2,7 +2,8 @@
  * How far a device has got in the logs of some hosts: as it says with a question, and as its row
  * has it.
  *
- *   confirmed  [stamp u64]([host 16][incarnation u64][sequence u64][skip u32])*
+ *   confirmed  [stamp u64]([host 16][incarnation u64][sequence u64][skip u32])*, and of a channel
+ *              that it is not done with [follow.from u64]
  */
 #ifndef COLUMBA_NODE_CORE_COORDINATOR_POSITION_H
 #define COLUMBA_NODE_CORE_COORDINATOR_POSITION_H
@@ -11,6 +12,8 @@
 #include "node/core/machine/cluster.h"
 #include "node/core/replica/follow.h"
 #include "proto/message.h"
+
+#define POSITION_BYTES (ID_BYTES + 8u + 8u + 4u)
 
 bool position_is(const struct session_position *a, const struct session_position *b);
 /* The log's i-th replica. */
@@ -27,5 +30,7 @@ struct session_position position_told(const struct message_sync *request, const 
 /* How far a row says that its device has got in this host's log. Untouched: not a word of it. */
 void position_confirmed(struct slice confirmed, const struct id *host,
                         struct session_position *out_position);
+/* From which act on a row says that its device is to be told; UINT64_MAX: it does not. */
+uint64_t position_from(struct slice confirmed);
 
 #endif

@@ -7,7 +7,6 @@
 #include "node/core/machine/answer.h"
 #include "node/core/machine/mail.h"
 #include "node/core/machine/partition.h"
-#include "node/core/replica/log_rows.h"
 #include "node/core/replica/signal.h"
 #include "node/core/state.h"
 
@@ -24,7 +23,8 @@ static void log_begin(struct sync *sync, struct session *session, struct session
     sync->is_channel = session_log_is_channels(session, log);
     if (sync->is_channel) {
         const struct follow *follow = container_of(log, struct follow, log);
-        sync->from = follow->is_in ? follow->version : 0;
+        sync->from = follow->is_in ? follow->from : 0;
+        sync->came = follow->is_in ? follow->version : 0;
         sync->until = follow->is_in ? UINT64_MAX : follow->version;
     }
 }
@@ -259,73 +259,6 @@ static void queue_take(struct core *core, struct op *op, struct session *session
 
 /* ---- a replica's log ---- */
 
-static uint32_t log_events_count(const struct message_log *log)
-{
-    struct log_rows_reader reader;
-    struct log_rows_event event;
-    uint32_t count = 0;
-    log_rows_begin(&reader, log->packed);
-    while (count < SYNC_EVENTS_MAX && log_rows_next(&reader, &event)) {
-        count++;
-    }
-    return count;
-}
-
-static struct session_position position_before(const struct message_log *log,
-                                               const struct log_rows_event *event)
-{
-    COLUMBA_ASSERT(event->sequence > 0); /* log_rows_are_valid */
-    return (struct session_position){
-        .incarnation = log->incarnation, .sequence = event->sequence - 1, .skip = event->place};
-}
-
-/* The page's events that the device has not got; sync->after is where it is when it has them. */
-static void page_take(struct core *core, struct op *op, struct session *session,
-                      const struct message_log *log)
-{
-    struct sync *sync = op->request;
-    COLUMBA_ASSERT(sync->reading < sync->log->position_count);
-    struct session_position was = sync->log->positions[sync->reading];
-    bool is_same = was.incarnation == log->incarnation && !sync->query.only_end;
-    COLUMBA_ASSERT(session->limit > 0 && session->limit <= SYNC_EVENTS_MAX);
-    struct log_rows_reader reader;
-    struct log_rows_event event;
-    bool is_cut = false;
-    sync->after =
-        (struct session_position){.incarnation = log->incarnation, .sequence = log->up_to};
-    log_rows_begin(&reader, log->packed);
-    while (log_rows_next(&reader, &event)) {
-        bool is_had = is_same && event.sequence == was.sequence + 1 && event.place < was.skip;
-        struct session_event shown = {.conversation = event.conversation,
-                                      .message = event.message,
-                                      .kind = event.kind,
-                                      .is_own = (event.flags & EVENT_IS_OWN) != 0,
-                                      .begins_following =
-                                          event_begins_following(event.kind, event.flags),
-                                      .is_of_channel = sync->is_channel};
-#ifdef COLUMBA_BUG_cursor_by_clock
-        is_had = is_had || message_id_unix_ms(&shown.message) < session->gap_since_ms;
-#endif
-        if (is_had || session_has_told(core, session, &shown)) {
-            continue;
-        }
-        if (sync->item_count == session->limit) {
-            sync->after = position_before(log, &event);
-            is_cut = true;
-            break;
-        }
-        sync->items[sync->item_count++] =
-            (struct sync_item){.event = shown, .before = position_before(log, &event)};
-    }
-    if (is_cut || log->more) {
-        sync->log->unread |= bit_of(sync->reading);
-        session->is_behind = true;
-    } else {
-        sync->log->covered |= bit_of(sync->reading);
-        session_log_read_to_end(core, session, sync->log);
-    }
-}
-
 static void log_failed(struct core *core, struct op *op, enum columba_error error)
 {
     struct sync *sync = op->request;
@@ -353,7 +286,7 @@ static void log_answered(struct core *core, struct op *op, uint16_t node,
         log_failed(core, op, error);
         return;
     }
-    if (!items_make(op, log_events_count(&message->log))) {
+    if (!items_make(op, sync_log_count(&message->log))) {
         sync->log->unread |= bit_of(sync->reading);
         sync_refuse(core, op, session, ERR_NO_MEMORY);
         return;
@@ -362,7 +295,7 @@ static void log_answered(struct core *core, struct op *op, uint16_t node,
 #ifdef COLUMBA_BUG_log_read_before_listening
     session->queue_count = is_own ? 0 : session->queue_count;
 #endif
-    page_take(core, op, session, &message->log);
+    sync_log_take(core, sync, session, &message->log);
     if (sync->item_count > 0) {
         /* The device has nearly all of another replica's from this one, which is read first. */
         sync_content_load(core, op, is_own || sync->is_channel, items_loaded);
@@ -390,36 +323,16 @@ static void log_is_silent(struct core *core, struct op *op)
     sync_next(core, op);
 }
 
-/* Rows that may hold something of later than when the user came into the channel, and than when the
- * device was linked, where that is all that is known of the log; whatever the nodes' clocks say. */
-static uint64_t rows_since_ms(const struct sync *sync, const struct session_position *from)
-{
-    uint64_t since_ms = sync->is_channel ? hlc_unix_ms(sync->from) : 0;
-    if (from->incarnation == 0 && from->sequence != UINT64_MAX && from->sequence > since_ms) {
-        since_ms = from->sequence;
-    }
-    return since_ms > 2 * CLOCK_WRONG_MS ? since_ms - 2 * CLOCK_WRONG_MS : 0;
-}
-
 static void log_ask(struct core *core, struct op *op, struct session *session,
                     struct session_log *log, unsigned position)
 {
     struct sync *sync = op->request;
     struct partition owner = partition_user(&core->cluster, &log->owner);
     uint16_t node = partition_node(&core->cluster, &owner, position);
-    const struct session_position *from = &log->positions[position];
     COLUMBA_ASSERT(position < log->position_count && (log->unread & bit_of(position)) != 0);
     log_begin(sync, session, log);
     sync->reading = (uint8_t)position;
-    sync->query = (struct message_log_read){.topology_version = core->cluster.topology->version,
-                                            .user = log->owner,
-                                            .device = session->device,
-                                            .session = session->number,
-                                            .incarnation = from->incarnation,
-                                            .after = from->sequence,
-                                            .only_end = from->incarnation == 0 &&
-                                                        from->sequence == UINT64_MAX,
-                                            .since_ms = rows_since_ms(sync, from)};
+    sync->query = sync_log_query(core, sync, session);
     log->unread &= (uint16_t)~bit_of(position);
     if (node == core->config.self) {
         session_queue_forget(session, log);
@@ -688,6 +601,7 @@ void sync_begin(struct core *core, struct op *op, const struct message_sync *req
     struct session *session =
         op_keep(op, request->name, &sync->name) ? session_take(core, op, request) : NULL;
     if (session == NULL) {
+        core->counters.overloaded++;
         sync_refuse(core, op, NULL, ERR_OVERLOADED);
         return;
     }

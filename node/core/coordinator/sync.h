@@ -48,6 +48,7 @@ struct sync {
     bool is_channel; /* of a channel is told what happened … */
     uint64_t from;   /* … from this act on, by which the user came */
     uint64_t until;  /* … and before this one, by which it left */
+    uint64_t came;   /* the last time; before that the user may have been out */
     uint64_t members_version;
     uint8_t reading;      /* … and that of which replica: a position */
     struct slice brought; /* the positions that the device came with, while its row is read */
@@ -55,9 +56,11 @@ struct sync {
     struct sync_item *items;
     uint32_t item_count;
     uint32_t wanted;                  /* items [0, wanted) have what they need */
+    uint32_t reach;                   /* for those from here on nothing is read any more */
     struct message_history_row *rows; /* the messages that they are about */
     uint32_t row_count;
-    size_t content_bytes;
+    size_t content_bytes; /* of the wanted ones */
+    size_t read_bytes;    /* of all messages that were read */
     bool with_messages;
     struct reader_times times; /* of the conversation whose changed messages were read last */
     struct slice packed;       /* those messages, while the times are looked up */
@@ -78,6 +81,14 @@ void sync_tick(struct core *core);
 /* When a parked session's time is over; UINT64_MAX: none is. */
 uint64_t sync_next_due_ms(const struct core *core);
 
+/* For the next page of the log that is being read. */
+struct message_log_read sync_log_query(const struct core *core, const struct sync *sync,
+                                       const struct session *session);
+/* The most items that the page makes. */
+uint32_t sync_log_count(const struct message_log *log);
+/* The page's events that the device has not got; sync->after is where it is when it has them. */
+void sync_log_take(struct core *core, struct sync *sync, struct session *session,
+                   const struct message_log *log);
 /* What the items are about, as many as an answer takes; then content_done with op->status. The
  * device may have the messages, or ask for them: then only changes are looked up. */
 void sync_content_load(struct core *core, struct op *op, bool with_messages, op_next *done);

@@ -42,6 +42,10 @@ static void positions_take(struct core *core, const struct sync *sync, struct se
         }
         follow->positions[i] = told.incarnation != 0 && is_further(&told, &known) ? told : known;
     }
+    if (!is_new(sync, session)) {
+        const uint64_t from = position_from(confirmed);
+        follow->from = from < follow->from ? from : follow->from;
+    }
     follow->is_done = !follow->is_in && (confirmed.size == 0 ||
                                          follow->positions[0].sequence == SESSION_POSITION_DONE);
 }
@@ -64,9 +68,6 @@ static bool row_take(struct core *core, const struct sync *sync, struct session 
                      const struct followed_row *row)
 {
     bool is_users = id_is_zero(&row->device);
-    if (is_users && session->follow_count >= core->config.followed_max) {
-        done_forget(core, session, false); /* all their rows were seen */
-    }
     if (is_users && !session_follow(core, session, &row->channel, row->version, row->is_in)) {
         return false;
     }

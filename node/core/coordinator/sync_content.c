@@ -21,6 +21,8 @@
 #define SYNC_CONTENT_BYTES PAGE_MAX_BYTES
 /* Beside them, for each event: ids, numbers, and a change's record. */
 #define SYNC_EVENT_BYTES (CHANGE_RECORD_MAX_BYTES + 128u)
+/* When so much was read for one answer, it ends with the next event. */
+#define SYNC_READ_BYTES (2u * SYNC_CONTENT_BYTES)
 #define KEY_BYTES (1u + ID_BYTES)
 
 _Static_assert(SYNC_CONTENT_BYTES + SYNC_EVENTS_MAX * SYNC_EVENT_BYTES + 64u * KIB <=
@@ -129,11 +131,12 @@ static bool message_take(const struct core *core, struct op *op, const struct pa
     return !is_told || row_keep(op, &sync->rows[sync->row_count - 1]);
 }
 
-/* The session may not have heard of the leaving yet; the member's row has. */
+/* The session may not have heard of the leaving yet, and keeps no earlier stays; the member's row
+ * has both. */
 static bool change_is_outside(const struct sync *sync, const struct group *group, uint64_t stamp)
 {
     const struct reader_times *times = &sync->times;
-    if (sync->is_channel && times_are_known(sync, group) && !times->is_in) {
+    if (sync->is_channel && times_are_known(sync, group) && (!times->is_in || stamp < sync->came)) {
         return !times->is_known || !reading_includes(times->windows, stamp) ||
                is_outside(sync, stamp);
     }
@@ -189,7 +192,7 @@ static void row_came(struct sync *sync, const struct packed_row *packed, const s
 static bool group_next(const struct sync *sync, struct group *out_group)
 {
     const struct sync_item *next = NULL;
-    for (uint32_t i = sync->wanted; i < sync->item_count; i++) {
+    for (uint32_t i = sync->wanted; i < sync->reach; i++) {
         const struct sync_item *item = &sync->items[i];
         if (item->awaits == TABLE_CHANGE || (item->awaits != 0 && next == NULL)) {
             next = item;
@@ -205,14 +208,41 @@ static bool group_next(const struct sync *sync, struct group *out_group)
     return next != NULL;
 }
 
+/* Nothing is read beyond the next `count` items of the group. */
+static void reach_limit(struct sync *sync, const struct group *group, uint32_t count)
+{
+    for (uint32_t i = sync->wanted; i < sync->reach; i++) {
+        if (is_of_group(&sync->items[i], group) && count-- == 0) {
+            sync->reach = i;
+        }
+    }
+}
+
+/* Messages are read newest first and told oldest first: where they are large, a page is full of
+ * those for which the answer has no room. The next one asks for no more than fitted. */
+static void messages_count(struct sync *sync, const struct group *group, size_t bytes,
+                           uint32_t row_count)
+{
+    sync->read_bytes += bytes;
+    if (sync->read_bytes > SYNC_READ_BYTES) {
+        uint32_t next = sync->wanted;
+        while (next < sync->reach && sync->items[next++].awaits == 0) {
+        }
+        sync->reach = next;
+    } else if (bytes > SYNC_CONTENT_BYTES / 2) {
+        reach_limit(sync, group, row_count);
+    }
+}
+
 static void rows_take(struct core *core, struct op *op, const struct group *group,
                       struct slice packed, bool more)
 {
     struct sync *sync = op->request;
     struct packed_reader reader;
     struct packed_row row;
+    uint32_t row_count = 0;
     packed_reader_init(&reader, packed);
-    while (packed_reader_next(&reader, &row)) {
+    for (; packed_reader_next(&reader, &row); row_count++) {
         bool is_taken = group->table == TABLE_MESSAGE ? message_take(core, op, &row, group)
                                                       : record_take(op, &row, group);
         if (!is_taken) {
@@ -227,7 +257,9 @@ static void rows_take(struct core *core, struct op *op, const struct group *grou
             sync->items[i].awaits = 0; /* it is not there; whoever shows it has to ask */
         }
     }
-    if (sync->is_channel && group->table == TABLE_CHANGE) {
+    if (group->table == TABLE_MESSAGE) {
+        messages_count(sync, group, packed.size, row_count);
+    } else if (sync->is_channel) {
         /* A message is judged by times that were read after it: the user may leave in between. */
         sync->times = (struct reader_times){.is_known = false};
     }
@@ -287,7 +319,7 @@ static bool are_since(const struct sync *sync, struct slice packed)
     bool are = reader_rows_are_as_sent(packed);
     packed_reader_init(&reader, packed);
     while (are && packed_reader_next(&reader, &row)) {
-        are = sent_stamp(&row) >= sync->from;
+        are = sent_stamp(&row) >= sync->came;
     }
     return are;
 }
@@ -314,11 +346,11 @@ static void members_version_read(struct core *core, struct op *op)
     }
     bool is_in = follow != NULL && sync->members_version != 0 &&
                  follow->seen_version == sync->members_version;
-    if (is_in && group.table == TABLE_CHANGE) {
+    if (is_in && group.table == TABLE_CHANGE && sync->from == sync->came) {
         rows_take(core, op, &group, sync->packed, sync->packed_more);
         return;
     }
-    if (is_in && are_since(sync, sync->packed)) {
+    if (is_in && group.table == TABLE_MESSAGE && are_since(sync, sync->packed)) {
         sync->times = (struct reader_times){
             .conversation = group.conversation, .is_known = true, .is_in = true};
         rows_take(core, op, &group, sync->packed, sync->packed_more);
@@ -372,7 +404,7 @@ static struct slice group_keys(struct core *core, const struct sync *sync,
 {
     uint8_t *keys = effects_allocate(&core->effects, sync->item_count * (size_t)KEY_BYTES);
     uint32_t count = 0;
-    for (uint32_t i = 0; keys != NULL && i < sync->item_count; i++) {
+    for (uint32_t i = 0; keys != NULL && i < sync->reach; i++) {
         if (is_of_group(&sync->items[i], group)) {
             uint8_t *key = keys + (size_t)count++ * KEY_BYTES;
             key[0] = ID_BYTES;
@@ -398,8 +430,8 @@ static struct slice group_keys(struct core *core, const struct sync *sync,
 /* Counts the first items that have what they need. True: no more of them fit an answer. */
 static bool wanted_count(struct sync *sync)
 {
-    COLUMBA_ASSERT(sync->wanted <= sync->item_count);
-    while (sync->wanted < sync->item_count && sync->items[sync->wanted].awaits == 0) {
+    COLUMBA_ASSERT(sync->wanted <= sync->reach && sync->reach <= sync->item_count);
+    while (sync->wanted < sync->reach && sync->items[sync->wanted].awaits == 0) {
         size_t bytes = sync->content_bytes + sync->items[sync->wanted].row_bytes;
         if (bytes > SYNC_CONTENT_BYTES && sync->wanted > 0) {
             return true;
@@ -457,7 +489,8 @@ void sync_content_load(struct core *core, struct op *op, bool with_messages, op_
     sync->content_done = done;
     sync->with_messages = with_messages;
     sync->wanted = 0;
-    sync->content_bytes = 0;
+    sync->reach = sync->item_count;
+    sync->content_bytes = sync->read_bytes = 0;
     sync->row_count = 0;
     sync->times = (struct reader_times){.is_known = false};
     sync->rows = op_allocate(op, (sync->item_count + 1) * sizeof(*sync->rows));

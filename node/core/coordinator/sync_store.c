@@ -14,8 +14,7 @@
 #include "node/core/state.h"
 #include "node/store/row.h"
 
-#define POSITION_BYTES (ID_BYTES + 8u + 8u + 4u)
-#define CONFIRMED_MAX_BYTES (8u + REPLICAS_MAX * POSITION_BYTES)
+#define CONFIRMED_MAX_BYTES (8u + REPLICAS_MAX * POSITION_BYTES + 8u)
 /* Beside the values: what packing a row of so few cells takes. */
 #define ROW_BYTES 256u
 _Static_assert(FOLLOWED_MAX + 1u <= WRITE_MAX_ROWS &&
@@ -142,10 +141,12 @@ void sync_device_load(struct core *core, struct op *op, op_next *done)
 
 /* ---- written ---- */
 
-static struct slice confirmed_make(struct core *core, const struct session_log *log, bool is_done,
-                                   uint8_t *buffer)
+/* `follow`: NULL: the log is the user's. */
+static struct slice confirmed_make(struct core *core, const struct session_log *log,
+                                   const struct follow *follow, uint8_t *buffer)
 {
     COLUMBA_ASSERT(log->position_count <= REPLICAS_MAX);
+    const bool is_done = follow != NULL && follow->is_done;
     struct writer writer = writer_of(buffer, CONFIRMED_MAX_BYTES);
     writer_u64(&writer, hlc_next(&core->hlc, core->unix_ms));
     for (unsigned i = 0; i < log->position_count; i++) {
@@ -154,6 +155,9 @@ static struct slice confirmed_make(struct core *core, const struct session_log *
         writer_u64(&writer, position->incarnation);
         writer_u64(&writer, is_done ? SESSION_POSITION_DONE : position->sequence);
         writer_u32(&writer, position->skip);
+    }
+    if (follow != NULL && !is_done) {
+        writer_u64(&writer, follow->from);
     }
     COLUMBA_ASSERT(!writer.failed);
     return writer_done(&writer);
@@ -180,7 +184,7 @@ static struct slice row_make(struct core *core, const struct session *session, s
     row_writer_init(&row, buffer, size);
     row_writer_cell(&row,
                     &(struct cell){.column = COLUMN_POSITION_CONFIRMED,
-                                   .value = confirmed_make(core, &session->log, false, confirmed)});
+                                   .value = confirmed_make(core, &session->log, NULL, confirmed)});
     row_writer_cell(&row, &(struct cell){.column = COLUMN_POSITION_SEEN,
                                          .value = seen_make(core, session, is_there, seen)});
     if (name.size > 0) {
@@ -211,9 +215,9 @@ static void channel_pack(struct core *core, const struct session *session,
     memcpy(clustering, follow->log.owner.bytes, ID_BYTES);
     memcpy(clustering + ID_BYTES, session->device.bytes, ID_BYTES);
     row_writer_init(&row, buffer, sizeof(buffer));
-    row_writer_cell(&row, &(struct cell){.column = COLUMN_FOLLOWED_CONFIRMED,
-                                         .value = confirmed_make(core, &follow->log,
-                                                                 follow->is_done, confirmed)});
+    row_writer_cell(&row,
+                    &(struct cell){.column = COLUMN_FOLLOWED_CONFIRMED,
+                                   .value = confirmed_make(core, &follow->log, follow, confirmed)});
     COLUMBA_ASSERT(!row.writer.failed);
     packed_row_write(packed, &(struct packed_row){.table = TABLE_FOLLOWED,
                                                   .clustering = slice_of(clustering, 2 * ID_BYTES),

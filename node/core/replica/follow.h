@@ -4,8 +4,8 @@
  * elsewhere, for those who follow it.
  *
  * A follow is one session's place in one channel. It is found by the session and, as events come,
- * by the channel. One that the user has left is read up to there; then it stays, so that an older
- * event which comes late does not begin it anew.
+ * by the channel. One that the user has left is read up to there; then it stays while there is
+ * room, so that an older event which comes late does not begin it anew.
  */
 #ifndef COLUMBA_NODE_CORE_REPLICA_FOLLOW_H
 #define COLUMBA_NODE_CORE_REPLICA_FOLLOW_H
@@ -47,7 +47,9 @@ struct follow {
     struct session *session;
     struct list in_session;
     struct list in_bucket;
-    uint64_t version;      /* of the act by which the user is in the channel, or is not */
+    uint64_t version; /* of the act by which the user is in the channel, or is not */
+    uint64_t
+        from; /* … by which it came, for the first stay that the device may lack something of */
     uint64_t seen_version; /* of the channel's members, when the user was last seen among them */
     bool is_in;
     bool is_done;   /* the user has left, and the device has what came before */

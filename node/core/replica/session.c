@@ -241,24 +241,63 @@ void session_unfollow(struct core *core, struct session *session, struct follow 
     follow_remove(&core->sessions.follows, core->memory, follow);
 }
 
+/* A channel of which nothing is left to tell gives up its place. */
+static bool follow_room_make(struct core *core, struct session *session)
+{
+    if (session->follow_count < core->config.followed_max) {
+        return true;
+    }
+    list_for_each(at, &session->follows)
+    {
+        struct follow *follow = container_of(at, struct follow, in_session);
+        if (follow->is_done) {
+            session_unfollow(core, session, follow);
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Once half of the node's are taken, a user gets no greater share of follows than of sessions. */
+static bool user_may_follow(const struct sessions *sessions, const struct id *user)
+{
+    if (sessions->follows.count < sessions->follows.max / 2) {
+        return true;
+    }
+    uint32_t count = 0;
+    for (const struct session *session = session_of_user(sessions, user, NULL); session != NULL;
+         session = session_of_user(sessions, user, session)) {
+        count += session->follow_count;
+    }
+    return count < SESSIONS_OF_USER_MAX * FOLLOWS_PER_SESSION;
+}
+
 bool session_follow(struct core *core, struct session *session, const struct id *channel,
                     uint64_t version, bool is_in)
 {
     struct follow *follow = follow_find(&session->follows, channel);
-    if (follow == NULL && session->follow_count >= core->config.followed_max) {
+    if (follow == NULL && !follow_room_make(core, session)) {
         session->has_unfollowed = session->has_unfollowed || is_in;
         return true;
     }
     if (follow == NULL) {
+        if (!user_may_follow(&core->sessions, &session->user)) {
+            return false;
+        }
         struct partition log = partition_user(&core->cluster, channel);
         follow = follow_create(&core->sessions.follows, core->memory, session, &session->follows,
                                channel, log.replicas->count);
         if (follow == NULL) {
             return false;
         }
+        follow->from = version;
         session->follow_count++;
         COLUMBA_ASSERT(session->follow_count <= FOLLOWED_MAX);
         COLUMBA_ASSERT(session->follow_count <= core->sessions.follows.count);
+    }
+    if (is_in && (follow->is_done ? version > follow->version : version < follow->from)) {
+        follow->from = version;
+        follow->has_moved = true;
     }
     if (version > follow->version) {
         follow->version = version;

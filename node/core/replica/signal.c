@@ -34,7 +34,9 @@ static struct signal *signal_make(struct core *core, const struct message_tell *
         *signal = (struct signal){.conversation = tell->conversation,
                                   .kind = (uint8_t)tell->kind,
                                   .from_size = (uint16_t)tell->from.size};
-        memcpy(signal->from, tell->from.data, tell->from.size);
+        if (tell->from.size > 0) {
+            memcpy(signal->from, tell->from.data, tell->from.size);
+        }
         core->sessions.signal_count++;
     }
     return signal;

@@ -6,82 +6,137 @@
  * that row was written: both are a quorum's word, and good to a minute or two.
  */
 #include "node/core/coordinator/device_row.h"
-#include "node/core/coordinator/read.h"
+#include "node/core/coordinator/read_page.h"
 #include "node/core/machine/answer.h"
 #include "node/core/request/begin.h"
-#include "node/core/request/page.h"
 #include "node/core/request/table.h"
 #include "node/core/state.h"
 
-static bool device_show(const struct packed_row *packed, void *out_row)
+/* Unlinked devices keep their rows, so the linked ones may be on any page. */
+struct listing {
+    struct id user;
+    struct id after;
+    enum message_type answer;
+    struct message_device *devices;
+    uint32_t count;
+    bool more; /* than an answer takes */
+};
+
+/* Who has gone without a word is there until too much time has passed. False: no memory. */
+static bool device_take(const struct core *core, struct op *op, const struct packed_row *packed)
 {
+    struct listing *listing = op->request;
     struct device_row row;
+    id_from_slice(packed->clustering, &listing->after);
     if (!device_row_show(packed, &row) || !device_is_linked(&row)) {
-        return false;
+        return true;
     }
-    *(struct message_device *)out_row = (struct message_device){
-        .device = row.device, .name = row.name, .seen_ms = row.seen_ms, .is_online = row.is_there};
-    return true;
+    if (listing->count == PAGE_MAX_ROWS) {
+        listing->more = true;
+        return true;
+    }
+    struct message_device *device = &listing->devices[listing->count++];
+    *device = (struct message_device){.device = row.device,
+                                      .seen_ms = row.seen_ms,
+                                      .is_online = row.is_there &&
+                                                   core->unix_ms < row.seen_ms + DEVICE_AWAY_MS};
+    return op_keep(op, row.name, &device->name);
 }
 
-/* Who has gone without a word is there until too much time has passed. */
-static void devices_judge(const struct core *core, struct message_device *devices, uint32_t count)
+/* False: no memory. */
+static bool page_take(const struct core *core, struct op *op)
 {
-    for (uint32_t i = 0; i < count; i++) {
-        devices[i].is_online =
-            devices[i].is_online && core->unix_ms < devices[i].seen_ms + DEVICE_AWAY_MS;
+    struct listing *listing = op->request;
+    struct packed_reader reader;
+    struct packed_row row;
+    if (listing->devices == NULL) {
+        uint32_t most = op->read->more ? PAGE_MAX_ROWS : op->read->row_count;
+        listing->devices = op_allocate(op, most * sizeof(*listing->devices));
+    }
+    bool is_taken = listing->devices != NULL;
+    packed_reader_init(&reader, op->read->packed);
+    while (is_taken && packed_reader_next(&reader, &row)) {
+        is_taken = device_take(core, op, &row);
+    }
+    return is_taken;
+}
+
+static struct message_presence presence_of(const struct listing *listing)
+{
+    struct message_presence presence = {.seen_ms = 0};
+    for (uint32_t i = 0; i < listing->count; i++) {
+        const struct message_device *device = &listing->devices[i];
+        presence.is_online = presence.is_online || device->is_online;
+        presence.seen_ms = device->seen_ms > presence.seen_ms ? device->seen_ms : presence.seen_ms;
+    }
+    return presence;
+}
+
+static void listing_reply(struct core *core, struct op *op)
+{
+    const struct listing *listing = op->request;
+    struct message *message = effects_message(&core->effects, listing->answer);
+    if (message == NULL) {
+        op_refuse(core, op, ERR_NO_MEMORY, NULL);
+        return;
+    }
+    if (listing->answer == MESSAGE_PRESENCE) {
+        message->presence = presence_of(listing);
+    } else {
+        message->devices = (struct message_devices){
+            .rows = listing->devices, .row_count = listing->count, .more = listing->more};
+    }
+    op_reply(core, op, message);
+    op_end(core, op);
+}
+
+static void page_ask(struct core *core, struct op *op);
+
+static void page_read(struct core *core, struct op *op)
+{
+    const struct listing *listing = op->request;
+    if (op->status.error != COLUMBA_OK) {
+        op_finish(core, op);
+    } else if (!page_take(core, op)) {
+        op_refuse(core, op, ERR_NO_MEMORY, NULL);
+    } else if (op->read->more && !listing->more) {
+        page_ask(core, op);
+    } else {
+        listing_reply(core, op);
     }
 }
 
-static void rows_read(struct core *core, struct op *op, const struct id *user, op_next *next)
+static void page_ask(struct core *core, struct op *op)
 {
+    const struct listing *listing = op->request;
+    uint8_t begin[ID_BYTES + 1] = {0}; /* with the zero: the first key behind an id */
     struct message_read query = {
         .table = TABLE_POSITION, .limit_rows = PAGE_MAX_ROWS, .limit_bytes = PAGE_MAX_BYTES};
-    struct partition partition = partition_user(&core->cluster, user);
-    read_start(core, op, &partition, &query, cluster_device_level(&core->cluster, user), next);
+    if (listing->devices != NULL) {
+        memcpy(begin, listing->after.bytes, ID_BYTES);
+        query.begin = slice_of(begin, sizeof(begin));
+    }
+    struct partition partition = partition_user(&core->cluster, &listing->user);
+    read_page_start(core, op, &partition, &query,
+                    cluster_device_level(&core->cluster, &listing->user), page_read);
 }
 
-static void devices_read(struct core *core, struct op *op)
+static void listing_begin(struct core *core, const struct event *event, const struct id *user,
+                          enum message_type answer)
 {
-    struct page page;
-    if (page_make(core, op, MESSAGE_DEVICES, sizeof(struct message_device), device_show, &page)) {
-        devices_judge(core, page.rows, page.row_count);
-        page.message->devices = (struct message_devices){
-            .rows = page.rows, .row_count = page.row_count, .more = page.more};
-        page_reply(core, op, &page);
+    struct op *op = request_begin(core, event, 0, sizeof(struct listing));
+    if (op != NULL) {
+        *(struct listing *)op->request = (struct listing){.user = *user, .answer = answer};
+        page_ask(core, op);
     }
 }
 
 void request_devices_read(struct core *core, const struct event *event)
 {
-    struct op *op = request_begin(core, event, 0, 0);
-    if (op != NULL) {
-        rows_read(core, op, &event->request.message->devices_read.user, devices_read);
-    }
-}
-
-static void presence_read(struct core *core, struct op *op)
-{
-    struct page page;
-    if (!page_make(core, op, MESSAGE_PRESENCE, sizeof(struct message_device), device_show, &page)) {
-        return;
-    }
-    const struct message_device *devices = page.rows;
-    struct message_presence presence = {.seen_ms = 0};
-    devices_judge(core, page.rows, page.row_count);
-    for (uint32_t i = 0; i < page.row_count; i++) {
-        presence.is_online = presence.is_online || devices[i].is_online;
-        presence.seen_ms =
-            devices[i].seen_ms > presence.seen_ms ? devices[i].seen_ms : presence.seen_ms;
-    }
-    page.message->presence = presence;
-    page_reply(core, op, &page);
+    listing_begin(core, event, &event->request.message->devices_read.user, MESSAGE_DEVICES);
 }
 
 void request_presence_read(struct core *core, const struct event *event)
 {
-    struct op *op = request_begin(core, event, 0, 0);
-    if (op != NULL) {
-        rows_read(core, op, &event->request.message->presence_read.user, presence_read);
-    }
+    listing_begin(core, event, &event->request.message->presence_read.user, MESSAGE_PRESENCE);
 }

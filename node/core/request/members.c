@@ -6,7 +6,7 @@
 #include "node/core/coordinator/admission.h"
 #include "node/core/coordinator/levels.h"
 #include "node/core/coordinator/member_row.h"
-#include "node/core/coordinator/read.h"
+#include "node/core/coordinator/read_page.h"
 #include "node/core/machine/answer.h"
 #include "node/core/request/begin.h"
 #include "node/core/request/page.h"
@@ -85,8 +85,8 @@ static void rows_ask(struct core *core, struct op *op, uint32_t limit_rows)
         .table = TABLE_MEMBER, .limit_rows = limit_rows, .limit_bytes = PAGE_MAX_BYTES};
     page_begin_after(&query, &asked->after, begin);
     struct partition partition = partition_conversation(&core->cluster, &asked->conversation);
-    read_start(core, op, &partition, &query, level_for_reading(core, op, &asked->conversation),
-               members_read);
+    read_page_start(core, op, &partition, &query, level_for_reading(core, op, &asked->conversation),
+                    members_read);
 }
 
 static void page_start(struct core *core, struct op *op)
