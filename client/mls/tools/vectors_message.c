@@ -248,7 +248,7 @@ static bool protect_again(struct vector_case *v, struct protection *p, enum mls_
             struct mls_secret_step step;
             enum mls_ratchet_kind kind =
                 type == MLS_CONTENT_APPLICATION ? MLS_RATCHET_APPLICATION : MLS_RATCHET_HANDSHAKE;
-            VECTOR_EXPECT(v, mls_secret_tree_find(p->tree, 1, kind, 3, &step) == MLS_OK);
+            passed = mls_secret_tree_find(p->tree, 1, kind, 3, &step) == MLS_OK && passed;
             struct mls_private_seal seal = {
                 .sender_data_secret = vector_hex(v, v->json, "sender_data_secret").data,
                 .key = step.key,

@@ -103,9 +103,9 @@ static bool reload(struct vector_case *v, struct passive *client)
     if (same) {
         same = slice_equal(mls_buffer_done(&blob), mls_buffer_done(&again));
         mls_buffer_clear(&again);
-        mls_group_destroy(client->group);
-        client->group = loaded;
     }
+    mls_group_destroy(client->group);
+    client->group = loaded;
     mls_buffer_clear(&blob);
     VECTOR_EXPECT(v, same);
     return true;
