@@ -9,10 +9,9 @@ columba_library(columba_mls
             welcome.c welcome_make.c
     LIBS columba_base PkgConfig::SODIUM)
 
-columba_program(columba-mls-vectors
-    SOURCES tools/vectors.c tools/vectors_crypto.c tools/vectors_message.c tools/vectors_passive.c
-            tools/vectors_tree.c
-    LIBS columba_mls PkgConfig::JANSSON)
+set(checker tools/vectors.c tools/vectors_crypto.c tools/vectors_message.c tools/vectors_passive.c
+    tools/vectors_tree.c)
+columba_program(columba-mls-vectors SOURCES ${checker} LIBS columba_mls PkgConfig::JANSSON)
 columba_program(columba-mls-peer SOURCES tools/peer.c LIBS columba_mls PkgConfig::JANSSON)
 
 set(COLUMBA_SHARED ${CMAKE_SOURCE_DIR}/../shared)
@@ -21,10 +20,21 @@ if(COLUMBA_TESTS)
         COMMAND ${CMAKE_SOURCE_DIR}/tests/mls/vectors $<TARGET_FILE:columba-mls-vectors>
                 ${COLUMBA_SHARED}/vectors ${CMAKE_SOURCE_DIR}/docs/ENCRYPTION.md)
     set_tests_properties(mls_vectors PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 120)
-    add_test(NAME mls_vectors_damaged
-        COMMAND ${CMAKE_SOURCE_DIR}/tests/mls/vectors_damaged $<TARGET_FILE:columba-mls-vectors>
-                ${COLUMBA_SHARED}/vectors)
-    set_tests_properties(mls_vectors_damaged PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 300)
+    # LeakSanitizer needs nothing of a program but to be loaded first.
+    find_library(LEAK_SANITIZER liblsan.so.0)
+    if(LEAK_SANITIZER AND NOT COLUMBA_SANITIZE)
+        set(leaks_found ENVIRONMENT COLUMBA_PRELOAD=${LEAK_SANITIZER})
+    endif()
+    add_executable(mls_vectors_faulty ${checker} ${CMAKE_SOURCE_DIR}/tests/mls/faulty.c)
+    target_link_libraries(mls_vectors_faulty PRIVATE columba_options columba_mls PkgConfig::JANSSON)
+    target_compile_options(mls_vectors_faulty PRIVATE -O0 -include tests/mls/faulty.h)
+    foreach(part keys messages trees clients files)
+        add_test(NAME mls_vectors_damaged_${part}
+            COMMAND ${CMAKE_SOURCE_DIR}/tests/mls/vectors_damaged $<TARGET_FILE:columba-mls-vectors>
+                    $<TARGET_FILE:mls_vectors_faulty> ${COLUMBA_SHARED}/vectors ${part})
+        set_tests_properties(mls_vectors_damaged_${part} PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 300
+            ${leaks_found})
+    endforeach()
     if(NOT COLUMBA_SANITIZE)
         add_test(NAME mls_header
             COMMAND ${CMAKE_SOURCE_DIR}/tests/mls/header ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR}
@@ -33,7 +43,7 @@ if(COLUMBA_TESTS)
     endif()
     add_test(NAME mls_peer
         COMMAND ${CMAKE_SOURCE_DIR}/tests/mls/peer $<TARGET_FILE:columba-mls-peer>)
-    set_tests_properties(mls_peer PROPERTIES TIMEOUT 120)
+    set_tests_properties(mls_peer PROPERTIES TIMEOUT 120 ${leaks_found})
     add_test(NAME mls_interop
         COMMAND ${CMAKE_SOURCE_DIR}/tests/mls/interop $<TARGET_FILE:columba-mls-peer>
                 ${COLUMBA_SHARED}/peers ${CMAKE_BINARY_DIR}/peers)

@@ -21,7 +21,7 @@ LONG_SECONDS_MAX = 120
 LONG_CPU_SECONDS = 3  # as a rule
 SANITIZED_CPU_SECONDS_MAX = 0.1  # without sanitizers
 # They are about the build or about the tests, or the same as others at greater length.
-NO_JUDGES = (r"package|installed|examples|core_cost|mls_(header|vectors_damaged|constant_time)"
+NO_JUDGES = (r"package|installed|examples|core_cost|mls_(header|constant_time)"
              r"|golden_counters|sim_(usage|.*determinism|seeds|ring_several)"
              r"|cluster_(quickstart|chaos.*)")
 
