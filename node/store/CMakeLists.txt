@@ -36,12 +36,14 @@ columba_unit_test(union LIBS columba_store)
 columba_unit_test(scan LIBS columba_store_locked
     SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/test_scan_edges.c)
 columba_unit_test(file_cipher LIBS columba_store_files)
-columba_unit_test(engine_memory LIBS columba_store_locked)
+columba_unit_test(engine_memory LIBS columba_store_locked
+    -Wl,--wrap=pthread_rwlock_init,--wrap=pthread_rwlock_rdlock,--wrap=pthread_rwlock_wrlock
+    -Wl,--wrap=pthread_rwlock_unlock)
 columba_unit_test(engine LIBS ${engine_libs} LABELS threads)
 if(COLUMBA_ROCKSDB)
     columba_unit_test(engine_rocksdb LIBS columba_store_rocksdb)
     columba_unit_test(rocksdb_waits LIBS columba_store_rocksdb)
-    columba_unit_test(write_rate LIBS columba_store_rocksdb)
+    columba_unit_test(write_rate LIBS columba_store_rocksdb -Wl,--wrap=nanosleep)
     columba_unit_test(durable_mark LIBS columba_store_rocksdb)
     columba_unit_test(engine_encrypted LIBS columba_store_rocksdb)
     columba_unit_test(engine_log LIBS columba_store_rocksdb)
@@ -54,9 +56,11 @@ if(COLUMBA_ROCKSDB)
     endif()
     columba_unit_test(engine_grown LIBS columba_store_rocksdb)
     columba_unit_test(engine_kept LIBS columba_store_rocksdb)
-    columba_unit_test(engine_room LIBS columba_store_rocksdb)
+    columba_unit_test(engine_room LIBS columba_store_rocksdb
+        -Wl,--wrap=rocksdb_upkeep_use,--wrap=rocksdb_upkeep_allow,--wrap=rocksdb_upkeep_compact)
     columba_unit_test(engine_unreadable LIBS columba_store_rocksdb ${COLUMBA_FAULTY_CALLS}
         SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/call_faults.c
+            ${CMAKE_SOURCE_DIR}/tests/unit/test_engine_edges.c
             ${CMAKE_SOURCE_DIR}/tests/unit/test_engine_faults.c)
 endif()
 

@@ -115,6 +115,7 @@ static inline bool flip_is_noticed(const char *path, off_t at, int bits)
     return error == ERR_CORRUPT || result.damaged > 0;
 }
 
+int test_engine_edges(void);
 int test_engine_faults(void);
 
 #endif

@@ -205,6 +205,23 @@ static void whole_check(void)
     assert_false(flip_is_noticed(path_of("*.sst"), 0, 0));
 }
 
+static void upkeep(void)
+{
+    versions_write(2, DEEP_VERSIONS);
+    assert_int_equal(row_get(2), COLUMBA_OK);
+}
+
+static void idle_upkeep(void)
+{
+    assert_int_equal(engine->table->flush(engine), COLUMBA_OK);
+    assert_int_equal(engine->table->snapshot(engine, "/dev/null/x", text), ERR_IO);
+}
+
+static void refused_check(void)
+{
+    assert_true(flip_is_noticed(path_of("*.log"), FILE_HEADER_BYTES + 6, 4));
+}
+
 /* What leaks grows in all rounds but those few in which another thread gives something back. */
 static void keeps_no_memory(void (*work)(void), unsigned times)
 {
@@ -340,6 +357,16 @@ static void deep_rows_are_noted_once_among_others_and_with_keys_that_fit(void **
     deep_rows_clear(&rows);
 }
 
+static void nor_do_upkeep_and_a_check_that_is_refused_keep_any(void **state)
+{
+    (void)state;
+    store_make(&keys);
+    keeps_no_memory(idle_upkeep, 4);
+    keeps_no_memory(upkeep, 2);
+    engine->table->close(engine);
+    keeps_no_memory(refused_check, 1);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, make_directory, remove_directory)
 
 int test_engine_faults(void)
@@ -356,6 +383,7 @@ int test_engine_faults(void)
         TEST(a_check_of_files_reads_as_much_as_it_says_or_fails),
         TEST(each_read_of_damage_counts_and_only_one_that_may_wait_passes_over_it),
         TEST(deep_rows_are_noted_once_among_others_and_with_keys_that_fit),
+        TEST(nor_do_upkeep_and_a_check_that_is_refused_keep_any),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

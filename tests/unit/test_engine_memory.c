@@ -3,11 +3,14 @@
 #include "rows.h"
 
 #include <stdlib.h>
+#include <errno.h>
+#include <pthread.h>
 
 #include "base/memory.h"
 #include "node/store/engine.h"
 #include "node/store/id_bound.h"
 #include "node/store/key.h"
+#include "wrap.h"
 
 /* A heap that counts what is out and fails the n-th allocation from now (0: never). */
 struct failing_memory {
@@ -454,6 +457,120 @@ static void a_lock_hands_on_what_is_asked_and_what_goes_wrong(void **state)
     assert_true(locked->table->flush(locked) == ERR_IO && locked->table->sync(locked) == ERR_IO);
 }
 
+static char locks[64]; /* r and w: it is taken; a full stop: it is given back */
+static int lock_refusal;
+
+static void lock_note(const char *what)
+{
+    strncat(locks, what, sizeof locks - 1 - strlen(locks));
+}
+
+WRAP(int, pthread_rwlock_init, (pthread_rwlock_t * lock, const pthread_rwlockattr_t *kind))
+{
+    return lock_refusal != 0 ? lock_refusal : __real_pthread_rwlock_init(lock, kind);
+}
+
+WRAP(int, pthread_rwlock_rdlock, (pthread_rwlock_t * lock))
+{
+    lock_note("r");
+    return __real_pthread_rwlock_rdlock(lock);
+}
+
+WRAP(int, pthread_rwlock_wrlock, (pthread_rwlock_t * lock))
+{
+    lock_note("w");
+    return __real_pthread_rwlock_wrlock(lock);
+}
+
+WRAP(int, pthread_rwlock_unlock, (pthread_rwlock_t * lock))
+{
+    lock_note(".");
+    return __real_pthread_rwlock_unlock(lock);
+}
+
+static enum columba_error snapshot_note(struct engine *engine, const char *directory,
+                                        char *out_text)
+{
+    lock_note(directory);
+    strcpy(out_text, engine->table->snapshot == snapshot_note ? "inner" : "");
+    return ERR_IO;
+}
+
+static void behind_a_lock_what_changes_it_is_alone_and_what_reads_it_is_not(void **state)
+{
+    static struct engine_table noting;
+    struct engine *inner = *state;
+    char text[ENGINE_TEXT_MAX_BYTES] = "what was said before, which is longer than any of its own";
+    inner->table->snapshot(inner, "", text);
+    assert_string_equal(text, "an engine in memory has nothing on the disk");
+    noting = *inner->table;
+    noting.snapshot = snapshot_note;
+    noting.log = &(struct engine_log_table){0};
+    inner->table = &noting;
+    struct engine *locked = *state = engine_locked_open(inner);
+    const struct engine_table *table = locked->table;
+    assert_null(table->log); /* its calls would go past the lock */
+    locks[0] = '\0';
+    engine_memory_fail_commit(inner, 1);
+    put(locked, "a", "1", false);
+    table->sync(locked);
+    table->flush(locked);
+    assert_int_equal(table->compact(locked, NULL), ERR_IO);
+    table->forget(locked, 0);
+    assert_string_equal(locks, "w.w.w.w.w.w.");
+    locks[0] = '\0';
+    table->get(locked, SPACE_LOCAL, TIER_ALL, slice_of_text("a"), NULL, NULL);
+    assert_holds(locked, "");
+    table->stats(locked, &(struct engine_stats){0});
+    table->is_full(locked, 0);
+    table->failure(locked, text);
+    assert_string_equal(text, "a commit failed");
+    table->damage(locked, &(struct engine_damage){0});
+    assert_int_equal(table->snapshot(locked, "/copy", text), ERR_IO);
+    assert_string_equal(text, "inner");
+    assert_string_equal(locks, "r.r.r.r.r.r.r/copy.");
+    lock_refusal = ENOMEM;
+    assert_null(engine_locked_open(engine_memory_open(&heap.memory))); /* which is closed */
+    lock_refusal = 0;
+}
+
+static void a_batch_grows_seldom_and_every_figure_counts_its_own(void **state)
+{
+    struct engine *engine = *state;
+    struct engine_batch *batch = engine->table->batch_create(engine);
+    struct engine_stats stats = {.rows_flattened = 9};
+    heap.fail_in = 6;
+    for (unsigned round = 0; round < 2; round++) {
+        engine->table->batch_clear(batch);
+        assert_int_equal(engine->table->batch_bytes(batch), 0);
+        for (uint16_t i = 0; i < 3000; i++) {
+            engine->table->batch_put(batch, slice_of(&(uint16_t){i % 300}, 2),
+                                     slice_of_text("abc"));
+        }
+    }
+    heap.fail_in = 0;
+    engine_memory_fail_commit(engine, 1);
+    engine_memory_fail_commit(engine, 3);
+    for (unsigned k = 1; k <= 3; k++) {
+        assert_int_equal(engine->table->commit(engine, batch, false), k < 3 ? COLUMBA_OK : ERR_IO);
+    }
+    engine->table->batch_destroy(batch);
+    assert_true(engine->table->sync(engine) == ERR_IO && engine_memory_unsynced(engine) == 2);
+    engine->table->stats(engine, &stats);
+    const struct engine_stats expected = {.bytes_on_disk = 1500,
+                                          .bytes_in_memory = 1500,
+                                          .keys_estimate = 300,
+                                          .commits = 2,
+                                          .rows_written = 6000};
+    assert_memory_equal(&stats, &expected, sizeof stats);
+    engine_memory_crash(engine, 0);
+    engine->table->stats(engine, &stats);
+    assert_true(stats.keys_estimate == 0 && stats.bytes_in_memory == 0 && heap.blocks == 1);
+    put(engine, "a", "1", false);
+    assert_true(engine->table->compact(engine, NULL) == COLUMBA_OK &&
+                engine_memory_unsynced(engine) == 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -475,6 +592,8 @@ int main(void)
             a_quarter_of_a_maps_entries_are_short_cuts_and_it_serves_again_when_cleared),
         TEST(what_is_removed_is_gone_before_a_sync_and_damage_ends_a_scan_backwards),
         TEST(a_lock_hands_on_what_is_asked_and_what_goes_wrong),
+        TEST(behind_a_lock_what_changes_it_is_alone_and_what_reads_it_is_not),
+        TEST(a_batch_grows_seldom_and_every_figure_counts_its_own),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -155,7 +155,7 @@ int main(void)
         TEST(a_read_that_fails_otherwise_is_no_damage),
     };
     static const struct data_keys keys = {1, {{.id = {0xaa}, .secret = {1}}}};
-    int failed = test_engine_faults();
+    int failed = test_engine_faults() + test_engine_edges();
     failed += cmocka_run_group_tests_name("plain", tests, NULL, NULL);
     engine_keys = &keys;
     return failed + cmocka_run_group_tests_name("encrypted", tests, NULL, NULL);

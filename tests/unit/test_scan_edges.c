@@ -9,6 +9,7 @@
 #include "node/store/salvage.h"
 #include "node/store/scan.h"
 #include "node/store/summary.h"
+#include "node/store/check.h"
 
 static struct arena arena;
 static struct scarce_memory scarce;
@@ -259,6 +260,142 @@ static void a_scan_shows_and_sums_up_what_lasts_at_its_time_from_either_end(void
     assert_true(result.row_count == 1 && result.looked == 2 && result.more);
 }
 
+static void damage_is_told_with_the_beginnings_of_both_keys_however_much_was_said(void **state)
+{
+    (void)state;
+    char text[DAMAGE_TEXT_MAX_BYTES], said[600] = "";
+    damage_say("rot", slice_of_text("\x01\x23\x45\x67\x89\xab\xcd\xef"), slice_of(NULL, 0), false,
+               text);
+    assert_string_equal(text, "rot (keys 0123456789abcdef to )");
+    memset(said, '3', sizeof said - 1);
+    damage_say(said, slice_of(said, 33), slice_of(said, 31), false, text);
+    assert_true(strchr(text, '(') == text + 301 && strstr(text, " to ") == text + 307 + 64);
+    assert_string_equal(text + 307 + 64 + 4 + 62, ")");
+    damage_say(said, slice_of(said, 1), slice_of(said, 1), true, text);
+    assert_int_equal(strlen(text), 300);
+}
+
+static void a_chunk_has_so_many_rows_and_the_place_where_it_stops(void **state)
+{
+    (void)state;
+    for (uint32_t count = CHUNK_ROWS_MAX; count <= CHUNK_ROWS_MAX + 1; count++) {
+        struct writer writer = writer_of(arena_allocate(&arena, 32 * KIB), 32 * KIB);
+        struct chunk chunk = {.count = 7};
+        for (uint32_t i = 0; i <= count; i++) {
+            writer_sized(&writer, key_of(i));
+            writer_sized(&writer, slice_of("\1", i < count));
+        }
+        const struct slice whole = writer_done(&writer);
+        assert_false(
+            chunk_read(slice_of(whole.data, whole.size - 1), key_of(0), key_of(999), &chunk));
+        assert_false(chunk_read(whole, key_of(0), key_of(count), &chunk));
+        assert_int_equal(chunk_read(whole, key_of(0), key_of(999), &chunk),
+                         count == CHUNK_ROWS_MAX);
+        assert_int_equal(chunk.count, count == CHUNK_ROWS_MAX ? count : 7);
+    }
+}
+
+static void rows_add(uint64_t token, uint8_t table, uint8_t count)
+{
+    struct engine_batch *batch = engine->table->batch_create(engine);
+    for (uint8_t i = 0; i < count; i++) {
+        struct row_key key = {
+            .token = token, .table = table, .clustering_size = ID_BYTES, .clustering = {i}};
+        memset(&key.partition, (uint8_t)(token >> 56), ID_BYTES);
+        const struct key_bytes bytes = row_key_encode(&key);
+        engine->table->batch_merge(batch, key_slice(&bytes), message_row_passed());
+    }
+    assert_int_equal(engine->table->commit(engine, batch, true), COLUMBA_OK);
+    engine->table->batch_destroy(batch);
+}
+
+static void a_summary_jumps_over_long_tables_that_it_is_not_asked_for_and_over_no_other(
+    void **state)
+{
+    (void)state;
+    static struct summary summary;
+    static const uint8_t counts[] = {10, 15, 40, 16, 17};
+    for (uint64_t token = 4; token <= 8; token++) {
+        rows_add(token, TABLE_MESSAGE, counts[token - 4]);
+    }
+    rows_add(6, TABLE_MEMBER, 2);
+    rows_add(6, TABLE_INBOX, 20);
+    rows_add(7, TABLE_INBOX, 3);
+    const struct scan_result result =
+        run((struct read_query){.summary_key = 7,
+                                .limit_rows = 999,
+                                .tables = table_bit(TABLE_INBOX) | table_bit(TABLE_MEMBER)});
+    assert_true(result.row_count == 25 && !result.more);
+    assert_int_equal(result.looked, 25 + 2 + 10 + 15 + 3 * 16);
+    assert_true(summary_read(
+        result.packed, &(struct summary_question){.begin = key_of(2), .end = key_of(9)}, &summary));
+    struct slice text; /* three have one; what is passed over was read all the same */
+    assert_int_equal(engine->table->get(engine, SPACE_ROWS, TIER_ALL, key_of(2), &arena, &text),
+                     COLUMBA_OK);
+    assert_int_equal(summary.bytes, result.looked * (key_of(0).size + 1) + 3 * (text.size - 1));
+}
+
+static void place_note(void *context, const struct check_place *place)
+{
+    char *text = context;
+    sprintf(text + strlen(text), "%u:%u ", place->permille, (unsigned)place->result.rows);
+}
+
+static void a_check_and_a_salvage_reach_the_least_token_and_the_greatest(void **state)
+{
+    (void)state;
+    char places[100] = "";
+    struct check_result result;
+    struct salvaged salvaged;
+    struct engine *fresh = engine_memory_open(memory_system());
+    rows_add(0, TABLE_MEMBER, 1);
+    rows_add(UINT64_MAX / 500 + 1, TABLE_MEMBER, 2);
+    rows_add(UINT64_MAX, TABLE_MEMBER, 3);
+    assert_int_equal(salvage_run(&(struct salvage){.damaged = engine, .fresh = fresh}, &salvaged),
+                     COLUMBA_OK);
+    struct check_watch watch = {.context = places, .reached = place_note};
+    for (; watch.from.permille <= 1;
+         watch.from = (struct check_place){watch.from.permille + 1, {.rows = 5}}) {
+        assert_int_equal(check_store(fresh, &watch, &result), COLUMBA_OK);
+        assert_true(result.rows == 10 && salvaged.rows == 10);
+    }
+    assert_string_equal(places, "1:5 499:7 500:10 499:7 500:10 ");
+    fresh->table->close(fresh);
+}
+
+static void a_message_of_a_year_ends_in_the_same_millisecond_in_its_row_and_in_an_inbox(
+    void **state)
+{
+    (void)state;
+    const uint32_t year_s = 365 * 86400;
+    const uint64_t sent_ms = UINT64_C(1) << 41, end_ms = sent_ms + UINT64_C(1000) * year_s;
+    const struct slice text = slice_of_text("text");
+    struct kept room;
+    const struct cell cells[] = {{COLUMN_MESSAGE_CONTENT, .value = text},
+                                 kept_cell(text, year_s, &room)};
+    struct id
+        ids[4]; /* they differ as late as they can: the third has no end, the fourth is deleted */
+    for (uint8_t i = 0; i < 4; i++) {
+        ids[i] = message_id_make(sent_ms, 0, &(struct id){{0}});
+        ids[i].bytes[11] = i < 3 ? i : 2;
+        ids[i].bytes[15] = i;
+    }
+    const struct id lives[] = {inbox_life_of(&ids[0], year_s + 1), inbox_life_of(&ids[1], year_s)};
+    assert_true(kept_decode(text, &cells[1]) == year_s &&
+                kept_decode(slice_of_text("texu"), &cells[1]) == 0);
+    for (uint64_t now_ms = end_ms - 1; now_ms <= end_ms; now_ms++) {
+        struct inbox_sets sets = {.deleted = slice_of(&ids[3], ID_BYTES),
+                                  .lives = slice_of(lives, sizeof lives),
+                                  .now_ms = now_ms};
+        assert_int_equal(message_end_of(ids, row_build(&arena, cells, 2), now_ms),
+                         now_ms < end_ms ? MESSAGE_LASTS : MESSAGE_IS_OVER);
+        assert_int_equal(inbox_unread_count(slice_of(ids, sizeof ids), &sets),
+                         now_ms < end_ms ? 3 : 2);
+        sets.deleted = slice_of(ids, 2 * ID_BYTES); /* and what is both is left out once */
+        assert_int_equal(inbox_unread_count(slice_of(ids + 1, 3 * ID_BYTES), &sets), 2);
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, make, destroy)
 
 int test_scan_edges(void)
@@ -272,6 +409,11 @@ int test_scan_edges(void)
         TEST(what_is_no_row_of_an_inbox_has_no_place_in_it),
         TEST(another_directory_is_taken_if_it_is_meant_newer_and_the_old_one_gone),
         TEST(a_scan_shows_and_sums_up_what_lasts_at_its_time_from_either_end),
+        TEST(damage_is_told_with_the_beginnings_of_both_keys_however_much_was_said),
+        TEST(a_chunk_has_so_many_rows_and_the_place_where_it_stops),
+        TEST(a_summary_jumps_over_long_tables_that_it_is_not_asked_for_and_over_no_other),
+        TEST(a_check_and_a_salvage_reach_the_least_token_and_the_greatest),
+        TEST(a_message_of_a_year_ends_in_the_same_millisecond_in_its_row_and_in_an_inbox),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,9 +3,11 @@
 #include <sys/time.h>
 #include <time.h>
 #include <unistd.h>
+#include <errno.h>
 
 #include "engine_disk.h"
 #include "node/store/write_rate.h"
+#include "wrap.h"
 
 #define NS_PER_MS UINT64_C(1000000)
 #define BEGIN_NS (1000 * NS_PER_MS)
@@ -119,6 +121,39 @@ static void a_flush_does_not_wait_for_what_compactions_owe(void **state)
     write_rate_clear(&rate);
 }
 
+static _Thread_local struct timespec *slept; /* NULL: it sleeps indeed */
+
+/* A signal ends it with seven nanoseconds left. */
+WRAP(int, nanosleep, (const struct timespec *time, struct timespec *left))
+{
+    if (slept == NULL) {
+        return __real_nanosleep(time, left);
+    }
+    *slept++ = *time;
+    errno = EINTR;
+    *left = (struct timespec){.tv_nsec = 7};
+    return slept[-1].tv_sec > 0 ? -1 : 0;
+}
+
+static void a_wait_of_minutes_lasts_until_its_time_and_goes_on_with_what_is_left(void **state)
+{
+    (void)state;
+    struct timespec sleeps[3];
+    struct write_rate rate;
+    write_rate_init(&rate, 1000 * PIECE_BYTES);
+    assert_int_equal(write_rate_piece_bytes(&rate), 4 * PIECE_BYTES);
+    const uint64_t began_ms = now_ms();
+    slept = sleeps;
+    write_rate_wait(&rate, 4 * PIECE_BYTES, true); /* one step is not waited for */
+    assert_in_range(rate.all_ns / NS_PER_MS, began_ms, now_ms());
+    rate.all_ns = 0;
+    write_rate_wait(&rate, 300754 * PIECE_BYTES, false);
+    assert_true(slept == sleeps + 2 && sleeps[1].tv_nsec == 7);
+    slept = NULL;
+    assert_true(sleeps[0].tv_sec == 300 && sleeps[0].tv_nsec == 750000000);
+    write_rate_clear(&rate);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -128,6 +163,7 @@ int main(void)
         TEST(flushes_and_compactions_that_wait_side_by_side_all_end),
         cmocka_unit_test(a_signal_does_not_cut_a_wait_short),
         cmocka_unit_test(a_flush_does_not_wait_for_what_compactions_owe),
+        cmocka_unit_test(a_wait_of_minutes_lasts_until_its_time_and_goes_on_with_what_is_left),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
