@@ -120,4 +120,6 @@ static inline void line_prepare(struct line *line, enum line_way way)
     }
 }
 
+int test_identity_wiping(void);
+
 #endif

@@ -448,6 +448,72 @@ static void a_signature_that_is_remembered_is_not_verified_again(void **state)
     }
 }
 
+static void each_kind_gets_its_secrets_and_no_others(void **state)
+{
+    (void)state;
+    const uint8_t seed[CERTIFY_SEED_BYTES] = {1};
+    for (enum certificate_kind kind = CERTIFICATE_NODE; kind <= CERTIFICATE_TOKEN; kind++) {
+        const struct certify_wish wish = {.kind = kind,
+                                          .name = slice_of_text("ada"),
+                                          .issued_ms = 1790123456789,
+                                          .expires_ms = 1890123456789};
+        const struct id subject =
+            id_of_name(kind == CERTIFICATE_NODE ? ID_HOST : ID_USER, wish.name);
+        struct identity made = cluster;
+        struct certificate shown = {.is_issued = true};
+        assert_int_equal(certify(&issuer, &wish, seed, &made),
+                         kind == CERTIFICATE_USER || kind == CERTIFICATE_TOKEN);
+        assert_true(certify(&cluster, &wish, seed, &made) &&
+                    certificate_view(made.credentials, &shown));
+        assert_true(shown.kind == kind && id_equal(&shown.subject, &subject) && !shown.is_issued);
+        assert_true(shown.issued_ms == wish.issued_ms && shown.expires_ms == wish.expires_ms);
+        assert_int_equal(made.has_key, kind != CERTIFICATE_ISSUER);
+        assert_int_equal(made.has_signing, kind == CERTIFICATE_ISSUER);
+        assert_int_equal(made.has_gossip, kind == CERTIFICATE_NODE);
+        assert_int_equal(sodium_is_zero(made.signing, sizeof made.signing), !made.has_signing);
+        assert_memory_equal(made.has_key ? made.pair.secret : made.signing, seed, sizeof seed);
+        certify_public(&made, &made);
+        assert_memory_equal(&made.cluster, &cluster.cluster, sizeof made.cluster);
+        assert_false(made.has_key || made.has_signing || made.has_gossip ||
+                     made.credentials_bytes > 0);
+    }
+}
+
+static void of_a_stolen_key_nothing_is_carried_on(void **state)
+{
+    (void)state;
+    const struct identity next = trust_next(&cluster, UNTIL_MS), sudden = trust_next(&next, 0);
+    const struct identity by = trust_somebody(&next, CERTIFICATE_ISSUER, "backend", 0);
+    struct identity all[] = {trust_somebody(&next, CERTIFICATE_NODE, "node1", 1),
+                             trust_somebody(&by, CERTIFICATE_USER, "ada", 1)};
+    for (unsigned i = 0; i < 2; i++) {
+        assert_true(certify_again(&sudden, &next.cluster, &all[i]));
+        assert_int_equal(all[i].credentials_bytes, (2 + i) * CERTIFICATE_BYTES);
+        assert_int_equal(check_by(&sudden, &all[i], 0), CERTIFICATE_FLAWLESS);
+        assert_int_equal(check_by(&next, &all[i], 0), CERTIFICATE_FLAWLESS);
+        assert_true(sodium_is_zero(all[i].gossiped, NOISE_KEY_BYTES));
+        assert_true(sodium_is_zero(all[i].cluster.before, SIGNING_PUBLIC_BYTES));
+    }
+}
+
+static void each_of_three_is_judged_and_a_forged_one_is_foreign_however_old(void **state)
+{
+    (void)state;
+    const struct identity next = trust_next(&cluster, UNTIL_MS);
+    const struct identity by = trust_somebody(&next, CERTIFICATE_ISSUER, "backend", 0);
+    const struct identity ada = trust_somebody(&by, CERTIFICATE_USER, "ada", NOW_MS);
+    struct certificate shown = {0};
+    assert_int_equal(check(&ada, NOW_MS, &shown), CERTIFICATE_EXPIRED);
+    for (size_t at = 0; at < CREDENTIALS_MAX_BYTES; at += CERTIFICATE_BYTES) {
+        struct identity changed = ada;
+        changed.credentials[at + CERTIFICATE_BYTES - 1] ^= 1;
+        assert_int_equal(check(&changed, NOW_MS, &shown), CERTIFICATE_FOREIGN);
+        changed.credentials[at]++;
+        assert_int_equal(check(&changed, NOW_MS, &shown), CERTIFICATE_MALFORMED);
+    }
+    assert_int_equal(shown.kind, CERTIFICATE_NONE);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -474,6 +540,9 @@ int main(void)
         cmocka_unit_test(the_key_of_gossip_follows_from_the_clusters_for_ever),
         cmocka_unit_test(each_flaw_and_kind_has_its_words),
         cmocka_unit_test(a_signature_that_is_remembered_is_not_verified_again),
+        cmocka_unit_test(each_kind_gets_its_secrets_and_no_others),
+        cmocka_unit_test(of_a_stolen_key_nothing_is_carried_on),
+        cmocka_unit_test(each_of_three_is_judged_and_a_forged_one_is_foreign_however_old),
     };
     return cmocka_run_group_tests(tests, setup, NULL);
 }

@@ -639,6 +639,63 @@ static void an_answer_that_is_cut_anywhere_is_not_genuine(void **state)
     }
 }
 
+static void each_result_has_its_words_and_only_a_node_is_one(void **state)
+{
+    (void)state;
+    assert_string_equal(channel_result_text(CHANNEL_FINE), "");
+    assert_non_null(strstr(channel_result_text(CHANNEL_PLAIN), "speaks plainly"));
+    assert_non_null(strstr(channel_result_text(CHANNEL_UNKNOWN), "another version"));
+    assert_non_null(strstr(channel_result_text(CHANNEL_NOT_GENUINE), "not genuine"));
+    for (enum certificate_kind kind = 0; kind <= CERTIFICATE_TOKEN; kind++) {
+        assert_int_equal(channel_node_flaw(&(struct channel){.other.kind = kind}) == NULL,
+                         kind == CERTIFICATE_NODE);
+    }
+    for (enum certificate_flaw flaw = CERTIFICATE_MALFORMED; flaw <= CERTIFICATE_EXCEEDED; flaw++) {
+        assert_string_equal(channel_node_flaw(&(struct channel){.flaw = flaw}),
+                            certificate_flaw_text(flaw));
+    }
+}
+
+static void the_longest_credentials_pass_between_two_keys_of_a_cluster(void **state)
+{
+    (void)state;
+    const struct identity cluster = trust_cluster(1), next = trust_next(&cluster, NOW_MS + 1);
+    const struct identity issuer = trust_somebody(&next, CERTIFICATE_ISSUER, "backend", 0);
+    struct line line;
+    line_prepare(&line, LINE_XX);
+    line.client.identity = trust_somebody(&issuer, CERTIFICATE_USER, "ada", 0);
+    for (unsigned is_met = 0; is_met < 2; is_met++) {
+        assert_int_equal(line_shake(&line), CHANNEL_FINE);
+        is_shown(&line.server.channel, &line.client.identity);
+        is_shown(&line.client.channel, &line.server.identity);
+        assert_true(line.client.channel.is_proven);
+        assert_int_equal(line.server.channel.is_proven, !is_met);
+    }
+    line.client.identity.credentials_bytes = 1;
+    assert_int_equal(line_shake(&line), CHANNEL_FINE);
+    assert_int_equal(line.server.channel.flaw, CERTIFICATE_MALFORMED);
+}
+
+static void a_record_is_its_length_and_what_is_sealed_and_counts_once(void **state)
+{
+    (void)state;
+    uint8_t record[CHANNEL_OVERHEAD_BYTES + 2], expected[sizeof record] = {0, 18};
+    struct line line;
+    size_t size;
+    line_open(&line, LINE_XX);
+    struct noise_cipher cipher = line.client.channel.sending;
+    assert_memory_not_equal(cipher.key, line.client.channel.receiving.key, sizeof cipher.key);
+    noise_seal(&cipher, slice_of(NULL, 0), slice_of_text("hi"), expected + 2);
+    channel_seal(&line.client.channel, slice_of_text("hi"), record);
+    assert_memory_equal(record, expected, sizeof record);
+    for (unsigned i = 0; i < 2; i++) {
+        assert_int_equal(
+            channel_unseal(&line.server.channel, slice_of(record, sizeof record), expected, &size),
+            i == 0 ? CHANNEL_FINE : CHANNEL_NOT_GENUINE);
+    }
+    assert_int_equal(channel_record_bytes(slice_of("\xff\xff", 2)), 0x8001);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -670,6 +727,9 @@ int main(void)
         cmocka_unit_test(
             keys_are_kept_by_whom_a_client_has_called_and_apart_from_what_is_worked_out),
         cmocka_unit_test(an_answer_that_is_cut_anywhere_is_not_genuine),
+        cmocka_unit_test(each_result_has_its_words_and_only_a_node_is_one),
+        cmocka_unit_test(the_longest_credentials_pass_between_two_keys_of_a_cluster),
+        cmocka_unit_test(a_record_is_its_length_and_what_is_sealed_and_counts_once),
     };
     return cmocka_run_group_tests(tests, setup, NULL);
 }

@@ -220,6 +220,41 @@ static void no_packet_counts_twice_in_whatever_order_and_start(void **state)
     }
 }
 
+/* Nodes of different versions have to hear each other. */
+static void a_packet_has_the_form_described(void **state)
+{
+    (void)state;
+    const uint8_t whole[NOISE_KEY_BYTES] = {1, [31] = 2};
+    uint8_t sealed[SEALED_BYTES],
+        expected[SEALED_BYTES] = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, [23] = 1};
+    datagrams_init(&sender, whole, &(struct id){{1, 2, 3, 4, 99}}, 0x05060708090a, expected + 10);
+    crypto_aead_xchacha20poly1305_ietf_encrypt(expected + 24, NULL, (const uint8_t *)"hello", 5,
+                                               NULL, 0, NULL, expected, whole);
+    seal(sealed);
+    assert_memory_equal(sealed, expected, sizeof sealed);
+    datagrams_rekey(&receiver, key, whole);
+    assert_true(open_at(0, sealed));
+    memset(sender.nonce + 20, 0xff, 4);
+    seal(sealed);
+    seal(sealed);
+    assert_memory_equal(sealed + 16, "\0\0\0\1\0\0\0\1", 8);
+    assert_true(open_at(0, sealed));
+    assert_false(open_at(0, expected));
+}
+
+static void a_recording_counts_after_no_silence_and_breaks_none(void **state)
+{
+    (void)state;
+    uint8_t sealed[SEALED_BYTES];
+    seal(sealed);
+    assert_true(open_at(0, sealed));
+    assert_false(open_at(DATAGRAM_FORGET_MS, sealed));
+    start(&sender, 1, START_MS - 1);
+    seal(sealed);
+    assert_true(open_at(DATAGRAM_FORGET_MS, sealed));
+    assert_false(open_at(DATAGRAM_FORGET_MS, sealed));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -235,6 +270,8 @@ int main(void)
         cmocka_unit_test_setup(an_empty_packet_is_one, setup),
         cmocka_unit_test_setup(one_sender_too_many_takes_the_place_of_who_is_silent_longest, setup),
         cmocka_unit_test_setup(no_packet_counts_twice_in_whatever_order_and_start, setup),
+        cmocka_unit_test_setup(a_packet_has_the_form_described, setup),
+        cmocka_unit_test_setup(a_recording_counts_after_no_silence_and_breaks_none, setup),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -23,8 +23,9 @@ static int setup(void **state)
 static void problem_is(const char *text, const char *expected)
 {
     char problem[IDENTITY_PROBLEM_BYTES] = "";
-    struct identity read;
+    struct identity read = {.credentials_bytes = 7};
     assert_int_equal(enrolment_parse(slice_of_text(text), &read, problem), ERR_INVALID);
+    assert_int_equal(read.credentials_bytes, 7); /* who reads it anew keeps what he had */
     if (strstr(problem, expected) == NULL) {
         fail_msg("'%s' is not in '%s'", expected, problem);
     }

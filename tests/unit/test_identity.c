@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "tests/unit/trust_cast.h"
+#include "tests/unit/channel_line.h"
 
 static struct identity cluster;
 
@@ -64,8 +64,9 @@ static void the_clusters_key_is_enough(void **state)
 static void problem_is(const char *text, const char *expected)
 {
     char problem[IDENTITY_PROBLEM_BYTES];
-    struct identity read;
+    struct identity read = {.credentials_bytes = 7};
     assert_int_equal(identity_parse(slice_of_text(text), &read, problem), ERR_INVALID);
+    assert_int_equal(read.credentials_bytes, 7); /* who reads it anew keeps what he had */
     if (strstr(problem, expected) == NULL) {
         fail_msg("'%s' is not in '%s'", expected, problem);
     }
@@ -77,6 +78,10 @@ static void what_is_wrong_is_said(void **state)
 {
     (void)state;
     problem_is("", "`cluster` is missing");
+    problem_is("cluster 00", "line 1: too few");
+    problem_is("cluster " KEY "\nx", "line 2: not a line");
+    problem_is("clusters " KEY, "line 1: not a line");
+    problem_is("signer " KEY, "`cluster` is missing");
     problem_is("cluster\n", "line 1: too few");
     problem_is("# for people\n\ncluster " KEY "00\n", "line 3: too few or too many");
     problem_is("cluster " KEY "\ncluster " KEY, "line 2: this was given before");
@@ -176,6 +181,75 @@ static void a_certificate_for_a_key_that_is_elsewhere_is_no_identity_by_itself(v
     fclose(file);
 }
 
+/* The form is kept by files on many machines. */
+static void each_line_has_its_word_and_its_bytes(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *word;
+        size_t size;
+        const char *end;
+    } lines[] = {
+        {"cluster", 32, "01"},      {"signer", 32, "01"},  {"before", 40, "020102030405060708"},
+        {"certificate", 130, "03"}, {"issuer", 130, "04"}, {"authority", 130, "05"},
+        {"key", 32, "06"},          {"gossip", 32, "07"},  {"gossiped", 32, "08"},
+        {"signing", 64, "09"}};
+    struct identity read, all = {.cluster = {.name[31] = 1,
+                                             .key[31] = 1,
+                                             .before[31] = 2,
+                                             .before_until_ms = 0x0102030405060708},
+                                 .credentials = {[129] = 3, [259] = 4, [389] = 5},
+                                 .credentials_bytes = 390,
+                                 .pair.secret[31] = 6,
+                                 .gossip[31] = 7,
+                                 .gossiped[31] = 8,
+                                 .signing[63] = 9,
+                                 .has_key = true,
+                                 .has_gossip = true,
+                                 .has_signing = true};
+    char text[IDENTITY_FILE_MAX_BYTES], line[IDENTITY_FILE_MAX_BYTES] = "";
+    identity_format(&all, memset(line, 'c', sizeof line - 1), text);
+    assert_int_equal(strcspn(text, "\n"), 1002);
+    const char *at = text + 1003;
+    for (size_t i = 0; i < sizeof lines / sizeof *lines; i++, at += strlen(line)) {
+        snprintf(line, sizeof line, "%s %0*d%s\n", lines[i].word,
+                 (int)(2 * lines[i].size - strlen(lines[i].end)), 0, lines[i].end);
+        assert_memory_equal(at, line, strlen(line));
+    }
+    assert_string_equal(at, "");
+    all.has_key = false;
+    for (unsigned i = 0; i < 2; i++) {
+        identity_format(&all, "", text);
+        assert_int_equal(identity_parse(slice_of_text(text), &read, line), COLUMBA_OK);
+        assert_memory_equal(&read.cluster, &all.cluster, sizeof all.cluster);
+        all.cluster = (struct authority){.key[31] = 1};
+    }
+}
+
+static void a_long_path_leaves_room_for_what_is_wrong(void **state)
+{
+    (void)state;
+    char path[1000] = "", problem[IDENTITY_PROBLEM_BYTES];
+    struct identity read;
+    assert_int_equal(identity_load(strcat(memset(path, '/', 900), "dev/null"), &read, problem),
+                     ERR_INVALID);
+    assert_string_equal(problem + 199,
+                        "/: the line `cluster` is missing: is it an identity of Columba?");
+}
+
+static void a_file_is_read_to_the_last_byte_that_it_may_have(void **state)
+{
+    (void)state;
+    char path[32], problem[IDENTITY_PROBLEM_BYTES];
+    struct identity read;
+    FILE *file = tmpfile();
+    assert_true(fprintf(file, "#%4095s", "\ncluster " KEY) == IDENTITY_FILE_MAX_BYTES &&
+                fflush(file) == 0);
+    snprintf(path, sizeof path, "/proc/self/fd/%d", fileno(file));
+    assert_int_equal(identity_load(path, &read, problem), COLUMBA_OK);
+    fclose(file);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -186,6 +260,10 @@ int main(void)
         cmocka_unit_test(one_may_come_through_a_link_and_with_the_line_ends_of_windows),
         cmocka_unit_test(a_line_that_is_missing_is_missed),
         cmocka_unit_test(a_certificate_for_a_key_that_is_elsewhere_is_no_identity_by_itself),
+        cmocka_unit_test(each_line_has_its_word_and_its_bytes),
+        cmocka_unit_test(a_long_path_leaves_room_for_what_is_wrong),
+        cmocka_unit_test(a_file_is_read_to_the_last_byte_that_it_may_have),
     };
-    return cmocka_run_group_tests(tests, setup, NULL);
+    const int failed = cmocka_run_group_tests(tests, setup, NULL);
+    return failed + test_identity_wiping();
 }

@@ -158,6 +158,30 @@ static void empty_lines_and_short_names_are_taken_but_no_time_that_wraps(void **
                      ERR_INVALID);
 }
 
+static void every_line_counts_by_itself(void **state)
+{
+    (void)state;
+    char problem[REVOKED_PROBLEM_BYTES];
+    list_is("user ada 5:" KEY "\n#user bob 9\n\nnode n 1 1790123456789\nissuer by 7\nuser a:b 10");
+    assert_int_equal(revoked_parse(slice_of_text("#\n\nuser a :" KEY), &revoked, problem),
+                     ERR_INVALID);
+    assert_string_equal(problem, "line 3 is not KIND NAME TIME");
+    assert_int_equal(revoked_parse(slice_of_text("x"), &revoked, problem), ERR_INVALID);
+    assert_int_equal(revoked.count, 4);
+    struct certificate shown = {.kind = CERTIFICATE_NODE,
+                                .subject = id_of_name(ID_HOST, slice_of_text("n 1")),
+                                .issued_ms = 1790123456788,
+                                .issuer = id_of_name(ID_USER, slice_of_text("by"))};
+    assert_true(revoked_includes(&revoked, &shown));
+    shown.issued_ms++;
+    assert_false(revoked_includes(&revoked, &shown));
+    shown.is_issued = true;
+    assert_true(revoked_includes(&revoked, &shown));
+    shown = (struct certificate){.kind = CERTIFICATE_USER,
+                                 .subject = id_of_name(ID_USER, slice_of_text("a:b"))};
+    assert_true(revoked_includes(&revoked, &shown));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -167,6 +191,7 @@ int main(void)
         cmocka_unit_test(a_wrong_line_changes_nothing),
         cmocka_unit_test(more_lines_than_there_may_be_are_refused),
         cmocka_unit_test(empty_lines_and_short_names_are_taken_but_no_time_that_wraps),
+        cmocka_unit_test(every_line_counts_by_itself),
     };
     return cmocka_run_group_tests(tests, setup, NULL);
 }
