@@ -79,10 +79,12 @@ endif()
 columba_unit_test(mls_attacks LIBS columba_mls SOURCES ${MLS_WORLD})
 columba_unit_test(mls_views LIBS columba_mls
     SOURCES ${MLS_WORLD} ${CMAKE_SOURCE_DIR}/tests/unit/test_mls_views_proposals.c
-            ${CMAKE_SOURCE_DIR}/tests/unit/test_mls_views_members.c)
+            ${CMAKE_SOURCE_DIR}/tests/unit/test_mls_views_members.c
+            ${CMAKE_SOURCE_DIR}/tests/unit/test_mls_views_large.c)
 columba_unit_test(mls_rules LIBS columba_mls
     SOURCES ${MLS_WORLD} ${CMAKE_SOURCE_DIR}/tests/unit/test_mls_rules_forms.c
-            ${CMAKE_SOURCE_DIR}/tests/unit/test_mls_rules_edges.c)
+            ${CMAKE_SOURCE_DIR}/tests/unit/test_mls_rules_edges.c
+            ${CMAKE_SOURCE_DIR}/tests/unit/test_mls_rules_lists.c)
 columba_unit_test(mls_rules_join LIBS columba_mls SOURCES ${MLS_WORLD})
 
 # Under valgrind, which cannot run what is built with sanitizers.
@@ -115,4 +117,5 @@ columba_fuzz_target(mls_decode LIBS columba_mls)
 columba_fuzz_target(mls_records LIBS columba_mls)
 columba_fuzz_target(mls_process LIBS columba_mls)
 columba_unit_test(hpke LIBS columba_mls)
-columba_unit_test(mls_codec LIBS columba_mls)
+columba_unit_test(mls_codec LIBS columba_mls
+    -Wl,--wrap=sodium_malloc,--wrap=sodium_free,--wrap=pthread_mutex_lock,--wrap=pthread_mutex_unlock)

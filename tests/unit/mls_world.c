@@ -53,6 +53,8 @@ static void counted_release(struct memory *memory, void *bytes)
     if (memcmp(block->bytes + block->size, "\xa5\xa5\xa5\xa5\xa5\xa5\xa5\xa5", FENCE_BYTES) != 0) {
         fail_msg("something was written behind a block of %zu bytes", block->size);
     }
+    assert_true(world->secret.size == 0 ||
+                memmem(bytes, block->size, world->secret.data, world->secret.size) == NULL);
     explicit_bzero(bytes, block->size < KIB ? block->size : KIB); /* nor still there by luck */
     world->live--;
     free(block);
@@ -460,6 +462,19 @@ void world_group(struct world_client *clients, size_t count)
     free(packages);
 }
 
+/* RFC 9420, 4.2 and 9.2: a member keeps no key of a node that is gone, nor the root of the secret
+ * tree. */
+static void has_its_secrets_only(const struct mls_epoch *epoch)
+{
+    for (uint32_t level = 1; level <= MLS_DEPTH_MAX; level++) {
+        const uint32_t node = (epoch->own_leaf >> level << (level + 1)) + (1u << level) - 1;
+        if (1u << level > epoch->tree->leaf_width || mls_tree_node_at(epoch->tree, node) == NULL) {
+            assert_null(epoch->keys[level]);
+        }
+    }
+    assert_true(sodium_is_zero(epoch->secrets->encryption, sizeof(epoch->secrets->encryption)));
+}
+
 void world_agree(struct world_client *clients, size_t count)
 {
     const struct world_client *first = NULL;
@@ -471,6 +486,8 @@ void world_agree(struct world_client *clients, size_t count)
         if (first == NULL) {
             first = &clients[i];
         }
+        has_its_secrets_only(group->current);
+        assert_int_equal(mls_group_member_count(group), mls_group_member_count(first->group));
         assert_int_equal(mls_group_epoch(group), mls_group_epoch(first->group));
         assert_true(
             slice_equal(mls_group_authenticator(group), mls_group_authenticator(first->group)));

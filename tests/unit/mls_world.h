@@ -17,6 +17,7 @@ struct world_memory {
     size_t live;
     size_t bytes; /* handed out since it was last set to 0 */
     size_t fail_at;
+    struct slice secret; /* is in no block that is released */
 };
 
 struct world_entry {
@@ -102,5 +103,7 @@ int test_mls_misuse_limits(void);
 int test_mls_storage_damage(void);
 int test_mls_storage_wiping(void);
 int test_mls_rules_edges(void);
+int test_mls_rules_lists(void);
+int test_mls_views_large(void);
 
 #endif

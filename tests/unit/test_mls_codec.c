@@ -8,6 +8,7 @@
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <pthread.h>
 
 #include "client/mls/codec.h"
 #include "client/mls/commit.h"
@@ -18,6 +19,7 @@
 #include "client/mls/secret_pool.h"
 #include "client/mls/suite.h"
 #include "client/mls/tree.h"
+#include "wrap.h"
 
 static bool length_fails(const uint8_t *bytes, size_t size)
 {
@@ -281,7 +283,78 @@ static void errors_have_names_and_texts(void **state)
     (void)state;
     assert_string_equal(mls_error_name(MLS_ERR_STALE_EPOCH), "STALE_EPOCH");
     assert_string_equal(mls_error_name((enum mls_error)9999), "UNKNOWN");
-    assert_true(strlen(mls_error_text(MLS_ERR_REPLAYED)) > 10);
+#define X(name, text)                                                                              \
+    assert_string_equal(mls_error_name(MLS_ERR_##name), #name);                                    \
+    assert_string_equal(mls_error_text(MLS_ERR_##name), text);
+    MLS_ERROR_TABLE(X)
+#undef X
+}
+
+static size_t regions, newest_bytes, locks, unlocks;
+static bool is_scarce;
+
+WRAP(void *, sodium_malloc, (size_t size))
+{
+    regions += !is_scarce;
+    newest_bytes = size;
+    return is_scarce ? NULL : __real_sodium_malloc(size);
+}
+
+WRAP(void, sodium_free, (void *bytes))
+{
+    regions--;
+    __real_sodium_free(bytes);
+}
+
+WRAP(int, pthread_mutex_lock, (pthread_mutex_t * mutex))
+{
+    assert_int_equal(locks++, unlocks);
+    return __real_pthread_mutex_lock(mutex);
+}
+
+WRAP(int, pthread_mutex_unlock, (pthread_mutex_t * mutex))
+{
+    assert_int_equal(++unlocks, locks);
+    return __real_pthread_mutex_unlock(mutex);
+}
+
+/* Locked memory is scarce. The first of the tests: there is one heap in a process. */
+static void the_heap_fills_what_it_has_doubles_and_shrinks(void **state)
+{
+    (void)state;
+    static const size_t sizes[] = {32, 48, 64, 96, 128, 192, 288, 448, 672, 1024, 2048};
+    static uint8_t *block[4097];
+    struct memory *heap = mls_guarded_memory();
+    locks = unlocks = 0;
+    memory_release(heap, memory_allocate(heap, 1));
+    assert_true(regions == 1 && newest_bytes == 16 * 4096 && unlocks == 2);
+    is_scarce = true;
+    for (size_t i = 0; i < sizeof(sizes) / sizeof(sizes[0]); i++) {
+        const size_t count = 16 * (4096 / sizes[i]);
+        for (size_t step = 1; step <= 2; step++) { /* all; then every other one again */
+            for (size_t at = 0; at < count; at += step) {
+                assert_non_null(block[at] = memory_allocate(heap, sizes[i]));
+                memset(block[at], 1, sizes[i]);
+            }
+            assert_null(memory_allocate(heap, sizes[i]));
+            for (size_t at = 0; at < count; at += 3 - step) {
+                assert_null(memchr(block[at], 0, sizes[i]));
+                memory_release(heap, block[at]);
+                assert_true(sodium_is_zero(block[at], sizes[i]));
+            }
+        }
+    }
+    is_scarce = false;
+    for (unsigned round = 0; round < 2; round++) {
+        for (size_t at = 0; at < 4097; at++) {
+            block[at] = memory_allocate(heap, 2048);
+        }
+        assert_true(regions == 9 && newest_bytes == 1024 * 4096);
+        for (size_t at = 0; at < 4097; at++) {
+            memory_release(heap, block[at]);
+        }
+        assert_int_equal(regions, 1);
+    }
 }
 
 int main(void)
@@ -290,6 +363,7 @@ int main(void)
         return 1;
     }
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_heap_fills_what_it_has_doubles_and_shrinks),
         cmocka_unit_test(lengths_have_one_form),
         cmocka_unit_test(a_vector_ends_within_its_input),
         cmocka_unit_test(nested_vectors_get_the_length_they_have),

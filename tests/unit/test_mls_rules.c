@@ -434,5 +434,5 @@ int main(void)
         T(who_signed_and_who_is_a_member),
     };
     const int failed = cmocka_run_group_tests(tests, NULL, NULL);
-    return failed + test_mls_rules_forms() + test_mls_rules_edges();
+    return failed + test_mls_rules_forms() + test_mls_rules_edges() + test_mls_rules_lists();
 }

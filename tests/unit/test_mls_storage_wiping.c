@@ -147,8 +147,32 @@ static void no_secret_is_left_where_it_was_used(void **state)
     }
 }
 
+static void no_text_and_no_shared_key_is_left_in_memory_that_is_released(void **state)
+{
+    uint8_t text[2000];
+    const struct mls_psk psk = {BYTES("id"), slice_of(memset(text, 't', sizeof(text)), 64)};
+    struct mls_buffer message;
+    five_open(state);
+    world_memory()->secret = slice_of_text("tttttttt");
+    moves_into_storage(bob);
+    for (size_t size = 20; size <= sizeof(text); size *= 10) {
+        WELL(mls_group_encrypt(ann->group, slice_of(text, size), nothing(), &message));
+        all_take(ann, kept_of(&message));
+    }
+    for (struct world_client *client = ann; client <= cleo; client++) {
+        WELL(mls_group_add_psk(client->group, &psk));
+        world_reload(client);
+    }
+    committed_by(bob, COMMIT(.psk_ids = &psk.id, .psk_count = 1));
+    five_close(state);
+    world_memory()->secret = nothing();
+}
+
 int test_mls_storage_wiping(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(no_secret_is_left_where_it_was_used)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(no_secret_is_left_where_it_was_used),
+        cmocka_unit_test(no_text_and_no_shared_key_is_left_in_memory_that_is_released),
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
