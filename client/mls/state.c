@@ -123,8 +123,11 @@ static void write_epoch(const struct mls_group *group, const struct mls_epoch *e
     if (mode == MLS_STORE_NEW) {
         write_keys(group, epoch, out);
     } else {
-        mls_write_u8(out, epoch->secret_tree != NULL);
-        mls_write_bytes(out, slice_of(epoch->secrets->sender_data, MLS_HASH_MAX_BYTES));
+        static const uint8_t none[MLS_HASH_MAX_BYTES];
+        const bool reads = epoch->secret_tree != NULL;
+        mls_write_u8(out, reads);
+        mls_write_bytes(out,
+                        slice_of(reads ? epoch->secrets->sender_data : none, MLS_HASH_MAX_BYTES));
     }
 }
 

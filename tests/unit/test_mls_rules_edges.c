@@ -211,6 +211,21 @@ static void a_storage_that_gives_more_than_there_is_room_for_has_failed(void **s
     FAILS(mls_group_save(bob->group, &out), STORAGE);
 }
 
+static void without_past_epochs_a_removal_leaves_no_secret_in_the_storage(void **state)
+{
+    (void)state;
+    const struct mls_epoch_secrets had = *bob->group->current->secrets;
+    moves_into_storage(bob);
+    WELL(mls_group_set_past_epochs(bob->group, 0));
+    committed_by(ann, COMMIT(REMOVING(1)));
+    world_reload(bob);
+    for (size_t i = 0; i < bob->storage->count; i++) {
+        const struct world_entry *entry = &bob->storage->entries[i];
+        assert_null(
+            memmem(entry->value, entry->value_size, had.sender_data, sizeof(had.sender_data)));
+    }
+}
+
 int test_mls_rules_edges(void)
 {
     const struct CMUnitTest tests[] = {
@@ -227,6 +242,7 @@ int test_mls_rules_edges(void)
         FIVE_TEST(no_more_overtaken_keys_are_restored_than_are_kept),
         FIVE_TEST(a_sender_without_a_secret_above_its_leaf_is_not_read),
         FIVE_TEST(a_storage_that_gives_more_than_there_is_room_for_has_failed),
+        FIVE_TEST(without_past_epochs_a_removal_leaves_no_secret_in_the_storage),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
