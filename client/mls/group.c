@@ -77,10 +77,26 @@ struct mls_identity *mls_group_leaf_identity(const struct mls_group *group)
     return group->next_identity == NULL ? group->identity : group->next_identity;
 }
 
+/* The next identity may have the key of the old one. */
+static bool is_of_next_identity(const struct mls_group *group, const struct mls_leaf_node *leaf)
+{
+    const struct mls_identity *next = group->next_identity;
+    if (next == NULL || leaf == NULL) {
+        return false;
+    }
+    const struct mls_leaf_node *had = mls_tree_leaf(group->current->tree, group->current->own_leaf);
+    return !slice_equal(leaf->encoded, had->encoded) &&
+           slice_equal(leaf->signature_key, mls_identity_signature_key(next)) &&
+           slice_equal(leaf->credential.content, mls_buffer_done(&next->basic_identity));
+}
+
 struct mls_identity *mls_group_identity_in(const struct mls_group *group,
                                            const struct mls_epoch *epoch)
 {
     const struct mls_leaf_node *own = mls_tree_leaf(epoch->tree, epoch->own_leaf);
+    if (is_of_next_identity(group, own)) {
+        return group->next_identity;
+    }
     struct mls_identity *known[] = {group->identity, mls_group_leaf_identity(group)};
     for (size_t i = 0; i < 2; i++) {
         if (own == NULL || slice_equal(own->signature_key, mls_identity_signature_key(known[i]))) {

@@ -226,6 +226,28 @@ static void without_past_epochs_a_removal_leaves_no_secret_in_the_storage(void *
     }
 }
 
+static void a_next_identity_with_the_same_key_takes_over_with_its_commit_too(void **state)
+{
+    (void)state;
+    for (struct world_client *client = ann; client <= cleo; client++) {
+        client->group->environment.accepts = accepts_all;
+    }
+    all_take(ann, proposed(ann, PROPOSAL(.kind = MLS_PROPOSE_UPDATE))); /* under the old name */
+    for (unsigned round = 0; round < 2; round++) { /* another name, then the same */
+        struct mls_identity *next;
+        WELL(mls_identity_load(&ann->environment, SUITE, BYTES("anna"),
+                               mls_identity_seed(ann->identity), &next));
+        WELL(mls_group_set_next_identity(ann->group, next));
+        committed_by(bob, COMMIT(.with_path = true));
+        assert_ptr_equal(ann->group->identity, ann->identity);
+        committed_by(ann, COMMIT(.with_path = true));
+        assert_ptr_equal(ann->group->identity, next);
+        mls_identity_destroy(ann->identity);
+        ann->identity = next;
+    }
+    world_talk(ann, 3, 0);
+}
+
 int test_mls_rules_edges(void)
 {
     const struct CMUnitTest tests[] = {
@@ -243,6 +265,7 @@ int test_mls_rules_edges(void)
         FIVE_TEST(a_sender_without_a_secret_above_its_leaf_is_not_read),
         FIVE_TEST(a_storage_that_gives_more_than_there_is_room_for_has_failed),
         FIVE_TEST(without_past_epochs_a_removal_leaves_no_secret_in_the_storage),
+        FIVE_TEST(a_next_identity_with_the_same_key_takes_over_with_its_commit_too),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
