@@ -193,6 +193,89 @@ static void a_table_is_found_by_its_whole_name_in_small_letters_or_capitals(void
     assert_int_equal(table_named(slice_of("pin", 4)), 0);
 }
 
+static void a_wide_key_of_any_length_comes_back_and_lies_within_its_tokens(void **state)
+{
+    (void)state;
+    struct row_key decoded, key = {.table = TABLE_WIDE};
+    memset(&key.partition, 0xff, ID_BYTES);
+    for (uint8_t size = 1; size <= WIDE_KEY_MAX_BYTES; size++) {
+        key.token = UINT64_MAX - size % 3;
+        key.clustering_size = size;
+        key.clustering[size - 1] = size;
+        const struct key_bytes bytes = row_key_encode(&key), begin = tokens_begin_key(key.token),
+                               end = tokens_end_key(key.token);
+        assert_true(row_key_decode(key_slice(&bytes), memset(&decoded, 1, sizeof decoded)));
+        assert_true(decoded.table == TABLE_WIDE && decoded.clustering_size == size);
+        assert_memory_equal(decoded.clustering, key.clustering, sizeof key.clustering);
+        assert_bytes_equal(key_slice(&begin), slice_of(bytes.bytes, 8));
+        assert_true(slice_compare(key_slice(&bytes), key_slice(&end)) < 0);
+        assert_int_equal(token_before_key(key_slice(&end)), key.token);
+    }
+    assert_int_equal(token_before_key(slice_of((uint8_t[8]){[7] = 1}, 8)), 0);
+}
+
+static void each_table_has_its_name_its_bit_and_its_order(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *name;
+        uint8_t number;
+    } tables[] = {
+#define X(name, number, clustering_bytes) {#name, number},
+        SCHEMA_TABLES(X)
+#undef X
+    };
+    const struct id id = id_counting_from(1);
+    for (size_t i = 0; i < COUNT_OF(tables); i++) {
+        const uint8_t table = tables[i].number;
+        uint8_t clustering[ID_BYTES];
+        assert_int_equal(table_named(slice_of_text(tables[i].name)), table);
+        clustering_of_id(table, &id, clustering);
+        assert_int_equal(clustering[15],
+                         table == TABLE_MESSAGE || table == TABLE_PIN ? 0xef : 0x10);
+        assert_memory_equal(clustering_to_id(table, clustering).bytes, id.bytes, ID_BYTES);
+        assert_int_equal(table_clustering_fits(table, 7), table == TABLE_WIDE);
+        assert_false(table_clustering_fits(table, 256 + (size_t)table_clustering_bytes(table)));
+    }
+    assert_true(table_bit(63) == UINT64_C(1) << 63 && table_bit(64) == 0);
+}
+
+static void clusterings_are_counted_if_all_are_whole_and_of_the_table(void **state)
+{
+    (void)state;
+    static const uint32_t counts[] = {0, 0, 1, 0, 0, 2, 0};
+    static const uint8_t empty[300];
+    for (size_t size = 0; size < COUNT_OF(counts); size++) {
+        assert_int_equal(clusterings_count(TABLE_WIDE, slice_of("\1a\2bc", size)), counts[size]);
+    }
+    assert_int_equal(clusterings_count(TABLE_USER, slice_of(empty, sizeof empty)), 300);
+    assert_int_equal(clusterings_count(TABLE_USER, slice_of("\0\1", 2)), 0);
+}
+
+static void a_local_key_keeps_all_of_its_number_and_a_refused_one_tells_none(void **state)
+{
+    (void)state;
+    const uint64_t number = 0x8102030405060708u;
+    const struct id id = id_counting_from(1);
+    const struct key_bytes task = local_sequence_key(LOCAL_TASK, number),
+                           log = local_log_key(~number, &id, number),
+                           hint = local_hint_key(&id, number), hinted = local_hinted_key(&id);
+    for (unsigned more = 0; more <= 1; more++) {
+        uint64_t got[3] = {0};
+        struct id ids[2] = {{{0}}};
+        local_sequence_key_decode(LOCAL_TASK, slice_of(task.bytes, task.size + more), &got[0]);
+        local_log_key_decode(slice_of(log.bytes, log.size + more), &ids[0], &got[1]);
+        local_hint_key_decode(slice_of(hint.bytes, hint.size + more), &got[2]);
+        local_hinted_key_decode(slice_of(hinted.bytes, hinted.size + more), &ids[1]);
+        for (size_t i = 0; i < 3; i++) {
+            assert_int_equal(got[i], more ? 0 : number);
+            assert_int_equal(id_equal(&ids[i % 2], &id), !more);
+        }
+    }
+    assert_int_equal(log.bytes[1], 0x7e);
+    assert_int_equal(local_meta_key("the longest name that there is..").size, 33);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -206,6 +289,10 @@ int main(void)
         cmocka_unit_test(a_key_that_ends_before_its_table_has_none),
         cmocka_unit_test(rows_of_a_token_lie_in_front_of_its_longer_keys_only),
         cmocka_unit_test(a_table_is_found_by_its_whole_name_in_small_letters_or_capitals),
+        cmocka_unit_test(a_wide_key_of_any_length_comes_back_and_lies_within_its_tokens),
+        cmocka_unit_test(each_table_has_its_name_its_bit_and_its_order),
+        cmocka_unit_test(clusterings_are_counted_if_all_are_whole_and_of_the_table),
+        cmocka_unit_test(a_local_key_keeps_all_of_its_number_and_a_refused_one_tells_none),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

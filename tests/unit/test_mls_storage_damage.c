@@ -90,6 +90,7 @@ static void a_record_where_none_belongs_is_refused(void **state)
         {ID(RATCHET, .epoch = 3, .ratchet = MLS_RATCHET_KINDS), ratchet},
         {ID(RATCHET, .epoch = 3, .index = 3), ratchet}, /* without the other one */
         {ID(RATCHET, .epoch = 2, .index = 3), ratchet},
+        {ID(RATCHET, .epoch = 1, .index = 3, .ratchet = 1), ratchet},
         {ID(SKIPPED, .epoch = 3, .index = 4), skipped},
         {ID(SKIPPED, .epoch = 3, .index = 3), skipped},
         {skipped, skipped},
@@ -111,6 +112,8 @@ static void a_record_where_none_belongs_is_refused(void **state)
         record_add(copies[i][0], record_of(copies[i][1])->value);
         REFUSED();
     }
+    record_of(ID(INVITER))->key.size = 0;
+    REFUSED();
     record_of(ID(INVITER))->key.size++;
     REFUSED();
     record_of(ID(STAGED))->value.size++;
@@ -413,11 +416,11 @@ static bool scarce_goes_on(enum mls_error error)
 static void what_is_made_without_a_group_may_find_no_memory_at_any_length(void **state)
 {
     (void)state;
-    static const uint8_t filler[300];
+    static const uint8_t filler[1200];
     struct mls_buffer message;
     struct mls_identity *identity;
     struct mls_key_package *package;
-    for (size_t size = 0; size < sizeof(filler); size += 148) {
+    for (size_t size = 0; size < sizeof(filler); size += size < 296 ? 148 : 888) {
         const struct slice some = slice_of(filler, size);
         SCARCELY(NULL, mls_identity_create(&dan->environment, SUITE, some, &identity));
         SCARCELY(NULL, mls_key_package_create(
@@ -712,6 +715,25 @@ static void keys_in_records_have_their_size_and_lists_their_form(void **state)
     REFUSED();
 }
 
+static void lists_that_outgrow_their_first_room_may_find_no_memory(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < 9; i++) {
+        const struct slice proposal = proposed(ann, PROPOSAL(.kind = MLS_PROPOSE_UPDATE));
+        if (i < 8) {
+            WELL(taken_by(bob, proposal));
+        } else {
+            SCARCELY(bob, taken_by(bob, proposal));
+        }
+        sealed_by(cleo);
+    }
+    const struct slice overtaking = sealed_by(cleo);
+    SCARCELY(bob, taken_by(bob, overtaking));
+    const struct slice packages[] = {*package_of(dan), *package_of(eve)};
+    staged_by(bob, COMMIT(.add = packages, .add_count = 2));
+    loads_scarcely(bob);
+}
+
 int test_mls_storage_damage(void)
 {
     const struct CMUnitTest tests[] = {
@@ -733,6 +755,7 @@ int test_mls_storage_damage(void)
         FIVE_TEST(every_operation_of_the_storage_may_fail),
         FIVE_TEST(a_newcomer_below_a_filled_node_may_find_no_memory),
         FIVE_TEST(keys_in_records_have_their_size_and_lists_their_form),
+        FIVE_TEST(lists_that_outgrow_their_first_room_may_find_no_memory),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -410,11 +410,13 @@ static void a_reader_fails_on_what_no_writer_writes(void **state)
         assert_true(row_reader_failed(&reader));
         assert_false(row_find(slice_of(rows[i].bytes, rows[i].size), 1, &cell));
     }
-    static const uint8_t without_clustering[] = {TABLE_MESSAGE, 0, 1, ROW_FORMAT};
+    static const uint8_t without_clustering[] = {TABLE_MESSAGE, 0, 1, ROW_FORMAT,
+                                                 TABLE_USER,    0, 1, ROW_FORMAT};
     struct packed_reader packed;
     struct packed_row row;
     packed_reader_init(&packed, slice_of(without_clustering, sizeof without_clustering));
     assert_false(packed_reader_next(&packed, &row));
+    assert_false(packed_reader_next(&packed, &row)); /* nor the good one behind it */
     assert_true(packed_reader_failed(&packed));
 }
 
@@ -522,6 +524,115 @@ static void an_inbox_keeps_the_highest_mentions(void **state)
     assert_bytes_equal(merged, versions[1]);
 }
 
+static void cells_and_packed_rows_take_what_is_said_around_each_step_of_a_length(void **state)
+{
+    (void)state;
+    static const size_t sizes[] = {0, 1, 127, 128, 200, 16383, 16384};
+    static uint8_t filler[16384], buffer[17000];
+    for (size_t i = 0; i < 2 * 5 * COUNT_OF(sizes); i++) {
+        const struct cell cell = {200, slice_of(filler, sizes[i / 2 % 5]), UINT64_MAX,
+                                  (uint64_t)(i % 2) << 40, slice_of(filler, sizes[i / 10])};
+        const struct packed_row packed = {TABLE_WIDE, cell.subkey, cell.value};
+        const size_t rooms[] = {12, cell_size(&cell), cell_size(&cell) + 1};
+        struct row_writer row;
+        struct cell read;
+        for (size_t at = 0; at < COUNT_OF(rooms); at++) {
+            row_writer_init(&row, buffer, rooms[at]);
+            row_writer_cell(&row, &cell);
+            assert_int_equal(row_writer_done(&row).size, rooms[at] == rooms[2] ? rooms[2] : 0);
+        }
+        assert_true(row.cells == 1 && row.last_column == 200 &&
+                    slice_equal(row.last_subkey, cell.subkey));
+        assert_true(row_find(row_writer_done(&row), 200, &read));
+        assert_true(read.timestamp == cell.timestamp && read.expires_at_ms == cell.expires_at_ms);
+        assert_true(slice_equal(read.subkey, cell.subkey) && slice_equal(read.value, cell.value));
+        struct writer writer = writer_of(buffer, sizeof buffer);
+        packed_row_write(&writer, &packed);
+        assert_int_equal(writer_done(&writer).size, packed_row_size(&packed));
+    }
+}
+
+static void every_two_neighbours_in_a_row_or_a_set_are_in_order(void **state)
+{
+    (void)state;
+    for (uint8_t at = 0; at < 4; at++) { /* it is like the one before */
+        uint8_t row[1 + 4 * 13] = {ROW_FORMAT};
+        struct id ids[4];
+        for (uint8_t i = 0; i < 4; i++) {
+            const uint8_t number = (uint8_t)(2 + i - (i == at));
+            ids[i] = id_of_number(number);
+            memcpy(row + 1 + 13 * i, (uint8_t[13]){COLUMN_WIDE_FIRST, 1, [10] = 1, number}, 13);
+        }
+        const struct cell set = {COLUMN_INBOX_LIVES, .value = slice_of(ids, sizeof ids)};
+        assert_int_equal(row_check(TABLE_WIDE, slice_of(row, sizeof row)) == COLUMBA_OK, at == 0);
+        assert_int_equal(row_check(TABLE_INBOX, row_build(&arena, &set, 1)) == COLUMBA_OK, at == 0);
+    }
+}
+
+static void the_deletion_of_a_wide_row_covers_values_and_elements_alone(void **state)
+{
+    (void)state;
+    const struct slice name = slice_of_text("\1n"), one = slice_of_text("1");
+    const struct cell cells[] = {{COLUMN_WIDE_LAST, name, 4, .value = one},
+                                 {COLUMN_WIDE_FIRST, name, .timestamp = 4},
+                                 {COLUMN_WIDE_GREATEST, .subkey = name},
+                                 {COLUMN_WIDE_ELEMENT, name, 4, .value = one}};
+    const struct cell left[] = {
+        {COLUMN_WIDE_DELETED, .timestamp = UINT64_C(1) << 40}, cells[1], cells[2], cells[3]};
+    const struct slice apart[] = {row_build(&arena, cells, 4), row_build(&arena, left, 1)};
+    struct slice merged;
+    assert_int_equal(row_merge(TABLE_WIDE, apart, 2, &arena, &merged), COLUMBA_OK);
+    assert_bytes_equal(merged, row_build(&arena, left, 3));
+    assert_int_equal(row_check(TABLE_WIDE, row_build(&arena, left, 4)), ERR_CORRUPT);
+    assert_false(cell_is_deleted(TABLE_USER, &(struct cell){.column = COLUMN_USER_PROFILE}, 5));
+}
+
+static void the_fullest_inbox_is_a_row_and_merges(void **state)
+{
+    (void)state;
+    static struct id ids[UNREAD_IDS_MAX];
+    for (size_t i = 0; i < COUNT_OF(ids); i++) {
+        ids[i] = id_of_number(1 + i);
+    }
+    const struct slice all = slice_of(ids, sizeof ids);
+    const struct cell cells[] = {
+        {COLUMN_INBOX_UNREAD, .value = all},
+        {COLUMN_INBOX_DELETED, .value = all},
+        {COLUMN_INBOX_MENTIONED, .value = slice_of(ids, MENTION_IDS_MAX * ID_BYTES)},
+        {COLUMN_INBOX_LIVES, .value = all},
+        {COLUMN_INBOX_DRAFT, .value = slice_of(ids, 4161)}};
+    const struct slice versions[] = {row_build(&arena, cells, 4), row_build(&arena, cells, 5),
+                                     row_build(&arena, cells + 1, 3)};
+    struct slice merged;
+    assert_int_equal(row_check(TABLE_INBOX, versions[1]), COLUMBA_OK);
+    assert_int_equal(row_merge(TABLE_INBOX, versions, 3, &arena, &merged), COLUMBA_OK);
+    assert_bytes_equal(merged, versions[1]);
+}
+
+static void no_version_is_lost_or_unchecked_in_groups_of_groups(void **state)
+{
+    (void)state;
+    enum { COUNT = MERGE_FAN_IN * MERGE_FAN_IN + 1 };
+    static struct id ids[COUNT];
+    static struct cell cells[COUNT];
+    struct slice versions[COUNT], merged;
+    for (size_t i = 0; i < COUNT; i++) {
+        ids[i] = id_of_number(i);
+        cells[i] = (struct cell){COLUMN_WIDE_FIRST, .subkey = slice_of(&ids[i], ID_BYTES)};
+        versions[i] = row_build(&arena, &cells[i], 1);
+    }
+    assert_int_equal(row_merge(TABLE_WIDE, versions, COUNT, &arena, &merged), COLUMBA_OK);
+    assert_bytes_equal(merged, row_build(&arena, cells, COUNT));
+    versions[1] = row_build(&arena, &(struct cell){.column = COLUMN_WIDE_GONE}, 1);
+    for (size_t at = 0; at <= 2; at += 2) { /* not even beside a deletion */
+        versions[at].size--;
+        assert_int_equal(row_merge(TABLE_WIDE, versions, 3, &arena, &merged), ERR_CORRUPT);
+        assert_int_equal(row_merge(TABLE_WIDE, versions + at, 1, &arena, &merged), ERR_CORRUPT);
+        assert_true(merged.size > COUNT);
+        versions[at].size++;
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -545,6 +656,11 @@ int main(void)
         cmocka_unit_test(a_channel_keeps_fewer_ids_in_each_set_than_an_inbox),
         cmocka_unit_test(a_floor_that_one_set_of_an_inbox_raises_holds_for_the_others),
         cmocka_unit_test(an_inbox_keeps_the_highest_mentions),
+        cmocka_unit_test(cells_and_packed_rows_take_what_is_said_around_each_step_of_a_length),
+        cmocka_unit_test(every_two_neighbours_in_a_row_or_a_set_are_in_order),
+        cmocka_unit_test(the_deletion_of_a_wide_row_covers_values_and_elements_alone),
+        cmocka_unit_test(the_fullest_inbox_is_a_row_and_merges),
+        cmocka_unit_test(no_version_is_lost_or_unchecked_in_groups_of_groups),
     };
     return cmocka_run_group_tests(tests, arena_open, arena_close);
 }

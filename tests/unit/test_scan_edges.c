@@ -396,6 +396,43 @@ static void a_message_of_a_year_ends_in_the_same_millisecond_in_its_row_and_in_a
     }
 }
 
+static struct slice strange_key, strange_row;
+
+/* A store that has one row 20 times, whatever is asked. */
+static enum columba_error strange_scan(struct engine *of, const struct engine_scan *scan)
+{
+    (void)of;
+    assert_true(slice_compare(scan->begin, scan->end) < 0);
+    for (unsigned i = 0; i < 20 && scan->visit(scan->context, strange_key, strange_row); i++) {
+    }
+    return COLUMBA_OK;
+}
+
+static void what_no_node_has_written_is_damage_to_a_read_and_passed_by_upkeep(void **state)
+{
+    (void)state;
+    static uint8_t huge[ROW_MAX_BYTES + 2 * MIB], last_table[KEY_PREFIX_BYTES] = {[24] = 255};
+    const struct slice keys[] = {slice_of("k", 1), slice_of(last_table, sizeof last_table),
+                                 key_of(9)};
+    const struct engine_table *own = engine->table, strange = {.scan = strange_scan};
+    engine->table = &strange;
+    for (size_t i = 0; i < COUNT_OF(keys); i++) {
+        strange_key = keys[i];
+        strange_row = slice_of(huge, i < 2 ? 1 : sizeof huge);
+        assert_int_equal(run((struct read_query){.limit_rows = 99}).error, ERR_CORRUPT);
+        assert_int_equal(run((struct read_query){.limit_rows = 99, .passes = PASSES_DEAD}).error,
+                         ERR_CORRUPT);
+        strange_row.size = 1;
+        struct scan_result result =
+            run((struct read_query){.limit_rows = 99, .finds_garbage = true, .garbage = {9, 9}});
+        assert_true(result.error == COLUMBA_OK && result.looked == 20 && result.row_count == 0);
+        result = run((struct read_query){
+            .limit_rows = 99, .summary_key = 7, .tables = table_bit(TABLE_INBOX)});
+        assert_true(result.looked == (i < 2 ? 20 : 16) && result.row_count == 0 && !result.more);
+    }
+    engine->table = own;
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, make, destroy)
 
 int test_scan_edges(void)
@@ -414,6 +451,7 @@ int test_scan_edges(void)
         TEST(a_summary_jumps_over_long_tables_that_it_is_not_asked_for_and_over_no_other),
         TEST(a_check_and_a_salvage_reach_the_least_token_and_the_greatest),
         TEST(a_message_of_a_year_ends_in_the_same_millisecond_in_its_row_and_in_an_inbox),
+        TEST(what_no_node_has_written_is_damage_to_a_read_and_passed_by_upkeep),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
