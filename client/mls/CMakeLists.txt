@@ -80,7 +80,8 @@ columba_unit_test(mls_attacks LIBS columba_mls SOURCES ${MLS_WORLD})
 columba_unit_test(mls_views LIBS columba_mls
     SOURCES ${MLS_WORLD} ${CMAKE_SOURCE_DIR}/tests/unit/test_mls_views_proposals.c
             ${CMAKE_SOURCE_DIR}/tests/unit/test_mls_views_members.c
-            ${CMAKE_SOURCE_DIR}/tests/unit/test_mls_views_large.c)
+            ${CMAKE_SOURCE_DIR}/tests/unit/test_mls_views_large.c
+            ${CMAKE_SOURCE_DIR}/tests/unit/test_mls_views_trees.c)
 columba_unit_test(mls_rules LIBS columba_mls
     SOURCES ${MLS_WORLD} ${CMAKE_SOURCE_DIR}/tests/unit/test_mls_rules_forms.c
             ${CMAKE_SOURCE_DIR}/tests/unit/test_mls_rules_edges.c

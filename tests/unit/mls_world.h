@@ -105,5 +105,6 @@ int test_mls_storage_wiping(void);
 int test_mls_rules_edges(void);
 int test_mls_rules_lists(void);
 int test_mls_views_large(void);
+int test_mls_views_trees(void);
 
 #endif

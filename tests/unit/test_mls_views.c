@@ -536,5 +536,6 @@ int main(void)
         T(an_erased_group_leaves_nothing),
     };
     const int failed = cmocka_run_group_tests(tests, NULL, NULL);
-    return failed + test_mls_views_proposals() + test_mls_views_members() + test_mls_views_large();
+    return failed + test_mls_views_proposals() + test_mls_views_members() + test_mls_views_large() +
+           test_mls_views_trees();
 }
