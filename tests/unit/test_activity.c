@@ -464,6 +464,79 @@ static void the_newest_take_note_of_inbox_rows_alone(void **state)
     assert_int_equal(newest.count, 1);
 }
 
+static void a_choice_that_is_taken_back_or_of_no_size_is_none(void **state)
+{
+    (void)state;
+    static const uint8_t choices[] = {COLUMN_INBOX_FLAGS, COLUMN_INBOX_ARCHIVED,
+                                      COLUMN_INBOX_PINNED, COLUMN_INBOX_MARKED_UNREAD,
+                                      COLUMN_INBOX_REQUEST};
+    const struct slice values[] = {slice_of("\0", 1), slice_of("\x80", 1), slice_of("\1\1", 2)};
+    for (size_t i = 0; i < 3 * COUNT_OF(choices); i++) {
+        const struct cell cells[] = {{COLUMN_INBOX_LAST, .value = id_bytes(9)},
+                                     {COLUMN_INBOX_MARKER, .value = id_bytes(10)},
+                                     {choices[i / 3], .value = values[i % 3]}};
+        for (enum activity_list list = ACTIVITY_ALL; list < ACTIVITY_LISTS; list++) {
+            assert_int_equal(belongs_to(list, cells, 3),
+                             list == ACTIVITY_ALL || list == ACTIVITY_MAIN);
+            assert_false(belongs_to(list, cells + 1, 2));
+        }
+    }
+    assert_false(
+        belongs_to(ACTIVITY_ALL, &(struct cell){COLUMN_INBOX_MEMBERSHIP, .value = values[2]}, 1));
+}
+
+static void scans_may_be_larger_than_any_page_in_rows_and_in_bytes(void **state)
+{
+    (void)state;
+    static struct listed rows[PAGE_MAX_ROWS + 400];
+    struct activity_page page;
+    for (uint32_t i = 0; i < COUNT_OF(rows); i++) {
+        rows[i] = (struct listed){.conversation = i, .last = COUNT_OF(rows) - i};
+    }
+    activity_page_init(&page, &arena, ACTIVITY_MAIN, NULL, 300, PAGE_MAX_BYTES);
+    assert_int_equal(activity_page_add(&page, packed_of(rows, 1)), COLUMBA_OK);
+    assert_int_equal(activity_page_add(&page, packed_of(rows + 1, COUNT_OF(rows) - 1)), COLUMBA_OK);
+    assert_true(page.row_count == 300 && page.more);
+    assert_rows(&page, rows);
+    rows[0].unread = rows[1].unread = rows[2].unread = INBOX_ROW_MAX_BYTES / ID_BYTES - 4;
+    activity_page_init(&page, &arena, ACTIVITY_MAIN, NULL, 300, 1);
+    assert_int_equal(activity_page_add(&page, packed_of(rows + 1, 2)), COLUMBA_OK);
+    assert_true(page.in_use.size < INBOX_ROW_MAX_BYTES + KIB);
+    assert_int_equal(activity_page_add(&page, packed_of(rows, 1)), COLUMBA_OK);
+    assert_int_equal(page.row_count, 1);
+    assert_rows(&page, rows);
+    activity_page_init(&page, &arena, ACTIVITY_PINNED, NULL, 300, KIB);
+    assert_int_equal(activity_page_add(&page, packed_of(rows + 3, 2)), COLUMBA_OK);
+    assert_true(page.row_count == 0 && !page.more);
+}
+
+/* They are looked up by their first bytes. */
+static void conversations_are_told_apart_whatever_their_ids_and_their_messages_begin_with(
+    void **state)
+{
+    (void)state;
+    struct newest apart[3] = {{0}}, all = {0};
+    struct random random = {.state = 5};
+    struct slice versions[3], merged;
+    for (uint32_t i = 0; i < 600; i++) {
+        const uint8_t number = (uint8_t)random_below(&random, 200);
+        const struct id last = {{[2] = (uint8_t)(i >> 8), (uint8_t)i}},
+                        conversation = {{[2] = 0xff, (uint8_t)(0xff - number % 3), [15] = number}};
+        const struct activity_place place = activity_place_of(&last, &conversation);
+        newest_add(&apart[i % 3], &place);
+        newest_add(&all, &place);
+    }
+    for (size_t i = 0; i < 3; i++) {
+        versions[i] =
+            newest_write(&apart[i], arena_allocate(&arena, newest_row_bytes(apart[i].count)));
+    }
+    assert_int_equal(row_merge(TABLE_NEWEST, versions, 3, &arena, &merged), COLUMBA_OK);
+    assert_bytes_equal(newest_places(merged), slice_of(all.places, sizeof all.places));
+    assert_int_equal(row_check(TABLE_NEWEST, merged), COLUMBA_OK);
+    static const uint64_t rising[][2] = {{9, 1}, {7, 2}, {8, 3}};
+    assert_int_equal(row_check(TABLE_NEWEST, newest_row_of(rising, 3)), ERR_CORRUPT);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -480,6 +553,10 @@ int main(void)
         cmocka_unit_test(a_short_inbox_takes_little_memory_and_a_long_one_no_more_with_each_scan),
         cmocka_unit_test(rows_of_the_newest_merge_to_the_highest_place_of_each_conversation),
         cmocka_unit_test(the_newest_take_note_of_inbox_rows_alone),
+        cmocka_unit_test(a_choice_that_is_taken_back_or_of_no_size_is_none),
+        cmocka_unit_test(scans_may_be_larger_than_any_page_in_rows_and_in_bytes),
+        cmocka_unit_test(
+            conversations_are_told_apart_whatever_their_ids_and_their_messages_begin_with),
     };
     return cmocka_run_group_tests(tests, arena_open, arena_close);
 }

@@ -504,6 +504,64 @@ static void a_longer_name_of_a_protocol_is_hashed(void **state)
     assert_memory_equal(symmetric.chain, hash, sizeof hash);
 }
 
+/* Sections 4.2 and 11.3: both ends may be of different versions. */
+static void the_next_key_is_the_one_of_the_framework_and_the_counter_goes_on(void **state)
+{
+    (void)state;
+    const uint8_t zeros[NOISE_KEY_BYTES] = {0};
+    uint8_t nonce[12] = {0}, next[NOISE_KEY_BYTES + NOISE_TAG_BYTES];
+    struct noise_cipher cipher = {.key = {1, [31] = 2}, .counter = 7};
+    memset(nonce + 4, 0xff, 8);
+    crypto_aead_chacha20poly1305_ietf_encrypt(next, NULL, zeros, sizeof zeros, NULL, 0, NULL, nonce,
+                                              cipher.key);
+    noise_rekey(&cipher);
+    assert_memory_equal(cipher.key, next, sizeof cipher.key);
+    assert_int_equal(cipher.counter, 7);
+}
+
+static void a_large_memo_uses_all_its_rows_and_replaces_them_in_turn(void **state)
+{
+    (void)state;
+    enum { SETS = 300, ROWS = SETS * MEMO_WAYS };
+    static struct memo_row rows[ROWS];
+    struct memo memo = {.rows = rows, .count = ROWS};
+    for (unsigned step = 0; step < 4; step++) { /* kept, found; others kept, found */
+        for (unsigned i = 0; i < ROWS; i++) {
+            const unsigned set = i / MEMO_WAYS;
+            const struct memo_name name = {{[6] = (uint8_t)(set >> 8),
+                                            (uint8_t)set,
+                                            (uint8_t)i,
+                                            [31] = (uint8_t)(1 + step / 2)}};
+            if (step % 2 == 0) {
+                memo_keep(&memo, &name, name.bytes);
+            }
+            assert_non_null(memo_find(&memo, &name));
+            assert_memory_equal(memo_find(&memo, &name), name.bytes, MEMO_VALUE_BYTES);
+        }
+    }
+    memo_wipe(&memo);
+    assert_true(sodium_is_zero((const uint8_t *)rows, sizeof rows));
+    memo_wipe(&(struct memo){.count = ROWS});
+}
+
+static void a_payload_of_one_byte_passes_before_there_is_a_key_but_no_cut_key(void **state)
+{
+    (void)state;
+    uint8_t message[NOISE_KEY_BYTES + 1] = {0}, payload[sizeof message] = {0};
+    struct noise_handshake side;
+    struct cast bob;
+    size_t got;
+    cast_init(&bob, 2);
+    begin(&side, NOISE_XX, true, &bob, "", NULL);
+    assert_true(noise_write(&side, slice_of_text("x"), message));
+    for (size_t size = 0; size <= sizeof message; size++) {
+        begin(&side, NOISE_XX, false, &bob, "", NULL);
+        assert_int_equal(noise_read(&side, slice_of(message, size), payload, &got),
+                         size >= NOISE_KEY_BYTES);
+    }
+    assert_true(got == 1 && payload[0] == 'x');
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -524,6 +582,9 @@ int main(void)
         cmocka_unit_test(a_protocols_name_that_fits_is_not_hashed),
         cmocka_unit_test(a_static_key_that_is_none_is_refused_and_not_remembered),
         cmocka_unit_test(a_longer_name_of_a_protocol_is_hashed),
+        cmocka_unit_test(the_next_key_is_the_one_of_the_framework_and_the_counter_goes_on),
+        cmocka_unit_test(a_large_memo_uses_all_its_rows_and_replaces_them_in_turn),
+        cmocka_unit_test(a_payload_of_one_byte_passes_before_there_is_a_key_but_no_cut_key),
     };
     return cmocka_run_group_tests(tests, setup, NULL);
 }

@@ -433,6 +433,60 @@ static void what_no_node_has_written_is_damage_to_a_read_and_passed_by_upkeep(vo
     engine->table = own;
 }
 
+static void keys_that_are_asked_for_bring_no_longer_ones_and_end_with_the_limit(void **state)
+{
+    (void)state;
+    struct engine_batch *batch = engine->table->batch_create(engine);
+    for (size_t size = 1; size <= 3; size++) {
+        engine->table->batch_put(
+            batch, slice_of("a\0b", size),
+            slice_of("0123456789012345678901234567890123456789", size == 3 ? 40 : 1));
+    }
+    assert_int_equal(engine->table->commit(engine, batch, true), COLUMBA_OK);
+    engine->table->batch_destroy(batch);
+    struct read_query query = {.space = SPACE_LOCAL,
+                               .keys = slice_of("\3zzz\1a\3a\0b\2a\0", 13),
+                               .limit_rows = 9,
+                               .limit_bytes = 40};
+    const struct scan_result result =
+        scan_run(engine, &query, TIER_ALL, arena_allocate(&arena, scan_buffer_bytes(&query)));
+    assert_bytes_equal(result.packed, slice_of_text("\1a\0010"));
+    assert_true(result.more && result.looked == 1);
+    assert_int_equal(run(query).row_count, 3);
+}
+
+static void the_most_garbage_and_parts_fit_their_buffers_with_the_longest_keys(void **state)
+{
+    (void)state;
+    static struct summary summary;
+    static uint8_t bounds[SUMMARY_BOUNDS_MAX_BYTES];
+    struct row_key key = {
+        .token = 2, .partition = {{1}}, .table = TABLE_WIDE, .clustering_size = WIDE_KEY_MAX_BYTES};
+    struct engine_batch *batch = engine->table->batch_create(engine);
+    scarce.left = UINT16_MAX;
+    engine->table->batch_drop(batch, key_of(2));
+    for (uint32_t i = 0; i <= SCAN_GARBAGE_MAX + SUMMARY_PARTS_MAX; i++) {
+        bytes_put_u32_be(key.clustering + WIDE_KEY_MAX_BYTES - 4, i);
+        const struct key_bytes bytes = row_key_encode(&key);
+        engine->table->batch_merge(batch, key_slice(&bytes), message_row_passed());
+    }
+    assert_int_equal(engine->table->commit(engine, batch, true), COLUMBA_OK);
+    engine->table->batch_destroy(batch);
+    struct scan_result result = run(
+        (struct read_query){.finds_garbage = true, .finds_all = true, .limit_rows = UINT16_MAX});
+    assert_true(result.more && result.row_count == SCAN_GARBAGE_MAX);
+    result = run((struct read_query){.summary_key = 7, .limit_rows = SUMMARY_PARTS_MAX});
+    assert_true(summary_read(
+        result.packed, &(struct summary_question){.begin = key_of(2), .end = key_of(9)}, &summary));
+    assert_int_equal(summary_bounds(&summary, bounds).size,
+                     (SUMMARY_PARTS_MAX - 1) * (2 + KEY_PREFIX_BYTES + WIDE_KEY_MAX_BYTES));
+    const struct summary_part part = {.rows = 0},
+                              others[] = {{.rows = 256}, {.sum.high = 1}, {.sum.low = 1}};
+    for (size_t i = 0; i < COUNT_OF(others); i++) {
+        assert_false(summary_parts_equal(&part, &others[i]));
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, make, destroy)
 
 int test_scan_edges(void)
@@ -452,6 +506,8 @@ int test_scan_edges(void)
         TEST(a_check_and_a_salvage_reach_the_least_token_and_the_greatest),
         TEST(a_message_of_a_year_ends_in_the_same_millisecond_in_its_row_and_in_an_inbox),
         TEST(what_no_node_has_written_is_damage_to_a_read_and_passed_by_upkeep),
+        TEST(keys_that_are_asked_for_bring_no_longer_ones_and_end_with_the_limit),
+        TEST(the_most_garbage_and_parts_fit_their_buffers_with_the_longest_keys),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
