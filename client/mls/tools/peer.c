@@ -142,11 +142,11 @@ static void set_group(struct peer *peer, struct mls_group *group)
 }
 
 /* A group gets the keys that are known when it is made. */
-static enum mls_error give_psks(struct peer *peer)
+static enum mls_error give_psks(const struct peer *peer, struct mls_group *group)
 {
     enum mls_error error = MLS_OK;
     for (size_t i = 0; i < peer->psk_count && error == MLS_OK; i++) {
-        error = mls_group_add_psk(peer->group, &peer->psks[i]);
+        error = mls_group_add_psk(group, &peer->psks[i]);
     }
     return error;
 }
@@ -162,8 +162,12 @@ static json_t *do_create(struct peer *peer, const json_t *request)
     enum mls_error error = mls_group_create(peer->identity, &options, &group);
     free(id.data);
     if (error == MLS_OK) {
+        error = give_psks(peer, group);
+    }
+    if (error == MLS_OK) {
         set_group(peer, group);
-        error = give_psks(peer);
+    } else {
+        mls_group_destroy(group);
     }
     return answer(peer, error);
 }
