@@ -217,6 +217,19 @@ static void a_want_of_descriptors_is_no_damage_and_hides_no_other_answer(void **
 
 /* ---- paths and files ---- */
 
+/* A log of one write goes into the archive, with these bits changed. */
+static void log_keep(off_t at, int bits)
+{
+    local_write();
+    const char *log = path_of("*.log");
+    bits_flip(log, at, bits);
+    WELL(engine->table->flush(engine));
+    for (unsigned tries = 0; access(log, F_OK) == 0; tries++) {
+        assert_in_range(tries, 0, 60000);
+        usleep(1000);
+    }
+}
+
 #define ENDS(call, error, words)                                                                   \
     (assert_int_equal(call, error), assert_string_equal(text + strlen(text) - strlen(words), words))
 
@@ -235,14 +248,7 @@ static void a_store_with_a_long_path_works_and_its_sentences_keep_their_ends(voi
     engine = opened();
     ENDS(open_engine(&(struct engine *){NULL}), ERR_IN_USE, "a directory of its own");
     for (unsigned round = 1; round <= 2; round++) { /* each log rots, and is kept */
-        local_write();
-        const char *log = path_of("*.log");
-        bits_flip(log, FILE_HEADER_BYTES, 1);
-        WELL(engine->table->flush(engine));
-        for (unsigned tries = 0; access(log, F_OK) == 0; tries++) {
-            assert_in_range(tries, 0, 60000);
-            usleep(1000);
-        }
+        log_keep(FILE_HEADER_BYTES, 1);
         WELL(engine->table->snapshot(engine, spelt(round == 1 ? "@/one" : "@/two"), text));
         engine->table->damage(engine, &damage);
         assert_int_equal(damage.kept_logs_lost, round);
@@ -567,6 +573,39 @@ static void a_marks_second_is_counted_from_its_opening_or_its_last_sync(void **s
     }
 }
 
+static void a_rotten_log_takes_the_older_ones_with_it_and_no_newer_one(void **state)
+{
+    (void)state;
+    struct engine_damage damage;
+    engine_log_kept_s = 1000;
+    engine = opened();
+    for (unsigned i = 0; i < 4; i++) {
+        log_keep(0, i == 1);
+    }
+    WELL(engine->table->snapshot(engine, spelt("@/copy"), text));
+    engine->table->damage(engine, &damage);
+    assert_int_equal(damage.kept_logs_lost, 2);
+    text[0] = '\0';
+    SAYS(engine->table->log->read(engine,
+                                  &(struct engine_log_scan){2, 4, commit_note, &(uint64_t){0}}),
+         COLUMBA_OK, "3 4 ");
+    engine->table->close(engine);
+}
+
+/* The shortest one, and one whose value ends nearly as a date does. */
+static void a_commit_without_a_date_is_not_told(void **state)
+{
+    (void)state;
+    engine = opened();
+    for (uint64_t i = 0; i < 2; i++) {
+        written(SPACE_LOCAL, slice_of("k", 1), slice_of("\3\14datE12345678", 14 * i), 1);
+        SAYS(engine->table->log->read(
+                 engine, &(struct engine_log_scan){i, i + 1, commit_note, &(uint64_t){0}}),
+             ERR_NOT_FOUND, "");
+    }
+    engine->table->close(engine);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, make, destroy)
 
 int test_engine_edges(void)
@@ -586,6 +625,8 @@ int test_engine_edges(void)
         TEST(a_large_row_is_written_anew_once_its_changes_are_a_quarter_of_it),
         TEST(all_deep_rows_are_written_anew_in_one_dated_commit_of_the_log),
         TEST(a_marks_second_is_counted_from_its_opening_or_its_last_sync),
+        TEST(a_rotten_log_takes_the_older_ones_with_it_and_no_newer_one),
+        TEST(a_commit_without_a_date_is_not_told),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
