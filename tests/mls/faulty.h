@@ -5,6 +5,8 @@
 #ifndef COLUMBA_TESTS_MLS_FAULTY_H
 #define COLUMBA_TESTS_MLS_FAULTY_H
 
+#include <dirent.h>
+
 #include "client/mls/frame.h"
 #include "client/mls/hpke.h"
 #include "client/mls/label.h"
@@ -25,6 +27,9 @@ int fault_bytes(const char *call, int result, uint8_t *bytes, size_t size);
 int fault_buffer(const char *call, int result, struct mls_buffer *buffer);
 
 #define arena_init(...) (fault_next_case(), arena_init(__VA_ARGS__))
+
+/* No folder opens. */
+#define opendir(path) NULL
 
 /* It fails, and makes nothing. */
 #define UNDONE(call, ...) (fault_comes(#call) ? MLS_ERR_LIMIT : call(__VA_ARGS__))
@@ -51,7 +56,6 @@ int fault_buffer(const char *call, int result, struct mls_buffer *buffer);
 #define mls_path_merge(...) DENIED(mls_path_merge, __VA_ARGS__)
 #define mls_path_seal(...) DENIED(mls_path_seal, __VA_ARGS__)
 #define mls_private_message_open(...) DENIED(mls_private_message_open, __VA_ARGS__)
-#define mls_private_message_open_sender(...) DENIED(mls_private_message_open_sender, __VA_ARGS__)
 #define mls_private_message_seal(...) DENIED(mls_private_message_seal, __VA_ARGS__)
 #define mls_read_authenticated(...) DENIED(mls_read_authenticated, __VA_ARGS__)
 #define mls_read_commit(...) DENIED(mls_read_commit, __VA_ARGS__)
@@ -89,6 +93,10 @@ int fault_buffer(const char *call, int result, struct mls_buffer *buffer);
     fault_bytes("mls_confirmation_tag", (mls_confirmation_tag(suite, key, hash, out), 0), out, 32)
 
 /* Either. */
+#define mls_private_message_open_sender(suite, memory, secret, view, out)                          \
+    fault_bytes("sender",                                                                          \
+                (int)DENIED(mls_private_message_open_sender, suite, memory, secret, view, out),    \
+                (uint8_t *)&(out)->leaf, 2)
 #define mls_group_save(group, out)                                                                 \
     (fault_comes("mls_group_save")                                                                 \
          ? MLS_ERR_LIMIT                                                                           \

@@ -240,6 +240,8 @@ static bool place_leaf(struct vector_case *v, struct mls_tree *tree, uint32_t le
     struct mls_tree_node *node = mls_leaf_create(v->memory, encoded);
     mls_tree_blank(tree, mls_node_of_leaf(leaf));
     VECTOR_EXPECT(v, mls_tree_fill(tree, mls_node_of_leaf(leaf), node) == MLS_OK);
+    VECTOR_EXPECT(v, mls_leaf_node_verify(v->suite, v->memory, &node->leaf,
+                                          vector_hex(v, v->json, "group_id"), leaf) == MLS_OK);
     return true;
 }
 
