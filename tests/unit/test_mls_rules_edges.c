@@ -26,7 +26,9 @@ static void the_largest_welcome_is_stepped_over_in_one_pass(void **state)
         assert_true(++count % 1024 != 0 || clock() - begun < 3 * CLOCKS_PER_SEC);
     }
     assert_int_equal(count, MLS_WELCOME_MAX);
-    index++;
+    index--; /* within an entry */
+    assert_false(mls_peek_welcome(largest, &index, &reference));
+    index += 2;
     assert_false(mls_peek_welcome(largest, &index, &reference));
 }
 
@@ -42,6 +44,8 @@ static void what_is_sealed_is_no_shorter_than_its_tag(void **state)
                              &dan->group),
               BAD_CIPHERTEXT);
     }
+    assert_false(
+        mls_hpke_open(&(struct mls_hpke){.suite = suite()}, nothing(), BYTES("short"), NULL));
     assert_false(mls_kem_key_is_usable(suite(), lengthened(view_of(eve).init_key)));
 }
 

@@ -141,6 +141,8 @@ static void a_record_that_contradicts_the_others_is_refused(void **state)
         {ID(META), 4, MLS_GROUP_REINITIALISED + 1},
         {ID(META), 6, 1}, /* the padding */
         {ID(META), 9, MLS_PAST_EPOCHS_MAX + 1},
+        {ID(META), 18, 4}, /* more past epochs than there were */
+        {ID(META), 18, MLS_PAST_EPOCHS_MAX + 1},
         {ID(META), 26, 2},                  /* the first past epoch */
         {ID(RESUMPTION, .index = 2), 7, 3}, /* of an epoch that has not ended */
         {ID(RESUMPTION, .index = 2), 7, 4},
@@ -734,6 +736,25 @@ static void lists_that_outgrow_their_first_room_may_find_no_memory(void **state)
     loads_scarcely(bob);
 }
 
+static void a_successor_may_find_no_memory_to_be_made_or_joined(void **state)
+{
+    (void)state;
+    const struct slice packages[] = {world_package(bob), world_package(cleo)};
+    const struct mls_reinit_options next = {
+        .group_id = BYTES("next"), .version = 1, .suite = SUITE};
+    struct mls_buffer out;
+    committed_by(ann, COMMIT(.reinit = &next));
+    SCARCELY(ann, mls_group_succeed(ann->group, MLS_SUCCESSOR_REINIT, NULL, packages, 2,
+                                    &dan->group, &out));
+    const struct slice welcome = kept_of(&out);
+    const struct mls_join_options options = {.predecessor = bob->group};
+    SCARCELY(bob, mls_group_join(bob->identity, &bob->package, 1, welcome, &options, &eve->group));
+    world_agree(dan, 2);
+    mls_group_destroy(dan->group); /* before their identities */
+    mls_group_destroy(eve->group);
+    dan->group = eve->group = NULL;
+}
+
 int test_mls_storage_damage(void)
 {
     const struct CMUnitTest tests[] = {
@@ -756,6 +777,7 @@ int test_mls_storage_damage(void)
         FIVE_TEST(a_newcomer_below_a_filled_node_may_find_no_memory),
         FIVE_TEST(keys_in_records_have_their_size_and_lists_their_form),
         FIVE_TEST(lists_that_outgrow_their_first_room_may_find_no_memory),
+        FIVE_TEST(a_successor_may_find_no_memory_to_be_made_or_joined),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
