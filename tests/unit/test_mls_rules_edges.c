@@ -26,7 +26,9 @@ static void the_largest_welcome_is_stepped_over_in_one_pass(void **state)
         assert_true(++count % 1024 != 0 || clock() - begun < 3 * CLOCKS_PER_SEC);
     }
     assert_int_equal(count, MLS_WELCOME_MAX);
-    index++;
+    index--; /* within an entry */
+    assert_false(mls_peek_welcome(largest, &index, &reference));
+    index += 2;
     assert_false(mls_peek_welcome(largest, &index, &reference));
 }
 
@@ -42,6 +44,8 @@ static void what_is_sealed_is_no_shorter_than_its_tag(void **state)
                              &dan->group),
               BAD_CIPHERTEXT);
     }
+    assert_false(
+        mls_hpke_open(&(struct mls_hpke){.suite = suite()}, nothing(), BYTES("short"), NULL));
     assert_false(mls_kem_key_is_usable(suite(), lengthened(view_of(eve).init_key)));
 }
 
@@ -211,6 +215,43 @@ static void a_storage_that_gives_more_than_there_is_room_for_has_failed(void **s
     FAILS(mls_group_save(bob->group, &out), STORAGE);
 }
 
+static void without_past_epochs_a_removal_leaves_no_secret_in_the_storage(void **state)
+{
+    (void)state;
+    const struct mls_epoch_secrets had = *bob->group->current->secrets;
+    moves_into_storage(bob);
+    WELL(mls_group_set_past_epochs(bob->group, 0));
+    committed_by(ann, COMMIT(REMOVING(1)));
+    world_reload(bob);
+    for (size_t i = 0; i < bob->storage->count; i++) {
+        const struct world_entry *entry = &bob->storage->entries[i];
+        assert_null(
+            memmem(entry->value, entry->value_size, had.sender_data, sizeof(had.sender_data)));
+    }
+}
+
+static void a_next_identity_with_the_same_key_takes_over_with_its_commit_too(void **state)
+{
+    (void)state;
+    for (struct world_client *client = ann; client <= cleo; client++) {
+        client->group->environment.accepts = accepts_all;
+    }
+    all_take(ann, proposed(ann, PROPOSAL(.kind = MLS_PROPOSE_UPDATE))); /* under the old name */
+    for (unsigned round = 0; round < 2; round++) { /* another name, then the same */
+        struct mls_identity *next;
+        WELL(mls_identity_load(&ann->environment, SUITE, BYTES("anna"),
+                               mls_identity_seed(ann->identity), &next));
+        WELL(mls_group_set_next_identity(ann->group, next));
+        committed_by(bob, COMMIT(.with_path = true));
+        assert_ptr_equal(ann->group->identity, ann->identity);
+        committed_by(ann, COMMIT(.with_path = true));
+        assert_ptr_equal(ann->group->identity, next);
+        mls_identity_destroy(ann->identity);
+        ann->identity = next;
+    }
+    world_talk(ann, 3, 0);
+}
+
 int test_mls_rules_edges(void)
 {
     const struct CMUnitTest tests[] = {
@@ -227,6 +268,8 @@ int test_mls_rules_edges(void)
         FIVE_TEST(no_more_overtaken_keys_are_restored_than_are_kept),
         FIVE_TEST(a_sender_without_a_secret_above_its_leaf_is_not_read),
         FIVE_TEST(a_storage_that_gives_more_than_there_is_room_for_has_failed),
+        FIVE_TEST(without_past_epochs_a_removal_leaves_no_secret_in_the_storage),
+        FIVE_TEST(a_next_identity_with_the_same_key_takes_over_with_its_commit_too),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -90,6 +90,7 @@ static void a_record_where_none_belongs_is_refused(void **state)
         {ID(RATCHET, .epoch = 3, .ratchet = MLS_RATCHET_KINDS), ratchet},
         {ID(RATCHET, .epoch = 3, .index = 3), ratchet}, /* without the other one */
         {ID(RATCHET, .epoch = 2, .index = 3), ratchet},
+        {ID(RATCHET, .epoch = 1, .index = 3, .ratchet = 1), ratchet},
         {ID(SKIPPED, .epoch = 3, .index = 4), skipped},
         {ID(SKIPPED, .epoch = 3, .index = 3), skipped},
         {skipped, skipped},
@@ -111,6 +112,8 @@ static void a_record_where_none_belongs_is_refused(void **state)
         record_add(copies[i][0], record_of(copies[i][1])->value);
         REFUSED();
     }
+    record_of(ID(INVITER))->key.size = 0;
+    REFUSED();
     record_of(ID(INVITER))->key.size++;
     REFUSED();
     record_of(ID(STAGED))->value.size++;
@@ -138,6 +141,8 @@ static void a_record_that_contradicts_the_others_is_refused(void **state)
         {ID(META), 4, MLS_GROUP_REINITIALISED + 1},
         {ID(META), 6, 1}, /* the padding */
         {ID(META), 9, MLS_PAST_EPOCHS_MAX + 1},
+        {ID(META), 18, 4}, /* more past epochs than there were */
+        {ID(META), 18, MLS_PAST_EPOCHS_MAX + 1},
         {ID(META), 26, 2},                  /* the first past epoch */
         {ID(RESUMPTION, .index = 2), 7, 3}, /* of an epoch that has not ended */
         {ID(RESUMPTION, .index = 2), 7, 4},
@@ -413,11 +418,11 @@ static bool scarce_goes_on(enum mls_error error)
 static void what_is_made_without_a_group_may_find_no_memory_at_any_length(void **state)
 {
     (void)state;
-    static const uint8_t filler[300];
+    static const uint8_t filler[1200];
     struct mls_buffer message;
     struct mls_identity *identity;
     struct mls_key_package *package;
-    for (size_t size = 0; size < sizeof(filler); size += 148) {
+    for (size_t size = 0; size < sizeof(filler); size += size < 296 ? 148 : 888) {
         const struct slice some = slice_of(filler, size);
         SCARCELY(NULL, mls_identity_create(&dan->environment, SUITE, some, &identity));
         SCARCELY(NULL, mls_key_package_create(
@@ -712,6 +717,44 @@ static void keys_in_records_have_their_size_and_lists_their_form(void **state)
     REFUSED();
 }
 
+static void lists_that_outgrow_their_first_room_may_find_no_memory(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < 9; i++) {
+        const struct slice proposal = proposed(ann, PROPOSAL(.kind = MLS_PROPOSE_UPDATE));
+        if (i < 8) {
+            WELL(taken_by(bob, proposal));
+        } else {
+            SCARCELY(bob, taken_by(bob, proposal));
+        }
+        sealed_by(cleo);
+    }
+    const struct slice overtaking = sealed_by(cleo);
+    SCARCELY(bob, taken_by(bob, overtaking));
+    const struct slice packages[] = {*package_of(dan), *package_of(eve)};
+    staged_by(bob, COMMIT(.add = packages, .add_count = 2));
+    loads_scarcely(bob);
+}
+
+static void a_successor_may_find_no_memory_to_be_made_or_joined(void **state)
+{
+    (void)state;
+    const struct slice packages[] = {world_package(bob), world_package(cleo)};
+    const struct mls_reinit_options next = {
+        .group_id = BYTES("next"), .version = 1, .suite = SUITE};
+    struct mls_buffer out;
+    committed_by(ann, COMMIT(.reinit = &next));
+    SCARCELY(ann, mls_group_succeed(ann->group, MLS_SUCCESSOR_REINIT, NULL, packages, 2,
+                                    &dan->group, &out));
+    const struct slice welcome = kept_of(&out);
+    const struct mls_join_options options = {.predecessor = bob->group};
+    SCARCELY(bob, mls_group_join(bob->identity, &bob->package, 1, welcome, &options, &eve->group));
+    world_agree(dan, 2);
+    mls_group_destroy(dan->group); /* before their identities */
+    mls_group_destroy(eve->group);
+    dan->group = eve->group = NULL;
+}
+
 int test_mls_storage_damage(void)
 {
     const struct CMUnitTest tests[] = {
@@ -733,6 +776,8 @@ int test_mls_storage_damage(void)
         FIVE_TEST(every_operation_of_the_storage_may_fail),
         FIVE_TEST(a_newcomer_below_a_filled_node_may_find_no_memory),
         FIVE_TEST(keys_in_records_have_their_size_and_lists_their_form),
+        FIVE_TEST(lists_that_outgrow_their_first_room_may_find_no_memory),
+        FIVE_TEST(a_successor_may_find_no_memory_to_be_made_or_joined),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -9,6 +9,7 @@
 #include "node/store/salvage.h"
 #include "node/store/scan.h"
 #include "node/store/summary.h"
+#include "node/store/check.h"
 
 static struct arena arena;
 static struct scarce_memory scarce;
@@ -259,6 +260,233 @@ static void a_scan_shows_and_sums_up_what_lasts_at_its_time_from_either_end(void
     assert_true(result.row_count == 1 && result.looked == 2 && result.more);
 }
 
+static void damage_is_told_with_the_beginnings_of_both_keys_however_much_was_said(void **state)
+{
+    (void)state;
+    char text[DAMAGE_TEXT_MAX_BYTES], said[600] = "";
+    damage_say("rot", slice_of_text("\x01\x23\x45\x67\x89\xab\xcd\xef"), slice_of(NULL, 0), false,
+               text);
+    assert_string_equal(text, "rot (keys 0123456789abcdef to )");
+    memset(said, '3', sizeof said - 1);
+    damage_say(said, slice_of(said, 33), slice_of(said, 31), false, text);
+    assert_true(strchr(text, '(') == text + 301 && strstr(text, " to ") == text + 307 + 64);
+    assert_string_equal(text + 307 + 64 + 4 + 62, ")");
+    damage_say(said, slice_of(said, 1), slice_of(said, 1), true, text);
+    assert_int_equal(strlen(text), 300);
+}
+
+static void a_chunk_has_so_many_rows_and_the_place_where_it_stops(void **state)
+{
+    (void)state;
+    for (uint32_t count = CHUNK_ROWS_MAX; count <= CHUNK_ROWS_MAX + 1; count++) {
+        struct writer writer = writer_of(arena_allocate(&arena, 32 * KIB), 32 * KIB);
+        struct chunk chunk = {.count = 7};
+        for (uint32_t i = 0; i <= count; i++) {
+            writer_sized(&writer, key_of(i));
+            writer_sized(&writer, slice_of("\1", i < count));
+        }
+        const struct slice whole = writer_done(&writer);
+        assert_false(
+            chunk_read(slice_of(whole.data, whole.size - 1), key_of(0), key_of(999), &chunk));
+        assert_false(chunk_read(whole, key_of(0), key_of(count), &chunk));
+        assert_int_equal(chunk_read(whole, key_of(0), key_of(999), &chunk),
+                         count == CHUNK_ROWS_MAX);
+        assert_int_equal(chunk.count, count == CHUNK_ROWS_MAX ? count : 7);
+    }
+}
+
+static void rows_add(uint64_t token, uint8_t table, uint8_t count)
+{
+    struct engine_batch *batch = engine->table->batch_create(engine);
+    for (uint8_t i = 0; i < count; i++) {
+        struct row_key key = {
+            .token = token, .table = table, .clustering_size = ID_BYTES, .clustering = {i}};
+        memset(&key.partition, (uint8_t)(token >> 56), ID_BYTES);
+        const struct key_bytes bytes = row_key_encode(&key);
+        engine->table->batch_merge(batch, key_slice(&bytes), message_row_passed());
+    }
+    assert_int_equal(engine->table->commit(engine, batch, true), COLUMBA_OK);
+    engine->table->batch_destroy(batch);
+}
+
+static void a_summary_jumps_over_long_tables_that_it_is_not_asked_for_and_over_no_other(
+    void **state)
+{
+    (void)state;
+    static struct summary summary;
+    static const uint8_t counts[] = {10, 15, 40, 16, 17};
+    for (uint64_t token = 4; token <= 8; token++) {
+        rows_add(token, TABLE_MESSAGE, counts[token - 4]);
+    }
+    rows_add(6, TABLE_MEMBER, 2);
+    rows_add(6, TABLE_INBOX, 20);
+    rows_add(7, TABLE_INBOX, 3);
+    const struct scan_result result =
+        run((struct read_query){.summary_key = 7,
+                                .limit_rows = 999,
+                                .tables = table_bit(TABLE_INBOX) | table_bit(TABLE_MEMBER)});
+    assert_true(result.row_count == 25 && !result.more);
+    assert_int_equal(result.looked, 25 + 2 + 10 + 15 + 3 * 16);
+    assert_true(summary_read(
+        result.packed, &(struct summary_question){.begin = key_of(2), .end = key_of(9)}, &summary));
+    struct slice text; /* three have one; what is passed over was read all the same */
+    assert_int_equal(engine->table->get(engine, SPACE_ROWS, TIER_ALL, key_of(2), &arena, &text),
+                     COLUMBA_OK);
+    assert_int_equal(summary.bytes, result.looked * (key_of(0).size + 1) + 3 * (text.size - 1));
+}
+
+static void place_note(void *context, const struct check_place *place)
+{
+    char *text = context;
+    sprintf(text + strlen(text), "%u:%u ", place->permille, (unsigned)place->result.rows);
+}
+
+static void a_check_and_a_salvage_reach_the_least_token_and_the_greatest(void **state)
+{
+    (void)state;
+    char places[100] = "";
+    struct check_result result;
+    struct salvaged salvaged;
+    struct engine *fresh = engine_memory_open(memory_system());
+    rows_add(0, TABLE_MEMBER, 1);
+    rows_add(UINT64_MAX / 500 + 1, TABLE_MEMBER, 2);
+    rows_add(UINT64_MAX, TABLE_MEMBER, 3);
+    assert_int_equal(salvage_run(&(struct salvage){.damaged = engine, .fresh = fresh}, &salvaged),
+                     COLUMBA_OK);
+    struct check_watch watch = {.context = places, .reached = place_note};
+    for (; watch.from.permille <= 1;
+         watch.from = (struct check_place){watch.from.permille + 1, {.rows = 5}}) {
+        assert_int_equal(check_store(fresh, &watch, &result), COLUMBA_OK);
+        assert_true(result.rows == 10 && salvaged.rows == 10);
+    }
+    assert_string_equal(places, "1:5 499:7 500:10 499:7 500:10 ");
+    fresh->table->close(fresh);
+}
+
+static void a_message_of_a_year_ends_in_the_same_millisecond_in_its_row_and_in_an_inbox(
+    void **state)
+{
+    (void)state;
+    const uint32_t year_s = 365 * 86400;
+    const uint64_t sent_ms = UINT64_C(1) << 41, end_ms = sent_ms + UINT64_C(1000) * year_s;
+    const struct slice text = slice_of_text("text");
+    struct kept room;
+    const struct cell cells[] = {{COLUMN_MESSAGE_CONTENT, .value = text},
+                                 kept_cell(text, year_s, &room)};
+    struct id
+        ids[4]; /* they differ as late as they can: the third has no end, the fourth is deleted */
+    for (uint8_t i = 0; i < 4; i++) {
+        ids[i] = message_id_make(sent_ms, 0, &(struct id){{0}});
+        ids[i].bytes[11] = i < 3 ? i : 2;
+        ids[i].bytes[15] = i;
+    }
+    const struct id lives[] = {inbox_life_of(&ids[0], year_s + 1), inbox_life_of(&ids[1], year_s)};
+    assert_true(kept_decode(text, &cells[1]) == year_s &&
+                kept_decode(slice_of_text("texu"), &cells[1]) == 0);
+    for (uint64_t now_ms = end_ms - 1; now_ms <= end_ms; now_ms++) {
+        struct inbox_sets sets = {.deleted = slice_of(&ids[3], ID_BYTES),
+                                  .lives = slice_of(lives, sizeof lives),
+                                  .now_ms = now_ms};
+        assert_int_equal(message_end_of(ids, row_build(&arena, cells, 2), now_ms),
+                         now_ms < end_ms ? MESSAGE_LASTS : MESSAGE_IS_OVER);
+        assert_int_equal(inbox_unread_count(slice_of(ids, sizeof ids), &sets),
+                         now_ms < end_ms ? 3 : 2);
+        sets.deleted = slice_of(ids, 2 * ID_BYTES); /* and what is both is left out once */
+        assert_int_equal(inbox_unread_count(slice_of(ids + 1, 3 * ID_BYTES), &sets), 2);
+    }
+}
+
+static struct slice strange_key, strange_row;
+
+/* A store that has one row 20 times, whatever is asked. */
+static enum columba_error strange_scan(struct engine *of, const struct engine_scan *scan)
+{
+    (void)of;
+    assert_true(slice_compare(scan->begin, scan->end) < 0);
+    for (unsigned i = 0; i < 20 && scan->visit(scan->context, strange_key, strange_row); i++) {
+    }
+    return COLUMBA_OK;
+}
+
+static void what_no_node_has_written_is_damage_to_a_read_and_passed_by_upkeep(void **state)
+{
+    (void)state;
+    static uint8_t huge[ROW_MAX_BYTES + 2 * MIB], last_table[KEY_PREFIX_BYTES] = {[24] = 255};
+    const struct slice keys[] = {slice_of("k", 1), slice_of(last_table, sizeof last_table),
+                                 key_of(9)};
+    const struct engine_table *own = engine->table, strange = {.scan = strange_scan};
+    engine->table = &strange;
+    for (size_t i = 0; i < COUNT_OF(keys); i++) {
+        strange_key = keys[i];
+        strange_row = slice_of(huge, i < 2 ? 1 : sizeof huge);
+        assert_int_equal(run((struct read_query){.limit_rows = 99}).error, ERR_CORRUPT);
+        assert_int_equal(run((struct read_query){.limit_rows = 99, .passes = PASSES_DEAD}).error,
+                         ERR_CORRUPT);
+        strange_row.size = 1;
+        struct scan_result result =
+            run((struct read_query){.limit_rows = 99, .finds_garbage = true, .garbage = {9, 9}});
+        assert_true(result.error == COLUMBA_OK && result.looked == 20 && result.row_count == 0);
+        result = run((struct read_query){
+            .limit_rows = 99, .summary_key = 7, .tables = table_bit(TABLE_INBOX)});
+        assert_true(result.looked == (i < 2 ? 20 : 16) && result.row_count == 0 && !result.more);
+    }
+    engine->table = own;
+}
+
+static void keys_that_are_asked_for_bring_no_longer_ones_and_end_with_the_limit(void **state)
+{
+    (void)state;
+    struct engine_batch *batch = engine->table->batch_create(engine);
+    for (size_t size = 1; size <= 3; size++) {
+        engine->table->batch_put(
+            batch, slice_of("a\0b", size),
+            slice_of("0123456789012345678901234567890123456789", size == 3 ? 40 : 1));
+    }
+    assert_int_equal(engine->table->commit(engine, batch, true), COLUMBA_OK);
+    engine->table->batch_destroy(batch);
+    struct read_query query = {.space = SPACE_LOCAL,
+                               .keys = slice_of("\3zzz\1a\3a\0b\2a\0", 13),
+                               .limit_rows = 9,
+                               .limit_bytes = 40};
+    const struct scan_result result =
+        scan_run(engine, &query, TIER_ALL, arena_allocate(&arena, scan_buffer_bytes(&query)));
+    assert_bytes_equal(result.packed, slice_of_text("\1a\0010"));
+    assert_true(result.more && result.looked == 1);
+    assert_int_equal(run(query).row_count, 3);
+}
+
+static void the_most_garbage_and_parts_fit_their_buffers_with_the_longest_keys(void **state)
+{
+    (void)state;
+    static struct summary summary;
+    static uint8_t bounds[SUMMARY_BOUNDS_MAX_BYTES];
+    struct row_key key = {
+        .token = 2, .partition = {{1}}, .table = TABLE_WIDE, .clustering_size = WIDE_KEY_MAX_BYTES};
+    struct engine_batch *batch = engine->table->batch_create(engine);
+    scarce.left = UINT16_MAX;
+    engine->table->batch_drop(batch, key_of(2));
+    for (uint32_t i = 0; i <= SCAN_GARBAGE_MAX + SUMMARY_PARTS_MAX; i++) {
+        bytes_put_u32_be(key.clustering + WIDE_KEY_MAX_BYTES - 4, i);
+        const struct key_bytes bytes = row_key_encode(&key);
+        engine->table->batch_merge(batch, key_slice(&bytes), message_row_passed());
+    }
+    assert_int_equal(engine->table->commit(engine, batch, true), COLUMBA_OK);
+    engine->table->batch_destroy(batch);
+    struct scan_result result = run(
+        (struct read_query){.finds_garbage = true, .finds_all = true, .limit_rows = UINT16_MAX});
+    assert_true(result.more && result.row_count == SCAN_GARBAGE_MAX);
+    result = run((struct read_query){.summary_key = 7, .limit_rows = SUMMARY_PARTS_MAX});
+    assert_true(summary_read(
+        result.packed, &(struct summary_question){.begin = key_of(2), .end = key_of(9)}, &summary));
+    assert_int_equal(summary_bounds(&summary, bounds).size,
+                     (SUMMARY_PARTS_MAX - 1) * (2 + KEY_PREFIX_BYTES + WIDE_KEY_MAX_BYTES));
+    const struct summary_part part = {.rows = 0},
+                              others[] = {{.rows = 256}, {.sum.high = 1}, {.sum.low = 1}};
+    for (size_t i = 0; i < COUNT_OF(others); i++) {
+        assert_false(summary_parts_equal(&part, &others[i]));
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, make, destroy)
 
 int test_scan_edges(void)
@@ -272,6 +500,14 @@ int test_scan_edges(void)
         TEST(what_is_no_row_of_an_inbox_has_no_place_in_it),
         TEST(another_directory_is_taken_if_it_is_meant_newer_and_the_old_one_gone),
         TEST(a_scan_shows_and_sums_up_what_lasts_at_its_time_from_either_end),
+        TEST(damage_is_told_with_the_beginnings_of_both_keys_however_much_was_said),
+        TEST(a_chunk_has_so_many_rows_and_the_place_where_it_stops),
+        TEST(a_summary_jumps_over_long_tables_that_it_is_not_asked_for_and_over_no_other),
+        TEST(a_check_and_a_salvage_reach_the_least_token_and_the_greatest),
+        TEST(a_message_of_a_year_ends_in_the_same_millisecond_in_its_row_and_in_an_inbox),
+        TEST(what_no_node_has_written_is_damage_to_a_read_and_passed_by_upkeep),
+        TEST(keys_that_are_asked_for_bring_no_longer_ones_and_end_with_the_limit),
+        TEST(the_most_garbage_and_parts_fit_their_buffers_with_the_longest_keys),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
