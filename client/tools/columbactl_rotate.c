@@ -14,6 +14,7 @@ struct rotation {
     struct authority before; /* whose signatures the files have */
     struct identity cluster; /* with the new key */
     json_t *files;
+    unsigned left; /* as they are */
 };
 
 static bool path_tell(struct rotation *rotation, const char *path)
@@ -26,19 +27,27 @@ static bool path_tell(struct rotation *rotation, const char *path)
 
 /* ---- those who were certified ---- */
 
-/* What is in the folder, and is nobody's of this cluster, is left as it is. */
+/* What is in the folder, and is nobody's of this cluster, is left as it is. What cannot be read may
+ * be somebody's, and could not be renewed once the key is changed. */
 static bool somebody_renew(void *context, const char *path, enum certificate_kind kind,
                            const char *name)
 {
     struct rotation *rotation = context;
     char problem[IDENTITY_PROBLEM_BYTES];
     struct identity identity;
-    if (identity_load_certified(path, &identity, problem) != COLUMBA_OK) {
+    const enum columba_error error = identity_load_certified(path, &identity, problem);
+    if (error == ERR_IO) {
+        tool_say(rotation->tool, "%s", problem);
+        return false;
+    }
+    if (error != COLUMBA_OK) {
+        rotation->left++;
         tool_say(rotation->tool, "left as it is: %s", problem);
         return true;
     }
     bool is_written = true;
     if (!certify_again(&rotation->cluster, &rotation->before, &identity)) {
+        rotation->left++;
         tool_say(rotation->tool, "left as it is: %s: the cluster's key has not signed it", path);
     } else {
         is_written =
@@ -109,7 +118,13 @@ static enum tool_exit rotation_make(struct rotation *rotation, uint64_t until_ms
                             until_ms == 0 ? json_null() : json_integer((json_int_t)until_ms)));
     }
     advice_tell(tool, until_ms);
-    return TOOL_DONE;
+    if (rotation->left > 0) {
+        tool_say(tool,
+                 "the key is changed, but %u files are left as they are: `keys rotate KIND NAME` "
+                 "makes one anew",
+                 rotation->left);
+    }
+    return rotation->left > 0 ? TOOL_FAILED : TOOL_DONE;
 }
 
 enum tool_exit rotate_run(struct tool *tool, const char *folder, uint64_t now_ms, uint64_t until_ms)

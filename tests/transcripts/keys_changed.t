@@ -40,14 +40,14 @@ Nodes take 10000 lines. What is not in the list is not said to be revoked.
   [1] columbactl: --key: the issuer's own key is made here
 
 `keys rotate` gives the cluster a new key, and all in the folder new certificates for their own
-keys. What is not of this cluster is left as it is.
+keys. What is not of this cluster is left as it is, and then the command ends with 2.
 
   $ mkdir ../other; briefly columbactl keys rotate --in ../other; quietly columbactl keys init --in ../other
   [2] columbactl: ../other/cluster.key: No such file or directory (`keys init` makes the cluster's)
   $ quietly columbactl keys node far --in ../other; cp ../other/far.node .; echo nonsense >bad.user
   $ up; cp -r . ../before; rm node1.node
   $ briefly columbactl keys rotate | ahead
-  [0] ./ada.user
+  [2] ./ada.user
   ./local.operator
   ./web.issuer
   ./zoe.user
@@ -55,6 +55,7 @@ keys. What is not of this cluster is left as it is.
   columbactl: left as it is: ./bad.user: line 1: not a line of an identity: cluster, signer, before, certificate, issuer, authority, key, gossip, gossiped, signing
   columbactl: left as it is: ./far.node: the cluster's key has not signed it
   columbactl: Give the nodes their files, then everybody else. What the key before has signed counts until <in 720 h>
+  columbactl: the key is changed, but 2 files are left as they are: `keys rotate KIND NAME` makes one anew
   $ rm bad.user far.node; stat -c '%a %n' *.user cluster.[ik]*; grep -Fxf ../before/local.operator local.operator | cut -d' ' -f1 | xargs
   600 ada.user
   644 zoe.user

@@ -321,8 +321,7 @@ static void a_file_of_keys_is_made_or_it_is_said_why_not(void **state)
             }
             const int code = (rows[i][0][0] == 'e' ? command : ctl_command)("%s", rows[i][0]);
             const bool has_failed = fault_end() != NULL;
-            const bool is_warning =
-                strstr(inside.err, "outlast") || strstr(inside.err, "as it is: ./n.node: Input");
+            const bool is_warning = strstr(inside.err, "outlast") != NULL;
             ended(code, has_failed && !is_warning ? 2 : 0, has_failed ? "Input/output error" : "");
             assert_true(!made || (access(made, F_OK) == 0) == (code == 0));
             assert_true(!made || (inside.out[0] != '\0') == (code == 0));
@@ -367,6 +366,25 @@ static void a_new_certificate_keeps_the_key_wherever_it_stands_and_nothing_else(
     ended(command("enrol edited ada.user"), 0, "edited\n");
 }
 
+/* Who has such a file is shut out when the key before counts no more. */
+static void a_new_key_of_the_cluster_that_leaves_somebody_out_is_no_success(void **state)
+{
+    (void)state;
+    ended(ctl_command("keys init"), 0, "");
+    ended(ctl_command("keys node n"), 0, "");
+    assert_int_equal(mkdir("unreadable.node", 0700), 0);
+    ended(ctl_command("keys rotate"), 2, "");
+    assert_string_equal(inside.err,
+                        "columbactl: ./unreadable.node: Is a directory\n"
+                        "columbactl: the key is not changed yet: give the command again\n");
+    assert_int_equal(rmdir("unreadable.node"), 0);
+    file_add("damaged.user", "nonsense");
+    ended(ctl_command("keys rotate --format json"), 2,
+          "{`files`:[`./n.node`,`./cluster.identity`],");
+    assert_non_null(strstr(inside.err, "the key is changed, but 1 files are left as they are"));
+    ended(ctl_command("keys rotate"), 2, "the key was changed lately");
+}
+
 int commands_admin_tests(void)
 {
     const struct CMUnitTest tests[] = {
@@ -378,6 +396,7 @@ int commands_admin_tests(void)
         COMMANDS_TEST(a_file_of_keys_is_made_or_it_is_said_why_not),
         COMMANDS_TEST(keys_are_where_the_option_says_and_a_path_is_never_cut),
         COMMANDS_TEST(a_new_certificate_keeps_the_key_wherever_it_stands_and_nothing_else),
+        COMMANDS_TEST(a_new_key_of_the_cluster_that_leaves_somebody_out_is_no_success),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
