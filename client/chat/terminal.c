@@ -199,8 +199,11 @@ static bool is_pasting;
 
 static void take_named(struct screen *screen, wint_t code)
 {
-    if (code == KEY_PASTE_BEGIN || code == KEY_PASTE_END) {
-        is_pasting = code == KEY_PASTE_BEGIN;
+    if (code == KEY_PASTE_BEGIN) {
+        is_pasting = true;
+        screen_begin_paste(screen);
+    } else if (code == KEY_PASTE_END) {
+        is_pasting = false;
     } else if (code == KEY_FOCUS_IN || code == KEY_FOCUS_OUT) {
         screen_look(screen, code == KEY_FOCUS_IN);
     } else if (code == KEY_RESIZE) {

@@ -157,6 +157,8 @@ void screen_resize(struct screen *screen, int rows, int columns);
 /* Whether the person looks at this terminal; taken for granted until it is said otherwise. */
 void screen_look(struct screen *screen, bool is_here);
 void screen_press(struct screen *screen, enum screen_key key);
+/* What is typed next is pasted, letter by letter: none of them is to choose anything. */
+void screen_begin_paste(struct screen *screen);
 /* Typed or pasted. */
 void screen_type(struct screen *screen, struct slice text);
 void screen_click(struct screen *screen, int row, int column);

@@ -375,6 +375,14 @@ void screen_press(struct screen *screen, enum screen_key key)
     }
 }
 
+void screen_begin_paste(struct screen *screen)
+{
+    screen->menu = SCREEN_NO_MENU;
+    if (!written(screen)) {
+        end_question(screen);
+    }
+}
+
 void screen_type(struct screen *screen, struct slice text)
 {
     struct draft *draft = written(screen);

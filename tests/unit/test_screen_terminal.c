@@ -236,6 +236,22 @@ static void control_keys_draw_all_anew_and_stop_the_program_and_none_is_text(voi
     SHOWS("any of them leads back");
 }
 
+/* A click into the window chooses a message, and "de" would delete it for everyone. */
+static void what_is_pasted_is_text_also_where_letters_are_commands(void **state)
+{
+    static const char *const before[] = {"\033OA", "\033OAd", "\033OS", "\033OA\033OS", "\033OP"};
+    struct screen *screen = *state;
+    says(screen, 1, "alice", "mine");
+    open_talk(screen, "picnic");
+    for (size_t i = 0; i < COUNT(before); i++) {
+        xterm_sends(screen, before[i]);
+        xterm_sends(screen, "\033[200~dear all\033[201~\r");
+        ASKS("send picnic dear all; ");
+    }
+    xterm_sends(screen, "\033ORmi\033[200~ne\033[201~");
+    SHOWS("search for: mine\n");
+}
+
 #define XTERM_TEST(test) cmocka_unit_test_setup_teardown(test, xterm_begin, xterm_end)
 
 int test_screen_terminal(void)
@@ -246,6 +262,7 @@ int test_screen_terminal(void)
         XTERM_TEST(a_terminal_gets_only_what_it_can_do_and_what_is_wanted),
         XTERM_TEST(a_screen_has_the_size_of_its_terminal_if_that_tells_one),
         XTERM_TEST(control_keys_draw_all_anew_and_stop_the_program_and_none_is_text),
+        XTERM_TEST(what_is_pasted_is_text_also_where_letters_are_commands),
     };
     unsetenv("LINES");
     unsetenv("COLUMNS");
