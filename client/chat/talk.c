@@ -6,12 +6,16 @@
 #include "client/chat/chat.h"
 
 /* Of a direct one the store mostly knows the other's name; else its members tell. */
-static const char direct[] = "direct:";
+static bool is_direct(const struct talk *talk)
+{
+    static const char direct[] = "direct:";
+    return strncmp(talk->name, direct, sizeof(direct) - 1) == 0;
+}
 
 struct talk *chat_talk(struct chat *chat, const struct columba_stored_conversation *stored)
 {
     struct talk *talk = stored->name[0] ? screen_talk(chat->screen, stored->name) : NULL;
-    if (talk && strcmp(stored->title, stored->name) != 0) {
+    if (talk && (!is_direct(talk) || strcmp(stored->title, stored->name) != 0)) {
         talk_set_title(talk, stored->title);
     }
     return talk;
@@ -20,7 +24,7 @@ struct talk *chat_talk(struct chat *chat, const struct columba_stored_conversati
 void chat_know_members(struct talk *talk, const char *names)
 {
     talk_set_members(talk, names);
-    if (strncmp(talk->name, direct, sizeof(direct) - 1) == 0 && !talk->title) {
+    if (is_direct(talk) && !talk->title) {
         talk_set_title(talk, names);
     }
 }

@@ -195,6 +195,20 @@ static void a_conversation_is_called_by_its_title_and_a_direct_one_else_by_the_o
     screen_destroy(chat.screen);
 }
 
+static void a_title_that_is_taken_away_goes_and_the_name_of_the_other_stays(void **state)
+{
+    (void)state;
+    chat.screen = screen_create("alice");
+    struct columba_stored_conversation stored = {.name = "garden", .title = "gardeners"};
+    assert_string_equal(talk_title(chat_talk(&chat, &stored)), "gardeners");
+    stored.title = stored.name;
+    assert_string_equal(talk_title(chat_talk(&chat, &stored)), "garden");
+    stored.title = stored.name = "direct:#1";
+    chat_know_members(chat_talk(&chat, &stored), "bob");
+    assert_string_equal(talk_title(chat_talk(&chat, &stored)), "bob");
+    screen_destroy(chat.screen);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -205,6 +219,7 @@ int main(void)
         cmocka_unit_test(a_line_begins_with_a_whole_word_shortly_before_the_one_that_was_found),
         cmocka_unit_test(nothing_is_shown_of_a_body_that_cannot_be_opened),
         cmocka_unit_test(a_conversation_is_called_by_its_title_and_a_direct_one_else_by_the_other),
+        cmocka_unit_test(a_title_that_is_taken_away_goes_and_the_name_of_the_other_stays),
     };
     const int failed = cmocka_run_group_tests(tests, NULL, NULL);
     return failed + heap_leaks();
