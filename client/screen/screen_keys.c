@@ -449,8 +449,11 @@ void screen_wheel(struct screen *screen, int row, int column, int lines)
 void screen_click_menu(struct screen *screen, int row, int column)
 {
     if (column < screen_layout(screen).list_columns) {
+        /* First: the whole list may have another one in that row. */
+        struct talk *talk = screen_choose_at(screen, row) ? screen->chosen : NULL;
         screen_list_begin(screen);
-        if (screen_choose_at(screen, row)) {
+        if (talk) {
+            screen->chosen = talk;
             screen_open_menu(screen);
         }
     }

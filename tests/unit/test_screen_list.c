@@ -382,6 +382,17 @@ static void what_is_over_does_not_count_and_times_are_those_of_her_zone(void **s
     SHOWS("18 December");
 }
 
+static void the_menu_is_of_what_was_under_the_mouse_also_in_a_list_that_is_narrowed(void **state)
+{
+    struct screen *screen = list_of(state, 3);
+    open_talk(screen, "t2.");
+    screen_press(screen, SCREEN_ESCAPE);
+    type(screen, "t3");
+    screen_click_menu(screen, 1, 3);
+    type(screen, "a");
+    ASKS("choose t3.; ");
+}
+
 int test_screen_list(void)
 {
     const struct CMUnitTest tests[] = {
@@ -402,6 +413,7 @@ int test_screen_list(void)
         SCREEN_TEST(a_menu_offers_the_opposite_of_what_is_so),
         SCREEN_TEST(all_messages_are_searched_from_the_second_letter_and_in_the_list_only),
         SCREEN_TEST(a_new_conversation_is_asked_for_once_and_opens_only_for_who_has_waited),
+        SCREEN_TEST(the_menu_is_of_what_was_under_the_mouse_also_in_a_list_that_is_narrowed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
