@@ -17,5 +17,7 @@ columba_unit_test(screen LIBS columba_chat columba_counted_heap
         ${CMAKE_SOURCE_DIR}/tests/unit/test_screen_list.c
         ${CMAKE_SOURCE_DIR}/tests/unit/test_screen_memory.c
         ${CMAKE_SOURCE_DIR}/tests/unit/test_screen_edges.c
+        ${CMAKE_SOURCE_DIR}/tests/unit/test_screen_models.c
+        ${CMAKE_SOURCE_DIR}/tests/unit/test_screen_modes.c
         ${CMAKE_SOURCE_DIR}/tests/unit/test_screen_terminal.c
         ${CMAKE_SOURCE_DIR}/tests/unit/test_screen_looks.c)

@@ -245,6 +245,8 @@ int test_screen_list(void);
 int test_screen_looks(void);
 int test_screen_memory(void);
 int test_screen_edges(void);
+int test_screen_models(void);
+int test_screen_modes(void);
 int test_screen_terminal(void);
 
 #endif

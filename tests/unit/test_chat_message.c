@@ -209,6 +209,53 @@ static void a_title_that_is_taken_away_goes_and_the_name_of_the_other_stays(void
     screen_destroy(chat.screen);
 }
 
+static void what_only_begins_alike_is_another_reaction_or_somebody_else(void **state)
+{
+    (void)state;
+    static const struct columba_reaction reactions[] = {{.text = "a"},  {.text = "ab"},
+                                                        {.text = "ab"}, {.text = "A"},
+                                                        {.text = "ab"}, {.text = "c"}};
+    static const char *const others[] = {"alic", "alice2", "Alice"};
+    struct talk *talk = talk_create("garden");
+    struct columba_stored_message one = said(1, "look", false);
+    one.message.reactions = reactions;
+    one.message.reaction_count = 6;
+    one.message.media_url = "u";
+    one.message.created_at_ms = UINT64_C(1) << 40;
+    one.message.edit_number = 256;
+    for (size_t i = 0; i < 3; i++) {
+        one.message.from = others[i];
+        chat_put_message(&chat, talk, &one);
+        char *line =
+            chat_line_of(&chat, &(struct columba_stored_conversation){0}, &one.message, "");
+        assert_string_equal(line + strlen(others[i]), ": look");
+        free(line);
+        assert_true(!talk->posts->is_own && talk->posts->is_edited && talk->posts->at_ms >> 40);
+        assert_string_equal(talk->posts->reactions, "a  ab 3  A  c");
+    }
+    talk_destroy(talk);
+}
+
+static void what_waits_has_its_order_whatever_its_number_and_a_failure_is_told_first(void **state)
+{
+    (void)state;
+    struct talk *talk = talk_create("garden");
+    struct columba_stored_message one = said(0, "x", false);
+    talk->is_encrypted = true;
+    one.state = COLUMBA_MESSAGE_FAILED;
+    one.failure_text = "refused";
+    one.message.problem_text = "sealed";
+    for (unsigned bit = 0; bit < 64; bit++) {
+        one.number = UINT64_C(1) << bit;
+        one.message.problem = bit % 2 ? COLUMBA_ERROR_CORRUPT : COLUMBA_ERROR_OK;
+        chat_put_message(&chat, talk, &one);
+        assert_true(talk->count == bit + 1 && talk->posts[bit].number == one.number);
+        assert_int_equal(talk->posts[bit].text_bytes, 1 - bit % 2);
+        assert_string_equal(talk->posts[bit].remark, "refused");
+    }
+    talk_destroy(talk);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -220,6 +267,8 @@ int main(void)
         cmocka_unit_test(nothing_is_shown_of_a_body_that_cannot_be_opened),
         cmocka_unit_test(a_conversation_is_called_by_its_title_and_a_direct_one_else_by_the_other),
         cmocka_unit_test(a_title_that_is_taken_away_goes_and_the_name_of_the_other_stays),
+        cmocka_unit_test(what_only_begins_alike_is_another_reaction_or_somebody_else),
+        cmocka_unit_test(what_waits_has_its_order_whatever_its_number_and_a_failure_is_told_first),
     };
     const int failed = cmocka_run_group_tests(tests, NULL, NULL);
     return failed + heap_leaks();

@@ -669,6 +669,7 @@ int main(void)
     };
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
     failed += test_screen_texts() + test_screen_talk() + test_screen_list() + test_screen_looks() +
-              test_screen_terminal() + test_screen_memory() + test_screen_edges();
+              test_screen_terminal() + test_screen_memory() + test_screen_edges() +
+              test_screen_models() + test_screen_modes();
     return failed + heap_leaks();
 }

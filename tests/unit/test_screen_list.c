@@ -393,6 +393,111 @@ static void the_menu_is_of_what_was_under_the_mouse_also_in_a_list_that_is_narro
     ASKS("choose t3.; ");
 }
 
+static void keys_and_clicks_count_two_rows_for_each_in_a_tall_list(void **state)
+{
+    struct screen *screen = list_of(state, 30);
+    screen_resize(screen, 17, 80);
+    press(screen, SCREEN_PAGE_DOWN, 2);
+    SHOWS("▌t13.");
+    SHOWS("help\n t7.");
+    screen_press(screen, SCREEN_PAGE_UP);
+    screen_press(screen, SCREEN_UP);
+    SHOWS("help\n▌t6.");
+    screen_click(screen, 14, 0);
+    assert_string_equal(screen->open->name, "t12.");
+    screen_press(screen, SCREEN_NEXT); /* without the question there is room for one more */
+    SHOWS("help\n t6.");
+    SHOWS("▌t13.");
+    screen_wheel(screen, 3, 23, 99);
+    SHOWS("help\n t23.");
+    screen_wheel(screen, 3, 24, -99);
+    SHOWS("help\n t23.");
+    screen_wheel(screen, 3, 23, -99);
+    SHOWS("help\n t1.");
+}
+
+static void messages_that_are_found_stand_behind_the_names_that_are(void **state)
+{
+    struct screen *screen = list_of(state, 12);
+    screen_resize(screen, 5, 50);
+    type(screen, "t1");
+    for (uint64_t i = 0; i < 2; i++) {
+        screen_put_hit(screen, screen->talks[i], (i + 1) << 32, NOON, i ? "second" : "first");
+    }
+    SHOWS("help\n▌t1.");
+    press(screen, SCREEN_DOWN, 4);
+    SHOWS("help\n t11.");
+    SHOWS("▌t1.            first");
+    screen_press(screen, SCREEN_PAGE_DOWN);
+    SHOWS("help\n t12.");
+    screen_press(screen, SCREEN_ENTER);
+    ASKS("load t2.; read t2.; ");
+    assert_int_equal(screen->goal, UINT64_C(2) << 32);
+    screen_loaded(screen, screen->open, false);
+    assert_int_equal(screen->goal, 0);
+    screen_click(screen, 0, 49);
+    SHOWS("▌t2.");
+    type(screen, "t4");
+    screen_press(screen, SCREEN_ENTER);
+    assert_null(screen->wanted);
+}
+
+static void a_name_is_found_by_any_part_or_by_the_beginnings_of_words(void **state)
+{
+    static const char *const cases[][2] = {
+        {"RASSE", "+"},      {"émile", "+"},   {"ile str", "+"},    {"str  emi ", "+"},
+        {"ras emi", "-"},    {"emi ras", "-"}, {"e-mail emi", "+"}, {"mail str emi", "+"},
+        {"mail str x", "-"}, {"b emi", "-"},   {"4b emi", "+"},     {"m emi", "+"},
+        {"ДОМ", "+"},        {"дон", "-"},     {"t1", "-"}};
+    struct screen *screen = list_of(state, 1);
+    talk_set_title(screen->chosen, "Emile Straße 4b, e-mail дом");
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        type(screen, cases[i][0]);
+        SHOWS(cases[i][1][0] == '+' ? "▌Emile" : "nothing here has that");
+        screen_press(screen, SCREEN_ESCAPE);
+    }
+}
+
+static void a_letter_of_the_menu_sets_one_thing_and_closes_it(void **state)
+{
+    static const struct {
+        const char *letter;
+        uint64_t set;
+        const char *after; /* pinned, archived, marked, request */
+    } steps[] = {
+        {"p", COLUMBA_INBOX_SET_PINNED, "1001"},   {"b", COLUMBA_INBOX_SET_ARCHIVED, "1101"},
+        {"b", COLUMBA_INBOX_SET_ARCHIVED, "1101"}, {"u", COLUMBA_INBOX_SET_MARKED_UNREAD, "1111"},
+        {"y", COLUMBA_INBOX_SET_ACCEPTED, "1110"}, {"p", COLUMBA_INBOX_SET_PINNED, "0110"},
+        {"a", COLUMBA_INBOX_SET_ARCHIVED, "0010"}, {"a", COLUMBA_INBOX_SET_ARCHIVED, "0110"},
+        {"m", COLUMBA_INBOX_SET_MUTED, "0110"}};
+    struct screen *screen = list_of(state, 3);
+    open_talk(screen, "t2.");
+    struct talk *talk = screen->open, *other = screen->chosen = screen->talks[0];
+    talk->is_request = true;
+    talk->muted_until_ms = NOON + 1;
+    SHOWS("a request");
+    for (size_t i = 0; i < COUNT(steps); i++) {
+        char after[8];
+        choose(screen, steps[i].letter);
+        assert_int_equal(screen->action_count, 1 + (steps[i].letter[0] == 'b'));
+        assert_ptr_equal(screen->actions[0].talk, talk);
+        assert_int_equal(expect_action(screen, SCREEN_DO_CHOOSE).number, steps[i].set);
+        sprintf(after, "%d%d%d%d", talk->is_pinned, talk->is_archived, talk->is_marked_unread,
+                talk->is_request);
+        assert_string_equal(after, steps[i].after);
+        assert_true(screen->menu == SCREEN_NO_MENU && screen->chosen == other);
+    }
+    assert_int_equal(talk->muted_until_ms, 0);
+    talk->muted_until_ms = NOON;
+    talk->is_marked_unread = false;
+    talk->unread = 1;
+    screen_resize(screen, 10, 59);
+    screen_press(screen, SCREEN_MENU);
+    SHOWS(" p pin · m mute · a unarchive · u read ");
+    type(screen, "u");
+    ASKS("read all t2.; choose t2.; ");
+}
+
 int test_screen_list(void)
 {
     const struct CMUnitTest tests[] = {
@@ -414,6 +519,10 @@ int test_screen_list(void)
         SCREEN_TEST(all_messages_are_searched_from_the_second_letter_and_in_the_list_only),
         SCREEN_TEST(a_new_conversation_is_asked_for_once_and_opens_only_for_who_has_waited),
         SCREEN_TEST(the_menu_is_of_what_was_under_the_mouse_also_in_a_list_that_is_narrowed),
+        SCREEN_TEST(keys_and_clicks_count_two_rows_for_each_in_a_tall_list),
+        SCREEN_TEST(messages_that_are_found_stand_behind_the_names_that_are),
+        SCREEN_TEST(a_name_is_found_by_any_part_or_by_the_beginnings_of_words),
+        SCREEN_TEST(a_letter_of_the_menu_sets_one_thing_and_closes_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -162,12 +162,232 @@ static void a_screen_without_anything_says_why_and_what_to_do(void **state)
                   " <1 chosen>Alt+Enter <16 text>a line break \n");
 }
 
+static void beside_the_list_each_part_of_a_conversation_keeps_to_its_side(void **state)
+{
+    static const char text[] = "a text that is too long for one of these lines";
+    struct screen *screen = *state;
+    struct talk *talk = screen_talk(screen, "picnic");
+    const uint64_t at_ms = NOON - (10 * 24 * 60 - 185) * MINUTE;
+    const struct post posts[] = {
+        {id_at(1), 1, "alice", .at_ms = at_ms, .state = POST_FAILED, .is_own = true,
+         .is_deleted = true},
+        {id_at(2), 2, "alice", text, sizeof(text) - 1, text + 2, text + 7, text + 4, at_ms,
+         POST_DELIVERED, .is_own = true, .is_edited = true},
+        {id_at(3), 3, "bob", "a\0b", 3, .at_ms = at_ms + MINUTE, .is_edited = true},
+        {id_at(4), 4, "bob", .reactions = "ok", .at_ms = at_ms, .state = POST_QUEUED},
+        {id_at(5), 5, "bobby", "x\n", 2, .at_ms = at_ms}};
+    for (size_t i = 0; i < COUNT(posts); i++) {
+        assert_true(talk_put(talk, &posts[i]));
+    }
+    talk->read_up_to = id_at(2);
+    talk->unread = 300;
+    talk->is_encrypted = true;
+    talk_set_preview(talk, "bobby: x");
+    talk_set_title(talk, "Sunday");
+    talk_set_members(talk, "Sunday's cook, alice, c, d, e, f, bob");
+    screen_resize(screen, 21, 63);
+    open_talk(screen, "picnic");
+    type(screen, text);
+    CURSOR_AT(20, 37);
+    screen->found = id_at(2);
+    screen_click(screen, 6, 30);
+    looks(screen,
+          " <1 head>alice <14 aside>300 new <22 bar>│ <24 head>Sunday <32 aside>Sunday's cook, "
+          "alice, … F1 help\n"
+          "<0 chosen>▌<1 strong>Sunday <22 bar>│ \n"
+          "<0 chosen>▌ <2 faint>bobby: x <17 unread>300 <22 bar>│ ─ Tuesday, 8 December 2026 ─\n"
+          " <22 bar>│ <24 strong>alice <30 faint>15:05 \n"
+          " <22 bar>│ <26 faint>deleted <34 trouble>✗ \n"
+          " <22 bar>│ <24 chosen>▌ <26 bar>│ <28 faint>xt that is too long for one of the…\n"
+          " <22 bar>│ <24 chosen>▌ <26 found>a text that is too long for one of \n"
+          " <22 bar>│ <24 chosen>▌ <26 found>these lines <38 faint>(edited) ✓✓ \n"
+          " <22 bar>│ <24 chosen>▌ <26 faint>text that is too long for one of \n"
+          " <22 bar>│ <24 chosen>▌ <26 faint>these lines \n"
+          " <22 bar>│ <24 chosen>▌ <26 faint>that is too long for one of these li…\n"
+          " <22 bar>│ <24 new>─ new ─\n"
+          " <22 bar>│ <24 person>bob <28 faint>15:06 \n"
+          " <22 bar>│ <26 text>ab <29 faint>(edited) \n"
+          " <22 bar>│ \n"
+          " <22 bar>│ <26 faint>ok \n"
+          " <22 bar>│ <24 person>bobby <30 faint>15:05 \n"
+          " <22 bar>│ <26 text>x \n"
+          " <22 bar>│ ─ <26 chosen>r reply · + react · e edit · i … <59 faint>🔒 <62 bar>─\n"
+          " <22 bar>│ <24 chosen>› <26 text>a text that is too long for one of \n"
+          " <22 bar>│ <26 text>these lines \n");
+    type(screen, "+");
+    type(screen, "你");
+    SHOWS(" 🔒 ─\n                      │ react with: 你\n                      │\n");
+    CURSOR_AT(19, 38);
+}
+
+static void of_all_that_is_so_of_a_conversation_the_list_shows_what_matters_most(void **state)
+{
+    static const char *const names[] = {"all of it", "a request whose name is too long", "pinned",
+                                        "hit"};
+    struct screen *screen = *state;
+    for (size_t i = 0; i < COUNT(names); i++) {
+        struct talk *talk = screen_talk(screen, names[i]);
+        talk->at_ms = i == 0 ? NOON - UINT64_C(365) * 24 * 60 * MINUTE : NOON + 185 * MINUTE;
+        talk->is_archived = i < 1;
+        talk->is_request = i < 2;
+        talk->is_pinned = talk->is_marked_unread = i < 3;
+        talk->muted_until_ms = i < 1 ? COLUMBA_MUTED_FOR_EVER : 1;
+        talk->unread = i == 1 ? 0 : 70000u >> 8 * i % 16;
+        talk_set_writer(talk, "somebody who has a long name", i < 1 ? NOON + 1 : NOON);
+        talk_set_preview(talk, "bob: a text for which there is no room");
+        assert_true(draft_insert(
+            &talk->draft, slice_of_text(i < 2 ? "a draft\nfor which there is no room" : ""), 99));
+    }
+    type(screen, "i");
+    screen_put_hit(screen, screen->talks[0], 1, NOON, "eve: a find for which there is no room");
+    screen_resize(screen, 16, 34);
+    looks(screen, " <1 head>alice <15 aside>70273 new · F1 help\n"
+                  "<0 chosen>▌<1 strong>all of it <26 faint>Dec 2025\n"
+                  "<0 chosen>▌ somebody who has a… <22 faint>🔇 📦 <29 quiet>999+ \n"
+                  " <1 strong>a request whose name is to… <29 faint>15:05\n"
+                  " <2 chosen>✎ <4 faint>a draft for which… request <32 quiet>• \n"
+                  " <1 strong>pinned <29 faint>15:05\n"
+                  " <2 faint>bob: a text for which… 📌 <29 unread>999+ \n"
+                  " <1 strong>hit <29 faint>15:05\n"
+                  " <2 faint>bob: a text for which the… <30 unread>273 \n"
+                  " <1 strong>all of it <29 faint>12:00\n"
+                  " <2 text>eve: a find for which there is …\n"
+                  " \n"
+                  " \n"
+                  " \n"
+                  " \n"
+                  "<0 faint>find: <6 text>i \n");
+    screen_resize(screen, 7, 59);
+    looks(screen,
+          " <1 head>alice <40 aside>70273 new · F1 help\n"
+          "<0 chosen>▌<1 strong>all of it <19 chosen>somebody who has … <38 faint>Dec 2025 🔇 📦 <54 "
+          "quiet>999+ \n"
+          " <1 strong>a request whose … <19 chosen>✎ <21 faint>a draft for which t… 15:05 request "
+          "<57 quiet>• \n"
+          " <1 strong>pinned <19 faint>bob: a text for which t… 15:05 📌 <54 unread>999+ \n"
+          " <1 strong>hit <19 faint>bob: a text for which there… 15:05 <55 unread>273 \n"
+          " <1 strong>all of it <19 text>eve: a find for which there is no… <54 faint>12:00\n"
+          "<0 faint>find: <6 text>i \n");
+}
+
+static void in_little_room_a_name_comes_before_what_stands_beside_it(void **state)
+{
+    (void)state;
+    struct screen *screen = screen_create("alexandrina");
+    char all[1000] = "";
+    say_at(screen, "the picnic on sunday", "bob", NOON, "x");
+    for (int columns = 14; columns <= 21; columns++) {
+        if (columns == 19) {
+            screen_press(screen, SCREEN_ENTER);
+        }
+        screen_resize(screen, 3, columns);
+        char *text = text_of(screen);
+        strcat(all, text);
+        free(text);
+    }
+    assert_string_equal(all, " alexandrina\n"
+                             "▌the picnic …\n"
+                             "find:\n"
+                             " alexa… F1 help\n"
+                             "▌the picnic o…\n"
+                             "find:\n"
+                             " alexan… F1 help\n"
+                             "▌the picnic on…\n"
+                             "find:\n"
+                             " alexand… F1 help\n"
+                             "▌the picni… 12:00\n"
+                             "find:\n"
+                             " alexandr… F1 help\n"
+                             "▌the picnic… 12:00\n"
+                             "find:\n"
+                             "the picnic on sun…\n"
+                             "─ ↑ reply, re…─────\n"
+                             "›\n"
+                             "the picnic… Esc list\n"
+                             "─ ↑ reply, rea…─────\n"
+                             "›\n"
+                             "the picnic … Esc list\n"
+                             "─ ↑ reply, reac…─────\n"
+                             "›\n");
+    screen_destroy(screen);
+}
+
+static void the_help_has_every_key_and_sign(void **state)
+{
+    struct screen *screen = *state;
+    screen_resize(screen, 15, 48);
+    screen_press(screen, SCREEN_HELP);
+    expect_text(screen, " Keys           any of them leads back\n"
+                        " Enter          send\n"
+                        " Alt+Enter      a line break\n"
+                        " ↑              reply to, react to, edit, delete\n"
+                        " PgUp PgDn End  scroll, and back to the newest\n"
+                        " Esc            the list: type a name, or a word\n"
+                        " Tab            the next unread conversation\n"
+                        " Ctrl+P Ctrl+N  the one above, below\n"
+                        " F2             a new one, or more members\n"
+                        " F3             search here; again: further back\n"
+                        " F4             pin, mute, archive, mark unread\n"
+                        " ○ … ✓          waits, is leaving, is stored\n"
+                        " ✓✓ ✗           at all (coloured: read), failed\n"
+                        " 🔒             what you write is encrypted\n"
+                        " Ctrl+C         end\n");
+    assert_int_equal(screen->picture.cursor_row, -1);
+}
+
+static void each_notice_waits_for_those_that_matter_more(void **state)
+{
+    struct screen *screen = *state;
+    char text[201];
+    snprintf(text, sizeof(text), "%0199d.", 0);
+    screen_resize(screen, 10, 300);
+    bob_counts(screen, 1, 20);
+    open_talk(screen, "picnic");
+    struct talk *talk = screen->open;
+    screen_press(screen, SCREEN_PAGE_UP);
+    screen_press(screen, SCREEN_MENU);
+    screen_talk(screen, "garden")->unread = 5;
+    talk->unread = 300;
+    talk->is_request = true;
+    talk_set_writer(talk, text, NOON + 1);
+    talk_set_reply(talk, &(struct post){.from = "bob", .text = text + 60});
+    talk_edit(talk, &(struct post){.number = 1, .text = ""});
+    screen_stand(screen, text, false);
+    screen_notice(screen, false, "%s", text);
+    assert_int_equal(style_of(screen, text), STYLE_FAINT);
+    screen_notice(screen, false, "%s", "");
+    assert_int_equal(style_of(screen, " y accept"), STYLE_CHOSEN);
+    screen_press(screen, SCREEN_ESCAPE);
+    assert_int_equal(style_of(screen, " Enter changes"), STYLE_CHOSEN);
+    screen_press(screen, SCREEN_ESCAPE);
+    assert_int_equal(style_of(screen, text + 60), STYLE_CHOSEN);
+    screen_press(screen, SCREEN_ESCAPE);
+    assert_int_equal(style_of(screen, " a request: "), STYLE_CHOSEN);
+    screen_press(screen, SCREEN_ESCAPE);
+    assert_int_equal(style_of(screen, text), STYLE_TROUBLE);
+    screen_stand(screen, "", false);
+    assert_int_equal(style_of(screen, " ↓ 300 new: End "), STYLE_FAINT);
+    screen_wheel(screen, 3, 200, 20);
+    SHOWS("0. is writing… ─");
+    talk_set_writer(talk, NULL, 0);
+    SHOWS("─ Enter opens · F4 accept, block ─");
+    screen_press(screen, SCREEN_DOWN);
+    SHOWS("─ Enter opens · F4 pin, mute, archive ─");
+    type(screen, "nothing");
+    SHOWS("─ ↑ reply, react, edit ─");
+}
+
 int test_screen_looks(void)
 {
     const struct CMUnitTest tests[] = {
         SCREEN_TEST(each_part_of_a_conversation_has_its_place_and_style),
         SCREEN_TEST(each_part_of_the_list_has_its_place_and_style),
         SCREEN_TEST(a_screen_without_anything_says_why_and_what_to_do),
+        SCREEN_TEST(beside_the_list_each_part_of_a_conversation_keeps_to_its_side),
+        SCREEN_TEST(of_all_that_is_so_of_a_conversation_the_list_shows_what_matters_most),
+        SCREEN_TEST(in_little_room_a_name_comes_before_what_stands_beside_it),
+        SCREEN_TEST(the_help_has_every_key_and_sign),
+        SCREEN_TEST(each_notice_waits_for_those_that_matter_more),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

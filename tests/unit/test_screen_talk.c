@@ -517,6 +517,136 @@ static void a_word_is_found_at_its_beginning_and_not_in_what_is_deleted(void **s
     assert_int_equal(style_of(screen, "no older message"), STYLE_TROUBLE);
 }
 
+static void a_long_message_that_is_chosen_is_shown_whole_or_from_its_beginning(void **state)
+{
+    struct screen *screen = picnic_of(state, 1, 1);
+    says(screen, 2, "bob", "m2.\nm3.\nm4.\nm5.\nm6.\nm7.\nm8.\nm9.\nm10.");
+    says(screen, 11, "bob", "m11.\nm12.\nm13.");
+    bob_counts(screen, 14, 18);
+    type(screen, "two\nrows");
+    screen_click(screen, 7, 3);
+    HIDES("▌");
+    screen_click(screen, 1, 3);
+    IN_SIGHT("11-16");
+    screen_press(screen, SCREEN_UP);
+    IN_SIGHT("2-7");
+    screen_press(screen, SCREEN_UP);
+    screen_press(screen, SCREEN_DOWN);
+    IN_SIGHT("2-7");
+    screen_press(screen, SCREEN_DOWN);
+    IN_SIGHT("8-13");
+    screen_press(screen, SCREEN_PAGE_UP);
+    IN_SIGHT("3-8");
+}
+
+static void what_has_failed_is_tried_again_whosever_message_it_is_about(void **state)
+{
+    struct screen *screen = picnic_of(state, 1, 1);
+    struct post *post = screen->open->posts;
+    screen_resize(screen, 10, 59);
+    post->number = UINT64_C(7) << 32;
+    post->id.bytes[0] = 0xff; /* a node may say any */
+    post->state = POST_FAILED;
+    screen_press(screen, SCREEN_UP);
+    SHOWS("─ s send again · r reply · + react · d delete ─");
+    type(screen, "s");
+    assert_int_equal(expect_action(screen, SCREEN_DO_RETRY).number, post->number);
+    post->is_own = post->is_deleted = true;
+    screen_press(screen, SCREEN_UP);
+    type(screen, "s");
+    expect_action(screen, SCREEN_DO_RETRY);
+    post->is_deleted = false;
+    post->state = POST_SENDING;
+    screen_press(screen, SCREEN_UP);
+    SHOWS("─ + react · e edit · d delete ─");
+    post->state = POST_READ;
+    SHOWS("─ r reply · + react · e edit · i info · d delete ─");
+    type(screen, "e");
+    screen_press(screen, SCREEN_ENTER);
+    assert_int_equal(screen->actions[screen->action_count - 1].number, post->number);
+}
+
+static void a_draft_and_its_reply_outlast_one_edit_after_the_other(void **state)
+{
+    struct screen *screen = picnic_of(state, 1, 2);
+    struct talk *talk = screen->open;
+    type(screen, "begun");
+    talk_set_reply(talk, &talk->posts[0]);
+    talk_set_reply(talk, &talk->posts[1]);
+    talk_edit(talk, &talk->posts[0]);
+    talk_edit(talk, &talk->posts[1]);
+    enter(screen, "!");
+    SHOWS("reply to bob: m2. ");
+    screen_press(screen, SCREEN_HOME);
+    enter(screen, " ");
+    assert_memory_equal(&screen->actions[screen->action_count - 1].replied, &talk->posts[1].id,
+                        sizeof(talk->replied));
+    ASKS("edit picnic #2 m2.!; send picnic  begun; ");
+    talk_edit(talk, &talk->posts[0]);
+    screen_press(screen, SCREEN_DELETE_LINE);
+    screen_press(screen, SCREEN_ENTER);
+    ASKS("");
+}
+
+static void a_search_goes_from_find_to_find_and_is_over_with_each(void **state)
+{
+    struct screen *screen = picnic_of(state, 21, 40);
+    screen_loaded(screen, screen->open, true);
+    search(screen, "1.");
+    screen_press(screen, SCREEN_FIND);
+    assert_int_equal(style_of(screen, "m21."), STYLE_FOUND);
+    screen_loaded(screen, screen->open, true);
+    ASKS("");
+    press(screen, SCREEN_FIND, 2);
+    ASKS("older picnic; ");
+    bob_counts(screen, 1, 20);
+    screen_loaded(screen, screen->open, false);
+    IN_SIGHT("10-16");
+    screen_open(screen, screen->open);
+    screen_loaded(screen, screen->open, false);
+    assert_int_equal(style_of(screen, "m11."), STYLE_FOUND);
+    press(screen, SCREEN_FIND, 2);
+    SHOWS("no older message here with \"1.\"");
+    forget_actions(screen);
+    screen_loaded(screen, screen->open, true);
+    ASKS("");
+    screen_press(screen, SCREEN_ESCAPE);
+    search(screen, "m39");
+    assert_int_equal(style_of(screen, "m39."), STYLE_FOUND);
+}
+
+static void the_last_bit_of_an_id_tells_what_is_new_read_and_found(void **state)
+{
+    struct screen *screen = *state;
+    struct talk *talk = screen_talk(screen, "picnic");
+    for (uint8_t i = 1; i <= 9; i++) {
+        const char text[] = {'m', (char)('0' + i), '.'};
+        assert_true(talk_put(talk, &(struct post){{{[15] = i}},
+                                                  i,
+                                                  "alice",
+                                                  text,
+                                                  3,
+                                                  .is_own = true,
+                                                  .state = i == 9   ? POST_SENDING
+                                                           : i == 8 ? POST_FAILED
+                                                                    : POST_READ}));
+    }
+    talk->read_up_to = talk->posts[5].id;
+    talk->unread = 1;
+    open_talk(screen, "picnic");
+    open_talk(screen, "picnic");
+    assert_int_equal(talk->read_up_to.bytes[15], 7);
+    SHOWS("m6. ✓✓\n───────────────── new");
+    screen_wheel(screen, 3, 3, -1);
+    IN_SIGHT("4-8");
+    talk->read_up_to.bytes[15] = 20; /* on another device */
+    screen_press(screen, SCREEN_END);
+    ASKS("");
+    search(screen, "m");
+    screen_press(screen, SCREEN_FIND);
+    assert_true(style_of(screen, "m8.") == STYLE_FOUND && style_of(screen, "m9.") == STYLE_TEXT);
+}
+
 int test_screen_talk(void)
 {
     const struct CMUnitTest tests[] = {
@@ -543,6 +673,11 @@ int test_screen_talk(void)
         SCREEN_TEST(who_goes_on_after_five_minutes_or_a_year_is_named_again),
         SCREEN_TEST(home_and_end_go_through_the_messages_unless_something_is_written),
         SCREEN_TEST(a_word_is_found_at_its_beginning_and_not_in_what_is_deleted),
+        SCREEN_TEST(a_long_message_that_is_chosen_is_shown_whole_or_from_its_beginning),
+        SCREEN_TEST(what_has_failed_is_tried_again_whosever_message_it_is_about),
+        SCREEN_TEST(a_draft_and_its_reply_outlast_one_edit_after_the_other),
+        SCREEN_TEST(a_search_goes_from_find_to_find_and_is_over_with_each),
+        SCREEN_TEST(the_last_bit_of_an_id_tells_what_is_new_read_and_found),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -115,6 +115,12 @@ static void keys_and_the_mouse_of_a_terminal_come_to_the_screen(void **state)
     is_as_if(screen, "\033[<64;41;7M");
     screen_wheel(screen = busy_screen(), 6, 40, 3);
     is_as_if(screen, "\033[<65;41;7M");
+    screen_wheel(screen = busy_screen(), 6, 2, -3);
+    is_as_if(screen, "\033[<64;3;7M");
+    type(screen = busy_screen(), "ăčěĠ🍅b"); /* numbers of keys, whole or in their last byte */
+    is_as_if(screen, "ăčěĠ🍅\033x\033[15~b");
+    type(screen = busy_screen(), "b");
+    is_as_if(screen, "\033[200~\3\25\033b\033[201~");
     enter(screen = busy_screen(), "é\n\t "); /* what is pasted sends nothing */
     is_as_if(screen, "\033[200~é\r\t\033[201~ \7\r");
     xterm_sends(screen = *state, "\033[O");
@@ -252,6 +258,40 @@ static void what_is_pasted_is_text_also_where_letters_are_commands(void **state)
     SHOWS("search for: mine\n");
 }
 
+static void every_cell_is_shown_and_the_cursor_also_in_the_first_row(void **state)
+{
+    (void)state;
+    static const char marked[] = "e\u0301\u0302\u0303\u0304";
+    struct picture picture = {0};
+    shown_in(STYLE_TEXT);
+    assert_true(picture_begin(&picture, 2, 3));
+    picture_put(&picture, 1, 2, 3, STYLE_TEXT, slice_of_text(marked));
+    picture.cursor_row = 0;
+    picture.cursor_column = 40;
+    terminal_show(&picture);
+    picture_clear(&picture);
+    const char *got = xterm_got();
+    assert_true(strstr(got, marked) && strstr(got, "\033[?25h") && strstr(got, "\033[1;41H"));
+    assert_non_null(strstr(shown_in(STYLE_TEXT), "word")); /* it was wiped */
+    terminal_title(1);
+    terminal_title(70000);
+    assert_string_equal(xterm_got(), "\033]2;(1) columba\a\033]2;(70000) columba\a");
+}
+
+static void each_style_looks_different_on_the_background_that_the_terminal_has(void **state)
+{
+    (void)state;
+    static char looks[STYLE_PERSON + STYLE_PERSONS][100];
+    for (unsigned style = STYLE_FAINT; style < COUNT(looks); style++) {
+        assert_null(strstr(shown_in(STYLE_TEXT), "\033[30m"));
+        snprintf(looks[style], sizeof(looks[style]), "%.99s", shown_in(style));
+        assert_false(strstr(looks[style], "\033[40m") || strstr(looks[style], "\033[48;"));
+        for (unsigned other = 0; other < style; other++) {
+            assert_string_not_equal(looks[style], looks[other]);
+        }
+    }
+}
+
 #define XTERM_TEST(test) cmocka_unit_test_setup_teardown(test, xterm_begin, xterm_end)
 
 int test_screen_terminal(void)
@@ -263,6 +303,8 @@ int test_screen_terminal(void)
         XTERM_TEST(a_screen_has_the_size_of_its_terminal_if_that_tells_one),
         XTERM_TEST(control_keys_draw_all_anew_and_stop_the_program_and_none_is_text),
         XTERM_TEST(what_is_pasted_is_text_also_where_letters_are_commands),
+        XTERM_TEST(every_cell_is_shown_and_the_cursor_also_in_the_first_row),
+        XTERM_TEST(each_style_looks_different_on_the_background_that_the_terminal_has),
     };
     unsetenv("LINES");
     unsetenv("COLUMNS");
