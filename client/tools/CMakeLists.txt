@@ -20,13 +20,14 @@ columba_program(columbactl
     LIBS columba_tool columba_trust PkgConfig::SMARTCOLS)
 
 columba_unit_test(chat_log LIBS columba_tool
-    SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/test_chat_log_bytes.c)
-columba_unit_test(chat_places LIBS columba_tool)
+    SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/test_chat_log_bytes.c ${CMAKE_SOURCE_DIR}/tests/unit/leftovers.c)
+columba_unit_test(chat_places LIBS columba_tool SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/leftovers.c)
 columba_unit_test(printable SOURCES qr_code.c
     LIBS columba_tool PkgConfig::QRENCODE -Wl,--wrap=clock_gettime)
 columba_unit_test(chat_formats LIBS columba_tool ${COLUMBA_FAULTY_CALLS} -Wl,--wrap=reallocarray
     SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/call_faults.c
-            ${CMAKE_SOURCE_DIR}/tests/unit/test_chat_irc.c)
+            ${CMAKE_SOURCE_DIR}/tests/unit/test_chat_irc.c
+            ${CMAKE_SOURCE_DIR}/tests/unit/test_chat_made.c ${CMAKE_SOURCE_DIR}/tests/unit/leftovers.c)
 columba_fuzz_target(chat_log LIBS columba_tool)
 # It runs the programs, and has their commands in itself too (tests/unit/commands_inside.h).
 set(stood_in_for main time nanosleep isatty getpass reallocarray strdup strndup access

@@ -72,7 +72,14 @@ static inline bool read_log(const char *format, const char *name, struct chat_lo
     const size_t files = files_open();
     const bool is_read = chat_log_read(&chat, &options);
     assert_int_equal(files_open(), files);
-    assert_int_equal(is_read, strstr(said, "f 0 ") == NULL);
+    const char *failure = strstr(said, "f 0 ");
+    assert_int_equal(is_read, failure == NULL);
+    assert_true(is_read || strstr(failure + 1, "f 0 ") == NULL);
+    uint64_t bad_lines = said[0] == 'b';
+    for (const char *at = said; (at = strstr(at, "\nb ")) != NULL; at++) {
+        bad_lines++;
+    }
+    assert_int_equal(chat.bad_lines, bad_lines);
     return is_read;
 }
 
@@ -190,5 +197,6 @@ static inline int remove_folder(void **state)
 }
 
 int chat_irc_tests(void);
+int chat_made_tests(void);
 
 #endif

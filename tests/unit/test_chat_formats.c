@@ -705,5 +705,6 @@ int main(void)
         cmocka_unit_test(no_part_of_a_message_is_lost_for_lack_of_memory),
         cmocka_unit_test(a_line_that_is_too_long_may_be_the_last_or_break_off),
     };
-    return cmocka_run_group_tests(tests, make_folder, remove_folder) + chat_irc_tests();
+    return cmocka_run_group_tests(tests, make_folder, remove_folder) + chat_irc_tests() +
+           chat_made_tests();
 }

@@ -63,6 +63,8 @@ static void an_envelope_is_written_as_it_was_read_and_is_the_same_as_no_other(vo
         "{\"lifetime_s\":316224000}",
         "{\"media_bytes\":1}",
         "{\"media_bytes\":4294967297}",
+        "{\"reply_to\":" ID_ENDING("1") ",\"mentions\":[" ID_ENDING(
+            "1") "],\"mentions_everybody\":true,\"lifetime_s\":2,\"media_bytes\":3}",
         HASH_ENDING("0"),
         HASH_ENDING("f"),
     };

@@ -190,6 +190,51 @@ static void a_read_that_fails_is_not_the_end_of_a_compressed_file(void **state)
     breaks_off = false;
 }
 
+static void a_stored_message_differs_by_its_last_byte_and_by_what_it_has_more(void **state)
+{
+    (void)state;
+    static const struct columba_envelope none, lasting = {.lifetime_s = 1};
+    const struct chat_message line = {.sender = "ann", .text = "a\0b", .text_bytes = 3, .ts_ms = 1};
+    for (size_t i = 0; i < 8; i++) {
+        const struct columba_message got = {.from = i == 1 ? "an" : "ann",
+                                            .body = i == 2 ? "a\0c" : "a\0b",
+                                            .body_bytes = i == 3 ? 2 : 3,
+                                            .created_at_ms = i == 4   ? 0
+                                                             : i == 5 ? UINT64_C(0x100000001)
+                                                                      : 1,
+                                            .media_url = i == 6 ? "u" : "",
+                                            .envelope = i == 7 ? &lasting : &none};
+        assert_int_equal(chat_message_difference(&line, &got) != NULL, i > 0);
+    }
+}
+
+static void each_message_keeps_its_own_mentions_and_hash(void **state)
+{
+    (void)state;
+    struct chat_log log;
+    FILE *file = fopen(path, "w");
+    for (unsigned i = 0; i < 2; i++) {
+        fprintf(file,
+                "{\"conversation\":\"c\",\"sender\":\"a\",\"ts_ms\":1,\"text\":\"\",\"media_url\":"
+                "\"u\","
+                "\"media_hash\":\"ABCDEF%058u\",\"mentions\":[",
+                i);
+        for (unsigned k = 64; k-- > 0;) {
+            fprintf(file, "\"00000000-0000-0000-0000-%012x\"%s", k >> i, k ? "," : "]}\n");
+        }
+    }
+    assert_true(fclose(file) == 0 && read_path(&log, path) && log.message_count == 2);
+    for (unsigned i = 0; i < 2; i++) {
+        const struct columba_envelope *envelope = log.messages[i].envelope;
+        assert_true(envelope->media_hash[2] == 0xef && envelope->media_hash[31] == i);
+        assert_int_equal(envelope->mention_count, 64 >> i);
+        for (size_t k = 0; k < envelope->mention_count; k++) {
+            assert_int_equal(envelope->mentions[k].bytes[15], k);
+        }
+    }
+    chat_log_clear(&log);
+}
+
 int chat_log_bytes_tests(void)
 {
     const struct CMUnitTest tests[] = {
@@ -200,6 +245,8 @@ int chat_log_bytes_tests(void)
         cmocka_unit_test(a_file_that_is_not_there_or_breaks_off_is_said),
         cmocka_unit_test(a_pipe_may_give_its_bytes_in_any_pieces),
         cmocka_unit_test(a_read_that_fails_is_not_the_end_of_a_compressed_file),
+        cmocka_unit_test(a_stored_message_differs_by_its_last_byte_and_by_what_it_has_more),
+        cmocka_unit_test(each_message_keeps_its_own_mentions_and_hash),
     };
     return cmocka_run_group_tests(tests, make_path, remove_path);
 }

@@ -32,8 +32,8 @@ static size_t import(const char *file)
             (struct chat_message){.sender = "ann",
                                   .text = &letters[file[i] - 'a'],
                                   .text_bytes = 1,
-                                  .ts_ms = 5000,
-                                  .hash = (uint32_t)(file[i] - 'a') % 13,
+                                  .ts_ms = UINT64_C(1714521600000),
+                                  .hash = (uint32_t)(file[i] - 'a') % 13 * 0x55555,
                                   .place = CHAT_PLACE_FIRST + i * chat_place_step(stamp.count)};
         chat_message_make_id(&lines[i]);
         lines[i].has_own_id = line_kind.has_own_id;
@@ -218,6 +218,45 @@ static void each_line_is_there_as_often_as_in_the_file_that_has_it_most(void **s
     }
 }
 
+static void runs_that_go_to_the_same_end_stay_together(void **state)
+{
+    (void)state;
+    static const char *const rows[][3] = {{"cdaefb", "efcdab", "2"}, {"cdbefagh", "ghefcdab", "4"}};
+    for (size_t i = 0; i < 2; i++) {
+        after("ab", "");
+        for (uint32_t k = 0; k < 2; k++) {
+            store[k].place = CHAT_PLACES_MAX - 2 + k;
+            chat_message_make_id(&store[k]);
+        }
+        assert_int_equal(import(rows[i][0]), rows[i][2][0] - '0');
+        assert_string_equal(history(), rows[i][1]);
+    }
+    after("ab", "");
+    store[0].place = 0;
+    store[1].place = 1;
+    chat_message_make_id(&store[0]);
+    chat_message_make_id(&store[1]);
+    assert_int_equal(import("hgafebdc"), 4);
+    assert_string_equal(history(), "abhgfedc");
+    assert_string_equal(after("ab", "hgbfea"), "feahgb");
+}
+
+static void whatever_part_of_a_file_came_first_the_whole_has_its_order(void **state)
+{
+    (void)state;
+    static const char whole[] = "hbakmced";
+    for (unsigned bits = 0; bits < 2 * 256; bits++) {
+        char part[sizeof(whole)] = "";
+        for (size_t i = 0; i < 8; i++) {
+            strncat(part, whole + i, bits >> i & 1);
+        }
+        ends_file = bits >> 8;
+        assert_string_equal(after(part, whole), whole);
+        assert_string_equal(after(whole, part), whole);
+    }
+    ends_file = false;
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -229,6 +268,8 @@ int main(void)
         cmocka_unit_test(an_import_that_broke_off_goes_on_with_the_ids_it_would_have_given),
         cmocka_unit_test(there_is_room_for_255_lines_between_two),
         cmocka_unit_test(without_room_behind_the_last_lines_stand_before_the_first),
+        cmocka_unit_test(runs_that_go_to_the_same_end_stay_together),
+        cmocka_unit_test(whatever_part_of_a_file_came_first_the_whole_has_its_order),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
