@@ -74,6 +74,10 @@ static void a_character_is_one_from_either_side_wherever_it_stands(void **state)
     assert_int_equal(sign_line(slice_of_text("a bcde🍅"), 6), 6);
     assert_int_equal(sign_line(slice_of_text("a bcdé\nf"), 6), 8);
     assert_int_equal(sign_line(slice_of_text("\nabcdefg"), 6), 1);
+    for (size_t i = 0; i < 30; i++) { /* more marks than are looked at: none is cut */
+        strcpy(text + 2 + 3 * i, "\u20d0");
+    }
+    assert_int_equal(sign_end(slice_of_text(memcpy(text, "é", 2)), 0) % 3, 2);
     assert_int_equal(sign_line(slice_of(memset(text, 'x', 400), 400), 300), 300);
 }
 

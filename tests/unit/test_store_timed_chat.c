@@ -511,6 +511,95 @@ static void the_chat_shows_the_lock_on_a_device_with_keys(void **state)
     assert_string_equal(talk_opens("garden")->posts[0].remark, "not encrypted");
 }
 
+static void the_chat_shows_news_of_several_conversations_at_once_each_in_its_own(void **state)
+{
+    (void)state;
+    static const char *const names[] = {"off", "offer", "offers", "plain"};
+    for (size_t i = 0; i < COUNT(names); i++) {
+        listed(names[i], written(names[i], text_by(names[i], "seed")), 1)->is_request = i < 3;
+    }
+    strcpy(node->title, "Roses");
+    chat_opens();
+    for (size_t i = 0; i < COUNT(names); i++) {
+        OK(columba_store_set_draft(store, names[i], names[i]));
+    }
+    turn();
+    for (size_t i = 0; i < COUNT(names); i++) {
+        assert_string_equal(draft_text(&talk_named(names[i])->draft), names[i]);
+        OK(columba_store_set_draft(store, names[i], i % 2 ? "" : "offers!"));
+    }
+    turn();
+    for (size_t i = 0; i < 3; i++) {
+        assert_string_equal(draft_text(&talk_named(names[i])->draft), i % 2 ? "" : "offers!");
+        chat_block(&chat, talk_named(names[i]), NULL);
+        assert_int_equal(strcspn(chat.screen->notice, " "), strlen(names[i]));
+    }
+    chat_block(&chat, talk_named("off"), "eve");
+    notice_is(false, "eve is blocked (columba contacts undoes that)");
+}
+
+static void the_chat_keeps_its_pages_and_its_draft_when_the_same_one_is_opened_again(void **state)
+{
+    (void)state;
+    char draft[3001];
+    for (unsigned i = 0; i < 160; i++) {
+        node->inbox[0].last = written("garden", text_by("bob", "seed"));
+    }
+    chat_opens();
+    struct talk *talk = talk_opens("garden");
+    screen_press(chat.screen, SCREEN_HOME);
+    turn();
+    screen_press(chat.screen, SCREEN_ESCAPE);
+    types("see");
+    assert_int_equal(chat.screen->hit_count, SCREEN_HITS_MAX);
+    assert_true(talk_opens("garden")->count == 150 && !talk->is_loading);
+    snprintf(draft, sizeof(draft), "%03000d", 0);
+    OK(columba_store_set_draft(store, "garden", draft));
+    turn();
+    chat_keep_draft(&chat);
+    assert_int_equal(talk->draft.bytes, 3000);
+    talk->draft.cursor = 7;
+    chat_keep_draft(&chat);
+    assert_int_equal(talk->draft.cursor, 7);
+    draft_clear(&talk->draft);
+    talk_opens("garden");
+    talk_opens("yard");
+    assert_string_equal(columba_list_conversation(chat.talks, 0)->draft, "");
+    OK(columba_store_set_draft(store, "garden", draft));
+    turn();
+    assert_int_equal(talk->draft.bytes, 3000);
+    asked(MESSAGE_MEMBERS_READ);
+    turn();
+    assert_int_equal(asked(MESSAGE_MEMBERS_READ), 0);
+}
+
+static void the_chat_tells_who_has_read_the_message_that_is_meant(void **state)
+{
+    (void)state;
+    char others[] = "b c ,x";
+    node->bob_read = says("alice", "one");
+    says("alice", "two");
+    chat_opens();
+    struct talk *talk = talk_opens("garden");
+    for (size_t i = 1; i <= 2; i++) {
+        chat_tell_receipts(&chat, talk, &talk->posts[i].id);
+        notice_is(false, i == 1 ? "read: bob" : "not yet: bob");
+    }
+    world.script = members_answer;
+    chat_create(&chat, strdup("x"), others);
+    settle();
+    assert_string_equal(made, "kind 2, 9 letters, by alice");
+    chat_create(&chat, strdup("y"), strcpy(others, "bob"));
+    settle();
+    assert_string_equal(made, "kind 2, 8 letters, by alice");
+    chat.screen->mode = SCREEN_IN_CREATION;
+    chat_create(&chat, strdup(""), others);
+    settle();
+    assert_string_equal(chat.screen->open->name, "direct:alice,bob");
+    chat_create(&chat, strdup(""), strcpy(others, " "));
+    notice_is(true, "that is nobody else's name: ");
+}
+
 #define CHAT_TEST(test) cmocka_unit_test_setup_teardown(test, world_begin, chat_end)
 
 int test_store_timed_chat(void)
@@ -532,6 +621,9 @@ int test_store_timed_chat(void)
         CHAT_TEST(the_chat_waits_for_each_older_page_which_is_half_as_long_as_all_before),
         CHAT_TEST(the_chat_tells_other_trouble_in_the_words_of_the_store),
         CHAT_TEST(the_chat_shows_the_lock_on_a_device_with_keys),
+        CHAT_TEST(the_chat_shows_news_of_several_conversations_at_once_each_in_its_own),
+        CHAT_TEST(the_chat_keeps_its_pages_and_its_draft_when_the_same_one_is_opened_again),
+        CHAT_TEST(the_chat_tells_who_has_read_the_message_that_is_meant),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
