@@ -36,7 +36,8 @@ set(stood_in_for main time nanosleep isatty getpass reallocarray strdup strndup 
 list(TRANSFORM stood_in_for PREPEND -Wl,--wrap=)
 set(program_tests call_faults.c commands_inside.c test_programs_admin.c test_programs_chat.c
     test_programs_ctl.c test_programs_device.c test_programs_live.c test_programs_logs.c
-    test_programs_mishaps.c test_programs_pages.c test_programs_words.c)
+    test_programs_mishaps.c test_programs_pages.c test_programs_words.c test_programs_kept.c
+    leftovers.c)
 list(TRANSFORM program_tests PREPEND ${CMAKE_SOURCE_DIR}/tests/unit/)
 columba_unit_test(programs LABELS threads
     SOURCES ${program_tests} $<TARGET_OBJECTS:columbactl>

@@ -15,8 +15,10 @@
 #include "call_faults.h"
 #include "client/tools/columba_commands.h"
 #include "directory.h"
+#include "leftovers.h"
 
 struct inside inside;
+const char *const leftovers_libraries[] = {"/libcolumba.", "/libpopt.", "/libsmartcols.", NULL};
 
 /* ---- what stands in for the system ---- */
 
@@ -56,9 +58,12 @@ WRAP(void *, reallocarray, (void *old, size_t count, size_t size))
     return realloc(old, count * size);
 }
 
+__typeof__(malloc) __real_malloc;
+
+/* By a call of this program's, so that it counts among the leftovers. */
 WRAP(char *, strdup, (const char *text))
 {
-    return fault_comes("strdup") ? NULL : __real_strdup(text);
+    return fault_comes("strdup") ? NULL : strcpy(__real_malloc(strlen(text) + 1), text);
 }
 
 WRAP(char *, strndup, (const char *text, size_t size))
@@ -228,7 +233,11 @@ void log_add(const char *conversation, const char *sender, unsigned ts_ms, const
 
 int commands_tests(void)
 {
-    return commands_admin_tests() + commands_logs_tests() + commands_device_tests() +
-           commands_chat_tests() + commands_words_tests() + commands_live_tests() +
-           commands_mishaps_tests();
+    inside_begin(1); /* the heap of secrets keeps its first region */
+    ended(command("secure refused alice"), 0, "");
+    inside_end();
+    leftovers_accept();
+    return commands_admin_tests() + commands_kept_tests() + commands_logs_tests() +
+           commands_device_tests() + commands_chat_tests() + commands_words_tests() +
+           commands_live_tests() + commands_mishaps_tests();
 }

@@ -42,6 +42,7 @@ void log_add(const char *conversation, const char *sender, unsigned ts_ms, const
 
 int commands_tests(void);
 int commands_admin_tests(void);
+int commands_kept_tests(void);
 int commands_logs_tests(void);
 int commands_device_tests(void);
 int commands_chat_tests(void);

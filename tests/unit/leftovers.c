@@ -21,6 +21,11 @@ static _Thread_local uint8_t secrets[SECRETS_MAX][LEFTOVERS_SECRET_BYTES];
 static _Thread_local unsigned secret_count, secrets_found;
 static _Atomic long blocks;
 
+void leftovers_accept(void)
+{
+    blocks = 0;
+}
+
 void leftovers_secret_add(const void *secret)
 {
     if (secret_count == SECRETS_MAX) {
@@ -63,7 +68,10 @@ static int code_add(struct dl_phdr_info *object, size_t size, void *context)
     (void)size;
     (void)context;
     const char *name = object->dlpi_name;
-    const bool counts = *name == '\0' || strstr(name, "/libjansson") || strstr(name, "/libyaml");
+    bool counts = *name == '\0' || strstr(name, "/libjansson") || strstr(name, "/libyaml");
+    for (const char *const *part = leftovers_libraries; part != NULL && *part != NULL; part++) {
+        counts |= strstr(name, *part) != NULL;
+    }
     for (unsigned i = 0; counts && i < object->dlpi_phnum && code_count < CODES_MAX; i++) {
         const ElfW(Phdr) *part = &object->dlpi_phdr[i];
         if (part->p_type == PT_LOAD && (part->p_flags & PF_X) != 0) {

@@ -8,6 +8,12 @@
 
 #define LEFTOVERS_SECRET_BYTES 32u
 
+/* A program may define it: parts of the paths of more libraries whose memory counts, then NULL. */
+extern const char *const leftovers_libraries[] __attribute__((weak));
+
+/* The memory that is taken now stays for good. */
+void leftovers_accept(void);
+
 /* Looks for a copy of it in what this thread frees from now on; a few at a time. */
 void leftovers_secret_add(const void *secret);
 /* How often one was found. They are forgotten. */

@@ -302,6 +302,179 @@ static void all_of_an_answer_is_shown_or_the_command_fails(void **state)
     ended(answered("backup -n b", DONE), 2, "");
 }
 
+#define RINGS(version, ...)                                                                        \
+    "{`node`:`me`,`version`:" #version ",`changing`:true,`nodes`:[" __VA_ARGS__ "]}|"
+#define THREE                                                                                      \
+    "{`nodes`:[{`name`:`a`,`state`:`up`,`joining`:true},{`name`:`b`,`state`:`up`,`disk_full`:"     \
+    "true},{`name`:`c`,`state`:`suspect`}]}|"
+#define TASK(id) "{`task`:`" #id "`}|"
+
+static void every_node_of_an_answer_counts_for_what_is_asked_next(void **state)
+{
+    (void)state;
+    static const char *const rows[][3] = {
+        {"backup -l x", THREE TASK(7) TASK(8) TASK(9) DONE,
+         ":status|a:backup make  x 0|b:backup make  x 0|c:backup make  x 0|a:tasks show 7|b:tasks "
+         "show 8|c:tasks show 9|"},
+        {"backup -n b -t d", DONE, "b:backup make d 1970-01-01T00-00-00Z 0|b:tasks show 1|"},
+        {"backup -n b --snapshot " THRICE(THRICE("1234567")), DONE,
+         "b:backup snapshot snapshot-" THRICE(THRICE("1234567")) " " THRICE(
+             THRICE("1234567")) "|b:tasks show 1|"},
+        {"tasks list", THREE DONE, ":status|a:tasks list|b:tasks list|c:tasks list|"},
+        {"repair -d --keyspace k", BOTH DONE, ":status|a:repair keyspace k|b:repair keyspace k|"},
+        {"repair -dwn b", DONE, "b:repair|b:tasks show 1|b:repair progress|"},
+        {"hints wait -n b", DONE, "b:hints wait|"},
+        {"tasks abort 1 -n b", DONE, "b:tasks abort 1|"},
+        {"describering -n b --keyspace k", DONE, "b:ring k|"},
+        {"move a 3 -n b",
+         RINGS(7, "{`name`:`e`,`there`:true,`state`:`joining`},{`name`:`f`,`there`:false,`state`:`"
+                  "normal`}," HERE("g")),
+         "b:topology show|g:topology show (2000 ms)|g:move a 3|"},
+        {"move a 3 -n b", RINGS(7, ""), "b:topology show|b:move a 3|"},
+        {"decommission a", REST, ":topology show|g:topology show (2000 ms)|g:decommission a|"},
+        {"alter replication dc1=2", NO BUSY REST,
+         ":alter replication dc1=2|:topology show|:topology agreed|:alter replication dc1=2|"},
+        {"removenode a b c d e f g h i j k l m n --dry-run --accept-data-loss", REST,
+         ":removenode a b c d e f g h i j k l m n --accept-data-loss --dry-run|"},
+        {"removenode a", NO RINGS(7, HERE("g") ",{`there`:false}") BUSY REST,
+         ":removenode a|:topology show|:topology show|:topology agreed|:removenode a|"},
+        {"removenode a", NO "{`changing`:false,`waits_for`:null,`nodes`:[{`there`:false}]}|",
+         ":removenode a|:topology show|:removenode a|"},
+        {"topology wait -n b", "{`waits_for`:null}|{`changing`:false}|" REST,
+         THRICE("b:topology agreed|")},
+        {"keyspace create k", RINGS(1, "") NO REST,
+         ":keyspace create k|:topology show|:topology show|:keyspace describe k|"},
+        {"keyspace drop k --yes-drop k", RINGS(4294967296, "") REST RINGS(4294967296, ""),
+         ":keyspace drop k|:topology show|:topology show|"},
+        {"keyspace alter k --consistency LOCAL_QUORUM --dry-run", DONE,
+         ":keyspace alter k consistency read=LOCAL_QUORUM,write=LOCAL_QUORUM --dry-run|"},
+    };
+    contacts_double();
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        ended(answered(rows[i][0], rows[i][1]), 0, "");
+        assert_string_equal(questions, rows[i][2]);
+    }
+    ended(answered("status -wn b --format json", "{}|{}|" NO), 2, "{}\n{}\n");
+    assert_string_equal(questions, THRICE("b:status|"));
+    ended(answered("keyspace alter k --replication dc1=2 --timeout 20000", BUSY), 2,
+          "not come to rest");
+    assert_true(!inside.out[0] && !strstr(questions, "describe"));
+}
+
+static void whichever_question_is_refused_that_is_said_once_and_the_other_nodes_are_asked(
+    void **state)
+{
+    (void)state;
+    static const struct {
+        const char *words;
+        size_t questions_each;
+    } rows[] = {{"verify", 3},          {"repair", 3},        {"backup", 2},
+                {"snapshot create", 2}, {"snapshot list", 1}, {"hints list", 1}};
+    contacts_double();
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        for (size_t k = 0; k <= 3 * rows[i].questions_each; k++) {
+            const bool fails = k < 3 * rows[i].questions_each;
+            char words[64], given[1024] = THREE;
+            for (size_t n = 0; n <= k + 1; n++) {
+                strcat(given, n == k ? NO : DONE);
+            }
+            snprintf(words, sizeof(words), "%s --format json", rows[i].words);
+            ended(answered(words, given), fails ? 2 : 0, fails ? "UNAVAILABLE" : "`node`:`c`}]}\n");
+            assert_true(inside.out[0] == '{' && times_in(inside.out, "\n") == 1);
+            assert_int_equal(times_in(inside.out, "`node`"), 3 - fails);
+            assert_int_equal(times_in(inside.err, "\n"), fails);
+        }
+    }
+}
+
+#define BIG ":5000000001"
+
+static void numbers_are_shown_whole_however_large(void **state)
+{
+    (void)state;
+    static const char *const rows[][2] = {
+        {"info", "{`start_count`" BIG ",`counters`:{`c`" BIG "},`engine`:{`commits`" BIG
+                 ",`rows_written`" BIG ",`keys_estimate`" BIG "},`latencies`:{`l`:{`count`" BIG
+                 ",`max_us`" BIG "}},`uptime_ms`" BIG "000}|"},
+        {"metrics",
+         "{`rss_bytes`" BIG ",`latencies`:{`l`:{`sum_us`" BIG "000000,`up_to_us`:{`1`" BIG "}}}}|"},
+        {"status", "{`nodes`:[{`hints`" BIG ",`tokens`" BIG ",`clock_offset_ms`" BIG "000}]}|"},
+        {"gossipinfo", "{`nodes`:[{`incarnation`" BIG "}]}|"},
+        {"repair -d", "{`differences`" BIG ",`repairs`" BIG ",`held_up`" BIG "}|"},
+        {"tasks list",
+         "{`done`" BIG ",`total`" BIG ",`left_s`" BIG ",`found`" BIG ",`mended`" BIG "}|"},
+        {"netstats", "{`streamed_rows`" BIG ",`comparisons_left`" BIG "}|"},
+        {"topology", "{`version`" BIG ",`nodes`:[]}|"},
+        {"keyspace describe k", "{`retention_s`" BIG "}|"},
+        {"verify -n b", DONE DONE "{`rows`" BIG ",`damaged`" BIG "}|"},
+    };
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        answered(rows[i][0], rows[i][1]);
+        assert_int_equal(times_in(inside.out, &BIG[1]), times_in(rows[i][1], BIG));
+    }
+}
+
+#define ALIKE                                                                                      \
+    "{`nodes`:[{`name`:`n`,`rack`:`r1`,`datacenter`:`dc1`,`state`:`up`,`rebuilding`:true},{`name`" \
+    ":`nn`,`rack`:`r2`,`datacenter`:`dc10`,`joining`:true},"                                       \
+    "{`name`:`nnn`,`rack`:`r3`,`datacenter`:`dc10`,`state`:`up`,`leaving`:true}],`ranges`:[{`"     \
+    "node`:`nnn`},{`node`:`nn`},{`node`:`n`}]}|"
+
+static void what_is_rare_in_an_answer_is_shown_as_what_it_is(void **state)
+{
+    (void)state;
+    static const char *const rows[][3] = {
+        {"ring", ALIKE,
+         "\n?       r3   Up     Leaving ?    ?        ?\n?       r2   Down   Joining "},
+        {"status", ALIKE, " r1\n\nDatacenter: dc10\n================\n"},
+        {"status", "{`nodes`:[{`clock_offset_ms`:-1099,`hints`:2}]}|",
+         " 1.0 s behind the other nodes'\n\n?: 2 mess"},
+        {"describering", "{`ranges`:[{`token`:`5`}]}|", " 5                    5 \n"},
+        {"directories", "{`directories`:[{`made_ms`:5000000000999}]}|", " 2128-06-11 08:53:20Z"},
+        {"hints list", "{`paused`:false,`nodes`:[{`bytes`:1048575}]}|",
+         " 1024.0 KiB 1970-01-01 00:00:00Z\n$"},
+        {"repair status", "{`ranges`:[{`replicas`:[`" LONG "`,`b`]}]}|", LONG " b "},
+        {"repair -d", "{`left`:2,`held_up`:2}|", "behind\n2 wait for"},
+        {"tasks list",
+         "{`state`:`aborting`,`unit`:`u`,`total`:0,`left_s`:0,`mended`:1,`text`:`" LONG "`}|",
+         " 0 of 0 u, 0 s left " LONG},
+        {"tasks list", "{`state`:`running`,`unit`:`thousandths`,`done`:5,`per_s`:0.9}|",
+         " 0.5%, 0.1%/s "},
+        {"datakeys", "{`keys`:{`plains`:{`store_bytes`:4294967296},`w`:{`writes`:true}}}|",
+         "plains  NOT GIVEN; 4.0 GiB of the store\nw  new files; "},
+        {"keyspace describe k", "{`default`:true,`own_replication`:true,`retention_s`:1}|",
+         " 1s   default"},
+        {"keyspace list", "{`keyspaces`:[{`replication`:{`a`:1}},{`own_replication`:false}]}|",
+         "\n?                 ?    ?     for ever \n"},
+        {"topology",
+         RINGS(7, "{`there`:true,`version`:8,`refuses`:8,`settled`:8,`rebuilding`:false}"),
+         " done\n$"},
+        {"topology",
+         RINGS(7, "{`there`:true,`version`:7,`refuses`:7,`settled`:7,`rebuilding`:true}"),
+         "its place had"},
+        {"topology", RINGS(7, "{`there`:true,`rebuilding`:true},{}"),
+         "older version\n?    ?       ?     cannot be"},
+        {"topology history", "{`history`:[{`text`:`t`}]}|", "version 0: t\n$"},
+        {"metrics", "{`shell`:{`" THRICE(THRICE("123456789")) "`:0.5}}|",
+         "789_total{node=`?`} 0.5\n"},
+        {"metrics", "{`latencies`:{`l`:{`up_to_us`:{`125`:1,`12500000`:2}}}}|",
+         "le=`0.000125`} 1\ncolumba_latency_seconds_bucket{node=`?`,of=`l`,le=`12.5`} 2\n"},
+        {"gossipinfo", "{`nodes`:[{},{`values`:{`a`:`1`,`b\\n`:`\\n`,`c\\n`:`3`}}]}|",
+         "  a:1\n  b\\x0a:\\x0a\n  c\\x0a:3\n$"},
+        {"backup verify", DONE DONE "{`backups`:[{`damaged`:2,`lacks`:[`a`]},{`lacks`:[`b`]},{}]}|",
+         "?: NOT whole; lacks a; 2 damaged files\n?: NOT whole; lacks b\n?: whole\n$"},
+        {"verify -n b", DONE DONE "{`places`:[`p`]}|", "nothing is damaged\n$"},
+    };
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        const int code = answered(rows[i][0], rows[i][1]);
+        strcat(inside.out, "$");
+        ended(code, 0, rows[i][2]);
+        assert_string_equal(inside.err, "");
+        assert_true(times_in(inside.out, "Datacenter") <= 2 && times_in(inside.out, " r1") <= 1 &&
+                    times_in(inside.out, " r2") <= 1);
+    }
+}
+
 /* ---- keys ---- */
 
 static void a_file_of_keys_is_made_or_it_is_said_why_not(void **state)
@@ -393,6 +566,11 @@ int commands_admin_tests(void)
         COMMANDS_TEST(what_takes_long_has_its_time_unless_another_is_given),
         COMMANDS_TEST(nodes_get_a_pause_between_questions_and_patience_has_its_end),
         COMMANDS_TEST(all_of_an_answer_is_shown_or_the_command_fails),
+        COMMANDS_TEST(every_node_of_an_answer_counts_for_what_is_asked_next),
+        COMMANDS_TEST(
+            whichever_question_is_refused_that_is_said_once_and_the_other_nodes_are_asked),
+        COMMANDS_TEST(numbers_are_shown_whole_however_large),
+        COMMANDS_TEST(what_is_rare_in_an_answer_is_shown_as_what_it_is),
         COMMANDS_TEST(a_file_of_keys_is_made_or_it_is_said_why_not),
         COMMANDS_TEST(keys_are_where_the_option_says_and_a_path_is_never_cut),
         COMMANDS_TEST(a_new_certificate_keeps_the_key_wherever_it_stands_and_nothing_else),

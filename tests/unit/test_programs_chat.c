@@ -287,6 +287,70 @@ static void a_chat_that_cannot_begin_says_why_and_reads_its_key_once(void **stat
     ended(command("secure refused alice --keys sealed.keys"), 2, "it is sealed");
 }
 
+static char changes[200];
+
+static bool changes_note(struct fake_node *fake, const struct message *request,
+                         struct message *answer)
+{
+    const struct message_inbox_set *set = &request->inbox_set;
+    const size_t used = strlen(changes);
+    if (request->type == MESSAGE_INBOX_SET && is_conversation(&set->conversation, "garden")) {
+        snprintf(changes + used, sizeof(changes) - used, "set %u|", set->choices);
+    } else if (request->type == MESSAGE_MARK_READ &&
+               is_conversation(&request->mark_read.conversation, "garden")) {
+        snprintf(changes + used, sizeof(changes) - used, "read|");
+    } else if (request->type == MESSAGE_SEND &&
+               is_conversation(&request->send.conversation, "garden")) {
+        snprintf(changes + used, sizeof(changes) - used, "send|");
+    } else if (request->type == MESSAGE_TYPING &&
+               is_conversation(&request->typing.conversation, "garden")) {
+        snprintf(changes + used, sizeof(changes) - used, "%.*s types|",
+                 (int)request->typing.from.size, request->typing.from.data);
+    } else if (request->type == MESSAGE_MEMBERS_READ &&
+               !is_conversation(&request->members_read.conversation, "garden")) {
+        return refuse(answer, ERR_UNKNOWN_CONVERSATION);
+    }
+    return group_answer(fake, request, answer);
+}
+
+static bool was_changed(const char *how)
+{
+    bool was;
+    LOCKED(was = strstr(changes, how) != NULL);
+    return was;
+}
+
+static bool uses_a_title(struct screen *screen, unsigned step)
+{
+    switch (step) {
+    case 0:
+        return screen->talk_count > 0 && strcmp(talk_title(screen->talks[0]), "Roses") == 0 &&
+               garden_opens(screen) && was_changed("read|") && types(screen, "one", SCREEN_ENTER);
+    case 1:
+        return was_changed("alice types|") && was_changed("send|") && screen->open->count == 2 &&
+               screen->open->posts[1].state < POST_QUEUED && types(screen, "", SCREEN_UP) &&
+               types(screen, "i", 0);
+    case 2:
+        return strcmp(screen->notice, "not yet: bob") == 0 && types(screen, "", SCREEN_MENU) &&
+               types(screen, "p", 0);
+    case 3:
+        return was_changed("set 4|") && types(screen, "two", 0) && (terminal.now_ms += 1000);
+    default:
+        return draft_is("two") && types(screen, "", SCREEN_QUIT) && types(screen, "", SCREEN_ENTER);
+    }
+}
+
+static void a_conversation_with_a_title_goes_by_its_name_and_nothing_is_done_after_the_end(
+    void **state)
+{
+    (void)state;
+    ended(command("send --from bob --to garden x"), 0, "");
+    LOCKED(strcpy(node->title, "Roses"));
+    node->script = changes_note;
+    ended(chat_with(uses_a_title, "--plain"), 0, "");
+    assert_true(node->asked[MESSAGE_SEND] == 2 && !strstr(inside.err, "not sent"));
+}
+
 int commands_chat_tests(void)
 {
     const struct CMUnitTest tests[] = {
@@ -296,6 +360,8 @@ int commands_chat_tests(void)
         COMMANDS_TEST(each_second_it_tells_once_of_a_lost_archive_and_of_peoples_devices),
         COMMANDS_TEST(it_does_not_wait_for_ever_for_what_was_written_last),
         COMMANDS_TEST(a_chat_that_cannot_begin_says_why_and_reads_its_key_once),
+        COMMANDS_TEST(
+            a_conversation_with_a_title_goes_by_its_name_and_nothing_is_done_after_the_end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -508,6 +508,62 @@ static void a_device_keeps_what_each_session_was_told_until_it_is_displaced(void
     json_decref(tool.error);
 }
 
+static void a_device_without_memory_for_a_page_or_without_a_session_is_lost(void **state)
+{
+    (void)state;
+    for (unsigned k = 1; k <= 3; k++) {
+        node_renew(&(struct replay){.members = {1}});
+        ended(command("send --from u0 --to a x"), 0, "");
+        devices_open(k == 3 ? 2 : 1, 0);
+        devices.all[0].user = k == 3 ? "" : "u0";
+        fault_set("realloc", k, ENOMEM);
+        assert_false(live_devices_begin(&devices));
+        fault_end();
+        live_devices_turn(&devices, 0);
+        assert_true(devices.all[0].is_lost && !devices.all[0].asking && tool.error);
+        assert_true(k < 3 || devices.all[1].session_count == 0);
+        live_devices_close(&devices);
+        json_decref(tool.error);
+    }
+}
+
+static void later_devices_leave_early_again_and_are_back_before_the_end(void **state)
+{
+    (void)state;
+    node_renew(&(struct replay){.listeners = 1u << 31});
+    devices_open(202, 101);
+    assert_string_equal(devices.all[100].user, "u200");
+    live_devices_come_and_go(&devices, 5, 100);
+    assert_true(!devices.all[100].session && devices.all[90].session &&
+                !devices.all[90].is_complete);
+    TURN_UNTIL(devices.all[90].is_complete);
+    live_devices_come_and_go(&devices, 87, 100);
+    assert_true(devices.all[100].session && !devices.all[90].session);
+    TURN_UNTIL(replay_seen().users[180].goodbyes == 1);
+    live_devices_come_and_go(&devices, 88, 100);
+    assert_true(devices.all[90].session && !devices.all[90].is_complete);
+    TURN_UNTIL(devices.all[90].is_complete);
+    live_devices_close(&devices);
+}
+
+static void a_replay_sends_all_bytes_and_each_count_of_its_verdict_is_its_own(void **state)
+{
+    (void)state;
+    bool was_heard_whole;
+    replay_prepare(TO_ALL LOST TWICE LOST TWICE LOST "x", &(struct replay){.miscounted = B_WRONG});
+    log_add("b", "u2", 99, "x\\u0000yz");
+    ended(command("import log --live"), 2,
+          "6 were missing there, 1 too many, 4 came twice; 2 unread counts are wrong\n");
+    LOCKED(was_heard_whole = memmem(node->heard, node->heard_bytes, "x\0yz", 4) != NULL);
+    assert_true(was_heard_whole && strstr(inside.err, "columba: 3 devices listen; sending\n"));
+    replay_prepare(LOST LOST, &(struct replay){0});
+    ended(command("import log --live --format json"), 2, VERDICT(0, 0, 4, 0, 0));
+    replay_prepare(TWICE, &(struct replay){0});
+    ended(command("import log --live --format json"), 2, VERDICT(0, 2, 0, 0, 0));
+    replay_prepare("x" LATE, &(struct replay){0});
+    ended(command("import log --live --format json"), 0, ALL_WELL);
+}
+
 int commands_live_tests(void)
 {
     const struct CMUnitTest tests[] = {
@@ -520,6 +576,9 @@ int commands_live_tests(void)
         COMMANDS_TEST(no_more_than_128_devices_are_being_linked_at_once),
         COMMANDS_TEST(every_tenth_device_is_away_for_a_fifth_of_the_time_each_in_its_way),
         COMMANDS_TEST(a_device_keeps_what_each_session_was_told_until_it_is_displaced),
+        COMMANDS_TEST(a_device_without_memory_for_a_page_or_without_a_session_is_lost),
+        COMMANDS_TEST(later_devices_leave_early_again_and_are_back_before_the_end),
+        COMMANDS_TEST(a_replay_sends_all_bytes_and_each_count_of_its_verdict_is_its_own),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,6 +6,7 @@
 #include <glob.h>
 #include <signal.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
 
 #include "client/tools/flight.h"
 
@@ -369,6 +370,170 @@ static void a_bar_makes_way_for_what_is_said_and_for_the_result(void **state)
     assert_string_equal(inside.err + strlen(inside.err) - 4, "\r\033[K");
 }
 
+static bool b_refuse(struct fake_node *fake, const struct message *request, struct message *answer)
+{
+    const struct message_history_read *read = &request->history_read;
+    return request->type == MESSAGE_HISTORY_READ && id_is_zero(&read->before) &&
+                   is_conversation(&read->conversation, "b")
+               ? refuse(answer, ERR_NOT_ALLOWED)
+               : pages_note(fake, request, answer);
+}
+
+/* No two of them are equal. */
+static void each_count_of_a_verification_is_its_own(void **state)
+{
+    (void)state;
+    hearing_begin(0);
+    for (unsigned i = 0; i < 11; i++) {
+        log_add("a", "x", 10 + 2 * i, "");
+    }
+    ended(command("import log"), 0, "");
+    assert_int_equal(unlink("log"), 0);
+    for (unsigned i = 0; i < 7; i++) {
+        log_add("b", "x", 1, "");
+    }
+    for (unsigned i = 0; i < 10; i++) { /* six that are there, then four between the others */
+        file_add("log", "{`conversation`:`a`,`sender`:`x`,`ts_ms`:%u,`text`:``,`type`:%d}\n",
+                 i < 6 ? 10 + 2 * i : 23, 1 + (i < 3));
+    }
+    file_add("log", "{}");
+    file_add("key", "%064d", 1);
+    node->script = b_refuse;
+    ended(command("verify log --key-file key --format json"), 2,
+          "{`messages`:17,`missing`:4,`extra`:5,`different`:3,`conversations`:2,`bad_lines`:1,`"
+          "unsealed`:6,`unchecked`:7}\n");
+    assert_non_null(strstr(inside.err, "`6 messages are stored unsealed"));
+    ended(command("verify log"), 2, "17 messages, 4 missing, 5 extra, 3 different, 7 unchecked\n");
+    assert_int_equal(times_in(inside.err, "00000000-0017-7"), 4);
+    assert_int_equal(times_in(inside.err, "\n"), 4 + 5 + 3 + 2);
+    assert_int_equal(unlink("log"), 0);
+    log_add("b", "x", 1, "");
+    ended(command("verify log"), 2, "0 different, 1 unchecked\n");
+}
+
+static void a_conversation_that_fails_is_named_whole_and_is_sent_nothing_more(void **state)
+{
+    (void)state;
+    char name[COLUMBA_NAME_MAX_BYTES + 1];
+    snprintf(name, sizeof(name), "%0*d", COLUMBA_NAME_MAX_BYTES, 7);
+    log_add(name, "x", 1, "");
+    node->script = cluster_break;
+    for (spared = 0; spared < 2; spared++) {
+        LOCKED(heard.refused_type = spared ? MESSAGE_HISTORY_READ : MESSAGE_CONVERSATION_CREATE);
+        node->asked[MESSAGE_HISTORY_READ] = 0;
+        ended(command("%s log", spared ? "verify" : "import"), 2, "007: WRONG_CLUSTER");
+        assert_true(spared || (!inside.out[0] && node->asked[MESSAGE_CONVERSATION_GET] == 0));
+    }
+}
+
+static void every_member_who_is_there_gets_a_row_whatever_stands_before(void **state)
+{
+    (void)state;
+    file_add("log", "{`conversation`:`garden`,`members`:[`p`]}\n");
+    log_add("c", "gone", 7, "");
+    log_add("c", "q", 9, "");
+    log_add("a", "q", 3, "");
+    file_add("log", "{`conversation`:`c`,`members_are_all`:true,`members`:[`r`,{`name`:`q`,`read_"
+                    "up_to`:null},`p`]}\n");
+    hearing_begin(0);
+    node->differing = 300;
+    ended(command("import log --format json"), 2,
+          "`members`:5,`bad_lines`:0,`failed`:0,`differing`:600}");
+    assert_true(strstr(inside.err, "`importing a: 300 messages") &&
+                strstr(inside.err, "`600 messages"));
+    was_written("g(p) c(rpq) a(q) c+2 a+1 c*:9/9 c*:9/0 c*:9/9 a:3/3 ");
+    file_add("day", "2024-04-01 12:00 <x> y\n");
+    node->differing = 0;
+    ended(command("import day --format json --format irc --conversation a --timeout 77000"), 0,
+          "`differing`:0,`names`:[`a`]}");
+    assert_int_equal(inside.timeout_ms, 77000);
+    ended(command("import day --format irc --format jsonl --dry-run --timezone "
+                  "America/Argentina/Buenos_Aires"),
+          2, "day: line 1: ");
+    assert_null(strstr(inside.err, "--format says"));
+}
+
+/* Pages of two, and a message is stored once. */
+static bool once_store(struct fake_node *fake, const struct message *request,
+                       struct message *answer)
+{
+    const struct message_history_import *import = &request->history_import;
+    if (request->type != MESSAGE_HISTORY_IMPORT) {
+        return pages_note(fake, request, answer);
+    }
+    for (uint32_t i = 0; i < import->row_count; i++) {
+        *answer = group_sent(fake, &(struct message_send){.conversation = import->conversation,
+                                                          .message = import->rows[i].message,
+                                                          .content = import->rows[i].content});
+    }
+    return true;
+}
+
+static void a_log_meets_any_part_of_it_that_came_before_across_pages(void **state)
+{
+    (void)state;
+    static const unsigned parts[] = {0x002, 0x800, 0xaaa, 0x555, 0xdb6, 0x0f0, 0xe0e, 0xffe};
+    hearing_begin(0);
+    node->script = once_store;
+    for (unsigned is_whole = 0; is_whole < 2; is_whole++) {
+        unlink("log");
+        for (unsigned c = 0; c < COUNT_OF(parts); c++) {
+            const char name[] = {(char)('k' + c), '\0'};
+            conversation_name(name);
+            for (unsigned i = 0; i < 12; i++) {
+                if (is_whole || (parts[c] >> i & 1)) {
+                    log_add(name, name, (unsigned)("011112222599"[i] - '0'),
+                            (char[]){'t', (char)('a' + i), '\0'});
+                }
+            }
+        }
+        ended(command("import log"), 0, "");
+    }
+    ended(command("verify log"), 0, "96 messages, 0 missing, 0 extra");
+    ended(command("export k l m n o p q r -o copy"), 0, "96 messages in 8 conversations");
+    ended(command("export k l m n o p q r"), 0, "");
+    const char *at = inside.out;
+    for (unsigned i = 0; i < 96; i++) {
+        assert_int_equal(*(at = strstr(at, "`text`:`t") + 9), 'a' + i % 12);
+    }
+}
+
+static void an_export_counts_what_it_leaves_out_in_all_conversations_and_goes_on(void **state)
+{
+    (void)state;
+    struct stat about;
+    char id[COLUMBA_ID_TEXT_BYTES];
+    hearing_begin(0);
+    file_add("key", "%064d", 1);
+    for (unsigned i = 0; i < 6; i++) {
+        ended(
+            command("send --from x --to %c %s m%u", "aab"[i % 3], i < 2 ? "--key-file key" : "", i),
+            0, "");
+        snprintf(id, sizeof(id), "%.36s", inside.out);
+        ended(command("%s --from x --to %c --message %s", i == 3 ? "delete" : "react y",
+                      "aab"[i % 3], id),
+              0, "");
+    }
+    ended(command("export a b c b"), 2, "columba: 2 messages are left out, since");
+    assert_true(times_in(inside.out, "`text`:`m") == 3 && times_in(inside.out, "`members`") == 3);
+    assert_true(strstr(inside.err, "columba: 3 reactions") && !strstr(inside.err, "unsealed"));
+    const mode_t usual = umask(0);
+    ended(command("export c a --user x --key-file key -o copy"), 0,
+          "5 messages in 4 conversations\n");
+    assert_int_equal(umask(usual), 0);
+    assert_non_null(
+        strstr(inside.err, "5 reactions and columns are left out\ncolumba: 3 messages are stored"));
+    assert_true(stat("copy", &about) == 0 && (about.st_mode & 07777) == 0666 &&
+                chmod("copy", 02751) == 0);
+    ended(command("export c -o copy"), 0, "");
+    assert_true(stat("copy", &about) == 0 && (about.st_mode & 07777) == 0751);
+    fault_set("fsync rename", 0, 0);
+    assert_int_equal(symlink("copy", "link"), 0);
+    ended(command("export a -o link"), 2, "");
+    assert_true(!strstr(inside.err, "link is") && !fault_calls_made()[0] &&
+                access("link", F_OK) == 0);
+}
+
 int commands_logs_tests(void)
 {
     const struct CMUnitTest tests[] = {
@@ -383,6 +548,11 @@ int commands_logs_tests(void)
         COMMANDS_TEST(an_export_that_cannot_be_written_ends_at_once_and_leaves_nothing),
         COMMANDS_TEST(an_export_that_breaks_off_has_no_error_among_its_lines),
         COMMANDS_TEST(a_bar_makes_way_for_what_is_said_and_for_the_result),
+        COMMANDS_TEST(each_count_of_a_verification_is_its_own),
+        COMMANDS_TEST(a_conversation_that_fails_is_named_whole_and_is_sent_nothing_more),
+        COMMANDS_TEST(every_member_who_is_there_gets_a_row_whatever_stands_before),
+        COMMANDS_TEST(a_log_meets_any_part_of_it_that_came_before_across_pages),
+        COMMANDS_TEST(an_export_counts_what_it_leaves_out_in_all_conversations_and_goes_on),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
