@@ -294,6 +294,11 @@ static void what_is_said_names_its_own_line_and_nothing_stays_of_the_line_before
         "b 9 there is no such day\n"
         "b 15 its time 4082314260000 lies in the future (milliseconds are expected)\n"
         "n 0 a line of WhatsApp's own is left out 3 times, first in line 7\n");
+}
+
+static void so_it_is_with_the_messages_of_telegram_and_slack(void **state)
+{
+    (void)state;
     assert_string_equal(
         outcome_of(
             "telegram",
@@ -337,6 +342,11 @@ static void what_is_said_names_its_own_line_and_nothing_stays_of_the_line_before
         "n 6 this message is older than one before it in its conversation\n"
         "n 0 1 messages in 1 conversations are not in the order of their times: they were sorted "
         "(--sort expects that)\n");
+}
+
+static void so_it_is_with_json_lines(void **state)
+{
+    (void)state;
     assert_string_equal(
         outcome_of(
             "jsonl",
@@ -370,6 +380,74 @@ static void what_is_said_names_its_own_line_and_nothing_stays_of_the_line_before
         "n 0 a message whose lifetime is over is left out 1 times, first in line 6\n");
 }
 
+static void slack_is_read_in_the_order_of_its_names_and_tells_where_it_is_damaged(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < 14; i++) {
+        char path[32];
+        snprintf(path, sizeof(path), "many/%u/%u.json", i < 7 ? 0 : i * 3 % 7, i * 3 % 7);
+        snprintf(content, sizeof(content), "[{`ts`:`%u`}]", i * 3 % 7);
+        write_file(path, content);
+    }
+    write_file("many/channels.json", "[{`name`:`0`,`members`:[``,`U`]}]");
+    write_file("many/0/.json", "no");
+    write_file("many/0/other-json", "no");
+    write_file("many/5/7.json", "[{`ts`:`x`}]");
+    write_file("many/6/7.json", "[\n\n   x");
+    assert_true(read_log("slack", "many", (struct chat_log_options){0}));
+    assert_true(chat.bad_lines == 3 && !was_said("order") && was_said("near 'x' in line 3\n"));
+    assert_true(was_said("many/5/7.json: message 13 of") &&
+                was_said("b 0 \"members\" has 0 bytes"));
+    for (int c = 0; c < 7; c++) {
+        assert_int_equal(atoi(chat.conversations[c].name), c);
+    }
+    assert_int_equal(chat.conversations[0].member_count, 2);
+    assert_false(read_log("slack", "none.zip", (struct chat_log_options){0}));
+    assert_string_equal(said, "f 0 it is not there; an export of Slack is a folder, unpacked\n");
+    assert_false(read_log("slacks", "many", (struct chat_log_options){0}));
+    assert_string_equal(said, "f 0 there is no format 'slacks'\n");
+}
+
+static void what_is_at_a_limit_is_told_from_what_is_beyond_it(void **state)
+{
+    (void)state;
+    for (int over = 0; over < 2; over++) {
+        put("1/1/24 0:00 - a: x\n1/1/24 %0*d:1 - b: y", 38 + over, 0);
+        read_put("whatsapp");
+        assert_int_equal(chat.bad_lines, !over);
+        put("[1/1/24 0:00] ga: \u200eEncrypted.\n[1/1/24 0:01] g%c: \u200eCall", 'a' + over);
+        read_put("whatsapp");
+        assert_int_equal(chat.message_count, over);
+        /* In its one form this letter has six bytes. */
+        put("{`conversation`:`%0*d\u0958`,`members`:[`a`]}", 506 + over, 0);
+        read_put("jsonl");
+        assert_true(over ? chat.bad_lines == 1 : strlen(chat.conversations[0].name) == 512);
+    }
+    put(BY_A "`text`:`%070000d`}", 0);
+    read_put("jsonl");
+    assert_string_equal(said, "b 1 the text has 70000 bytes: a body may have 65472\n");
+    put("{`messages`:[{`date_unixtime`:`1`,`from`:`a`,`text`:[`a\\u0000b`,``,`c`]}]}");
+    read_put("telegram");
+    assert_memory_equal(chat.messages[0].text, "a\0bc", 5);
+    assert_string_equal(outcome_of("whatsapp", "013/5/24 0:00 - a: x"),
+                        "2024-05-13 00:00:00 a: x|");
+}
+
+static void a_line_that_is_there_again_names_the_first_and_takes_no_other_along(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < 5; i++) {
+        char text[COLUMBA_ID_TEXT_BYTES];
+        const struct columba_id id = columba_message_id_make(5, i == 0 ? 2 : i == 4 ? 0 : 1, "a");
+        columba_id_to_text(&id, text);
+        put(BY_A "`text`:`%u`,`id`:`%s`}\n", i % 4 ? 1 : i, text);
+    }
+    assert_string_equal(outcome_of("jsonl", ""),
+                        "00:00:00 a: 4|00:00:00 a: 1|00:00:00 a: 0|"
+                        "b 3 the id of line 2 once more\nb 4 the id of line 2 once more\n");
+    assert_int_equal(chat.message_count, 3);
+}
+
 int chat_made_tests(void)
 {
     const struct CMUnitTest tests[] = {
@@ -380,6 +458,11 @@ int chat_made_tests(void)
         cmocka_unit_test(names_and_paths_may_be_long_in_every_format),
         cmocka_unit_test(a_number_that_was_its_id_counts_with_all_its_digits),
         cmocka_unit_test(what_is_said_names_its_own_line_and_nothing_stays_of_the_line_before),
+        cmocka_unit_test(so_it_is_with_the_messages_of_telegram_and_slack),
+        cmocka_unit_test(so_it_is_with_json_lines),
+        cmocka_unit_test(slack_is_read_in_the_order_of_its_names_and_tells_where_it_is_damaged),
+        cmocka_unit_test(what_is_at_a_limit_is_told_from_what_is_beyond_it),
+        cmocka_unit_test(a_line_that_is_there_again_names_the_first_and_takes_no_other_along),
     };
     return cmocka_run_group_tests(tests, make_folder, remove_folder);
 }

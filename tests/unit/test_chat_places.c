@@ -31,7 +31,7 @@ static size_t import(const char *file)
         lines[i] =
             (struct chat_message){.sender = "ann",
                                   .text = &letters[file[i] - 'a'],
-                                  .text_bytes = 1,
+                                  .text_bytes = 2,
                                   .ts_ms = UINT64_C(1714521600000),
                                   .hash = (uint32_t)(file[i] - 'a') % 13 * 0x55555,
                                   .place = CHAT_PLACE_FIRST + i * chat_place_step(stamp.count)};
@@ -42,12 +42,14 @@ static size_t import(const char *file)
     for (size_t i = 0; i < stored_count; i++) {
         stored_kind.id = store[i].id;
         stored_kind.body = store[i].text;
-        stored_kind.body_bytes = 1;
+        stored_kind.body_bytes = 2;
         stored[i] = chat_stored_of(&stored_kind);
     }
     assert_true(stamp.count == 0 || stored_count == 0 || chat_places_find(&stamp, &displaced));
     for (size_t i = 0; i < stamp.count; i++) {
         size_t at = 0;
+        assert_true(lines[i].has_own_id ||
+                    lines[i].place == chat_id_bits(&lines[i].id) >> CHAT_HASH_BITS);
         while (at < stored_count && memcmp(&store[at].id, &lines[i].id, sizeof(lines[i].id)) != 0) {
             at++;
         }

@@ -534,6 +534,53 @@ static void an_export_counts_what_it_leaves_out_in_all_conversations_and_goes_on
                 access("link", F_OK) == 0);
 }
 
+static bool inboxes_break(struct fake_node *fake, const struct message *request,
+                          struct message *answer)
+{
+    return request->type == MESSAGE_INBOX_IMPORT ? refuse(answer, ERR_WRONG_CLUSTER)
+                                                 : once_store(fake, request, answer);
+}
+
+static void no_bar_stays_and_each_is_full_though_a_message_was_not_to_be_sent(void **state)
+{
+    (void)state;
+    char id[ID_TEXT_BYTES];
+    for (unsigned i = 0; i < 3; i++) {
+        log_add("a", "x", 1 + i, "same");
+    }
+    hearing_begin(0);
+    node->script = once_store;
+    ended(command("import log"), 0, "");
+    for (unsigned i = 0; i < 2; i++) {
+        LOCKED(id_to_text(&node->rows[i].message, id));
+        ended(command("edit --from x --to a --message %s same", id), 0, "");
+    }
+    inside.is_terminal = true;
+    node->asked[MESSAGE_HISTORY_IMPORT] = 0;
+    ended(command("import log"), 0, "#] 3/3 ");
+    assert_int_equal(node->asked[MESSAGE_HISTORY_IMPORT], 1);
+    ended(command("verify log"), 0, "#] 3/3 ");
+    assert_string_equal(inside.err + strlen(inside.err) - 4, "\r\033[K");
+    node->script = inboxes_break;
+    ended(command("import log"), 2, "the import broke off");
+    assert_string_equal(inside.out, "");
+}
+
+static void of_many_differences_and_bad_lines_the_rest_is_counted(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < 300; i++) {
+        log_add("garden", "x", 1, "");
+        file_add("log", "%s", i < 290 ? "{}\n" : "");
+    }
+    ended(command("verify log"), 2, "300 messages, 300 missing,");
+    assert_true(strstr(inside.err, "log: … 270 more bad lines\n") &&
+                strstr(inside.err, "… 280 more differences\n"));
+    assert_int_equal(times_in(inside.err, "\n"), 2 * 21);
+    ended(command("import log --dry-run --format json"), 2,
+          "`members`:1,`bad_lines`:290,`failed`:0,");
+}
+
 int commands_logs_tests(void)
 {
     const struct CMUnitTest tests[] = {
@@ -553,6 +600,8 @@ int commands_logs_tests(void)
         COMMANDS_TEST(every_member_who_is_there_gets_a_row_whatever_stands_before),
         COMMANDS_TEST(a_log_meets_any_part_of_it_that_came_before_across_pages),
         COMMANDS_TEST(an_export_counts_what_it_leaves_out_in_all_conversations_and_goes_on),
+        COMMANDS_TEST(no_bar_stays_and_each_is_full_though_a_message_was_not_to_be_sent),
+        COMMANDS_TEST(of_many_differences_and_bad_lines_the_rest_is_counted),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

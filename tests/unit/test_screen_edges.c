@@ -224,6 +224,89 @@ static void a_text_ends_where_its_size_says_and_a_line_within_4_kib(void **state
     assert_int_equal(style_of(screen, "bob 12"), STYLE_PERSON + 1);
 }
 
+static void type_and_go_back(struct screen *screen, const char *text)
+{
+    type(screen, text);
+    screen_press(screen, SCREEN_HOME);
+}
+
+static void one_letter_is_a_text_also_with_the_cursor_before_it(void **state)
+{
+    struct screen *screen = picnic_of(state, 20);
+    screen_resize(screen, 10, 50);
+    type_and_go_back(screen, "x");
+    HIDES("↑ reply");
+    screen_press(screen, SCREEN_PAGE_UP);
+    screen_press(screen, SCREEN_END);
+    screen_press(screen, SCREEN_HOME);
+    SHOWS("↓ more: PgDn");
+    open_talk(screen, "garden");
+    screen_press(screen, SCREEN_ESCAPE);
+    screen_stand(screen, "unlinked", false);
+    SHOWS("✎ x");
+    type_and_go_back(screen, "z");
+    SHOWS("nothing here has that");
+    HIDES("unlinked");
+    type_and_go_back(screen, "z");
+    assert_string_equal(screen_search(screen), "zz");
+    open_talk(screen, "picnic");
+    screen_press(screen, SCREEN_FIND);
+    type_and_go_back(screen, "7");
+    screen_press(screen, SCREEN_ENTER);
+    assert_int_equal(style_of(screen, "m17."), STYLE_FOUND);
+    screen_press(screen, SCREEN_NEW);
+    type_and_go_back(screen, "a,b");
+    screen_press(screen, SCREEN_ENTER);
+    SHOWS("its name:");
+    type_and_go_back(screen, "n");
+    screen_press(screen, SCREEN_ENTER);
+    ASKS("create - n; ");
+    type(screen, "typed meanwhile, and more than a row takes");
+    screen_created(screen, screen->open);
+    type_and_go_back(screen, ", by far ");
+    SHOWS(" by\n  far x\n");
+}
+
+static void one_message_is_news_and_any_trouble_a_reason_why_nothing_is_there(void **state)
+{
+    struct screen *screen = *state;
+    screen_resize(screen, 8, 80);
+    screen_stand(screen, "unlinked", false);
+    SHOWS("\n nothing is here yet    │   ↑ ↓ Enter");
+    open_talk(screen, "picnic");
+    screen_loaded(screen, screen->open, false);
+    screen->open->is_loading = true;
+    SHOWS("nothing of it is on this device yet");
+    struct talk *garden = screen_talk(screen, "garden");
+    garden->unread = 1;
+    SHOWS(" 1 new │");
+    assert_true(style_of(screen, "garden") == STYLE_STRONG &&
+                style_of(screen, " 1  ") == STYLE_UNREAD);
+    screen_click(screen, 5, 50);
+    assert_int_equal(screen->mode, SCREEN_IN_TALK);
+    assert_true(
+        talk_put(screen->open, &(struct post){id_at(1), 1, "bob", "x", 1, "r", "o", .reply = "q"}));
+    screen_loaded(screen, screen->open, false);
+    ASKS("read picnic; ");
+    assert_true(shows(screen, "│ q\n") && shows(screen, "│   r\n") && shows(screen, "│   o\n"));
+}
+
+static void what_is_typed_for_a_conversation_that_is_not_made_stands_in_no_other(void **state)
+{
+    struct screen *screen = picnic_of(state, 1);
+    screen_press(screen, SCREEN_NEW);
+    enter(screen, "bob");
+    enter(screen, "us");
+    type(screen, "secret");
+    screen_created(screen, NULL);
+    assert_true(screen->mode == SCREEN_IN_TALK && screen->open->draft.bytes == 0);
+    enter(screen, "a");
+    screen_press(screen, SCREEN_UP);
+    type(screen, "rr");
+    assert_null(screen->open->reply);
+    ASKS("create - us; send picnic a; ");
+}
+
 int test_screen_edges(void)
 {
     const struct CMUnitTest tests[] = {
@@ -238,6 +321,9 @@ int test_screen_edges(void)
         SCREEN_TEST(the_line_of_what_is_new_stands_with_the_first_new_message),
         SCREEN_TEST(what_is_long_leaves_room_for_what_stands_beside_it),
         SCREEN_TEST(a_text_ends_where_its_size_says_and_a_line_within_4_kib),
+        SCREEN_TEST(one_letter_is_a_text_also_with_the_cursor_before_it),
+        SCREEN_TEST(one_message_is_news_and_any_trouble_a_reason_why_nothing_is_there),
+        SCREEN_TEST(what_is_typed_for_a_conversation_that_is_not_made_stands_in_no_other),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -232,7 +232,7 @@ static void of_all_that_is_so_of_a_conversation_the_list_shows_what_matters_most
         talk->is_request = i < 2;
         talk->is_pinned = talk->is_marked_unread = i < 3;
         talk->muted_until_ms = i < 1 ? COLUMBA_MUTED_FOR_EVER : 1;
-        talk->unread = i == 1 ? 0 : 70000u >> 8 * i % 16;
+        talk->unread = (const uint32_t[]){70000, 0, 70000, 273}[i];
         talk_set_writer(talk, "somebody who has a long name", i < 1 ? NOON + 1 : NOON);
         talk_set_preview(talk, "bob: a text for which there is no room");
         assert_true(draft_insert(

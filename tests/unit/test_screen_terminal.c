@@ -1,6 +1,8 @@
 /* Part of test_screen: between a screen and an xterm, which is the far end of a pseudo-terminal. */
 #include "screen_world.h"
 
+#define NCURSES_NOMACROS
+#include <curses.h>
 #include <fcntl.h>
 #include <pty.h>
 #include <sched.h>
@@ -182,7 +184,8 @@ static const char *shown_in(enum style style)
 
 static void a_terminal_gets_only_what_it_can_do_and_what_is_wanted(void **state)
 {
-    assert_non_null(strstr(xterm_got(), "1000h")); /* the mouse */
+    assert_non_null(strstr(xterm_got(), "1000h"));                /* the mouse */
+    assert_true(get_escdelay() <= 100 && mouseinterval(-1) == 0); /* neither makes her wait */
     const char *got = shown_in(STYLE_FAINT);
     assert_true(strstr(got, "38;5;244mword") && !strstr(got, ";2m") && strstr(got, "\033[?25l"));
     assert_non_null(strstr(shown_in(STYLE_PERSON + 5), "1m\033[38;5;167mword"));
