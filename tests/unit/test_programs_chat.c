@@ -351,6 +351,66 @@ static void a_conversation_with_a_title_goes_by_its_name_and_nothing_is_done_aft
     assert_true(node->asked[MESSAGE_SEND] == 2 && !strstr(inside.err, "not sent"));
 }
 
+static bool tidies_up(struct screen *screen, unsigned step)
+{
+    switch (step) {
+    case 0:
+        if (screen->talk_count == 0 || screen->talks[0]->unread == 0 ||
+            strcmp(talk_title(screen->talks[0]), "Roses") != 0) {
+            return false;
+        }
+        return types(screen, "", SCREEN_MENU) && types(screen, "u", 0);
+    case 1:
+        return was_changed("read|") && garden_opens(screen) && screen->open->count > 0 &&
+               types(screen, "", SCREEN_UP) && types(screen, "d", 0) && types(screen, "b", 0);
+    default: /* it ends before the answer */
+        return node->asked[MESSAGE_CONTACT_SET] > 0 && types(screen, "", SCREEN_NEW) &&
+               types(screen, "eve", SCREEN_ENTER) && types(screen, "us", SCREEN_ENTER) &&
+               types(screen, "", SCREEN_QUIT);
+    }
+}
+
+static void she_reads_from_the_list_blocks_and_leaves_with_a_request_under_way(void **state)
+{
+    (void)state;
+    ended(command("send --from bob --to garden x"), 0, "");
+    LOCKED(strcpy(node->title, "Roses"), changes[0] = '\0');
+    node->script = changes_note;
+    ended(chat_with(tidies_up, "--plain"), 0, "");
+}
+
+static bool looks_and_leaves(struct screen *screen, unsigned step)
+{
+    (void)step;
+    notice_take(screen);
+    return types(screen, "", SCREEN_QUIT);
+}
+
+static bool writes_offline(struct screen *screen, unsigned step)
+{
+    (void)step;
+    if (!screen->is_offline) {
+        return false;
+    }
+    screen_open(screen, screen_talk(screen, "garden"));
+    terminal.now_ms = 0;
+    return types(screen, "one", SCREEN_ENTER) && types(screen, "", SCREEN_QUIT);
+}
+
+static void an_unlinked_device_is_warned_and_one_without_a_node_waits_for_none(void **state)
+{
+    (void)state;
+    notices[0] = '\0';
+    ended(command("secure devices alice -d first"), 0, "");
+    ended(chat_with(looks_and_leaves, "-d second"), 0, "secure link alice 'second'");
+    assert_memory_equal(notices, "!this device is not linked", 26);
+    ended(chat_with(looks_and_leaves, "-d second --secure"), 2, "");
+    assert_int_equal(terminal.step, 0);
+    ended(chat_with(writes_offline, "--plain --contact 127.0.0.1:1 --timeout 50"), 0,
+          "1 not sent yet");
+    assert_true(terminal.now_ms < 5000);
+}
+
 int commands_chat_tests(void)
 {
     const struct CMUnitTest tests[] = {
@@ -362,6 +422,8 @@ int commands_chat_tests(void)
         COMMANDS_TEST(a_chat_that_cannot_begin_says_why_and_reads_its_key_once),
         COMMANDS_TEST(
             a_conversation_with_a_title_goes_by_its_name_and_nothing_is_done_after_the_end),
+        COMMANDS_TEST(she_reads_from_the_list_blocks_and_leaves_with_a_request_under_way),
+        COMMANDS_TEST(an_unlinked_device_is_warned_and_one_without_a_node_waits_for_none),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -209,6 +209,8 @@ static bool replay_answer(struct fake_node *fake, const struct message *request,
         const unsigned user = user_of(request->device_unlink.user);
         replay.unlinked |=
             (unsigned)id_equal(&replay.users[user].device, &request->device_unlink.device) << user;
+    } else if (request->type == MESSAGE_SYNC && replay.unlinked != 0) {
+        return refuse(answer, ERR_UNLINKED);
     } else if (request->type == MESSAGE_SYNC) {
         *answer = sync_answer(&request->sync);
     } else if (request->type == MESSAGE_INBOX_READ) {
@@ -564,6 +566,38 @@ static void a_replay_sends_all_bytes_and_each_count_of_its_verdict_is_its_own(vo
     ended(command("import log --live --format json"), 0, ALL_WELL);
 }
 
+static bool first_is_worst(struct fake_node *fake, const struct message *request,
+                           struct message *answer)
+{
+    return request->type == MESSAGE_HISTORY_READ &&
+           refuse(answer, fake->asked[request->type] == 1 ? ERR_INVALID : ERR_RATE_LIMITED);
+}
+
+static void a_replay_that_has_failed_tries_nothing_again_and_waits_for_nothing(void **state)
+{
+    (void)state;
+    replay_prepare("xx", &(struct replay){0});
+    node->script = first_is_worst;
+    ended(command("import log --live"), 2, "marking as read: INVALID");
+    assert_true(node->asked[MESSAGE_HISTORY_READ] == 4 && node->asked[MESSAGE_SYNC] == 0);
+    replay_prepare(
+        "x", &(struct replay){.refused_type = MESSAGE_SEND, .refusal = ERR_INVALID, .refusals = 1});
+    ended(command("import log --live"), 2, "sending: INVALID");
+    assert_true(node->asked[MESSAGE_INBOX_READ] == 0 &&
+                inside.now_ms - replay_seen().begin_ms < 45000);
+}
+
+static void nobody_reads_where_he_is_no_member_and_a_wrong_count_is_told_with_the_right_one(
+    void **state)
+{
+    (void)state;
+    replay_prepare("x", &(struct replay){.members = {0, 1}, .miscounted = B_WRONG});
+    ended(command("send --from u1 --to b before"), 0, "");
+    ended(command("import log --live --format json"), 2, VERDICT(0, 0, 0, 1, 2));
+    assert_non_null(strstr(inside.err, "u2 has 7 unread messages in b, not 0"));
+    assert_int_equal(replay_seen().marks, 2);
+}
+
 int commands_live_tests(void)
 {
     const struct CMUnitTest tests[] = {
@@ -579,6 +613,9 @@ int commands_live_tests(void)
         COMMANDS_TEST(a_device_without_memory_for_a_page_or_without_a_session_is_lost),
         COMMANDS_TEST(later_devices_leave_early_again_and_are_back_before_the_end),
         COMMANDS_TEST(a_replay_sends_all_bytes_and_each_count_of_its_verdict_is_its_own),
+        COMMANDS_TEST(a_replay_that_has_failed_tries_nothing_again_and_waits_for_nothing),
+        COMMANDS_TEST(
+            nobody_reads_where_he_is_no_member_and_a_wrong_count_is_told_with_the_right_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -581,6 +581,29 @@ static void of_many_differences_and_bad_lines_the_rest_is_counted(void **state)
           "`members`:1,`bad_lines`:290,`failed`:0,");
 }
 
+static void a_last_stamp_comes_first_and_one_line_without_room_is_said(void **state)
+{
+    (void)state;
+    hearing_begin(0);
+    node->script = once_store;
+    for (unsigned i = 0; i < 2; i++) { /* in b at the very first place */
+        char id[COLUMBA_ID_TEXT_BYTES];
+        const struct columba_id own =
+            columba_message_id_make(7 + i, i ? 0 : UINT64_C(1) << 41, "x");
+        columba_id_to_text(&own, id);
+        file_add("old", "{`conversation`:`%c`,`sender`:`x`,`ts_ms`:7,`text`:`old`,`id`:`%s`}\n",
+                 "ab"[i], id);
+        log_add(i ? "b" : "a", "x", 1 + i, "before");
+        log_add(i ? "b" : "a", "x", 7 + i, "new");
+    }
+    ended(command("import old"), 0, "");
+    ended(command("import log"), 0, "columba: 1 messages find no room");
+    for (unsigned i = 0; i < 2; i++) {
+        ended(command("export %c", "ab"[i]), 0, "`new`");
+        assert_int_equal(strstr(inside.out, "`old`") < strstr(inside.out, "`new`"), i);
+    }
+}
+
 int commands_logs_tests(void)
 {
     const struct CMUnitTest tests[] = {
@@ -602,6 +625,7 @@ int commands_logs_tests(void)
         COMMANDS_TEST(an_export_counts_what_it_leaves_out_in_all_conversations_and_goes_on),
         COMMANDS_TEST(no_bar_stays_and_each_is_full_though_a_message_was_not_to_be_sent),
         COMMANDS_TEST(of_many_differences_and_bad_lines_the_rest_is_counted),
+        COMMANDS_TEST(a_last_stamp_comes_first_and_one_line_without_room_is_said),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

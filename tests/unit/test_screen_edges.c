@@ -238,6 +238,7 @@ static void one_letter_is_a_text_also_with_the_cursor_before_it(void **state)
     HIDES("↑ reply");
     screen_press(screen, SCREEN_PAGE_UP);
     screen_press(screen, SCREEN_END);
+    CURSOR_AT(9, 3);
     screen_press(screen, SCREEN_HOME);
     SHOWS("↓ more: PgDn");
     open_talk(screen, "garden");

@@ -324,7 +324,7 @@ static void the_chat_makes_no_conversation_of_only_some_of_the_names(void **stat
         assert_int_equal(made[0] != '\0', count == 999);
         assert_int_equal(chat.screen->mode, SCREEN_IN_TALK);
     }
-    assert_string_equal(chat.screen->notice, "too many names: at most 999");
+    notice_is(true, "too many names: at most 999");
 }
 
 static void the_chat_keeps_an_edit_and_the_draft_apart_while_she_is_elsewhere(void **state)
@@ -571,6 +571,8 @@ static void the_chat_keeps_its_pages_and_its_draft_when_the_same_one_is_opened_a
     asked(MESSAGE_MEMBERS_READ);
     turn();
     assert_int_equal(asked(MESSAGE_MEMBERS_READ), 0);
+    screen_press(chat.screen, SCREEN_ESCAPE);
+    types("see"); /* it may end in a search */
 }
 
 static void the_chat_tells_who_has_read_the_message_that_is_meant(void **state)
@@ -600,6 +602,23 @@ static void the_chat_tells_who_has_read_the_message_that_is_meant(void **state)
     notice_is(true, "that is nobody else's name: ");
 }
 
+static void the_chat_lists_all_that_it_has_before_any_node_answers(void **state)
+{
+    (void)state;
+    for (uint16_t i = 201; i > 0; i--) {
+        char name[8];
+        snprintf(name, sizeof(name), "t%u", i);
+        listed(name, message_id_make(i, 0, &world.garden), 0);
+    }
+    chat_opens();
+    chat_forget_view(&chat);
+    screen_destroy(chat.screen);
+    device_closes();
+    goes_offline();
+    chat_opens();
+    assert_int_equal(chat.screen->talk_count, 202);
+}
+
 #define CHAT_TEST(test) cmocka_unit_test_setup_teardown(test, world_begin, chat_end)
 
 int test_store_timed_chat(void)
@@ -624,6 +643,7 @@ int test_store_timed_chat(void)
         CHAT_TEST(the_chat_shows_news_of_several_conversations_at_once_each_in_its_own),
         CHAT_TEST(the_chat_keeps_its_pages_and_its_draft_when_the_same_one_is_opened_again),
         CHAT_TEST(the_chat_tells_who_has_read_the_message_that_is_meant),
+        CHAT_TEST(the_chat_lists_all_that_it_has_before_any_node_answers),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
