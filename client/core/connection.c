@@ -50,6 +50,25 @@ static uint64_t reconnect_delay(struct client *client, uint32_t failures)
     return client_jitter(client, delay_ms < RECONNECT_MAX_MS ? delay_ms : RECONNECT_MAX_MS);
 }
 
+/* Another name of a node is of no use until the one in use, once cut, has failed to connect. */
+static bool is_spare_alias(const struct client *client, const struct client_node *node)
+{
+    if (!node->is_alias) {
+        return false;
+    }
+    uint32_t used = client->node_of_topology[node->topology_index];
+    return used < client->node_count && client->nodes[used]->connections[0].failures < 2;
+}
+
+static void aliases_want(struct client *client)
+{
+    for (uint32_t i = 0; i < client->node_count; i++) {
+        if (client->nodes[i]->is_alias && !is_spare_alias(client, client->nodes[i])) {
+            connection_want(client, &client->nodes[i]->connections[0]);
+        }
+    }
+}
+
 /* It is closed: what was on it goes elsewhere. */
 static void connection_ended(struct client *client, struct connection *connection,
                              enum columba_error error, const char *reason)
@@ -70,6 +89,7 @@ static void connection_ended(struct client *client, struct connection *connectio
     if (!node_is_ready(client, node)) {
         node_tell(client, node, false);
         node_choose_entry(client, node);
+        aliases_want(client);
     }
     if (client->topology == NULL) {
         client->bootstrap_at_ms = client->now_ms;
@@ -240,7 +260,8 @@ static void connection_due(struct client *client, struct connection *connection)
 {
     switch ((enum connection_state)connection->state) {
     case CONNECTION_IDLE:
-        if (connection->node->is_alias || is_spare_contact(client, connection->node)) {
+        if (is_spare_alias(client, connection->node) ||
+            is_spare_contact(client, connection->node)) {
             connection->wanted = false;
         } else {
             connection_start(client, connection);

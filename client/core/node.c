@@ -4,7 +4,7 @@
 /* The table of nodes. Entries are made from the contacts and from what a WELCOME lists, and stay
  * where they are, so that their index and their connections' numbers never change. Two entries may
  * turn out to be one node (a host name and its address): all but one become aliases, which are
- * not used. */
+ * not used while that one can be reached. */
 
 static bool is_literal_v6(struct slice host)
 {
@@ -338,7 +338,7 @@ bool nodes_are_unreachable(const struct client *client, uint32_t index)
     bool any_tried = false;
     for (uint32_t i = 0; i < client->node_count; i++) {
         const struct client_node *node = client->nodes[i];
-        if (!node->is_alias && !node_is_unreachable(client, node)) {
+        if (!node_is_unreachable(client, node)) {
             return false;
         }
         any_tried = any_tried || node_was_tried(node);

@@ -44,8 +44,9 @@ struct world {
     uint64_t now_ms;
     int64_t device_clock_ms; /* how far the device's wall clock is off */
     unsigned node_count;
-    bool has_centres;  /* the first two nodes are in dc1, the others in dc2 */
-    uint16_t keyspace; /* its number */
+    const char *dead_host; /* refuses, while its node may have another name */
+    bool has_centres;      /* the first two nodes are in dc1, the others in dc2 */
+    uint16_t keyspace;     /* its number */
     struct world_node nodes[WORLD_NODES_MAX];
     int node_of_connection[WORLD_CONNECTIONS_MAX]; /* -1: closed */
     bool opened[WORLD_CONNECTIONS_MAX];            /* CONNECT seen, not yet told */
@@ -212,7 +213,9 @@ static inline void world_connect(struct world *world, const struct client_effect
     if (node >= 0) {
         world->nodes[node].connects++;
     }
-    if (node < 0 || world->nodes[node].refuses) {
+    if (node < 0 || world->nodes[node].refuses ||
+        (world->dead_host != NULL &&
+         slice_equal(effect->connect.host, world_text(world->dead_host)))) {
         client_closed(world->client, effect->connection, ERR_NO_NODE, "connection refused");
         return;
     }
@@ -396,5 +399,7 @@ static inline void world_warm(struct world *world, unsigned node_count)
     world->completed = 0;
     world->asked_count = 0;
 }
+
+int test_client_nodes(void);
 
 #endif

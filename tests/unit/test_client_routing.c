@@ -652,5 +652,6 @@ int main(void)
         cmocka_unit_test(
             of_many_nodes_some_are_connected_for_a_second_opinion_and_some_tell_the_time),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    return failed + test_client_nodes();
 }
