@@ -16,6 +16,7 @@ static void value_told(struct part *part, const struct message *answer)
         future_refuse(future, ERR_OUTCOME_UNKNOWN,
                       "an answer was lost, and the value has changed too often since to tell "
                       "whether this call changed it: read it");
+        future->error.outcome_unknown = true;
         return;
     }
     const void *value = state->is_set ? call_copy(future, state->value) : NULL;

@@ -457,7 +457,10 @@ static void a_value_is_unsure_only_where_an_answer_was_lost(void **state)
                                                           .register_state = {.is_unsure = true}});
     assert_int_equal(finish(columba_cas(client, &change, NULL)), COLUMBA_ERROR_OK);
     node->fault = FAKE_CLOSES_ONCE;
-    assert_int_equal(finish(columba_cas(client, &change, NULL)), COLUMBA_ERROR_OUTCOME_UNKNOWN);
+    struct columba_future *lost = columba_cas(client, &change, NULL);
+    columba_future_wait(lost);
+    assert_true(columba_future_error(lost)->outcome_unknown);
+    ends(lost, COLUMBA_ERROR_OUTCOME_UNKNOWN, "whether this call changed it: read it");
     answer_with(MESSAGE_REGISTER_CHANGE, (struct message){.type = MESSAGE_REGISTER_STATE});
     node->fault = FAKE_CLOSES_ONCE;
     assert_int_equal(finish(columba_cas(client, &change, NULL)), COLUMBA_ERROR_OK);
