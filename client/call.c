@@ -289,6 +289,16 @@ bool call_part_ok(struct part *part)
     return false;
 }
 
+bool call_history_goes_on(struct part *part, const struct message_history *page)
+{
+    if (page->row_count > 0 || !page->more) {
+        return false;
+    }
+    part->request.message.history_read.before = page->next;
+    call_submit(part->future, part);
+    return true;
+}
+
 void call_parts_begin(struct columba_future *future, uint32_t count, part_done step,
                       void (*next)(struct columba_future *future, struct part *part))
 {

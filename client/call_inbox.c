@@ -326,7 +326,7 @@ static void mark_submit(struct columba_future *future, const struct id *up_to)
 
 static void newest_done(struct part *part, const struct message *answer)
 {
-    if (!call_part_ok(part)) {
+    if (!call_part_ok(part) || call_history_goes_on(part, &answer->history)) {
         return;
     }
     if (answer->history.row_count == 0) {

@@ -169,7 +169,8 @@ static void message_done(struct part *part, const struct message *answer)
     struct columba_future *future = part->future;
     struct receipts_state *state = future->state;
     const struct id nobody = {{0}};
-    if (!call_part_ok(part)) {
+    if (!call_part_ok(part) ||
+        (id_is_zero(&state->message) && call_history_goes_on(part, &answer->history))) {
         return;
     }
     bool is_there = answer->history.row_count > 0 &&

@@ -333,6 +333,8 @@ void call_done_plain(struct part *part, const struct message *answer);
 /* True: goes on; false: it failed, and so does the future. */
 bool call_part_ok(struct part *part);
 
+/* Of a read from the newest on. True: the page is empty but not the last; the next is asked for. */
+bool call_history_goes_on(struct part *part, const struct message_history *page);
 /* The ids just before (-1) and behind (1): bounds are exclusive. */
 struct id call_id_beside(struct id id, int step);
 

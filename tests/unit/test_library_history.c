@@ -444,6 +444,39 @@ static void an_entry_of_an_inbox_says_each_thing_by_itself(void **state)
     end();
 }
 
+/* All but the first three messages are over, and a page gives up after one of those. */
+static bool newest_are_over(struct fake_node *its, const struct message *request,
+                            struct message *answer)
+{
+    if (request->type == MESSAGE_CONVERSATION_GET) {
+        *answer =
+            (struct message){.type = MESSAGE_CONVERSATION,
+                             .conversation.conversation = request->conversation_get.conversation};
+    } else if (request->type == MESSAGE_HISTORY_READ) {
+        *answer = fake_history(its, &request->history_read);
+        answer->history.row_count = id_compare(&answer->history.next, &its->rows[2].message) <= 0;
+    }
+    return request->type == MESSAGE_CONVERSATION_GET || request->type == MESSAGE_HISTORY_READ;
+}
+
+static void the_newest_message_is_found_behind_pages_without_any(void **state)
+{
+    (void)state;
+    begin(FAKE_WELL, NULL);
+    send_some();
+    node->script = newest_are_over;
+    ends(columba_mark_read(client, "bob", "garden", NULL, NULL), COLUMBA_ERROR_OK, "");
+    const struct id up_to = last_asked(MESSAGE_MARK_READ).mark_read.up_to;
+    assert_memory_equal(&up_to, &ids[2], ID_BYTES);
+    struct columba_future *future = done(columba_receipts(client, "garden", NULL, NULL));
+    assert_memory_equal(&columba_future_receipts(future)->message, &ids[2], ID_BYTES);
+    columba_future_destroy(future);
+    node->reads = 0;
+    ends(columba_receipts(client, "garden", &ids[5], NULL), COLUMBA_ERROR_UNKNOWN_MESSAGE, "");
+    assert_int_equal(node->reads, 1);
+    end();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -460,6 +493,7 @@ int main(void)
         cmocka_unit_test(a_message_is_over_at_the_earlier_of_its_own_time_and_the_nodes),
         cmocka_unit_test(an_edit_is_its_senders_and_leaves_what_the_message_replies_to),
         cmocka_unit_test(an_entry_of_an_inbox_says_each_thing_by_itself),
+        cmocka_unit_test(the_newest_message_is_found_behind_pages_without_any),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -247,6 +247,7 @@ static bool oddities_play(struct fake_node *fake, const struct message *request,
     }
     return answer->type != MESSAGE_HISTORY ||
            (request->type == MESSAGE_HISTORY_READ &&
+            !id_equal(&request->history_read.before, &first) &&
             id_compare(&request->history_read.after, &first) < 0);
 }
 
