@@ -464,7 +464,8 @@ static enum tool_exit run(struct tool *tool, const struct row_options *options)
     }
     free(row.partition.data);
     free(row.row.data);
-    return result;
+    /* What is given cannot be taken without memory either. */
+    return result == TOOL_USAGE && !tool->was_misused ? TOOL_FAILED : result;
 }
 
 enum tool_exit row_command(struct tool *tool, int argc, const char **argv)

@@ -141,6 +141,10 @@ static enum tool_exit check_and_send(struct tool *tool, struct send_options *opt
         bool is_pair = columba_direct_name(options->from, options->to_user, direct);
         options->to = strdup(is_pair ? direct : options->to_user);
     }
+    if (!options->to) {
+        tool_say(tool, "out of memory");
+        return TOOL_FAILED;
+    }
     char buffer[COLUMBA_BODY_MAX_BYTES + 2];
     struct slice body = slice_of_text(tool->arguments[0]);
     if (!is_literal && strcmp(tool->arguments[0], "-") == 0 && !read_input(tool, buffer, &body)) {

@@ -59,6 +59,7 @@ struct tool {
     bool is_json;
     bool is_administrator;  /* asks columba_admin only … */
     bool is_about_keyspace; /* … and takes --keyspace all the same */
+    bool was_misused;       /* tool_wrong has said so */
     bool has_printed;       /* the one object */
     json_t *error;          /* what failed last, for the one object */
     poptContext context;    /* owns the positional arguments */

@@ -77,6 +77,7 @@ enum tool_exit tool_wrong(struct tool *tool, const char *format, ...)
     va_end(arguments);
     say_text(tool, text);
     remember(tool, "USAGE", text);
+    tool->was_misused = true;
     if (!tool->is_json) {
         if (tool->command) {
             fprintf(stderr, "usage: %s %s %s\n", tool->program, tool->command, tool->usage);

@@ -44,6 +44,7 @@ static const struct {
     {"devices alice unlink phone", false},
     {"presence alice", false},
     {"typing --from alice --to garden", false},
+    {"send --from alice --to-user bob x", false},
     {"push-token alice phone token", false},
     {"cas leader", false},
     {"row put t p r a=1 --first b=2 --greatest c=3 --set d=4 --set d=5 --stdin e", false},
@@ -152,7 +153,7 @@ static void a_command_without_memory_fails_and_says_so(void **state)
                 break;
             }
             const bool is_cell = strcmp(call, "open_memstream") == 0;
-            ended(code != 0, !is_cell, is_cell ? "?" : "out of memory");
+            ended(code, is_cell ? 0 : 2, is_cell ? "?" : "out of memory");
         }
     }
 }
