@@ -173,7 +173,7 @@ static void unread_text(const json_t *entry, char *out_text, size_t size)
 }
 
 /* "bob: hello" */
-static void message_text(const json_t *entry, char *out_text, size_t size)
+static void message_text(const struct tool *tool, const json_t *entry, char *out_text, size_t size)
 {
     const json_t *message = json_object_get(entry, "message");
     const char *otherwise =
@@ -183,8 +183,9 @@ static void message_text(const json_t *entry, char *out_text, size_t size)
     if (problem) {
         snprintf(out_text, size, "%s: [%s]", text_of(message, "sender", "?"), problem);
     } else if (json_is_object(message)) {
-        snprintf(out_text, size, "%s: %s", text_of(message, "sender", "?"),
-                 text_of(message, "text", otherwise));
+        bool is_exposed = tool->key_file && json_is_false(json_object_get(message, "encrypted"));
+        snprintf(out_text, size, "%s: %s%s", text_of(message, "sender", "?"),
+                 is_exposed ? "[not sealed] " : "", text_of(message, "text", otherwise));
     }
 }
 
@@ -195,7 +196,7 @@ static void set_printable(struct libscols_line *line, size_t column, const char 
     free(printable);
 }
 
-static void add_row(struct libscols_table *table, const json_t *entry)
+static void add_row(const struct tool *tool, struct libscols_table *table, const json_t *entry)
 {
     struct libscols_line *line = scols_table_new_line(table, NULL);
     char text[PREVIEW_TEXT_BYTES];
@@ -209,11 +210,11 @@ static void add_row(struct libscols_table *table, const json_t *entry)
     }
     scols_line_set_data(line, 2, text);
     scols_line_set_data(line, 3, text_of(entry, "last", ""));
-    message_text(entry, text, sizeof(text));
+    message_text(tool, entry, text, sizeof(text));
     set_printable(line, 4, text);
 }
 
-static void print_table(const json_t *conversations)
+static void print_table(const struct tool *tool, const json_t *conversations)
 {
     size_t i;
     const json_t *entry;
@@ -226,7 +227,7 @@ static void print_table(const json_t *conversations)
     scols_table_new_column(table, "TEXT", 0, SCOLS_FL_TRUNC);
     json_array_foreach(conversations, i, entry)
     {
-        add_row(table, entry);
+        add_row(tool, table, entry);
     }
     scols_print_table(table);
     scols_unref_table(table);
@@ -256,7 +257,7 @@ static enum tool_exit show(struct tool *tool, unsigned lists, const char *limit_
         tool_print_json(tool,
                         json_pack("{s:s, s:O}", "user", user, "conversations", conversations));
     } else if (is_read) {
-        print_table(conversations);
+        print_table(tool, conversations);
     }
     json_decref(conversations);
     return is_read ? TOOL_DONE : TOOL_FAILED;

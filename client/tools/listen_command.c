@@ -196,7 +196,8 @@ static void print_file(const struct columba_message *message)
 }
 
 /* `has_keys`: who reads expects encrypted texts, and the nodes may have written any other. */
-static void print_message(const struct columba_message *message, bool has_keys)
+static void print_message(const struct tool *tool, const struct columba_message *message,
+                          bool has_keys)
 {
     if (has_keys && !message->is_encrypted && message->problem == COLUMBA_ERROR_OK &&
         !message->is_deleted) {
@@ -211,6 +212,7 @@ static void print_message(const struct columba_message *message, bool has_keys)
     } else if (message->type == COLUMBA_TYPE_SECURE) {
         printf("[for the members' devices alone: --secure is one]");
     } else {
+        printf(tool->key_file && !has_keys && !message->is_encrypted ? "[not sealed] " : "");
         printable_write(stdout, message->body, message->body_bytes, "    ");
         print_file(message);
         print_reactions(message);
@@ -272,7 +274,8 @@ static void print_devices(const struct columba_session_event *event)
 }
 
 /* A message as in `history`; of all else the kind comes first. */
-static void print_text(const struct columba_session_event *event, bool has_keys)
+static void print_text(const struct tool *tool, const struct columba_session_event *event,
+                       bool has_keys)
 {
     const struct columba_message *message = &event->message;
     char time[COMMAND_TIME_BYTES];
@@ -291,7 +294,7 @@ static void print_text(const struct columba_session_event *event, bool has_keys)
         printf("] ");
     }
     if (has_message(event)) {
-        print_message(message, has_keys);
+        print_message(tool, message, has_keys);
     } else if (event->type == COLUMBA_SESSION_MARKER || event->type == COLUMBA_SESSION_HIDDEN) {
         columba_id_to_text(&message->id, id);
         printf(message->problem != COLUMBA_ERROR_OK ? "%s: %s" : "%s", id, message->problem_text);
@@ -315,7 +318,7 @@ bool command_print_page(struct tool *tool, const struct columba_session_page *pa
         } else if (event->type == COLUMBA_SESSION_UNFOLLOWED) {
             printf("[%s] see the inbox for the others\n", event_name(event->type));
         } else {
-            print_text(event, has_keys);
+            print_text(tool, event, has_keys);
         }
         json_decref(conversations);
         tool->has_printed = true;

@@ -44,6 +44,7 @@ int commands_tests(void);
 int commands_admin_tests(void);
 int commands_logs_tests(void);
 int commands_device_tests(void);
+int commands_reading_tests(void);
 int commands_chat_tests(void);
 int commands_words_tests(void);
 int commands_live_tests(void);
