@@ -173,9 +173,39 @@ static inline void world_init(struct world *world, unsigned node_count)
     }
 }
 
+/* Memory that is counted, not zero by luck, and that nobody writes beyond. */
+enum { WORLD_EDGE_BYTES = 16, WORLD_UNWRITTEN = 0xa5 };
+static unsigned world_blocks;
+
+static inline void *world_allocate(struct memory *memory, size_t size)
+{
+    (void)memory;
+    uint8_t *block = malloc(size + 2 * WORLD_EDGE_BYTES);
+    memset(block, WORLD_UNWRITTEN, size + 2 * WORLD_EDGE_BYTES);
+    memcpy(block, &size, sizeof(size));
+    world_blocks++;
+    return block + WORLD_EDGE_BYTES;
+}
+
+static inline void world_release(struct memory *memory, void *given)
+{
+    (void)memory;
+    uint8_t *block = given;
+    size_t size;
+    memcpy(&size, block - WORLD_EDGE_BYTES, sizeof(size));
+    for (size_t i = 0; i < WORLD_EDGE_BYTES; i++) {
+        assert_int_equal(block[size + i], WORLD_UNWRITTEN);
+    }
+    memset(block, WORLD_UNWRITTEN, size);
+    world_blocks--;
+    free(block - WORLD_EDGE_BYTES);
+}
+
 static inline void world_create(struct world *world, const struct client_config *config)
 {
-    world->client = client_create(memory_system(), config);
+    static struct memory counted = {world_allocate, world_release};
+    world_blocks = 0;
+    world->client = client_create(&counted, config);
     world_tell_time(world);
 }
 
@@ -194,6 +224,7 @@ static inline void world_start(struct world *world, unsigned node_count, unsigne
 static inline void world_end(struct world *world)
 {
     client_destroy(world->client);
+    assert_int_equal(world_blocks, 0);
 }
 
 static inline int world_node_at(const struct world *world, struct slice host)
@@ -209,6 +240,7 @@ static inline int world_node_at(const struct world *world, struct slice host)
 static inline void world_connect(struct world *world, const struct client_effect *effect)
 {
     int node = world_node_at(world, effect->connect.host);
+    assert_int_equal(world->node_of_connection[effect->connection], -1); /* it was closed */
     world->connect_at_ms[world->connect_count++ % WORLD_LOG_MAX] = world->now_ms;
     if (node >= 0) {
         world->nodes[node].connects++;
@@ -241,9 +273,7 @@ static inline void world_ask(struct world *world, const struct client_effect *ef
     struct message request = *effect->send.message;
     struct message answer = {0};
     int node = world->node_of_connection[connection];
-    if (node < 0) {
-        return;
-    }
+    assert_true(node >= 0);
     if (request.type == MESSAGE_HELLO) {
         world_greet(world, connection, (unsigned)node);
         return;
@@ -321,6 +351,7 @@ static inline void world_run(struct world *world, uint64_t ms)
         world_tell_time(world);
         if (client_next_deadline_ms(world->client) <= world->now_ms) {
             client_tick(world->client);
+            assert_true(client_next_deadline_ms(world->client) >= world->now_ms); /* or it spins */
         }
         world_drain(world);
     }

@@ -462,6 +462,84 @@ static void a_page_of_members_has_its_limit_and_leads_on(void **state)
     assert_wrong("next one");
 }
 
+enum page_kind { OF_MEMBERS, OF_INBOX, OF_ROWS, OF_CONTACTS, OF_EVENTS, PAGE_KINDS };
+
+/* A page in its order, but for a last row that has the place `last`. */
+static void page_of(enum page_kind kind, uint32_t count, uint32_t last)
+{
+    static struct message_member_row members[PAGE_MAX_ROWS + 1];
+    static struct message_inbox_row entries[PAGE_MAX_ROWS + 1];
+    static struct message_wide_row rows[PAGE_MAX_ROWS + 1];
+    static struct message_contact_row contacts[PAGE_MAX_ROWS + 1];
+    static struct message_sync_event events[SYNC_EVENTS_MAX + 1];
+    static const enum message_type types[] = {MESSAGE_MEMBERS_READ, MESSAGE_INBOX_READ,
+                                              MESSAGE_WIDE_READ, MESSAGE_CONTACTS_READ,
+                                              MESSAGE_SYNC};
+    wide_page("a", "x", "", false);
+    for (uint32_t i = 0; i <= PAGE_MAX_ROWS; i++) {
+        const uint32_t place = i + 1 == count ? last : i + 1;
+        bytes_put_u32_be(members[i].user.bytes + 12, place);
+        bytes_put_u32_be(entries[i].conversation.bytes + 12, ~place);
+        rows[i] =
+            (struct message_wide_row){slice_of(&members[i].user, ID_BYTES), wide_rows[0].columns};
+        contacts[i].rule = CONTACT_UNSET + 1 + i % CONTACT_BLOCKED;
+    }
+    const struct message answers[] = {
+        {.type = MESSAGE_MEMBERS, .members = {.rows = members, .row_count = count}},
+        {.type = MESSAGE_INBOX, .inbox = {.rows = entries, .row_count = count}},
+        {.type = MESSAGE_WIDE_PAGE, .wide_page = {.rows = rows, .row_count = count}},
+        {.type = MESSAGE_CONTACTS, .contacts = {.rows = contacts, .row_count = count}},
+        {.type = MESSAGE_SYNC_EVENTS,
+         .sync_events = {.events = events, .event_count = count, .position_count = 1}}};
+    memset(&question, 0, sizeof(question));
+    question.type = types[kind];
+    answer = answers[kind];
+}
+
+static void without_a_limit_a_page_may_be_full_and_is_in_order_up_to_its_last_row(void **state)
+{
+    (void)state;
+    for (enum page_kind kind = 0; kind < PAGE_KINDS; kind++) {
+        const uint32_t most = kind == OF_EVENTS ? SYNC_EVENTS_MAX : PAGE_MAX_ROWS;
+        page_of(kind, most, most);
+        assert_believed();
+        page_of(kind, most + 1, most + 1);
+        assert_wrong("more rows");
+        for (uint32_t back = 1; back <= 2 && kind <= OF_ROWS; back++) {
+            page_of(kind, most, most - back);
+            assert_wrong("out of order");
+        }
+    }
+}
+
+static void no_page_leads_back_or_out_of_what_was_asked_for(void **state)
+{
+    (void)state;
+    history(10, 1);
+    answer.history.more = question.history_read.oldest_first = true;
+    answer.history.next = messages[0].message;
+    assert_believed();
+    answer.history.next = question.history_read.before = number(9);
+    assert_wrong("next one");
+    page_of(OF_CONTACTS, 0, 0);
+    question.contacts_read.after = number(2);
+    answer.contacts.next = number(1);
+    assert_believed();
+    answer.contacts.more = true;
+    assert_wrong("next one");
+    wide_page("c", "x", "b", true);
+    assert_believed();
+    question.wide_read.from = slice_of_text("c");
+    assert_wrong("next one");
+    wide_page("b", "yx", "", false);
+    question = (struct message){.type = MESSAGE_WIDE_CHANGE, .wide_change.key = slice_of_text("b")};
+    assert_wrong("columns");
+    wide_page("", "", "", false);
+    question = (struct message){.type = MESSAGE_WIDE_CLEAR, .wide_clear.stamp = 1};
+    answer.wide_page.was_changed = true;
+    assert_wrong("a change that was not asked for");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -482,6 +560,8 @@ int main(void)
         cmocka_unit_test(rows_stay_within_what_was_read_removed_or_changed),
         cmocka_unit_test(a_flaw_is_found_behind_a_row_that_has_none),
         cmocka_unit_test(a_page_of_members_has_its_limit_and_leads_on),
+        cmocka_unit_test(without_a_limit_a_page_may_be_full_and_is_in_order_up_to_its_last_row),
+        cmocka_unit_test(no_page_leads_back_or_out_of_what_was_asked_for),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -7,6 +7,7 @@
 
 #include "client/core/nodes_clock.h"
 #include "base/hlc.h"
+#include "base/random.h"
 #include "client_world.h"
 
 static struct world world;
@@ -404,6 +405,93 @@ static void what_a_node_had_begun_before_its_clock_went_wrong_gives_it_no_vote(v
     world_end(&world);
 }
 
+static void a_vote_moves_only_if_the_answer_cannot_have_been_given_at_its_time(void **state)
+{
+    (void)state;
+    /* Asked at 100, answered at 110; it was 5000 ahead. */
+    static const int64_t cases[][2] = {{5099, 4989}, {5100, 5000}, {5110, 5000}, {5111, 5001}};
+    struct nodes_clock clock;
+    nodes_clock_init(&clock);
+    for (size_t i = 0; i < 8; i++) {
+        struct clock_vote vote = {.is_cast = i < 4, .offset_ms = 5000};
+        nodes_clock_vote(&clock, &vote, 100, 110, (uint64_t)cases[i % 4][0]);
+        assert_true(vote.is_cast &&
+                    vote.offset_ms == (i < 4 ? cases[i][1] : cases[i % 4][0] - 110));
+    }
+    assert_true(nodes_clock_is_time(1) && nodes_clock_is_time((UINT64_C(1) << 47) - 1));
+}
+
+static void votes_are_counted_ten_times_a_second_and_for_each_new_one(void **state)
+{
+    (void)state;
+    struct nodes_clock clock;
+    struct clock_vote old = {.is_cast = true}, fresh = {.is_cast = false};
+    nodes_clock_init(&clock);
+    for (uint64_t now_ms = 1099; now_ms <= 1100; now_ms++) {
+        nodes_clock_count(&clock, 1000, NULL, 0);
+        nodes_clock_vote(&clock, &old, 1, now_ms, 5000);
+        assert_true(nodes_clock_is_due(&clock) == (now_ms == 1100) && !clock.follows_nodes);
+    }
+    nodes_clock_count(&clock, 2000, NULL, 0);
+    nodes_clock_vote(&clock, &fresh, 2000, 2000, 5000);
+    nodes_clock_vote(&clock, &old, 2000, 2000, 5000);
+    assert_true(nodes_clock_is_due(&clock));
+}
+
+static void as_many_clocks_are_ahead_of_the_time_as_behind_it(void **state)
+{
+    (void)state;
+    uint64_t chance = 1;
+    for (unsigned round = 0; round < 20 * CLOCK_VOTES_MAX; round++) {
+        const unsigned count = 1 + round % CLOCK_VOTES_MAX;
+        int64_t offsets_ms[CLOCK_VOTES_MAX + 1]; /* the last one is the device's */
+        struct nodes_clock clock;
+        for (unsigned i = 0; i <= count; i++) {
+            offsets_ms[i] = (int64_t)(random_split(&chance) % WORLD_UNIX_MS);
+        }
+        nodes_clock_init(&clock);
+        nodes_clock_device(&clock, 700, 700 + (uint64_t)offsets_ms[count]);
+        nodes_clock_count(&clock, 800, offsets_ms, count);
+        const int64_t offset_ms = (int64_t)nodes_clock_unix_ms(&clock, 900) - 900;
+        int balance = 0;
+        for (unsigned i = 0; i < (count | 1); i++) {
+            balance += (offsets_ms[i] > offset_ms) - (offsets_ms[i] < offset_ms);
+        }
+        assert_true(balance == 0);
+    }
+}
+
+static void ids_and_stamps_go_back_with_the_nodes_time_only_if_that_was_far_off(void **state)
+{
+    (void)state;
+    for (int64_t over = -1; over <= 1; over += 2) {
+        world_warm(&world, 1);
+        world_run(&world, 7000);
+        assert_true(id_error_ms() == 0);
+        const uint64_t stamp = client_clock(world.client);
+        world.nodes[0].clock_ms = -(int64_t)CLOCK_CLIENT_DRAG_MAX_MS - over;
+        struct client_request request = world_send_request(&conversation);
+        world_do(&world, &request);
+        assert_true(id_error_ms() == (over > 0 ? world.nodes[0].clock_ms : 0));
+        assert_int_equal(client_clock(world.client) < stamp, over > 0);
+        world_end(&world);
+    }
+}
+
+static void an_id_is_later_than_what_was_heard_and_has_its_own_millisecond(void **state)
+{
+    (void)state;
+    world_warm(&world, 3);
+    for (unsigned i = 0; i < 3; i++) {
+        world_run(&world, 1);
+        assert_true(id_error_ms() == 0);
+    }
+    client_received(world.client, 0, 0, world_clock(&world, 0) + hlc_of_unix_ms(900),
+                    &(struct message){.type = MESSAGE_PING});
+    assert_true(id_error_ms() == 900);
+    world_end(&world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -426,6 +514,11 @@ int main(void)
         cmocka_unit_test(a_stamp_that_is_no_time_is_no_vote),
         cmocka_unit_test(a_node_has_its_vote_from_its_greeting_until_it_has_gone),
         cmocka_unit_test(what_a_node_had_begun_before_its_clock_went_wrong_gives_it_no_vote),
+        cmocka_unit_test(a_vote_moves_only_if_the_answer_cannot_have_been_given_at_its_time),
+        cmocka_unit_test(votes_are_counted_ten_times_a_second_and_for_each_new_one),
+        cmocka_unit_test(as_many_clocks_are_ahead_of_the_time_as_behind_it),
+        cmocka_unit_test(ids_and_stamps_go_back_with_the_nodes_time_only_if_that_was_far_off),
+        cmocka_unit_test(an_id_is_later_than_what_was_heard_and_has_its_own_millisecond),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
