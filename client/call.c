@@ -26,14 +26,14 @@ struct columba_future *call_begin(struct columba_client *client, const struct co
     struct columba_call own = {.size = 0};
     enum consistency known;
     if (call != NULL && !call_arguments(future, call, &own, sizeof(own))) {
-        return future;
+        return call_end(future);
     }
     if (own.consistency != COLUMBA_CONSISTENCY_DEFAULT &&
         (!consistency_from_number((uint32_t)own.consistency, &known) ||
          known == CONSISTENCY_SERIAL)) {
         future_refuse(future, ERR_INVALID, "there is no consistency level %d",
                       (int)own.consistency);
-        return future;
+        return call_end(future);
     }
     future->deadline_ms =
         library_now(client) + (own.timeout_ms > 0 ? own.timeout_ms : client->timeout_ms);
