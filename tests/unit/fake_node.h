@@ -74,6 +74,7 @@ struct fake_node {
     int listener;
     int stop_pipe[2];
     uint16_t port;
+    uint32_t fanout_members_max;
     _Atomic int fault;
     struct message_status refusal;
     _Atomic unsigned differing; /* what imports are answered with */
@@ -172,7 +173,9 @@ static inline void fake_welcome(struct fake_node *node, int fd, uint64_t request
                                           .factor_count = 1,
                                           .read_consistency = 4,
                                           .write_consistency = 4,
-                                          .fanout_members_max = 1024}};
+                                          .fanout_members_max = node->fanout_members_max > 0
+                                                                    ? node->fanout_members_max
+                                                                    : 1024}};
     if (node->fault == FAKE_OTHER_VERSION) {
         welcome =
             (struct message){.type = MESSAGE_STATUS,

@@ -92,6 +92,8 @@ static inline const char *letters(size_t count)
     return text;
 }
 
+/* A number that takes more than 32 bits. */
+#define LARGE(number) ((UINT64_C(1) << 40) + (number))
 #define OF(type, ...) ((struct type){__VA_ARGS__})
 
 int test_library_guard(void);

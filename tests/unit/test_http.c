@@ -2,6 +2,7 @@
 #include <fcntl.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
+#include <sys/wait.h>
 
 #include "client/http.h"
 
@@ -135,6 +136,8 @@ static void what_is_put_asked_for_and_got_lies_below_the_url(void **state)
     assert_non_null(strstr(told.text, "longer than it can be"));
     assert_true(told_bytes <= sizeof(body));
     assert_int_equal(answered(HTTP_GET, 0, ""), COLUMBA_ERROR_UNAVAILABLE);
+    assert_true(strstr(told.text, url) == told.text &&
+                strstr(told.text, "piece.0: Server") != NULL);
     server_end();
 }
 
@@ -150,6 +153,12 @@ static void each_status_has_its_error_and_advice(void **state)
         {HTTP_PUT, 200, COLUMBA_ERROR_OK, ""},
         {HTTP_GET, 499, COLUMBA_ERROR_BAD_ANSWER, "HTTP 499"},
         {HTTP_PUT, 204, COLUMBA_ERROR_OK, ""},
+        {HTTP_HEAD, 204, COLUMBA_ERROR_BAD_ANSWER, "/files/piece.0: an endpoint answers"},
+        {HTTP_PUT, 202, COLUMBA_ERROR_BAD_ANSWER, "HTTP 202"},
+        {HTTP_GET, 206, COLUMBA_ERROR_BAD_ANSWER, "HTTP 206"},
+        {HTTP_GET, 400, COLUMBA_ERROR_BAD_ANSWER, "HTTP 400"},
+        {HTTP_GET, 402, COLUMBA_ERROR_BAD_ANSWER, "HTTP 402"},
+        {HTTP_PUT, 503, COLUMBA_ERROR_UNAVAILABLE, "again later"},
         {HTTP_GET, 201, COLUMBA_ERROR_BAD_ANSWER, "HTTP 201 for http://127.0.0.1:"},
         {HTTP_PUT, 302, COLUMBA_ERROR_BAD_ANSWER, "without redirects"},
         {HTTP_GET, 401, COLUMBA_ERROR_FORBIDDEN, "another authorization"},
@@ -189,7 +198,9 @@ static void an_endpoint_is_a_host_a_path_and_a_line(void **state)
     const char *const wrong[] = {NULL,         "ftp://example.org", "https://me@example.org",
                                  "https://",   "http:///a",         "httpx://a",
                                  "http:/xa",   "https:/xa",         "http://a?b",
-                                 "http://a#b", "http://a b",        "http://a\n"};
+                                 "http://a#b", "http://a b",        "http://a\n",
+                                 "http://a\r", "http://a\t",        "http://",
+                                 "https:///a"};
     for (size_t i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++) {
         assert_int_equal(made_for(wrong[i], NULL), COLUMBA_ERROR_INVALID);
         assert_non_null(strstr(told.text, "an endpoint's URL"));
@@ -310,6 +321,56 @@ static void a_request_that_is_given_up_closes_its_connection_and_is_not_told(voi
     server_end();
 }
 
+static void the_longest_url_and_authorization_leave_whole_and_pieces_count_together(void **state)
+{
+    (void)state;
+    static char line[9000];
+    server_begin();
+    http_destroy(http);
+    strcat(url, letters(HTTP_URL_MAX_BYTES - strlen(url)));
+    http =
+        http_create(client, &(struct columba_endpoint){.url = url, .authorization = letters(8192)},
+                    &told, &told);
+    const int fd = asked(HTTP_GET);
+    snprintf(line, sizeof(line), "GET %s/piece.0 ", strstr(url, "/files"));
+    assert_ptr_equal(strstr(request, line), request);
+    snprintf(line, sizeof(line), "\nAuthorization: %s\r", letters(8192));
+    assert_non_null(strstr(request, line));
+    dprintf(fd, "HTTP/1.1 200 So\r\nTransfer-Encoding: chunked\r\n\r\n"
+                "5\r\nabcde\r\n4\r\nfghi\r\n0\r\n\r\n");
+    while (!is_told) {
+        columba_dispatch(client, -1);
+    }
+    assert_int_equal(told.code, COLUMBA_ERROR_BAD_ANSWER);
+    close(fd);
+    server_end();
+}
+
+/* Their set of sockets is one and the same. */
+static void a_child_that_lets_go_leaves_its_parent_the_request(void **state)
+{
+    (void)state;
+    int status;
+    server_begin();
+    const int fd = asked(HTTP_GET);
+    const pid_t child = fork();
+    if (child == 0) {
+        http_destroy(http);
+        _exit(0);
+    }
+    assert_true(waitpid(child, &status, 0) == child && status == 0);
+    dprintf(fd, "HTTP/1.1 200 So\r\nContent-Length: 0\r\n\r\n");
+    assert_int_equal(poll(&(struct pollfd){.fd = columba_fd(client), .events = POLLIN}, 1, 10000),
+                     1);
+    for (unsigned turns = 0; !is_told; turns++) {
+        assert_in_range(turns, 0, 100);
+        columba_dispatch(client, -1);
+    }
+    assert_int_equal(told.code, COLUMBA_ERROR_OK);
+    close(fd);
+    server_end();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -322,6 +383,8 @@ int main(void)
             a_server_that_stalls_or_does_not_connect_is_given_up_after_the_time_of_a_call),
         cmocka_unit_test(a_page_about_an_error_has_a_limit_and_a_short_body_its_own_length),
         cmocka_unit_test(a_request_that_is_given_up_closes_its_connection_and_is_not_told),
+        cmocka_unit_test(the_longest_url_and_authorization_leave_whole_and_pieces_count_together),
+        cmocka_unit_test(a_child_that_lets_go_leaves_its_parent_the_request),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,7 @@
 /* What programs get wrong is refused with a reason, and never a crash. */
 
+#include <fcntl.h>
+
 #include "library_canned.h"
 
 #include "columba_secure.h"
@@ -609,6 +611,89 @@ static void a_key_file_is_closed_again_and_is_no_key_with_more_behind_it(void **
     assert_int_equal(close(next), -1);
 }
 
+static void an_option_that_is_refused_says_why_and_leaves_what_was_set(void **state)
+{
+    (void)state;
+    struct columba_options *options = columba_options_create();
+    assert_string_equal(columba_options_error(options), "");
+#define SETS(name, value)                                                                          \
+    assert_int_equal(columba_options_set_##name(options, value), COLUMBA_ERROR_OK)
+    SETS(contacts, "  first:1099  ,b");
+    SETS(timeout_ms, 1);
+    SETS(timeout_ms, UINT32_MAX);
+    SETS(connections_per_node, 1);
+    SETS(requests_max, 1);
+    SETS(requests_max, 70000);
+    SETS(cluster_name, letters(COLUMBA_NAME_MAX_BYTES));
+    SETS(keyspace, letters(COLUMBA_KEYSPACE_MAX_BYTES));
+    assert_true(options->contact_count == 2 && options->contacts[0].port == 1099 &&
+                options->timeout_ms == UINT32_MAX && options->requests_max == 70000);
+    assert_true(strlen(options->cluster_name) == COLUMBA_NAME_MAX_BYTES &&
+                strlen(options->keyspace) == COLUMBA_KEYSPACE_MAX_BYTES);
+    struct columba_options before;
+    memcpy(&before, options, sizeof(before));
+#define REFUSES(name, value, words)                                                                \
+    assert_true(columba_options_set_##name(options, value) == COLUMBA_ERROR_INVALID &&             \
+                strstr(columba_options_error(options), words) != NULL)
+    REFUSES(contacts, "c,[::1]:1:", "contacts \"c,[::1]:1:\": a contact is HOST or HOST:PORT");
+    REFUSES(contacts, "c:65537", "a contact is");
+    REFUSES(contacts, "c:4294967297", "a contact is");
+    REFUSES(contacts, "c, ", "a contact is");
+    REFUSES(contacts, NULL, "no contacts were given");
+    REFUSES(cluster_name, letters(513), "a cluster's name has at most 512 bytes");
+    REFUSES(keyspace, letters(65), "a keyspace's name has at most 64 bytes");
+    REFUSES(connections_per_node, 257, "connections to each node: 1 to 8");
+    REFUSES(requests_max, 0, "calls under way: 1 to 1,048,576");
+    REFUSES(timeout_ms, 0, "at least 1 ms");
+    REFUSES(consistency, 257, "no such consistency level");
+    REFUSES(key, NULL, "no key was given");
+    REFUSES(key_file, NULL, "no key file was given");
+    REFUSES(key_file, "/dev/null",
+            "key file /dev/null: neither 64 hexadecimal digits nor 32 raw bytes");
+    REFUSES(identity, NULL, "no identity was given");
+    REFUSES(identity_file, "/dev/null", "/dev/null");
+    REFUSES(identity_file, NULL, "no identity was given");
+    assert_memory_equal(options, &before, offsetof(struct columba_options, error));
+    assert_true(slice_equal(options->contacts[0].host, slice_of_text("first")));
+    columba_options_destroy(options);
+}
+
+static void a_key_may_come_through_a_pipe_in_pieces_and_takes_the_place_of_the_one_before(
+    void **state)
+{
+    (void)state;
+    static const char key[] = "all thirty-two bytes of it count";
+    struct columba_options *piped = columba_options_create(), *given = columba_options_create();
+    char path[32];
+    int both[2];
+    assert_int_equal(pipe2(both, O_DIRECT), 0); /* a read has one write */
+    assert_true(write(both[1], key, 1) == 1 && write(both[1], key + 1, 20) == 20 &&
+                write(both[1], key + 21, 11) == 11);
+    close(both[1]);
+    snprintf(path, sizeof(path), "/proc/self/fd/%d", both[0]);
+    assert_int_equal(columba_options_set_key(piped, key_one), COLUMBA_ERROR_OK);
+    assert_int_equal(columba_options_set_key_file(piped, path) |
+                         columba_options_set_key(given, (const uint8_t *)key),
+                     COLUMBA_ERROR_OK);
+    assert_memory_equal(piped->key, given->key, sizeof(*given->key));
+    close(both[0]);
+    columba_options_destroy(piped);
+    columba_options_destroy(given);
+}
+
+static void ids_and_errors_are_those_of_the_nodes(void **state)
+{
+    (void)state;
+    const struct id bob = id_of_name(ID_USER, slice_of_text("bob")),
+                    made = message_id_make(LARGE(1), 0x123456789abcdef, &bob);
+    struct columba_id id = columba_message_id_make(LARGE(1), 0x123456789abcdef, "bob");
+    assert_false(columba_id_from_text("12345678-no id", &id));
+    assert_memory_equal(&id, &made, ID_BYTES);
+    assert_false(columba_id_is_zero(&(struct columba_id){{[15] = 1}}));
+    assert_string_equal(columba_error_text(COLUMBA_ERROR_IO), error_text(ERR_IO));
+    assert_non_null(strstr(columba_future_error(NULL)->text, "there is no future"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -629,6 +714,10 @@ int main(void)
         cmocka_unit_test(options_have_their_limits),
         cmocka_unit_test(a_key_file_that_cannot_be_read_is_named_with_the_reason),
         cmocka_unit_test(a_key_file_is_closed_again_and_is_no_key_with_more_behind_it),
+        cmocka_unit_test(an_option_that_is_refused_says_why_and_leaves_what_was_set),
+        cmocka_unit_test(
+            a_key_may_come_through_a_pipe_in_pieces_and_takes_the_place_of_the_one_before),
+        cmocka_unit_test(ids_and_errors_are_those_of_the_nodes),
     };
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
     return failed + test_library_requests();

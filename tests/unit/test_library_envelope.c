@@ -3,7 +3,7 @@
 
 #include "proto/content.h"
 
-static const uint8_t media_hash[COLUMBA_MEDIA_HASH_BYTES] = {1, 2, 3};
+static const uint8_t media_hash[COLUMBA_MEDIA_HASH_BYTES] = {1, 2, [31] = 3};
 
 static struct columba_id some_message(void)
 {
@@ -30,8 +30,8 @@ static void send_full(void)
                                               .mentions = mentions,
                                               .mention_count = 3,
                                               .mentions_everybody = true,
-                                              .lifetime_s = 3600,
-                                              .media_bytes = 12345,
+                                              .lifetime_s = 360000,
+                                              .media_bytes = LARGE(12345),
                                               .media_hash = media_hash};
     assert_int_equal(send_with(&envelope, "https://example.org/a"), COLUMBA_ERROR_OK);
 }
@@ -60,8 +60,8 @@ static void what_a_message_says_beside_its_text_is_read(void **state)
     assert_memory_equal(&envelope->mentions[0], bob_first ? &bob : &carol, sizeof(bob));
     assert_memory_equal(&envelope->mentions[1], bob_first ? &carol : &bob, sizeof(bob));
     assert_true(envelope->mentions_everybody);
-    assert_int_equal(envelope->lifetime_s, 3600);
-    assert_int_equal(envelope->media_bytes, 12345);
+    assert_int_equal(envelope->lifetime_s, 360000);
+    assert_int_equal(envelope->media_bytes, LARGE(12345));
     assert_memory_equal(envelope->media_hash, media_hash, sizeof(media_hash));
     columba_future_destroy(read);
 
@@ -131,7 +131,7 @@ static void an_edit_says_anew_whom_it_mentions(void **state)
     assert_null(shown->media_hash);
     /* These stay. */
     assert_memory_equal(&shown->reply_to, &reply_to, sizeof(reply_to));
-    assert_int_equal(shown->lifetime_s, 3600);
+    assert_int_equal(shown->lifetime_s, 360000);
     columba_future_destroy(read);
     envelope.lifetime_s = 5;
     assert_int_equal(finish(columba_edit(client, &edit, NULL)), COLUMBA_ERROR_INVALID);
@@ -157,6 +157,38 @@ static void what_makes_no_sense_is_refused_before_it_leaves(void **state)
     end();
 }
 
+static void each_thing_is_said_also_alone_and_each_user_is_mentioned_once(void **state)
+{
+    (void)state;
+    struct columba_id users[COLUMBA_MENTIONS_MAX];
+    for (unsigned i = 0; i < COLUMBA_MENTIONS_MAX; i++) {
+        users[i] = (struct columba_id){{1, [15] = (uint8_t)(i * 7 % 40)}};
+    }
+    const struct columba_envelope each[] = {
+        {.mentions = users, .mention_count = COLUMBA_MENTIONS_MAX},
+        {.mentions_everybody = true},
+        {.lifetime_s = 1},
+        {.media_bytes = 1},
+        {.media_hash = media_hash},
+        {.reply_to = some_message()}};
+    begin_unconnected(FAKE_WELL, key_one);
+    for (unsigned i = 0; i < 6; i++) {
+        assert_int_equal(send_with(&each[i], "u"), COLUMBA_ERROR_OK);
+        struct columba_future *read = read_garden();
+        const struct columba_envelope *it = newest(read)->envelope;
+        assert_true(it->mention_count == (i == 0 ? 40 : 0) && it->mentions_everybody == (i == 1) &&
+                    it->lifetime_s == (i == 2) && it->media_bytes == (i == 3) &&
+                    (it->media_hash != NULL) == (i == 4) &&
+                    columba_id_is_zero(&it->reply_to) == (i != 5));
+        for (size_t k = 0; k < it->mention_count; k++) {
+            assert_int_equal(it->mentions[k].bytes[15], k);
+        }
+        assert_true(newest(read)->is_encrypted && newest(read)->body_bytes == 4);
+        columba_future_destroy(read);
+    }
+    end();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -164,6 +196,7 @@ int main(void)
         cmocka_unit_test(a_node_cannot_change_it),
         cmocka_unit_test(an_edit_says_anew_whom_it_mentions),
         cmocka_unit_test(what_makes_no_sense_is_refused_before_it_leaves),
+        cmocka_unit_test(each_thing_is_said_also_alone_and_each_user_is_mentioned_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

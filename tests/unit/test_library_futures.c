@@ -1,4 +1,5 @@
 /* Futures, callbacks and events: when they come, from which thread, and how they end. */
+#include <fcntl.h>
 #include <sys/wait.h>
 
 #include "columba_uv.h"
@@ -371,6 +372,118 @@ static void callbacks_and_events_come_in_the_order_in_which_calls_were_done(void
     columba_future_destroy(futures[0]);
 }
 
+static bool is_readable(int timeout_ms)
+{
+    return poll(&(struct pollfd){.fd = columba_fd(client), .events = POLLIN}, 1, timeout_ms) == 1;
+}
+
+static void each_wake_makes_the_descriptor_readable_for_one_dispatch(void **state)
+{
+    (void)state;
+    client = client_to(1, NULL);
+    for (unsigned i = 0; i < 3; i++) {
+        assert_false(is_readable(0));
+        columba_wake(client);
+        assert_true(is_readable(0));
+        assert_int_equal(columba_dispatch(client, -1), 0);
+    }
+    struct timespec before, after;
+    clock_gettime(CLOCK_MONOTONIC, &before);
+    assert_int_equal(columba_dispatch(client, 5), 0);
+    clock_gettime(CLOCK_MONOTONIC, &after);
+    assert_true(after.tv_sec > before.tv_sec || after.tv_nsec - before.tv_nsec >= 5000000);
+    columba_client_destroy(client);
+}
+
+static void on_count(struct columba_future *future, void *user)
+{
+    (void)future;
+    ++*(int *)user;
+}
+
+static void what_was_done_outlasts_the_client_and_is_not_called_back_again(void **state)
+{
+    (void)state;
+    int called = 0, count = 0;
+    struct columba_event event;
+    begin(FAKE_WELL, NULL);
+    struct columba_future *futures[] = {send_text("hello"), send_text("again"), read_garden(),
+                                        NULL};
+    columba_future_set_callback(futures[0], on_count, &called);
+    columba_future_set_user(futures[1], &count);
+    assert_null(columba_future_history(futures[2]));
+    while (count < 3) {
+        assert_true(is_readable(60000) && !columba_future_is_done(futures[2]));
+        count += columba_dispatch(client, 0);
+    }
+    assert_true(columba_event_next(client, &event) && event.future == NULL);
+    assert_true(columba_event_next(client, &event) && event.text[0] == '\0');
+    assert_ptr_equal(columba_future_user(event.future), &count);
+    futures[3] = read_garden();
+    end();
+    assert_true(called == 1 && columba_future_history(futures[2])->count == 2);
+    for (unsigned i = 0; i < 4; i++) {
+        assert_string_equal(columba_future_error(futures[i])->text,
+                            i < 3 ? "" : "the client was destroyed");
+        columba_future_destroy(futures[i]);
+    }
+}
+
+static void on_destroy_other(struct columba_future *future, void *user)
+{
+    columba_future_destroy(user);
+    columba_future_destroy(future);
+}
+
+static void a_future_that_was_destroyed_is_not_called_back_nor_is_the_next_in_its_place(
+    void **state)
+{
+    (void)state;
+    int called = 0;
+    client = client_to(1, NULL);
+    for (unsigned is_end = 0; is_end < 2; is_end++) {
+        struct columba_future *first = columba_send(client, NULL, NULL);
+        struct columba_future *second = columba_send(client, NULL, NULL);
+        columba_future_set_callback(first, on_destroy_other, second);
+        columba_future_set_callback(second, on_count, &called);
+        struct columba_future *third = columba_send(client, NULL, NULL);
+        columba_future_set_callback(third, on_any, &called);
+        columba_future_destroy(third);
+        third = columba_send(client, NULL, NULL);
+        if (is_end) {
+            columba_client_destroy(client);
+        } else {
+            columba_dispatch(client, 0);
+        }
+        assert_int_equal(called, 0);
+        columba_future_destroy(third);
+    }
+}
+
+static uint64_t open_descriptors(void)
+{
+    uint64_t bits = 0;
+    for (unsigned fd = 0; fd < 64; fd++) {
+        bits |= (uint64_t)(fcntl((int)fd, F_GETFD) >= 0) << fd;
+    }
+    return bits;
+}
+
+static void a_client_leaves_no_descriptor_open_whatever_became_of_its_connections(void **state)
+{
+    (void)state;
+    const uint64_t before = open_descriptors();
+    begin(FAKE_CLOSES_ONCE, NULL);
+    assert_int_equal(finish(send_text("hello")), COLUMBA_ERROR_OK);
+    end();
+    client = client_to(1, NULL);
+    assert_int_equal(finish(columba_connect(client, &(struct columba_call){.timeout_ms = 2})) ==
+                         COLUMBA_ERROR_OK,
+                     false);
+    columba_client_destroy(client);
+    assert_int_equal(open_descriptors(), before);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -388,6 +501,11 @@ int main(void)
         cmocka_unit_test(the_log_tells_what_nobody_asked_for),
         cmocka_unit_test(a_child_is_refused_and_the_parent_goes_on),
         cmocka_unit_test(callbacks_and_events_come_in_the_order_in_which_calls_were_done),
+        cmocka_unit_test(each_wake_makes_the_descriptor_readable_for_one_dispatch),
+        cmocka_unit_test(what_was_done_outlasts_the_client_and_is_not_called_back_again),
+        cmocka_unit_test(
+            a_future_that_was_destroyed_is_not_called_back_nor_is_the_next_in_its_place),
+        cmocka_unit_test(a_client_leaves_no_descriptor_open_whatever_became_of_its_connections),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -144,7 +144,7 @@ static void what_cannot_be_shown_of_a_message_is_said_beside_the_rest(void **sta
     struct columba_future *future;
     begin(FAKE_WELL, key_one);
     store((struct content){
-        .epoch = 3, .is_encrypted = true, .body = slice_of_text("short"), .lifetime_s = 9});
+        .epoch = LARGE(3), .is_encrypted = true, .body = slice_of_text("short"), .lifetime_s = 9});
     stored.pinned_by = id_from(columba_user_id("bob"));
     const struct columba_message *message = shown(&future);
     assert_int_equal(message->problem, COLUMBA_ERROR_WRONG_KEY);
@@ -156,7 +156,7 @@ static void what_cannot_be_shown_of_a_message_is_said_beside_the_rest(void **sta
     stored.message = id_from(columba_message_id_make(5000, 0, "eve"));
     message = shown(&future);
     assert_true(message->problem == COLUMBA_ERROR_MALFORMED && message->envelope != NULL);
-    assert_true(message->type == COLUMBA_TYPE_IMAGE && message->epoch == 3 &&
+    assert_true(message->type == COLUMBA_TYPE_IMAGE && message->epoch == LARGE(3) &&
                 message->is_encrypted);
     columba_future_destroy(future);
 
@@ -174,18 +174,18 @@ static void an_edit_brings_its_own_epoch_seal_and_mentions(void **state)
     (void)state;
     const struct content edit = {.type = COLUMBA_TYPE_TEXT,
                                  .sender = slice_of_text("alice"),
-                                 .epoch = 4,
+                                 .epoch = LARGE(4),
                                  .is_encrypted = true,
                                  .body = slice_of_text("?"),
                                  .mentions_everybody = true};
     uint8_t bytes[128];
     struct columba_future *future;
     begin(FAKE_WELL, NULL);
-    store((struct content){.epoch = 3});
+    store((struct content){.epoch = LARGE(3)});
     content_encode(&edit, bytes);
     stored.edited = slice_of(bytes, content_size(&edit));
     const struct columba_message *message = shown(&future);
-    assert_true(message->epoch == 4 && message->is_encrypted &&
+    assert_true(message->epoch == LARGE(4) && message->is_encrypted &&
                 message->envelope->mentions_everybody);
     columba_future_destroy(future);
     end();
@@ -421,7 +421,7 @@ static void an_entry_of_an_inbox_says_each_thing_by_itself(void **state)
             OF(message_inbox_row, sent.conversation, sent.message, {{3}},
                .unread_is_at_least = i == 0, .has_unread = i == 1, .has_left = i == 2,
                .is_archived = i == 3, .is_pinned = i == 4, .is_marked_unread = i == 5,
-               .is_request = i == 6, .unread = 4, .mentions = 5, .muted_until_ms = 6);
+               .is_request = i == 6, .unread = 400, .mentions = 500, .muted_until_ms = LARGE(6));
         const struct message_history_row preview = {i > 0 ? sent.message : (struct id){{0}},
                                                     .content = sent.content};
         answer_with(MESSAGE_INBOX_READ, (struct message){.type = MESSAGE_INBOX,
@@ -432,8 +432,8 @@ static void an_entry_of_an_inbox_says_each_thing_by_itself(void **state)
                              it->is_archived << 3 | it->is_pinned << 4 | it->is_marked_unread << 5 |
                              it->is_request << 6,
                          1 << i);
-        assert_true(it->marker.bytes[0] == 3 && it->unread == 4 && it->mentions == 5 &&
-                    it->muted_until_ms == 6 && it->name[0] == '\0' && it->title[0] == '\0');
+        assert_true(it->marker.bytes[0] == 3 && it->unread == 400 && it->mentions == 500 &&
+                    it->muted_until_ms == LARGE(6) && it->name[0] == '\0' && it->title[0] == '\0');
         assert_true(i == 0 ? it->preview == NULL
                            : it->preview->body_bytes == 6 && !strcmp(it->preview->body, "sealed"));
         columba_future_destroy(future);
@@ -477,6 +477,127 @@ static void the_newest_message_is_found_behind_pages_without_any(void **state)
     end();
 }
 
+static void each_side_of_a_page_in_the_middle_says_where_it_ended(void **state)
+{
+    (void)state;
+    const struct columba_history_read read = {
+        .conversation = "garden", .around = &ids[1], .limit = 6, .oldest_first = true};
+    begin(FAKE_WELL, NULL);
+    send_some();
+    struct columba_future *future = done(columba_history(client, &read, NULL));
+    const struct columba_history_page *page = columba_future_history(future);
+    assert_true(page->count == 5 && page->more && !page->more_back);
+    assert_memory_equal(&page->next, &ids[4], ID_BYTES);
+    columba_future_destroy(future);
+    future = done(read_garden()); /* in the memory of that one */
+    assert_true(columba_id_is_zero(&columba_future_history(future)->back));
+    columba_future_destroy(future);
+    end();
+}
+
+/* Bytes as they are, or empty where they are sealed with another key than the reader's. */
+static void is_read_as(const void *bytes, size_t size, enum columba_error_code problem,
+                       bool is_open)
+{
+    assert_int_equal(problem, is_open ? COLUMBA_ERROR_OK : COLUMBA_ERROR_WRONG_KEY);
+    assert_int_equal(size, is_open ? 3 : 0);
+    assert_memory_equal(bytes, is_open ? "a\0b" : "", size + 1);
+}
+
+static void marks_and_edits_are_opened_by_their_key_alone_and_say_whether_they_were_sealed(
+    void **state)
+{
+    (void)state;
+    const uint8_t *const keys[] = {NULL, key_one, key_two};
+    for (size_t i = 0; i < 6; i++) {
+        const bool is_sealed = i >= 3, is_open = !is_sealed || i % 3 == 1;
+        struct columba_id id = columba_message_id_make(5000, 0, "alice");
+        begin(FAKE_WELL, keys[is_sealed]);
+#define DOES(name, type, ...)                                                                      \
+    ends(columba_##name(client, &OF(columba_message_##type, .from = "alice", __VA_ARGS__), NULL),  \
+         COLUMBA_ERROR_OK, "")
+#define THERE .conversation = "garden", .message = id
+        DOES(send, send, .to = "garden", .message = &id, .body = "first", .body_bytes = 5,
+             .created_at_ms = LARGE(1));
+        DOES(edit, edit, THERE, .body = "a\0bc", .body_bytes = 3, .edited_at_ms = LARGE(2));
+        DOES(set_column, column, THERE, .name = "gone");
+        DOES(set_column, column, THERE, .name = "n", .value = "a\0bc", .value_bytes = 3);
+        DOES(react, react, THERE, .reaction = letters(COLUMBA_REACTION_MAX_BYTES));
+        columba_client_destroy(client);
+        client = client_to(node->port, keys[i % 3]);
+        memory_soil();
+        struct columba_future *future = done(read_garden());
+        const struct columba_message *it = columba_future_history(future)->messages;
+        assert_true(it->created_at_ms == LARGE(1) && it->edited_at_ms == LARGE(2) &&
+                    it->edit_number == 1 && it->column_count == 1 && it->reaction_count == 1);
+        assert_true(it->is_encrypted == is_sealed && it->columns->is_encrypted == is_sealed &&
+                    it->reactions->is_encrypted == is_sealed);
+        is_read_as(it->body, it->body_bytes, it->problem, is_open);
+        is_read_as(it->columns->value, it->columns->value_bytes, it->columns->problem, is_open);
+        assert_true(strcmp(it->columns->name, "n") == 0 && it->reactions->problem == it->problem &&
+                    (it->problem_text[0] == '\0') == is_open);
+        assert_string_equal(it->reactions->text, letters(is_open ? COLUMBA_REACTION_MAX_BYTES : 0));
+        columba_future_destroy(future);
+        end();
+    }
+}
+
+static void what_is_no_message_any_more_has_empty_texts_and_says_why(void **state)
+{
+    (void)state;
+    const char *const problems[] = {"", "the message's id was not made for its sender",
+                                    error_text(ERR_UNDECIDED),
+                                    "what is stored does not parse as a message"};
+    const char *const senders[] = {"alice", "eve", "", ""};
+    struct columba_future *future;
+    begin(FAKE_WELL, NULL);
+    for (size_t i = 0; i < 4; i++) {
+        store((struct content){.body = slice_of_text("left over")});
+        stored.is_deleted = i < 2;
+        stored.deleted_sender = slice_of_text(senders[i]);
+        stored.is_undecided = i == 2;
+        stored.content.size -= i == 3 ? 5 : 0;
+        const struct columba_message *it = shown(&future);
+        assert_string_equal(it->problem_text, problems[i]);
+        assert_string_equal(it->from, senders[i]);
+        assert_string_equal(it->body, "");
+        assert_true(it->is_deleted == (i < 2) && it->media_url[0] == '\0' &&
+                    it->envelope->mention_count == 0);
+        assert_memory_equal(&it->id, &stored.message, ID_BYTES);
+        columba_future_destroy(future);
+    }
+    end();
+}
+
+static void an_inbox_names_the_other_of_two_whether_or_not_that_was_looked_up_before(void **state)
+{
+    (void)state;
+    static const char *const names[][2] = {
+        {"direct:alice,bob", "alice"}, {"yard", "yard"}, {"direct:bob,cid", "cid"}};
+    begin(FAKE_WELL, NULL);
+    for (uint8_t count = 0; count <= 3; count++) {
+        char user[] = "bob";
+        struct columba_future *future =
+            columba_inbox(client, &OF(columba_inbox_read, .user = user), NULL);
+        user[0] = '#';
+        const struct columba_inbox_page *page = columba_future_inbox(done(future));
+        assert_true(page->count == count && !page->more &&
+                    node->asked[MESSAGE_CONVERSATION_GET] == count);
+        for (size_t i = 0; i < count; i++) {
+            assert_string_equal(page->entries[i].name, names[i][0]);
+            assert_string_equal(page->entries[i].title, names[i][1]);
+        }
+        columba_future_destroy(future);
+        pthread_mutex_lock(&node->lock);
+        strcpy(node->inbox_names[count], names[count % 3][0]);
+        node->inbox[node->inbox_count++] =
+            OF(message_inbox_row, id_from(columba_conversation_id(names[count % 3][0])),
+               .last = {{(uint8_t)(9 - count)}});
+        pthread_mutex_unlock(&node->lock);
+    }
+    end();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -494,6 +615,11 @@ int main(void)
         cmocka_unit_test(an_edit_is_its_senders_and_leaves_what_the_message_replies_to),
         cmocka_unit_test(an_entry_of_an_inbox_says_each_thing_by_itself),
         cmocka_unit_test(the_newest_message_is_found_behind_pages_without_any),
+        cmocka_unit_test(each_side_of_a_page_in_the_middle_says_where_it_ended),
+        cmocka_unit_test(
+            marks_and_edits_are_opened_by_their_key_alone_and_say_whether_they_were_sealed),
+        cmocka_unit_test(what_is_no_message_any_more_has_empty_texts_and_says_why),
+        cmocka_unit_test(an_inbox_names_the_other_of_two_whether_or_not_that_was_looked_up_before),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

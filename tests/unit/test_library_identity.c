@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include <cmocka.h>
+#include <time.h>
 #include <columba.h>
 
 #include "tests/unit/trust_cast.h"
@@ -49,6 +50,9 @@ static void a_device_and_its_server_make_an_identity(void **state)
                                        &shown),
                      CERTIFICATE_FLAWLESS);
     assert_int_equal(shown.kind, CERTIFICATE_USER);
+    assert_in_range(shown.issued_ms / 1000, (uint64_t)time(NULL) - 600, (uint64_t)time(NULL) + 1);
+    assert_ptr_equal(strstr(certified, "# The user ada. The line `key` of the device"), certified);
+    assert_int_equal(secret[strlen(secret) - 1], '\n');
     assert_true(id_equal(&shown.subject, &user));
 }
 
@@ -74,6 +78,7 @@ static void what_cannot_be_certified_is_said(void **state)
     assert_int_equal(columba_identity_key(secret, NULL), COLUMBA_ERROR_INVALID);
     assert_int_equal(columba_identity_certify(NULL, NULL), COLUMBA_ERROR_INVALID);
     refused(NULL, "missing");
+    refused(&(struct columba_identity_wish){0, issuer, "a\nb", public, 0}, "the user's name");
     refused(&(struct columba_identity_wish){.user = "ada"}, "are needed");
     refused(&(struct columba_identity_wish){.issuer = issuer}, "are needed");
     char longer[COLUMBA_IDENTITY_PUBLIC_BYTES + 1];

@@ -364,21 +364,22 @@ static void devices_and_presence_are_told_as_the_node_has_them(void **state)
 {
     (void)state;
     const struct message_device rows[] = {{.name = slice_of_text("phone"), .is_online = true},
-                                          {.name = slice_of_text("pad"), .seen_ms = 7}};
+                                          {.name = slice_of_text("pad"), .seen_ms = LARGE(7)}};
     begin(FAKE_WELL, NULL);
     answer_with(MESSAGE_DEVICES_READ, (struct message){.type = MESSAGE_DEVICES,
                                                        .devices = {.rows = rows, .row_count = 2}});
     answer_with(MESSAGE_PRESENCE_READ,
-                (struct message){.type = MESSAGE_PRESENCE, .presence = {true, 9}});
+                (struct message){.type = MESSAGE_PRESENCE, .presence = {true, LARGE(9)}});
     struct columba_future *future = done(columba_devices(client, "alice", NULL));
     const struct columba_device_list *list = columba_future_devices(future);
     assert_true(list->count == 2 && list->devices[0].is_online &&
-                list->devices[1].last_seen_ms == 7);
+                list->devices[1].last_seen_ms == LARGE(7));
     assert_string_equal(list->devices[1].name, "pad");
+    assert_true(!list->devices[1].is_online && list->devices[0].last_seen_ms == 0);
     columba_future_destroy(future);
     future = done(columba_presence_get(client, "alice", NULL));
     assert_true(columba_future_presence(future)->is_online &&
-                columba_future_presence(future)->last_seen_ms == 9);
+                columba_future_presence(future)->last_seen_ms == LARGE(9));
     columba_future_destroy(future);
     end();
 }
@@ -387,21 +388,22 @@ static void a_conversation_and_its_members_are_told_as_the_node_has_them(void **
 {
     (void)state;
     const struct id garden = id_from(columba_conversation_id("garden"));
-    const struct message_member_row row = {{{1}}, {0}, {{2}}, {{3}}, COLUMBA_ROLE_ADMIN, 4};
+    const struct message_member_row row = {{{1}}, {0}, {{2}}, {{3}}, COLUMBA_ROLE_ADMIN, LARGE(4)};
     begin(FAKE_WELL, NULL);
     for (uint32_t i = 0; i < 3; i++) {
         const struct message_conversation its =
-            OF(message_conversation, garden, slice_of_text("garden"), .kind = 3, .created_at_ms = 4,
-               .membership_version = 5, .is_channel = i == 0, .title = slice_of_text("Roses"),
-               .history = 1 + (i == 0), .may_send = 1 + (i == 1), .may_add = 1 + (i == 2),
-               .retention_s = 6);
+            OF(message_conversation, garden, slice_of_text("garden"), .kind = 3,
+               .created_at_ms = LARGE(4), .membership_version = LARGE(5), .is_channel = i == 0,
+               .title = slice_of_text("Roses"), .history = 1 + (i == 0), .may_send = 1 + (i == 1),
+               .may_add = 1 + (i == 2), .retention_s = 6);
         answer_with(MESSAGE_CONVERSATION_GET,
                     (struct message){.type = MESSAGE_CONVERSATION, .conversation = its});
         struct columba_future *future = done(columba_conversation_get(client, "garden", NULL));
         const struct columba_conversation *it = columba_future_conversation(future);
         assert_memory_equal(&it->id, &garden, ID_BYTES);
         assert_true(!strcmp(it->name, "garden") && !strcmp(it->title, "Roses") && it->kind == 3 &&
-                    it->created_at_ms == 4 && it->membership_version == 5 && it->retention_s == 6);
+                    it->created_at_ms == LARGE(4) && it->membership_version == LARGE(5) &&
+                    it->retention_s == 6);
         assert_true(it->is_channel == its.is_channel && it->history == its.history &&
                     it->may_send == its.may_send && it->may_add == its.may_add);
         assert_true(!columba_future_cas(future) && !columba_future_identity(future));
@@ -414,7 +416,7 @@ static void a_conversation_and_its_members_are_told_as_the_node_has_them(void **
     const struct columba_member *it = columba_future_members(future)->members;
     assert_true(columba_future_members(future)->more && it->user.bytes[0] == 1 &&
                 it->delivered_up_to.bytes[0] == 2 && it->read_up_to.bytes[0] == 3 &&
-                it->role == COLUMBA_ROLE_ADMIN && it->joined_at_ms == 4);
+                it->role == COLUMBA_ROLE_ADMIN && it->joined_at_ms == LARGE(4));
     columba_future_destroy(future);
     end();
 }
@@ -479,6 +481,95 @@ static void the_kind_of_a_large_conversation_is_judged_by_all_its_people(void **
     end();
 }
 
+static void each_member_has_marks_of_their_own_which_count_for_earlier_messages_too(void **state)
+{
+    (void)state;
+    const struct columba_id id = columba_message_id_make(5000, 0, "alice");
+    const struct id garden = id_from(columba_conversation_id("garden")),
+                    earlier = id_from(columba_message_id_make(4000, 0, "bob")),
+                    later = id_from(columba_message_id_make(6000, 0, "bob"));
+    const struct message_member_row rows[] = {{{{1}}, {0}, earlier, earlier, 1, 11},
+                                              {{{2}}, {0}, later, earlier, 2, 5500},
+                                              {{{3}}, {0}, later, later, 3, 33},
+                                              {{{4}}, {0}, earlier, earlier, 1, 5500}};
+    receipted = id_from(id);
+    begin(FAKE_WELL, NULL);
+    fake_tell(node, &garden, &receipted, slice_of_text("hello"));
+    answer_with(MESSAGE_CONVERSATION_GET, (struct message){.type = MESSAGE_CONVERSATION,
+                                                           .conversation.conversation = garden});
+    answer_with(MESSAGE_MEMBERS_READ,
+                (struct message){.type = MESSAGE_MEMBERS, .members = {rows, 4, false}});
+    struct columba_future *receipts = done(columba_receipts(client, "garden", &id, NULL));
+    struct columba_future *members = done(
+        columba_members(client, &(struct columba_members_read){.conversation = "garden"}, NULL));
+    assert_true(columba_future_receipts(receipts)->count == 3 &&
+                !columba_future_members(members)->more);
+    for (unsigned i = 0; i < 3; i++) {
+        const struct columba_member *it = &columba_future_members(members)->members[i];
+        assert_int_equal(columba_future_receipts(receipts)->receipts[i].status,
+                         COLUMBA_RECEIPT_SENT + i);
+        assert_true(it->role == rows[i].role && it->joined_at_ms == rows[i].joined_at_ms);
+    }
+    columba_future_destroy(receipts);
+    columba_future_destroy(members);
+    end();
+}
+
+static void names_are_counted_by_their_own_length_in_each_request(void **state)
+{
+    (void)state;
+    static const char *names[1800];
+    begin_unconnected(FAKE_WELL, NULL);
+    for (size_t i = 0; i < 1800; i++) {
+        names[i] = i < 1000 ? "b" : letters(COLUMBA_NAME_MAX_BYTES);
+    }
+    ends(columba_conversation_create(client,
+                                     &(struct columba_conversation_new){.name = "garden",
+                                                                        .members = names,
+                                                                        .member_count = 1800,
+                                                                        .by = "c",
+                                                                        .created_at_ms = 7},
+                                     NULL),
+         COLUMBA_ERROR_OK, "");
+    const struct message_conversation_create last =
+        last_asked(MESSAGE_CONVERSATION_CREATE).conversation_create;
+    assert_true(last.member_count == 33 && last.by.size == 1 && last.created_at_ms == 7 &&
+                last.kind == COLUMBA_KIND_GROUP);
+    ends(columba_members_remove(client,
+                                &(struct columba_members_change){.conversation = "garden",
+                                                                 .members = names,
+                                                                 .member_count = 1800},
+                                NULL),
+         COLUMBA_ERROR_OK, "");
+    assert_int_equal(last_asked(MESSAGE_MEMBERS_CHANGE).members_change.member_count, 33);
+    end();
+}
+
+static void the_clusters_own_limit_makes_a_broadcast_also_of_the_first_call(void **state)
+{
+    (void)state;
+    node = fake_prepare(FAKE_WELL);
+    node->fanout_members_max = 1000;
+    fake_begin(node);
+    client = client_to(node->port, NULL);
+    const struct columba_conversation_new create = {
+        .name = "garden", .members = by_ann(1001, 4, 0).members, .member_count = 1001};
+    ends(columba_conversation_create(client, &create, NULL), COLUMBA_ERROR_OK, "");
+    assert_int_equal(last_asked(MESSAGE_CONVERSATION_CREATE).conversation_create.kind,
+                     COLUMBA_KIND_BROADCAST);
+    end();
+}
+
+static void only_two_names_that_differ_have_a_direct_conversation(void **state)
+{
+    (void)state;
+    char name[COLUMBA_NAME_MAX_BYTES + 1];
+    memset(name, '#', sizeof(name));
+    assert_false(columba_direct_name("a\n", "b", name) || columba_direct_name("a", "b\n", name));
+    assert_true(name[0] == '#' && columba_direct_name("anna", "ann", name));
+    assert_string_equal(name, "direct:ann,anna");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -495,6 +586,10 @@ int main(void)
         cmocka_unit_test(a_conversation_and_its_members_are_told_as_the_node_has_them),
         cmocka_unit_test(a_recipient_is_who_was_there_or_has_got_it_and_did_not_send_it),
         cmocka_unit_test(the_kind_of_a_large_conversation_is_judged_by_all_its_people),
+        cmocka_unit_test(each_member_has_marks_of_their_own_which_count_for_earlier_messages_too),
+        cmocka_unit_test(names_are_counted_by_their_own_length_in_each_request),
+        cmocka_unit_test(the_clusters_own_limit_makes_a_broadcast_also_of_the_first_call),
+        cmocka_unit_test(only_two_names_that_differ_have_a_direct_conversation),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

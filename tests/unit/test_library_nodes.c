@@ -304,6 +304,46 @@ static void an_answer_is_heard_at_once_and_a_lost_question_is_asked_again(void *
     resolver_timeout_ms = 0;
 }
 
+static void a_client_goes_silently_while_several_names_are_looked_up(void **state)
+{
+    (void)state;
+    struct name_server server;
+    struct sockaddr_in at = names_begin(&server, true);
+    struct columba_options *options = columba_options_create();
+    columba_options_set_contacts(options, "a.example.org");
+    columba_options_set_connections_per_node(options, 8);
+    columba_options_set_log(options, warning_keep, NULL);
+    warnings[0] = '\0';
+    resolvers_made = 0;
+    client = columba_client_create(options, NULL);
+    columba_options_destroy(options);
+    columba_future_destroy(columba_ping(client, "a.example.org", NULL));
+    columba_client_destroy(client);
+    names_end(&server, at);
+    assert_true(server.asked >= 8 && resolvers_made == 1 && warnings[0] == '\0');
+}
+
+static void each_connection_gets_the_addresses_that_were_looked_up_for_it(void **state)
+{
+    (void)state;
+    struct name_server server;
+    struct sockaddr_in at = names_begin(&server, false);
+    char contact[64];
+    node = fake_start(FAKE_WELL);
+    snprintf(contact, sizeof(contact), "a.example.org:%u", node->port);
+    struct columba_options *options = columba_options_create();
+    columba_options_set_contacts(options, contact);
+    columba_options_set_connections_per_node(options, 3);
+    client = columba_client_create(options, NULL);
+    columba_options_destroy(options);
+    for (const uint64_t began_ms = monotonic_ms(); node->asked[MESSAGE_HELLO] < 3;) {
+        ends(columba_ping(client, contact, NULL), COLUMBA_ERROR_OK, "");
+        assert_true(monotonic_ms() - began_ms < 60000);
+    }
+    end();
+    names_end(&server, at);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -316,6 +356,8 @@ int main(void)
         cmocka_unit_test(a_name_server_that_is_silent_blocks_nothing),
         cmocka_unit_test(a_name_that_is_none_is_said_and_looked_up_afresh),
         cmocka_unit_test(an_answer_is_heard_at_once_and_a_lost_question_is_asked_again),
+        cmocka_unit_test(a_client_goes_silently_while_several_names_are_looked_up),
+        cmocka_unit_test(each_connection_gets_the_addresses_that_were_looked_up_for_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

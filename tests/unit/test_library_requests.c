@@ -121,19 +121,20 @@ static void messages_ask(void)
     static const uint8_t hash[COLUMBA_MEDIA_HASH_BYTES] = {1, [31] = 2};
     const struct columba_id users[] = {{{[15] = 2}}, {{[15] = 1}}, {{[15] = 2}}};
     const struct columba_envelope envelope = {.mentions = users + 1, .mention_count = 2};
-#define SAID .body = T("hi"), .body_bytes = 2, .type = COLUMBA_TYPE_FILE, .media_url = T("u")
-#define KEPT .body = S("hi"), .type = COLUMBA_TYPE_FILE, .media_url = S("u")
+#define SAID                                                                                       \
+    .body = T("h\0i, not this"), .body_bytes = 3, .type = COLUMBA_TYPE_FILE, .media_url = T("u")
+#define KEPT .body = S("h\0i"), .type = COLUMBA_TYPE_FILE, .media_url = S("u")
 #define MENTIONS .mentions = slice_of(users + 1, 2 * ID_BYTES)
-    ASKS_AT_LEVEL(
-        CALL(send, GIVEN(message_send, .from = T("alice"), .to = T("garden"), SAID,
-                         .message = LENT(OLD), .created_at_ms = 7,
-                         .envelope = GIVEN(envelope, .reply_to = NEW, .mentions = users,
-                                           .mention_count = 3, .lifetime_s = 9, .media_bytes = 8,
-                                           .media_hash = lend(hash, sizeof(hash))))),
-        SEND, send, GARDEN, .message = id_from(OLD),
-        .content = content_of((struct content){KEPT, MENTIONS, .created_at_ms = 7,
-                                               .reply_to = id_from(NEW), .lifetime_s = 9,
-                                               .media_bytes = 8, .media_hash = {hash, 32}}));
+    ASKS_AT_LEVEL(CALL(send, GIVEN(message_send, .from = T("alice"), .to = T("garden"), SAID,
+                                   .message = LENT(OLD), .created_at_ms = LARGE(7),
+                                   .envelope = GIVEN(envelope, .reply_to = NEW, .mentions = users,
+                                                     .mention_count = 3, .lifetime_s = 90000,
+                                                     .media_bytes = LARGE(8),
+                                                     .media_hash = lend(hash, sizeof(hash))))),
+                  SEND, send, GARDEN, .message = id_from(OLD),
+                  .content = content_of((struct content){
+                      KEPT, MENTIONS, .created_at_ms = LARGE(7), .reply_to = id_from(NEW),
+                      .lifetime_s = 90000, .media_bytes = LARGE(8), .media_hash = {hash, 32}}));
 #define NOW .created_at_ms = columba_message_id_unix_ms(LIST(struct columba_id, MADE))
 #define MADE columba_future_message(future)
     ASKS_AT_LEVEL(CALL(send, GIVEN(message_send, .from = T("alice"), .to = T("garden"), SAID)),
@@ -145,16 +146,15 @@ static void messages_ask(void)
                   CONVERSATION_CREATE, conversation_create, .name = slice_of_text(direct),
                   .by = S("alice"), .members = LIST(struct message_member, {S("bob")}),
                   .member_count = 1);
-    ASKS_AT_LEVEL(
-        CALL(history_import, T("garden"),
-             GIVEN(import_message, .id = OLD, .from = T("alice"), SAID, .created_at_ms = 7,
-                   .envelope = &envelope),
-             1),
-        HISTORY_IMPORT, history_import, GARDEN, .row_count = 1,
-        .rows =
-            LIST(struct message_history_row,
-                 {.message = id_from(OLD),
-                  .content = content_of((struct content){KEPT, MENTIONS, .created_at_ms = 7})}));
+    ASKS_AT_LEVEL(CALL(history_import, T("garden"),
+                       GIVEN(import_message, .id = OLD, .from = T("alice"), SAID,
+                             .created_at_ms = LARGE(7), .envelope = &envelope),
+                       1),
+                  HISTORY_IMPORT, history_import, GARDEN, .row_count = 1,
+                  .rows = LIST(struct message_history_row,
+                               {.message = id_from(OLD),
+                                .content = content_of(
+                                    (struct content){KEPT, MENTIONS, .created_at_ms = LARGE(7)})}));
 
 #define THERE .from = T("alice"), .conversation = T("garden"), .message = OLD
 #define CHANGES(name, type, given, KIND, ...)                                                      \
@@ -166,14 +166,15 @@ static void messages_ask(void)
                   .kind = CHANGE_##KIND, __VA_ARGS__)
 #define ALL(...) __VA_ARGS__
     CHANGES(edit, edit, SAID, EDIT, .content = content_of((struct content){KEPT, NOW}));
-    CHANGES(edit, edit, ALL(.edited_at_ms = 7, .envelope = &envelope), EDIT,
-            .content = content_of((struct content){MENTIONS, .type = 1, .created_at_ms = 7}));
+    CHANGES(edit, edit, ALL(.edited_at_ms = LARGE(7), .envelope = &envelope), EDIT,
+            .content =
+                content_of((struct content){MENTIONS, .type = 1, .created_at_ms = LARGE(7)}));
     CHANGES(delete, delete, .only_for_me = false, DELETION, .content = {0});
     CHANGES(delete, delete, .only_for_me = true, HIDING, .content = {0});
     CHANGES(react, react, .reaction = T("yes"), REACTION, .content = S("\0yes"));
     CHANGES(react, react, .reaction = NULL, REACTION, .content = {0});
-    CHANGES(set_column, column, ALL(.name = T("seen"), .value = T("by"), .value_bytes = 2), COLUMN,
-            .key = S("seen"), .content = S("\0by"));
+    CHANGES(set_column, column, ALL(.name = T("seen"), .value = T("b\0y!"), .value_bytes = 3),
+            COLUMN, .key = S("seen"), .content = S("\0b\0y"));
     CHANGES(set_column, column, .name = T("seen"), COLUMN, .key = S("seen"));
     CHANGES(pin, pin, .is_taken_down = false, PIN, .content = {0});
     CHANGES(pin, pin, .is_taken_down = true, UNPIN, .content = {0});
@@ -184,10 +185,11 @@ static void conversations_ask(void)
 #define IN_GARDEN .conversation = T("garden")
 #define TWO .members = LIST(char *const, T("bob"), T("eve")), .member_count = 2
 #define BOTH .members = LIST(struct message_member, {S("bob")}, {S("eve")}), .member_count = 2
-    ASKS_AT_LEVEL(CALL(conversation_create, GIVEN(conversation_new, .name = T("garden"), TWO,
-                                                  .kind = 3, .created_at_ms = 7, .by = T("ann"))),
-                  CONVERSATION_CREATE, conversation_create, .name = S("garden"), BOTH, .kind = 3,
-                  .created_at_ms = 7, .by = S("ann"));
+    ASKS_AT_LEVEL(
+        CALL(conversation_create, GIVEN(conversation_new, .name = T("garden"), TWO, .kind = 3,
+                                        .created_at_ms = LARGE(7), .by = T("ann"))),
+        CONVERSATION_CREATE, conversation_create, .name = S("garden"), BOTH, .kind = 3,
+        .created_at_ms = LARGE(7), .by = S("ann"));
     ASKS_AT_LEVEL(CALL(conversation_get, T("garden")), CONVERSATION_GET, conversation_get, GARDEN);
     ASKS_AT_LEVEL(CALL(conversation_set, GIVEN(conversation_change, IN_GARDEN, .by = T("ann"),
                                                .title = T("Roses"), .may_send = 1, .may_add = 2)),
@@ -195,9 +197,9 @@ static void conversations_ask(void)
                   .sets_title = true, .may_send = 1, .may_add = 2);
     ASKS_AT_LEVEL(CALL(members_remove, GIVEN(members_change, IN_GARDEN, TWO, .by = T("ann"))),
                   MEMBERS_CHANGE, members_change, GARDEN, BOTH, .by = S("ann"), .kind = ACT_REMOVE);
-    ASKS_AT_LEVEL(CALL(members, GIVEN(members_read, IN_GARDEN, .after = LENT(OLD), .limit = 7,
+    ASKS_AT_LEVEL(CALL(members, GIVEN(members_read, IN_GARDEN, .after = LENT(OLD), .limit = 700,
                                       .reader = T("bob"))),
-                  MEMBERS_READ, members_read, GARDEN, .after = id_from(OLD), .limit = 7,
+                  MEMBERS_READ, members_read, GARDEN, .after = id_from(OLD), .limit = 700,
                   .reader = USER("bob"));
     for (unsigned i = 0; i < 3; i++) {
 #define HOW .type = 3, .without_deleted = i == 0, .only_pinned = i == 1, .oldest_first = i == 2
@@ -228,9 +230,9 @@ static void users_ask(void)
 #define CHOSEN .is_archived = i == 0, .is_pinned = i == 1, .is_marked_unread = i == 2
         ASKS_AT_LEVEL(
             CALL(inbox_set, GIVEN(inbox_choice, .user = T("bob"), IN_GARDEN, .set = 15 + i, CHOSEN,
-                                  .muted_until_ms = 7, .draft = i == 2 ? "" : T("so"))),
-            INBOX_SET, inbox_set, BOB, GARDEN, .choices = 15 + i, CHOSEN, .muted_until_ms = 7,
-            .draft = i == 1 ? S("\0so") : S(""));
+                                  .muted_until_ms = LARGE(7), .draft = i == 2 ? "" : T("so"))),
+            INBOX_SET, inbox_set, BOB, GARDEN, .choices = 15 + i, CHOSEN,
+            .muted_until_ms = LARGE(7), .draft = i == 1 ? S("\0so") : S(""));
     }
     ASKS_AT_LEVEL(CALL(mark_read, T("bob"), T("garden"), LENT(NEW)), MARK_READ, mark_read, BOB,
                   GARDEN, .up_to = id_from(NEW), .name = S("bob"));
@@ -250,8 +252,9 @@ static void users_ask(void)
                      {USER("eve"), GARDEN, .is_channel = true}));
     ASKS_AT_LEVEL(CALL(contact_set, T("bob"), T("eve"), COLUMBA_CONTACT_ASKS), CONTACT_SET,
                   contact_set, S("bob"), S("eve"), CONTACT_ASKS);
-    ASKS_AT_LEVEL(CALL(contacts, GIVEN(contacts_read, .user = T("bob"), .after = OLD, .limit = 7)),
-                  CONTACTS_READ, contacts_read, BOB, .after = id_from(OLD), .limit = 7);
+    ASKS_AT_LEVEL(
+        CALL(contacts, GIVEN(contacts_read, .user = T("bob"), .after = OLD, .limit = 700)),
+        CONTACTS_READ, contacts_read, BOB, .after = id_from(OLD), .limit = 700);
     ASKS(CALL(presence_get, T("bob")), PRESENCE_READ, presence_read, BOB);
     ASKS(CALL(devices, T("bob")), DEVICES_READ, devices_read, BOB);
     ASKS(CALL(device_unlink, T("bob"), T("pad")), DEVICE_UNLINK, device_unlink, BOB,
@@ -269,54 +272,122 @@ static void values_and_rows_ask(bool is_shared)
 {
 #define NAME is_shared ? T("mls t") : T("t")
 #define COLUMNS(...) columns_of(LIST(struct wide_column, __VA_ARGS__, {0}))
-#define TABLE .table = NAME, .partition = T("pp"), .partition_bytes = 2
-#define ROW TABLE, .row = T("row"), .row_bytes = 3
-#define RANGE TABLE, .from = T("b"), .from_bytes = 1, .to = T("xx"), .to_bytes = 2
+#define TABLE .table = NAME, .partition = T("p\0pp!"), .partition_bytes = 4
+#define ROW TABLE, .row = T("r\0w!"), .row_bytes = 3
+#define RANGE TABLE, .from = T("b!"), .from_bytes = 1, .to = T("xx!"), .to_bytes = 2
 #define PLACE .partition = sharing_id(ID_WIDE, whole), .name = is_shared ? whole : S("")
 #define VALUE .id = sharing_id(ID_REGISTER, name), .name = is_shared ? name : S("")
     const struct slice name = is_shared ? S("mls t") : S("t"),
-                       whole = is_shared ? S("mls t\0pp") : S("t\0pp");
+                       whole = is_shared ? S("mls t\0p\0pp") : S("t\0p\0pp");
     const struct columba_row_column given[] = {
         {"tags", "vip", 3, .rule = COLUMBA_RULE_SET, .lifetime_s = 2},
-        {"city", "Lima", 4, .rule = COLUMBA_RULE_LAST, .lifetime_s = 3},
+        {"city", "L\0ma!", 4, .rule = COLUMBA_RULE_LAST, .lifetime_s = 3},
         {"top", "9", 1, .rule = COLUMBA_RULE_GREATEST}};
 #define TAGS .kind = WIDE_ELEMENT, .name = S("tags"), .value = S("vip")
 #define CITY .kind = WIDE_LAST, .name = S("city")
 #define TOP .kind = WIDE_GREATEST, .name = S("top")
 #define PUT                                                                                        \
-    COLUMNS({CITY, .value = S("Lima"), .expires_ms = 3000}, {TOP, .value = S("9")},                \
+    COLUMNS({CITY, .value = S("L\0ma"), .expires_ms = 3000}, {TOP, .value = S("9")},               \
             {TAGS, .expires_ms = 2000})
     ASKS(CALL(cas_read, NAME), REGISTER_READ, register_read, VALUE);
-    ASKS(CALL(cas, GIVEN(cas_change, .name = NAME, .revision = 7, T("me"), 2)), REGISTER_CHANGE,
-         register_change, VALUE, .revision = 7, .value = S("me"));
-    ASKS_AT_LEVEL(CALL(row_put, GIVEN(row_write, ROW, given, 3, .stamp = 7)), WIDE_WRITE,
-                  wide_write, PLACE, .key = S("row"), .columns = PUT, .stamp = 7);
-    ASKS_AT_LEVEL(CALL(row_delete, GIVEN(row_write, ROW, given, 2, .stamp = 7)), WIDE_WRITE,
-                  wide_write, PLACE, .key = S("row"), .stamp = 7,
+    ASKS(CALL(cas, GIVEN(cas_change, .name = NAME, .revision = LARGE(7), T("m\0e!"), 3)),
+         REGISTER_CHANGE, register_change, VALUE, .revision = LARGE(7), .value = S("m\0e"));
+    ASKS_AT_LEVEL(CALL(row_put, GIVEN(row_write, ROW, given, 3, .stamp = LARGE(7))), WIDE_WRITE,
+                  wide_write, PLACE, .key = S("r\0w"), .columns = PUT, .stamp = LARGE(7));
+    ASKS_AT_LEVEL(CALL(row_delete, GIVEN(row_write, ROW, given, 2, .stamp = LARGE(7))), WIDE_WRITE,
+                  wide_write, PLACE, .key = S("r\0w"), .stamp = LARGE(7),
                   .columns = COLUMNS({CITY, .is_removed = true}, {TAGS, .is_removed = true}));
     for (unsigned is = 0; is < 2; is++) {
         ASKS_AT_LEVEL(CALL(row_delete, GIVEN(row_write, ROW, .for_good = is)), WIDE_WRITE,
-                      wide_write, PLACE, .key = S("row"), .stamp = columba_future_stamp(future),
+                      wide_write, PLACE, .key = S("r\0w"), .stamp = columba_future_stamp(future),
                       .removal = is ? WIDE_REMOVES_FOR_GOOD : WIDE_REMOVES_ROW);
-        ASKS_AT_LEVEL(CALL(row_scan, GIVEN(row_range, RANGE, T("c"), 1, .backwards = is, .limit = 7,
-                                           LIST(char *const, T("a"), T("bb")), 2)),
-                      WIDE_READ, wide_read, PLACE, .from = is ? S("b") : S("c\0"),
-                      .to = is ? S("c") : S("xx"), .backwards = is, .limit = 7,
+        ASKS_AT_LEVEL(CALL(row_scan, GIVEN(row_range, RANGE, T("c\0ccc!"), 5, .backwards = is,
+                                           .limit = 700, LIST(char *const, T("a"), T("bb")), 2)),
+                      WIDE_READ, wide_read, PLACE, .from = is ? S("b") : S("c\0ccc\0"),
+                      .to = is ? S("c\0ccc") : S("xx"), .backwards = is, .limit = 700,
                       .names = S("\1a\2bb"));
     }
     ASKS_AT_LEVEL(CALL(row_scan, GIVEN(row_range, TABLE, .from_bytes = 1, .to_bytes = 1)),
                   WIDE_READ, wide_read, PLACE);
     ASKS_AT_LEVEL(CALL(row_get, GIVEN(row_read, ROW)), WIDE_READ, wide_read, PLACE,
-                  .from = S("row"), .to = S("row\0"), .limit = 1);
+                  .from = S("r\0w"), .to = S("r\0w\0"), .limit = 1);
     ASKS_AT_LEVEL(CALL(row_delete_range, GIVEN(row_range, RANGE)), WIDE_CLEAR, wide_clear, PLACE,
                   .from = S("b"), .to = S("xx"), .stamp = columba_future_stamp(future));
     ASKS(CALL(row_put_if, GIVEN(row_write, ROW, given, 3),
               GIVEN(row_condition, 0, COLUMBA_ROW_PRESENT, given + 1, 1, given, 3)),
-         WIDE_CHANGE, wide_change, sharing_id(ID_WIDE, whole), S("row"), PUT,
-         .presence = WIDE_IS_PRESENT, .has = COLUMNS({CITY, .value = S("Lima")}),
+         WIDE_CHANGE, wide_change, sharing_id(ID_WIDE, whole), S("r\0w"), PUT,
+         .presence = WIDE_IS_PRESENT, .has = COLUMNS({CITY, .value = S("L\0ma")}),
          .lacks = COLUMNS({CITY}, {TOP}, {TAGS}));
     ASKS(CALL(row_delete_if, GIVEN(row_write, ROW), GIVEN(row_condition, 0)), WIDE_CHANGE,
-         wide_change, sharing_id(ID_WIDE, whole), S("row"), .removal = WIDE_REMOVES_ROW);
+         wide_change, sharing_id(ID_WIDE, whole), S("r\0w"), .removal = WIDE_REMOVES_ROW);
+}
+
+static void open_ranges_and_whole_rows_ask(void)
+{
+    const bool is_shared = false;
+    const struct slice whole = S("t\0p\0pp");
+    const struct columba_row_column first = {"since", "1", 1, .rule = COLUMBA_RULE_FIRST};
+#define SINCE .kind = WIDE_FIRST, .name = S("since"), .value = S("1")
+#define FROM .from = T("b"), .from_bytes = 1
+#define TO .to = T("b"), .to_bytes = 1
+#define STAMP .stamp = columba_future_stamp(future)
+    ASKS_AT_LEVEL(CALL(row_delete_range, GIVEN(row_range, TABLE, FROM)), WIDE_CLEAR, wide_clear,
+                  PLACE, .from = S("b"), STAMP);
+    ASKS_AT_LEVEL(CALL(row_delete_range, GIVEN(row_range, TABLE, TO)), WIDE_CLEAR, wide_clear,
+                  PLACE, .to = S("b"), STAMP);
+    ASKS_AT_LEVEL(CALL(row_scan, GIVEN(row_range, TABLE, FROM, TO)), WIDE_READ, wide_read, PLACE,
+                  .from = S("b"), .to = S("b"));
+    ASKS_AT_LEVEL(
+        CALL(row_scan, GIVEN(row_range, TABLE, FROM, .cursor = T("b"), .cursor_bytes = 1)),
+        WIDE_READ, wide_read, PLACE, .from = S("b\0"));
+    ASKS(CALL(row_put_if, GIVEN(row_write, ROW, &first, 1, .replaces = true),
+              GIVEN(row_condition, .presence = COLUMBA_ROW_ABSENT, &first, 1)),
+         WIDE_CHANGE, wide_change, sharing_id(ID_WIDE, whole), S("r\0w"), COLUMNS({SINCE}),
+         .removal = WIDE_REMOVES_ROW, .presence = WIDE_IS_ABSENT, .has = COLUMNS({SINCE}));
+    ASKS(CALL(row_delete_if, GIVEN(row_write, ROW, .for_good = true), GIVEN(row_condition, 0)),
+         WIDE_CHANGE, wide_change, sharing_id(ID_WIDE, whole), S("r\0w"),
+         .removal = WIDE_REMOVES_FOR_GOOD);
+}
+
+static void later_steps_and_other_kinds_ask(void)
+{
+    ASKS_AT_LEVEL(CALL(mark_read, T("bob"), T("garden"), NULL), MARK_READ, mark_read, BOB, GARDEN,
+                  .up_to = id_from(OLD), .name = S("bob"));
+    ASKS_AT_LEVEL(CALL(receipts, T("garden"), NULL), HISTORY_READ, history_read, GARDEN,
+                  .limit = 1);
+    ASKS_AT_LEVEL(
+        CALL(fetch_one, LENT(columba_conversation_id("garden")), GIVEN(id, {1})), HISTORY_READ,
+        history_read, GARDEN,
+        .after = {{0, 255, 255, 255, 255, 255, 255, 255, 255, 255, 255, 255, 255, 255, 255, 255}},
+        .oldest_first = true, .limit = 1);
+    ASKS_AT_LEVEL(CALL(send, GIVEN(message_send, .from = T("alice"), .to_user = T("bob"), SAID)),
+                  SEND, send, id_of_name(ID_CONVERSATION, S("direct:alice,bob")),
+                  .message = own_id_of(future), .content = content_of((struct content){KEPT, NOW}));
+    ASKS_AT_LEVEL(CALL(strangers_set, T("bob"), COLUMBA_CONTACT_BLOCKED), CONTACT_SET, contact_set,
+                  S("bob"), S(""), CONTACT_BLOCKED);
+    ASKS_AT_LEVEL(
+        CALL(members_set_role, GIVEN(members_change, IN_GARDEN, TWO, .role = COLUMBA_ROLE_ADMIN)),
+        MEMBERS_CHANGE, members_change, GARDEN, BOTH, .kind = ACT_ROLE, .role = COLUMBA_ROLE_ADMIN);
+    ASKS_AT_LEVEL(
+        CALL(conversation_create, GIVEN(conversation_new, .name = T("garden"), .by = T("ann"))),
+        CONVERSATION_CREATE, conversation_create, .name = S("garden"), .by = S("ann"));
+    ASKS_AT_LEVEL(
+        CALL(history_import, T("garden"),
+             GIVEN(import_message, .id = OLD, .from = T("alice"),
+                   .envelope = GIVEN(envelope, .reply_to = NEW, .lifetime_s = 5)),
+             1),
+        HISTORY_IMPORT, history_import, GARDEN, .row_count = 1,
+        .rows = LIST(
+            struct message_history_row,
+            {.message = id_from(OLD),
+             .content = content_of((struct content){
+                 .type = 1, .created_at_ms = 5000, .reply_to = id_from(NEW), .lifetime_s = 5})}));
+    /* The level of a call goes before that of its client. */
+    ASKS(columba_conversation_get(client, "garden",
+                                  GIVEN(call, .consistency = COLUMBA_CONSISTENCY_ONE)),
+         CONVERSATION_GET, conversation_get, GARDEN, .consistency = CONSISTENCY_ONE);
+    ASKS(columba_conversation_get(client, "garden", GIVEN(call, .timeout_ms = 60000)),
+         CONVERSATION_GET, conversation_get, GARDEN, .consistency = level ? 0 : CONSISTENCY_TWO);
 }
 
 static void a_node_is_asked_all_that_was_given_and_nothing_else(void **state)
@@ -338,6 +409,8 @@ static void a_node_is_asked_all_that_was_given_and_nothing_else(void **state)
         users_ask();
         values_and_rows_ask(false);
         values_and_rows_ask(true);
+        open_ranges_and_whole_rows_ask();
+        later_steps_and_other_kinds_ask();
     }
     end();
 }
@@ -364,7 +437,15 @@ static int nothing_was_asked(void **state)
     return (int)asked;
 }
 
-#define REFUSED(call, CODE, words) ends(call, COLUMBA_ERROR_##CODE, words)
+/* So that a program that waits for its descriptor hears of it. */
+static struct columba_future *woken(struct columba_future *future)
+{
+    assert_true(client->is_woken);
+    return future;
+}
+
+#define REFUSED(call, CODE, words)                                                                 \
+    ends((columba_dispatch(client, 0), woken(call)), COLUMBA_ERROR_##CODE, words)
 #define NO(what, call) REFUSED(call, INVALID, "the name of the " what " is missing")
 /* All is wrong at first, and is put right one by one: the first mistake is the one that is told. */
 #define THEN(mended, CODE, words) ((mended), REFUSED(ATTEMPT, CODE, words))
@@ -502,7 +583,7 @@ static void the_first_mistake_about_a_conversation_or_user_is_told(void **state)
     REFUSED(columba_connect(client, GIVEN(call, .size = 1)), INVALID, "does not know");
     REFUSED(columba_connect(client, GIVEN(call, .consistency = (int)CONSISTENCY_SERIAL)), INVALID,
             "there is no consistency level 8");
-    REFUSED(columba_connect(NULL, NULL), INVALID, "there is no client");
+    ends(columba_connect(NULL, NULL), COLUMBA_ERROR_INVALID, "there is no client");
 }
 
 static void an_import_is_counted_as_the_header_says(void **state)
@@ -552,7 +633,7 @@ static void the_first_mistake_about_a_row_is_told(void **state)
     struct columba_row_column two[] = {
         {.name = "b"}, {.value_bytes = 65537, .rule = COLUMBA_RULE_SET, .reserved = {0, 1}}};
     struct columba_row_write write = {
-        .column_count = 2, .replaces = true, .for_good = true, .stamp = 7};
+        .column_count = 2, .replaces = true, .for_good = true, .stamp = LARGE(7)};
     struct columba_row_condition condition = {.presence = 3, .has_count = 3, .lacks_count = 4};
 #define ATTEMPT CALL(row_delete_if, &write, &condition)
     NO("table", ATTEMPT);
@@ -589,12 +670,117 @@ static void the_first_mistake_about_a_row_is_told(void **state)
     THEN(range.columns = names, INVALID, "65 names of columns: 64 can be asked for at once");
     THEN_NO(range.column_count = 64, "column");
 #undef ATTEMPT
-    REFUSED(CALL(row_get, GIVEN(row_read, 0, "t", "p", 1, .column_count = 1)), INVALID,
+    REFUSED(CALL(row_get, GIVEN(row_read, .table = "t", "p", 1, .column_count = 1)), INVALID,
             "the row's key has no bytes");
     REFUSED(CALL(row_delete_range, GIVEN(row_range, 0, "t", "p", 1, .from = "b", 1, "a", 1)),
             INVALID, "ends before it begins");
     NO("value", CALL(cas_read, NULL));
     NO("value", CALL(cas, GIVEN(cas_change, .value_bytes = 1)));
+}
+
+static void a_limit_is_told_with_its_numbers(void **state)
+{
+    (void)state;
+    const char *const *const many = LIST(char *const, [16] = "a");
+    REFUSED(CALL(devices, letters(513)), TOO_LARGE, "the name of the user has more than 512 bytes");
+    REFUSED(CALL(admin, NULL, "say", many, 17), INVALID, "a command takes at most 16 arguments");
+    REFUSED(CALL(admin, NULL, "say", LIST(char *const, letters(2047), letters(2047)), 2), TOO_LARGE,
+            "the command's arguments are too long");
+    REFUSED(CALL(admin, NULL, NULL, many, 0), INVALID,
+            "the command, or its arguments, are missing");
+    REFUSED(CALL(device_set_push, "bob", "pad", letters(1025)), TOO_LARGE,
+            "the token has 1025 bytes, and may have 1024");
+    REFUSED(CALL(cas, GIVEN(cas_change, .name = "n", .value_bytes = 99999)), TOO_LARGE,
+            "the value has 99999 bytes, and may have 65536");
+    REFUSED(CALL(cas, GIVEN(cas_change, .name = "n", .value_bytes = 3)), INVALID,
+            "a value of 3 bytes is NULL");
+    REFUSED(CALL(members, GIVEN(members_read, IN_GARDEN, .limit = 1001)), TOO_LARGE,
+            "a page has at most 1000 members");
+    REFUSED(CALL(members_add, GIVEN(members_change, IN_GARDEN, .member_count = SIZE_MAX)),
+            TOO_LARGE, "at most 100000 members at a time");
+    REFUSED(CALL(members_remove, GIVEN(members_change, IN_GARDEN, .role = (enum columba_role) - 1)),
+            INVALID, "there is no role -1");
+    REFUSED(CALL(inbox, GIVEN(inbox_read, .user = "bob", .limit = 1001)), TOO_LARGE,
+            "has at most 1000 conversations");
+    REFUSED(CALL(inbox, GIVEN(inbox_read, .user = "bob", .list = (enum columba_inbox_list) - 1)),
+            INVALID, "no such list");
+    REFUSED(CALL(inbox, GIVEN(inbox_read, .user = "bob", .cursor = GIVEN(inbox_cursor, {1}))),
+            INVALID, "the cursor is none that a page of this user's list gave");
+    REFUSED(
+        CALL(history, GIVEN(history_read, IN_GARDEN, .only_pinned = true, .oldest_first = true)),
+        INVALID, "pinned messages come newest first");
+    REFUSED(CALL(mark_delivered, "bob", "garden", NULL), INVALID, "up to which message");
+    REFUSED(CALL(edit, GIVEN(message_edit, THERE, .envelope = GIVEN(envelope, .lifetime_s = 1))),
+            INVALID, "nor its lifetime");
+    REFUSED(CALL(edit, GIVEN(message_edit, THERE, .envelope = GIVEN(envelope, .media_bytes = 1))),
+            INVALID, "without its URL");
+    REFUSED(CALL(edit, GIVEN(message_edit, THERE, .body_bytes = 1)), INVALID,
+            "a body of 1 bytes at NULL");
+    REFUSED(CALL(pin, GIVEN(message_pin, .from = "bob", IN_GARDEN, .message = {{1}})), INVALID,
+            "which message?");
+    REFUSED(CALL(pin, GIVEN(message_pin, THERE, .change = GIVEN(id, {0}))), INVALID,
+            "the change's id");
+    REFUSED(CALL(history_import, "garden", GIVEN(import_message, .id = {{1}}, .from = "bob"), 1),
+            INVALID, "no UUID");
+    REFUSED(CALL(members_add, GIVEN(members_change, IN_GARDEN, .member_count = 1)), INVALID,
+            "1 members at NULL");
+    NO("member",
+       CALL(members_add, GIVEN(members_change, IN_GARDEN, .members = LIST(char *const, "bob", NULL),
+                               .member_count = 2)));
+    NO("user",
+       CALL(inbox_import, LIST(struct columba_import_inbox, {"bob", IN_GARDEN}, {IN_GARDEN}), 2));
+    NO("user", CALL(mark_delivered, NULL, "garden", NULL));
+    NO("user", CALL(contact_set, NULL, "eve", COLUMBA_CONTACT_ASKS));
+    NO("device", CALL(device_unlink, "bob", NULL));
+    NO("conversation", CALL(typing, "bob", NULL));
+    REFUSED(CALL(send, NULL), INVALID, "the call's arguments are missing (NULL)");
+}
+
+static void what_is_wrong_with_a_column_or_a_range_is_named(void **state)
+{
+    (void)state;
+#define PUTS(...)                                                                                  \
+    CALL(row_put,                                                                                  \
+         GIVEN(row_write, .table = "t", "p", 1, "r", 1, GIVEN(row_column, "c", __VA_ARGS__), 1))
+#define SOME_ROWS(...) GIVEN(row_range, 0, "t", "p", 1, __VA_ARGS__)
+    REFUSED(PUTS(.lifetime_s = UINT32_MAX), INVALID,
+            "column c has a lifetime of more than ten years");
+    REFUSED(PUTS(.value_bytes = 1), INVALID, "column c has a value at NULL");
+    REFUSED(PUTS(.rule = (enum columba_rule) - 1), INVALID,
+            "column c has a rule that there is not");
+    REFUSED(PUTS(.rule = COLUMBA_RULE_SET + 1), INVALID, "column c has a rule that there is not");
+    REFUSED(PUTS(.rule = COLUMBA_RULE_GREATEST, .lifetime_s = 1), INVALID,
+            "column c cannot expire");
+    REFUSED(CALL(row_delete, GIVEN(row_write, .table = "t", "p", 1, "r", 1,
+                                   GIVEN(row_column, "c", .rule = COLUMBA_RULE_GREATEST), 1)),
+            INVALID, "column c stays by its rule");
+    struct columba_row_column three[] = {{.name = "a"}, {.name = "b"}, {.name = "b"}};
+    struct columba_row_write write = {0, "t", "p", 1, "r", 1, .for_good = true};
+#define ATTEMPT CALL(row_put, &write)
+    REFUSED(ATTEMPT, INVALID, "for good as a whole");
+    THEN(write.for_good = false, INVALID, "there are no columns to put");
+    THEN(write.column_count = 1, INVALID, "1 columns at NULL");
+    THEN((write.columns = three, write.column_count = 3), INVALID, "column b is given twice");
+    three[0].value = three[1].value = letters(three[0].value_bytes = three[1].value_bytes = 65536);
+    THEN(write.column_count = 2, TOO_LARGE, " bytes, and a row may have 131072");
+#undef ATTEMPT
+    write.column_count = 1;
+    REFUSED(
+        CALL(row_put_if, &write, GIVEN(row_condition, .presence = (enum columba_row_presence) - 1)),
+        INVALID, "a presence that there is not");
+    REFUSED(CALL(row_get, GIVEN(row_read, .table = "t", "p", 1, letters(201), 201)), TOO_LARGE,
+            "the row's key has 201 bytes, and may have 200");
+    REFUSED(CALL(row_scan,
+                 SOME_ROWS(.columns = LIST(char *const, "a", letters(65)), .column_count = 2)),
+            TOO_LARGE, "the name of a column has at most 64 bytes");
+    REFUSED(CALL(row_scan, SOME_ROWS(.to = "b", 1, .cursor = "c", 1, .backwards = true)), INVALID,
+            "outside of the range");
+    REFUSED(CALL(row_delete_range, SOME_ROWS(.from_bytes = 1)), INVALID,
+            "a bound is NULL, but has a length");
+    REFUSED(CALL(row_delete_range, SOME_ROWS(.to_bytes = 1)), INVALID,
+            "a bound is NULL, but has a length");
+    REFUSED(CALL(row_delete_range, SOME_ROWS(.column_count = 1)), INVALID,
+            "a range is removed as a whole");
 }
 
 int test_library_requests(void)
@@ -606,6 +792,8 @@ int test_library_requests(void)
         REFUSALS(the_first_mistake_about_a_conversation_or_user_is_told),
         REFUSALS(an_import_is_counted_as_the_header_says),
         REFUSALS(the_first_mistake_about_a_row_is_told),
+        REFUSALS(a_limit_is_told_with_its_numbers),
+        REFUSALS(what_is_wrong_with_a_column_or_a_range_is_named),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

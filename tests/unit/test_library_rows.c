@@ -106,10 +106,11 @@ static bool operation_note(struct fake_node *its, const struct message *request,
         return false;
     }
     operations[operation_count++ % 2] = request->register_change.operation;
-    *answer = (struct message){
-        .type = MESSAGE_REGISTER_STATE,
-        .register_state = {
-            .revision = 7, .is_set = true, .value = slice_of_text("me"), .was_changed = true}};
+    *answer = (struct message){.type = MESSAGE_REGISTER_STATE,
+                               .register_state = {.revision = LARGE(7),
+                                                  .is_set = true,
+                                                  .value = slice_of_text("me"),
+                                                  .was_changed = true}};
     return true;
 }
 
@@ -125,7 +126,7 @@ static void two_who_want_the_same_value_are_two(void **state)
     struct columba_future *second = columba_cas(client, &change, NULL);
     done(second);
     const struct columba_cas_value *state_now = columba_future_cas(second);
-    assert_int_equal(state_now->revision, 7);
+    assert_int_equal(state_now->revision, LARGE(7));
     assert_int_equal(state_now->value_bytes, 2);
     assert_memory_equal(state_now->value, "me", 2);
     assert_true(state_now->was_changed);
@@ -475,11 +476,11 @@ static void an_empty_value_is_set_and_only_null_removes(void **state)
     answer_with(MESSAGE_REGISTER_CHANGE, (struct message){.type = MESSAGE_REGISTER_STATE});
     for (size_t i = 0; i < 2; i++) {
         const struct columba_cas_change change = {
-            .name = "leader", .revision = 7, .value = values[i]};
+            .name = "leader", .revision = LARGE(7), .value = values[i]};
         assert_int_equal(finish(columba_cas(client, &change, NULL)), COLUMBA_ERROR_OK);
         const struct message asked = last_asked(MESSAGE_REGISTER_CHANGE);
         assert_int_equal(asked.register_change.is_removal, values[i] == NULL);
-        assert_int_equal(asked.register_change.revision, 7);
+        assert_int_equal(asked.register_change.revision, LARGE(7));
     }
     end();
 }
@@ -490,7 +491,7 @@ static void rows_and_values_are_told_as_the_node_has_them(void **state)
     const struct columba_row_range all = {.table = "t", .partition = "p", .partition_bytes = 1};
     uint8_t bytes[64];
     struct writer writer = writer_of(bytes, sizeof(bytes));
-    wide_column_write(&writer, &(struct wide_column){WIDE_ELEMENT, false, 7, 8,
+    wide_column_write(&writer, &(struct wide_column){WIDE_ELEMENT, false, LARGE(7), LARGE(8),
                                                      slice_of_text("tags"), slice_of_text("vip")});
     const struct message_wide_row row = {slice_of_text("home"), writer_done(&writer)};
     begin(FAKE_WELL, NULL);
@@ -506,7 +507,7 @@ static void rows_and_values_are_told_as_the_node_has_them(void **state)
         assert_true(!strcmp(page->rows->row, "home") && page->rows->row_bytes == 4);
         assert_true(page->rows->column_count == 1 && it->rule == COLUMBA_RULE_SET &&
                     !strcmp(it->name, "tags") && !strcmp(it->value, "vip") &&
-                    it->value_bytes == 3 && it->stamp == 7 && it->expires_at_ms == 8);
+                    it->value_bytes == 3 && it->stamp == LARGE(7) && it->expires_at_ms == LARGE(8));
         columba_future_destroy(future);
     }
     for (unsigned is_set = 0; is_set < 2; is_set++) {
@@ -516,6 +517,97 @@ static void rows_and_values_are_told_as_the_node_has_them(void **state)
         assert_int_equal(columba_future_cas(future)->value != NULL, is_set);
         columba_future_destroy(future);
     }
+    end();
+}
+
+static void each_row_of_a_page_has_all_its_own_columns_whatever_their_bytes(void **state)
+{
+    (void)state;
+    static uint8_t bytes[3][16384];
+    struct message_wide_row rows[3];
+    char name[8];
+    for (unsigned i = 0; i < 3; i++) {
+        struct writer writer = writer_of(bytes[i], sizeof(bytes[i]));
+        for (unsigned k = 0; k <= 150 * i; k++) {
+            snprintf(name, sizeof(name), "%03u", k);
+            wide_column_write(&writer,
+                              &(struct wide_column){WIDE_LAST, false, 1 + k, 0, slice_of_text(name),
+                                                    slice_of("\0v\0w", k % 5)});
+        }
+        rows[i] = (struct message_wide_row){slice_of("\0k\0", 1 + i), writer_done(&writer)};
+    }
+    begin(FAKE_WELL, NULL);
+    answer_with(MESSAGE_WIDE_READ,
+                (struct message){.type = MESSAGE_WIDE_PAGE,
+                                 .wide_page = {rows, 3, true, .next = slice_of("\0k\0l", 4)}});
+    struct columba_future *future = done(
+        columba_row_scan(client, &OF(columba_row_range, 0, "t", "p", .partition_bytes = 1), NULL));
+    const struct columba_row_page *page = columba_future_rows(future);
+    assert_true(page->row_count == 3 && !page->was_changed && page->next_bytes == 4 &&
+                memcmp(page->next, "\0k\0l", 5) == 0);
+    for (unsigned i = 0; i < 3; i++) {
+        const struct columba_row *row = &page->rows[i];
+        assert_true(slice_equal(slice_of(row->row, row->row_bytes), rows[i].key) &&
+                    row->column_count == 150 * i + 1);
+        for (unsigned k = 0; k <= 150 * i; k++) {
+            const struct columba_row_column *it = &row->columns[k];
+            assert_true(
+                strtoul(it->name, NULL, 10) == k && it->stamp == 1 + k &&
+                slice_equal(slice_of(it->value, it->value_bytes), slice_of("\0v\0w", k % 5)));
+        }
+    }
+    columba_future_destroy(future);
+    end();
+}
+
+static void the_longest_names_and_keys_count_up_to_their_last_byte(void **state)
+{
+    (void)state;
+    static char key[COLUMBA_ROW_PARTITION_MAX_BYTES];
+    const char *longest = letters(COLUMBA_NAME_MAX_BYTES), *names[COLUMBA_ROW_NAMES_MAX];
+    struct id places[2];
+    for (size_t i = 0; i < COLUMBA_ROW_NAMES_MAX; i++) {
+        names[i] = longest + COLUMBA_NAME_MAX_BYTES - COLUMBA_ROW_COLUMN_NAME_MAX_BYTES;
+    }
+    begin(FAKE_WELL, NULL);
+    answer_with(MESSAGE_WIDE_READ, (struct message){.type = MESSAGE_WIDE_PAGE});
+    for (size_t i = 0; i < 2; i++) {
+        key[sizeof(key) - 1]++;
+        const struct columba_row_read read = {0,
+                                              longest,
+                                              key,
+                                              sizeof(key),
+                                              key,
+                                              COLUMBA_ROW_KEY_MAX_BYTES,
+                                              .columns = names,
+                                              .column_count = COLUMBA_ROW_NAMES_MAX};
+        ends(columba_row_get(client, &read, NULL), COLUMBA_ERROR_OK, "");
+        const struct message_wide_read asked = last_asked(MESSAGE_WIDE_READ).wide_read;
+        assert_int_equal(asked.names.size, COLUMBA_ROW_NAMES_MAX * (1 + strlen(names[0])));
+        places[i] = asked.partition;
+    }
+    assert_false(id_equal(&places[0], &places[1]));
+    assert_int_equal(put_column(&OF(columba_row_column, names[0], key,
+                                    COLUMBA_ROW_ELEMENT_MAX_BYTES, .rule = COLUMBA_RULE_SET)),
+                     COLUMBA_ERROR_OK);
+    end();
+}
+
+/* The device's own clock may be wrong by years. */
+static void no_stamp_is_made_before_a_node_has_told_the_time(void **state)
+{
+    (void)state;
+    const struct columba_row_write write = a_write();
+    const struct columba_row_range all = {.table = "t", .partition = "p", .partition_bytes = 1};
+    begin_unconnected(FAKE_WELL, NULL);
+    answer_with(MESSAGE_WIDE_CLEAR, (struct message){.type = MESSAGE_WIDE_PAGE});
+    struct columba_future *put = columba_row_put(client, &write, NULL);
+    struct columba_future *removed = columba_row_delete_range(client, &all, NULL);
+    assert_true(columba_future_stamp(put) == 0 && columba_future_stamp(removed) == 0);
+    assert_true(columba_future_stamp(done(put)) < columba_future_stamp(done(removed)));
+    assert_true((columba_future_stamp(put) >> 16) + 600000 > fake_unix_ms());
+    columba_future_destroy(put);
+    columba_future_destroy(removed);
     end();
 }
 
@@ -536,6 +628,9 @@ int main(void)
         cmocka_unit_test(a_value_is_unsure_only_where_an_answer_was_lost),
         cmocka_unit_test(an_empty_value_is_set_and_only_null_removes),
         cmocka_unit_test(rows_and_values_are_told_as_the_node_has_them),
+        cmocka_unit_test(each_row_of_a_page_has_all_its_own_columns_whatever_their_bytes),
+        cmocka_unit_test(the_longest_names_and_keys_count_up_to_their_last_byte),
+        cmocka_unit_test(no_stamp_is_made_before_a_node_has_told_the_time),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -154,9 +154,9 @@ static void a_token_gives_its_users_identity_once(void **state)
     device = client_with(token);
     ends(columba_token_use(device, "ada", &patient), COLUMBA_ERROR_NOT_FOUND, "nothing lies ready");
     columba_client_destroy(device);
-    wish.minutes = 3;
+    wish.minutes = 100000;
     identity_take(columba_token(service, &wish, &patient), token);
-    assert_int_equal(valid_minutes(token), 3);
+    assert_int_equal(valid_minutes(token), 100000);
 
     wish.issuer = identity;
     ends(columba_token(service, &wish, &patient), COLUMBA_ERROR_INVALID, "the issuer is none");

@@ -62,7 +62,8 @@ static bool sync_script(struct fake_node *its, const struct message *request,
         const struct id bob = id_of_name(ID_USER, slice_of_text("bob"));
         *answer = (struct message){
             .type = MESSAGE_PRESENCE,
-            .presence = {.seen_ms = 77, .is_online = id_equal(&request->presence_read.user, &bob)}};
+            .presence = {.seen_ms = LARGE(77),
+                         .is_online = id_equal(&request->presence_read.user, &bob)}};
         return true;
     }
     if (request->type == MESSAGE_HISTORY_READ && failing_reads > 0) {
@@ -245,15 +246,15 @@ static void a_gap_comes_first_and_once(void **state)
                                                 told(HAPPENED_MESSAGE, 1, 2)};
     const struct message_sync_events answers[] = {
         {POSITION(5), .events = events, .event_count = 1, .rows = rows, .row_count = 1,
-         .has_gap = true, .gap_since_ms = 1234},
+         .has_gap = true, .gap_since_ms = LARGE(1234)},
         {POSITION(6), .events = events + 1, .event_count = 1, .rows = rows, .row_count = 2,
-         .has_gap = true, .gap_since_ms = 1234, .is_complete = true}};
+         .has_gap = true, .gap_since_ms = LARGE(1234), .is_complete = true}};
     struct columba_future *future;
     open_with(answers, 2);
     const struct columba_session_page *page = page_next(&future);
     assert_int_equal(page->count, 2);
     assert_int_equal(page->events[0].type, COLUMBA_SESSION_GAP);
-    assert_int_equal(page->events[0].at_ms, 1234);
+    assert_int_equal(page->events[0].at_ms, LARGE(1234));
     assert_int_equal(page->events[1].type, COLUMBA_SESSION_MESSAGE);
     assert_false(page->is_complete);
     columba_future_destroy(future);
@@ -359,7 +360,7 @@ static void who_is_watched_comes_and_goes(void **state)
     assert_int_equal(page->count, 1);
     assert_int_equal(page->events[0].type, COLUMBA_SESSION_OFFLINE);
     assert_string_equal(page->events[0].by, "alice");
-    assert_int_equal(page->events[0].at_ms, 77);
+    assert_int_equal(page->events[0].at_ms, LARGE(77));
     columba_future_destroy(future);
     assert_int_equal(columba_session_watch(session, "bob"), COLUMBA_ERROR_OK);
     page = page_next(&future);
@@ -577,6 +578,154 @@ static void only_a_message_of_somebody_else_is_marked_as_delivered(void **state)
     close_all();
 }
 
+static void a_cursor_has_all_places_of_its_page_for_the_next_session(void **state)
+{
+    (void)state;
+    static const struct message_position positions[] = {
+        {.host = {{1}}, .incarnation = LARGE(2), .sequence = LARGE(3), .skip = 70000},
+        {.host = {{4}}, .incarnation = 5, .sequence = 6, .channel = {{7}}}};
+    const struct message_sync_events answers[] = {{POSITION(5)},
+                                                  {.positions = positions, .position_count = 2}};
+    char user[] = "bob", device[] = "phone";
+    struct columba_future *future;
+    open_with(answers, 2);
+    page_next(&future);
+    const uint64_t number = session_number;
+    columba_future_destroy(future);
+    const struct columba_session_page *page = page_next(&future);
+    assert_int_equal(session_number, number);
+    columba_session_destroy(session);
+    session = columba_session_open(client,
+                                   &OF(columba_session_new, .user = user, .device = device,
+                                       .cursor = page->cursor, .cursor_bytes = page->cursor_bytes),
+                                   NULL);
+    user[0] = device[0] = '#';
+    columba_future_destroy(future);
+    ends(columba_session_close(session, NULL), COLUMBA_ERROR_OK, "");
+    const struct message_sync sync = last_asked(MESSAGE_SYNC).sync;
+    assert_true(sync.is_last && sync.has_cursor && sync.position_count == 2);
+    for (size_t i = 0; i < 2; i++) {
+        const struct message_position *it = &sync.positions[i], *its = &positions[i];
+        assert_true(id_equal(&it->host, &its->host) && it->incarnation == its->incarnation &&
+                    it->sequence == its->sequence && it->skip == its->skip &&
+                    id_equal(&it->channel, &its->channel));
+    }
+    close_all();
+}
+
+static void why_a_session_is_not_opened_or_has_ended_is_said(void **state)
+{
+    (void)state;
+    const struct {
+        struct columba_session_new open;
+        const char *text;
+    } cases[] = {{{.device = "phone"}, "the name of the user is missing"},
+                 {{.user = letters(513), .device = "phone"}, "the name of the user is too long"},
+                 {{.user = "bob", .device = ""}, "the name of the device is missing"},
+                 {{.user = "bob", .device = "phone", .cursor = "?", .cursor_bytes = 1},
+                  "the cursor is none that a session of this device gave"}};
+    struct columba_error_info error;
+    open_with(NULL, 0);
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        assert_true(!columba_session_open(client, &cases[i].open, &error) &&
+                    error.code == COLUMBA_ERROR_INVALID);
+        assert_string_equal(error.text, cases[i].text);
+    }
+    assert_int_equal(columba_session_watch(session, "a\n"), COLUMBA_ERROR_INVALID);
+    refused_as = COLUMBA_ERROR_DISPLACED;
+    refused_up_to = UINT64_MAX;
+    struct columba_future *future = columba_session_next(session, NULL);
+    while (list_is_empty(&client->alarms) && !columba_future_is_done(future)) {
+        columba_dispatch(client, -1);
+    }
+    ends(columba_session_close(session, NULL), COLUMBA_ERROR_INVALID, "being asked already");
+    columba_session_destroy(session);
+    session = NULL;
+    refused_up_to = 0;
+    assert_true(list_is_empty(&client->alarms));
+    ends(future, COLUMBA_ERROR_CANCELLED, "the session was destroyed");
+    close_all();
+}
+
+static void a_page_has_everything_at_once_each_with_what_was_looked_up_for_it(void **state)
+{
+    (void)state;
+    messages_make();
+    const struct id yard = id_from(columba_conversation_id("yard"));
+    const struct change_record pin = {CHANGE_PIN, messages[0], slice_of_text("ann")};
+    change_record_encode(&pin, record);
+    struct message_sync_event events[] = {
+        told(HAPPENED_MESSAGE, 1, 0), told(HAPPENED_CHANGE, 3, 0),  told(HAPPENED_MESSAGE, 2, 0),
+        told(HAPPENED_MESSAGE, 3, 4), told(HAPPENED_MESSAGE, 3, 4), told(HAPPENED_CHANGE, 2, 0)};
+    events[1].record = slice_of(record, change_record_size(&pin));
+    events[2].conversation = yard;
+    events[5].record = slice_of_text("?");
+    const struct message_sync_events answers[] = {{POSITION(5), .events = events, .event_count = 6,
+                                                   .rows = rows, .row_count = 4, .has_gap = true,
+                                                   .has_unfollowed = true}};
+    static const struct {
+        enum columba_session_event_type type;
+        const char *name, *by, *body;
+    } expected[] = {{COLUMBA_SESSION_GAP, "", "", ""},
+                    {COLUMBA_SESSION_UNFOLLOWED, "", "", ""},
+                    {COLUMBA_SESSION_PINNED, "a garden", "ann", "text 0"},
+                    {COLUMBA_SESSION_MESSAGE, "yard", "", "text 2"},
+                    {COLUMBA_SESSION_MESSAGE, "a garden", "", "text 3"},
+                    {COLUMBA_SESSION_OTHER, "a garden", "", ""},
+                    {COLUMBA_SESSION_OFFLINE, "", "eve", ""},
+                    {COLUMBA_SESSION_ONLINE, "", "bob", ""}};
+    struct columba_future *future;
+    open_with(answers, 1);
+    strcpy(node->inbox_names[node->inbox_count++], "yard");
+    fake_tell(node, &garden, &messages[0], rows[0].content); /* the one behind it is gone */
+    fake_tell(node, &yard, &messages[2], rows[2].content);
+    columba_session_watch(session, "eve");
+    columba_session_watch(session, "bob");
+    const struct columba_session_page *page = page_next(&future);
+    assert_true(page->count == 8 && node->asked[MESSAGE_HISTORY_READ] == 3);
+    assert_int_equal(columba_session_unwatch(session, "eve"), COLUMBA_ERROR_OK);
+    for (size_t i = 0; i < 8; i++) {
+        assert_int_equal(page->events[i].type, expected[i].type);
+        assert_string_equal(page->events[i].name, expected[i].name);
+        assert_string_equal(page->events[i].by, expected[i].by);
+        assert_string_equal(page->events[i].message.body, expected[i].body);
+        assert_int_equal(columba_id_is_zero(&page->events[i].change), i != 2 && i != 5);
+    }
+    assert_memory_equal(&page->events[3].conversation, &yard, ID_BYTES);
+    columba_future_destroy(future);
+    /* What was handed out is delivered when the session ends. */
+    assert_int_equal(node->asked[MESSAGE_MARK_DELIVERED], 0);
+    ends(columba_session_close(session, NULL), COLUMBA_ERROR_OK, "");
+    const struct message_mark_delivered it = last_asked(MESSAGE_MARK_DELIVERED).mark_delivered;
+    assert_true(it.mark_count == 2 && slice_equal(it.name, slice_of_text("bob")) &&
+                id_equal(&it.marks[0].up_to, &messages[3]) &&
+                id_equal(&it.marks[1].up_to, &messages[2]) &&
+                id_equal(&it.marks[1].conversation, &yard));
+    close_all();
+}
+
+static void a_change_that_comes_again_is_told_once_and_its_conversation_is_known_by_then(
+    void **state)
+{
+    (void)state;
+    messages_make();
+    const struct message_sync_event events[] = {
+        told(HAPPENED_DELETION, 0, 1), told(HAPPENED_CHANGE, 1, 0), told(HAPPENED_ACT, 2, 0),
+        told(HAPPENED_MESSAGE, 0, 1)};
+    const struct message_sync_events answers[] = {
+        {POSITION(5), .events = events, .event_count = 3, .rows = rows, .row_count = 1},
+        {POSITION(6), .events = events, .event_count = 4, .rows = rows, .row_count = 1}};
+    struct columba_future *future;
+    open_with(answers, 2);
+    assert_int_equal(page_next(&future)->count, 3);
+    columba_future_destroy(future);
+    node->asked[MESSAGE_CONVERSATION_GET] = 0;
+    assert_int_equal(page_next(&future)->count, 1);
+    assert_int_equal(node->asked[MESSAGE_CONVERSATION_GET], 0);
+    columba_future_destroy(future);
+    close_all();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -599,6 +748,11 @@ int main(void)
         cmocka_unit_test(so_many_are_watched_and_none_is_dropped_while_a_page_is_under_way),
         cmocka_unit_test(nodes_hear_whether_a_device_has_a_cursor_and_when_it_goes),
         cmocka_unit_test(only_a_message_of_somebody_else_is_marked_as_delivered),
+        cmocka_unit_test(a_cursor_has_all_places_of_its_page_for_the_next_session),
+        cmocka_unit_test(why_a_session_is_not_opened_or_has_ended_is_said),
+        cmocka_unit_test(a_page_has_everything_at_once_each_with_what_was_looked_up_for_it),
+        cmocka_unit_test(
+            a_change_that_comes_again_is_told_once_and_its_conversation_is_known_by_then),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

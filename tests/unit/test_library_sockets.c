@@ -162,6 +162,7 @@ static void options_come_to_where_they_count(void **state)
                 configured.requests_max == 5);
     assert_true(configured.is_administrator && configured.seed != seed);
     assert_int_equal(client->consistency, COLUMBA_CONSISTENCY_ALL);
+    assert_true(configured.contact_count == 3 && error.text[0] == '\0' && !error.retryable);
     for (unsigned i = 0; i < 3; i++) {
         const char host[] = {':', ':', (char)('1' + i)};
         assert_true(slice_equal(configured.contacts[i].host, slice_of(host, 3)));
@@ -202,6 +203,7 @@ static void the_identity_of_the_surroundings_counts_and_nobody_has_a_key_of_his_
         assert_int_equal(library_cluster_key(client).size, is_set * SIGNING_PUBLIC_BYTES);
         columba_client_destroy(client);
         assert_int_equal(columba_options_set_identity_file(options, path), COLUMBA_ERROR_OK);
+        setenv("COLUMBA_IDENTITY", "/the options go first", 1);
     }
     unsetenv("COLUMBA_IDENTITY");
     unlink(path);
@@ -231,6 +233,7 @@ static void without_descriptors_or_memory_nothing_is_opened(void **state)
     const struct columba_client *none = columba_client_create(options, &error);
     setrlimit(RLIMIT_NOFILE, &limit);
     assert_true(none == NULL && error.code == COLUMBA_ERROR_IO);
+    assert_non_null(strstr(error.text, strerror(EMFILE)));
     for (unsigned failing = 1; session == NULL; failing++) {
         failing_allocation = failing;
         error.code = COLUMBA_ERROR_INTERNAL;
@@ -241,6 +244,7 @@ static void without_descriptors_or_memory_nothing_is_opened(void **state)
     }
     failing_allocation = 1;
     assert_int_equal(columba_session_watch(session, "bob"), COLUMBA_ERROR_NO_MEMORY);
+    assert_int_equal(columba_session_unwatch(session, "bob"), COLUMBA_ERROR_NOT_FOUND);
     columba_session_destroy(session);
     columba_client_destroy(client);
     columba_options_destroy(options);
@@ -323,6 +327,7 @@ static void a_connection_sends_at_once_and_notices_a_peer_that_is_gone(void **st
     const int own[] = {client->sockets[0]->fd, client->epoll_fd, client->timer_fd, client->wake_fd};
     for (size_t i = 0; i < sizeof(own) / sizeof(own[0]); i++) {
         assert_int_equal(fcntl(own[i], F_GETFD), FD_CLOEXEC);
+        assert_true(own[i] == client->epoll_fd || (fcntl(own[i], F_GETFL) & O_NONBLOCK) != 0);
     }
     signal(SIGPIPE, SIG_DFL);
     shutdown(own[0], SHUT_WR);
@@ -341,6 +346,7 @@ static void what_does_not_fit_a_socket_leaves_later_and_a_broken_one_is_given_up
         assert_int_equal(finish(columba_ping(client, NULL, NULL)), COLUMBA_ERROR_OK);
         assert_string_equal(down_for(), errors[i] == EPIPE ? strerror(EPIPE) : "");
         assert_true(errors[i] == EPIPE || node->asked[MESSAGE_PING] == i + 1);
+        assert_false(client->sockets[0]->wants_write); /* or the program would never sleep */
     }
     end();
 }
@@ -441,7 +447,11 @@ static void a_buffer_uses_the_room_it_has_before_it_grows(void **state)
     assert_int_equal(buffer.begin, 4);
     assert_true(socket_buffer_reserve(&buffer, SOCKET_CHUNK_BYTES - 2));
     assert_true(buffer.capacity == SOCKET_CHUNK_BYTES && socket_buffer_size(&buffer) == 2);
+    assert_true(socket_buffer_reserve(&buffer, 4 * SOCKET_CHUNK_BYTES - 1));
+    assert_int_equal(buffer.capacity, 8 * SOCKET_CHUNK_BYTES);
     assert_memory_equal(buffer.data + buffer.begin, "ef", 2);
+    socket_buffer_take(&buffer, 2);
+    assert_true(buffer.begin == 0 && buffer.end == 0);
     free(buffer.data);
 }
 
