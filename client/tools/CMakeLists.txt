@@ -44,7 +44,8 @@ columba_unit_test(programs LABELS threads
          PkgConfig::SQLITE PkgConfig::QRENCODE ${COLUMBA_FAULTY_CALLS} ${stood_in_for})
 if(COLUMBA_TESTS)
     add_dependencies(test_programs columba_cli columbactl)
-    target_sources(test_programs PRIVATE ${CMAKE_SOURCE_DIR}/tests/unit/test_programs_reading.c)
+    target_sources(test_programs PRIVATE ${CMAKE_SOURCE_DIR}/tests/unit/test_programs_reading.c
+        ${CMAKE_SOURCE_DIR}/tests/unit/test_programs_parts.c)
     set_tests_properties(programs PROPERTIES COST 30
         ENVIRONMENT "COLUMBA_PROGRAM=$<TARGET_FILE:columba_cli>;COLUMBA_BUILD_DIR=${CMAKE_BINARY_DIR};COLUMBA_TRANSCRIPTS=${CMAKE_SOURCE_DIR}/tests/transcripts")
 endif()

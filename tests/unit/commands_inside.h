@@ -45,6 +45,7 @@ int commands_admin_tests(void);
 int commands_logs_tests(void);
 int commands_device_tests(void);
 int commands_reading_tests(void);
+int commands_parts_tests(void);
 int commands_chat_tests(void);
 int commands_words_tests(void);
 int commands_live_tests(void);

@@ -148,6 +148,14 @@ static void a_qr_code_has_the_digits_and_nothing_between_them(void **state)
     }
     qr_code_shown("01234 /:56789", shown, sizeof(shown));
     assert_string_equal(shown, expected);
+    char digits[102];
+    snprintf(digits, sizeof(digits), "%0101d", 11); /* a hundred count */
+    qr_code_shown(digits, expected, sizeof(expected));
+    for (size_t count = 100; count >= 99; count--) {
+        digits[count] = '\0';
+        qr_code_shown(digits, shown, sizeof(shown));
+        assert_int_equal(strcmp(shown, expected) == 0, count == 100);
+    }
     qr_code_shown("no digits", shown, sizeof(shown));
     assert_string_equal(shown, "");
 }
@@ -187,7 +195,7 @@ static void progress_after(long passed_ms, uint64_t done)
 static void progress_is_drawn_ten_times_a_second_and_at_its_end_with_its_rate(void **state)
 {
     (void)state;
-    char shown[512] = "";
+    char shown[1024] = "";
     int reader, writer;
     const int kept = dup(STDERR_FILENO);
     assert_int_equal(openpty(&reader, &writer, NULL, NULL, NULL), 0);
@@ -206,6 +214,12 @@ static void progress_is_drawn_ten_times_a_second_and_at_its_end_with_its_rate(vo
     progress_hide();
     progress_after(10, 3);
     progress_after(10, 40);
+    progress_begin("many", 10000000000);
+    progress_after(1000, 5000000000);
+    struct tool tool = {.program = "p"};
+    tool_say(&tool, "said");
+    tool_clear(&tool);
+    progress_after(1, 0);
     progress_end();
     progress_after(1000, 600);
     dup2(kept, STDERR_FILENO);
@@ -220,6 +234,10 @@ static void progress_is_drawn_ten_times_a_second_and_at_its_end_with_its_rate(vo
                                "\r\033[K\rmore [#                             ] 1/30  100/s\033[K"
                                "\r\033[K\rmore [###                           ] 3/30  100/s\033[K"
                                "\rmore [##############################] 40/30  1000/s\033[K"
+                               "\r\033[K\rmany [###############               ] "
+                               "5000000000/10000000000  5000000000/s\033[K"
+                               "\r\033[Kp: said\r\n"
+                               "\rmany [                              ] 0/10000000000  0/s\033[K"
                                "\r\033[K.");
     assert_true(close(kept) == 0 && close(writer) == 0 && close(reader) == 0);
 }

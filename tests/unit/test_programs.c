@@ -759,5 +759,6 @@ int __wrap_main(void)
         PROGRAM_TEST(pings_are_timed_each_by_itself_and_without_the_connecting),
     };
     return cmocka_run_group_tests(tests, NULL, NULL) + programs_ctl_tests() +
-           programs_pages_tests() + commands_tests() + commands_reading_tests();
+           programs_pages_tests() + commands_tests() + commands_reading_tests() +
+           commands_parts_tests();
 }
