@@ -375,6 +375,14 @@ void screen_press(struct screen *screen, enum screen_key key)
     }
 }
 
+void screen_begin_paste(struct screen *screen)
+{
+    screen->menu = SCREEN_NO_MENU;
+    if (!written(screen)) {
+        end_question(screen);
+    }
+}
+
 void screen_type(struct screen *screen, struct slice text)
 {
     struct draft *draft = written(screen);
@@ -441,8 +449,11 @@ void screen_wheel(struct screen *screen, int row, int column, int lines)
 void screen_click_menu(struct screen *screen, int row, int column)
 {
     if (column < screen_layout(screen).list_columns) {
+        /* First: the whole list may have another one in that row. */
+        struct talk *talk = screen_choose_at(screen, row) ? screen->chosen : NULL;
         screen_list_begin(screen);
-        if (screen_choose_at(screen, row)) {
+        if (talk) {
+            screen->chosen = talk;
             screen_open_menu(screen);
         }
     }
