@@ -100,18 +100,28 @@ if(COLUMBA_TESTS)
 endif()
 # These stand between the library's files, or between it and the system.
 columba_unit_test(library_calls LIBS columba_client LABELS threads
-    SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/test_library_guard.c)
+    SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/test_library_guard.c
+            ${CMAKE_SOURCE_DIR}/tests/unit/test_library_inside.c)
 columba_unit_test(library_sockets LIBS columba_client LABELS threads)
 if(COLUMBA_TESTS)
     target_link_options(test_library_calls PRIVATE
         -Wl,--wrap=client_submit,--wrap=client_received,--wrap=library_monotonic_ms,--wrap=seen_rest
-        -Wl,--wrap=arena_allocate,--wrap=arena_allocate_zero,--wrap=arena_allocate_array)
+        -Wl,--wrap=arena_allocate,--wrap=arena_allocate_zero,--wrap=arena_allocate_array
+        -Wl,--wrap=sodium_memzero,--wrap=mmap,--wrap=madvise)
     target_link_options(test_library_sockets PRIVATE
         -Wl,--wrap=client_create,--wrap=resolver_ask,--wrap=send,--wrap=recv,--wrap=calloc,--wrap=strdup
         -Wl,--wrap=sodium_init,--wrap=sodium_malloc,--wrap=free)
 endif()
 columba_unit_test(http LIBS columba_client LABELS threads)
 columba_unit_test(library_identity LIBS libcolumba columba_trust)
+if(COLUMBA_TESTS)
+    target_link_options(test_http PRIVATE -Wl,--wrap=dlopen,--wrap=dlsym)
+    foreach(noun messages members envelope history futures nodes rows session calls)
+        target_sources(test_library_${noun} PRIVATE ${CMAKE_SOURCE_DIR}/tests/unit/leftovers.c
+            ${CMAKE_SOURCE_DIR}/tests/unit/library_leftovers.c)
+    endforeach()
+    target_sources(test_http PRIVATE ${CMAKE_SOURCE_DIR}/tests/unit/leftovers.c)
+endif()
 if(TARGET columba_shell)
     columba_unit_test(library_sealed LIBS libcolumba columba_shell LABELS threads
         SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/shell_cluster.c

@@ -27,23 +27,30 @@ static inline void answer_with(enum message_type request, struct message answer)
     pthread_mutex_unlock(&node->lock);
 }
 
+static struct arena asked_arena;
+
+static inline void asked_forget(void)
+{
+    arena_clear(&asked_arena);
+}
+
 /* The last request of this type; good until the next call. */
 static inline struct message last_asked(enum message_type type)
 {
-    static struct arena arena;
     struct message found = {0};
     struct frame frame;
-    if (arena.memory == NULL) {
-        arena_init(&arena, memory_system(), DECODE_ARENA_MAX_BYTES);
+    if (asked_arena.memory == NULL) {
+        arena_init(&asked_arena, memory_system(), DECODE_ARENA_MAX_BYTES);
+        atexit(asked_forget);
     }
     pthread_mutex_lock(&node->lock);
     for (size_t at = 0; at < node->heard_bytes; at += FRAME_HEADER_BYTES + frame.payload_bytes) {
         frame_header_decode(node->heard + at, &frame);
         if (frame.type == type) {
-            arena_clear(&arena);
+            arena_clear(&asked_arena);
             codec_decode(frame.type,
                          slice_of(node->heard + at + FRAME_HEADER_BYTES, frame.payload_bytes),
-                         &arena, &found);
+                         &asked_arena, &found);
         }
     }
     pthread_mutex_unlock(&node->lock);
@@ -97,6 +104,7 @@ static inline const char *letters(size_t count)
 #define OF(type, ...) ((struct type){__VA_ARGS__})
 
 int test_library_guard(void);
+int test_library_inside(void);
 int test_library_requests(void);
 
 #endif

@@ -512,6 +512,58 @@ static void a_ring_that_is_no_newer_or_makes_no_sense_leaves_the_known_one(void 
     world_end(&world);
 }
 
+static void a_contact_that_the_ring_does_not_list_counts_as_at_home(void **state)
+{
+    (void)state;
+    struct client_request request = {.message.type = MESSAGE_SEND, .node = CLIENT_NODE_ANY};
+    world_start(&world, 5, 5);
+    world.has_centres = true;
+    world.nodes[0].greeting = world_welcome(&world, 0);
+    world.nodes[0].greeting.welcome.node_count--;
+    for (unsigned i = 0; i < 5; i += 2) {
+        assert_int_equal(world_reach(&world, world_address(i)), COLUMBA_OK);
+    }
+    for (unsigned i = 0; i < 4; i++) {
+        world_do(&world, &request);
+    }
+    assert_true(world.nodes[0].asked == 2 && world.nodes[4].asked == 2);
+    world_end(&world);
+}
+
+static void a_node_that_has_taken_the_address_of_another_gets_its_requests_there(void **state)
+{
+    (void)state;
+    struct message_node listed[2];
+    uint32_t found;
+    start_with_connections(2, 1);
+    struct message_welcome *welcome = &world.nodes[0].greeting.welcome;
+    world.nodes[0].greeting = world_welcome(&world, 0);
+    welcome->nodes = memcpy(listed, welcome->nodes, sizeof(listed));
+    welcome->topology_version++;
+    listed[1].host_id = world_host_id(7);
+    listed[1].name = world_text("new");
+    world_cut(&world, 0);
+    assert_int_equal(world_reach(&world, "node1"), COLUMBA_OK);
+    assert_false(client_node_find(world.client, world_text("node2"), &found));
+    assert_true(client_node_find(world.client, world_text("new"), &found) && found == 1);
+    /* It is one of the cluster, and so is tried until it is there. */
+    world.nodes[1].refuses = true;
+    assert_true(world_reach(&world, "new") == ERR_NO_NODE && world.nodes[1].connects == 3);
+    world_end(&world);
+}
+
+static void no_ring_makes_a_client_remember_ever_more_nodes(void **state)
+{
+    (void)state;
+    start_with_connections(1, 1);
+    assert_null(node_add(world.client, world_text(""), 1));
+    while (node_add(world.client, world_text("host"), 1) != NULL) {
+        assert_true(world.client->node_count < 2 * NODES_ENTRIES_MAX);
+    }
+    assert_true(world.client->node_count >= CLIENT_CONTACTS_MAX + NODES_MAX);
+    world_end(&world);
+}
+
 int test_client_nodes(void)
 {
     const struct CMUnitTest tests[] = {
@@ -536,6 +588,9 @@ int test_client_nodes(void)
         cmocka_unit_test(what_has_no_partition_stays_at_home_too),
         cmocka_unit_test(names_and_partitions_lead_to_their_nodes_also_in_a_newer_ring),
         cmocka_unit_test(a_ring_that_is_no_newer_or_makes_no_sense_leaves_the_known_one),
+        cmocka_unit_test(a_contact_that_the_ring_does_not_list_counts_as_at_home),
+        cmocka_unit_test(a_node_that_has_taken_the_address_of_another_gets_its_requests_there),
+        cmocka_unit_test(no_ring_makes_a_client_remember_ever_more_nodes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -7,6 +7,7 @@
 #include "client/http.h"
 
 #include "client/library.h"
+#include "leftovers.h"
 #include "library_canned.h"
 
 /* In front of the C library's. Where it is not 0, libcurl's time; it hardly moves by itself. */
@@ -371,6 +372,48 @@ static void a_child_that_lets_go_leaves_its_parent_the_request(void **state)
     server_end();
 }
 
+/* Libraries and functions whose names have this in them are not there. */
+static const char *missing = "none is";
+
+void *__real_dlopen(const char *name, int flags);
+void *__wrap_dlopen(const char *name, int flags);
+void *__real_dlsym(void *library, const char *name);
+void *__wrap_dlsym(void *library, const char *name);
+
+/* Whichever of the two this machine has stands in for the other. */
+void *__wrap_dlopen(const char *name, int flags)
+{
+    if (strstr(name, missing) != NULL || strstr("libcurl.so.4 libcurl-gnutls.so.4", name) == NULL) {
+        return NULL;
+    }
+    void *library = __real_dlopen("libcurl.so.4", flags);
+    return library != NULL ? library : __real_dlopen("libcurl-gnutls.so.4", flags);
+}
+
+void *__wrap_dlsym(void *library, const char *name)
+{
+    return strstr(name, missing) != NULL ? NULL : __real_dlsym(library, name);
+}
+
+static void either_libcurl_serves_if_it_is_whole_and_no_authorization_is_left_in_memory(
+    void **state)
+{
+    (void)state;
+    static const char *const names[] = {"libcurl",    "easy_strerror", "info_read",
+                                        "libcurl.so", "gnutls",        "none is"};
+    static const char authorization[] = "Bearer of a secret that is long enough";
+    server_begin();
+    leftovers_secret_add(authorization);
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        missing = names[i];
+        assert_int_equal(made_for("https://a", authorization),
+                         i < 3 ? COLUMBA_ERROR_NOT_SUPPORTED : COLUMBA_ERROR_OK);
+        assert_non_null(strstr(told.text, "(libcurl.so.4): install it"));
+    }
+    assert_int_equal(leftovers_secrets_found(), 0);
+    server_end();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -385,6 +428,8 @@ int main(void)
         cmocka_unit_test(a_request_that_is_given_up_closes_its_connection_and_is_not_told),
         cmocka_unit_test(the_longest_url_and_authorization_leave_whole_and_pieces_count_together),
         cmocka_unit_test(a_child_that_lets_go_leaves_its_parent_the_request),
+        cmocka_unit_test(
+            either_libcurl_serves_if_it_is_whole_and_no_authorization_is_left_in_memory),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -794,5 +794,5 @@ int main(void)
 
     };
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
-    return failed + test_library_guard();
+    return failed + test_library_guard() + test_library_inside();
 }

@@ -404,8 +404,10 @@ static void a_call_of_several_requests_ends_with_the_first_that_fails(void **sta
     world.refusals[MESSAGE_CONVERSATION_CREATE].error = ERR_NOT_ALLOWED;
     ENDS(columba_conversation_create(client, &create, &patient), NOT_ALLOWED);
     assert_int_equal(asked(MESSAGE_CONVERSATION_CREATE), 1);
-    ground.allocations_left = 4 + COUNT(names); /* behind the names: to count them */
-    ENDS(columba_conversation_create(client, &create, NULL), NO_MEMORY);
+    for (unsigned behind = 4; behind <= 5; behind++) { /* the last name, and to count them */
+        ground.allocations_left = behind + COUNT(names);
+        ENDS(columba_conversation_create(client, &create, NULL), NO_MEMORY);
+    }
     world.refusals[MESSAGE_SEND].error = ERR_FORBIDDEN;
     ENDS(columba_send(client, &(struct columba_message_send){.from = "alice", .to_user = "bob"},
                       NULL),
