@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <link.h>
 #include <malloc.h>
+#include <stdarg.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -171,6 +172,29 @@ IN_FRONT int scandir(const char *path, struct dirent ***out_entries,
     const int count = scandirat(AT_FDCWD, path, out_entries, is_wanted, order);
     is_listing = false;
     return count;
+}
+
+/* Texts that the C library makes for its caller, where a program has asked for more to count. */
+IN_FRONT int(asprintf)(char **out_text, const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    is_listing = leftovers_libraries != NULL && counts(__builtin_return_address(0), 0);
+    const int size = vasprintf(out_text, format, arguments);
+    is_listing = false;
+    va_end(arguments);
+    return size;
+}
+
+__typeof__(fclose) _IO_fclose;
+
+/* A stream in memory gives its text the final size here. */
+IN_FRONT int fclose(FILE *stream)
+{
+    is_listing = leftovers_libraries != NULL && counts(__builtin_return_address(0), 0);
+    const int failed = _IO_fclose(stream);
+    is_listing = false;
+    return failed;
 }
 
 #endif

@@ -1,5 +1,6 @@
 /* Requests to an endpoint: what is sent, and what each answer of the server means. */
 #include <fcntl.h>
+#include <sys/epoll.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
@@ -361,8 +362,11 @@ static void a_child_that_lets_go_leaves_its_parent_the_request(void **state)
     }
     assert_true(waitpid(child, &status, 0) == child && status == 0);
     dprintf(fd, "HTTP/1.1 200 So\r\nContent-Length: 0\r\n\r\n");
-    assert_int_equal(poll(&(struct pollfd){.fd = columba_fd(client), .events = POLLIN}, 1, 10000),
-                     1);
+    struct epoll_event event = {0}; /* of its socket, and not of the timer */
+    for (unsigned looks = 0; event.data.ptr != &client->alarms; looks++) {
+        assert_true(looks < 10000 && usleep(1000) == 0);
+        epoll_wait(columba_fd(client), &event, 1, 0);
+    }
     for (unsigned turns = 0; !is_told; turns++) {
         assert_in_range(turns, 0, 100);
         columba_dispatch(client, -1);

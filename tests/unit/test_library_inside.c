@@ -437,7 +437,7 @@ static void marks_that_no_client_could_have_made_are_not_opened(void **state)
     struct columba_future *future = call_begin(client, NULL, call_done_plain);
     assert_true(call_message_fill(future, &row.message, &row, &shown) && shown.reaction_count == 1);
     assert_true(shown.reactions->problem == COLUMBA_ERROR_WRONG_KEY &&
-                (shown.column_count == 0 || shown.columns->problem == COLUMBA_ERROR_WRONG_KEY));
+                (shown.column_count == 1 && shown.columns->problem == COLUMBA_ERROR_WRONG_KEY));
     call_message_vouch(&shown, false);
     assert_false(shown.reactions->is_encrypted || shown.is_encrypted);
     columba_future_destroy(future);

@@ -3,6 +3,7 @@
  */
 #include "commands_world.h"
 
+#include <fcntl.h>
 #include <sqlite3.h>
 #include <sys/stat.h>
 
@@ -441,6 +442,60 @@ static void an_encrypted_message_and_its_changes_are_told_by_the_ids_that_nodes_
           "{`path`:`\\\\xff`,`name`:`file`,`type`:`application/octet-stream`,`bytes`:70000}");
 }
 
+/* Whichever way a command ends: this program fails where memory is left. */
+static void each_option_of_a_device_is_let_go_again(void **state)
+{
+    (void)state;
+    file_add("key", "%064d", 1);
+    ended(command("archive key alice --store-key-file key"), 2, "it has no archive");
+    ended(command("search alice word --in garden --limit 1 --store-key-file key"), 0, "");
+    ended(command("search alice ' ' --store-key-file key"), 2, "no word");
+    ended(command("search bob word"), 2, "nothing is kept here");
+    ended(command("sync bob --secure -d pad --keys keys"), 0, "");
+    ended(command("secure reset bob -d pad --keys keys --format json"), 0, "`linked`:true");
+    ended(command("secure add bob garden alice -d pad --keys keys --format json"), 0,
+          "`members`:[`alice`]");
+    ended(command("history garden --after " SOME_ID " --around " SOME_ID " --at 1"), 2, "INVALID");
+    ended(command("ping --contact a --keyspace k --identity nothing --timeout 1 -n 1"), 2,
+          "--identity: IO");
+    ended(command("send --from alice --to garden x"), 0, "");
+    char garden[COLUMBA_ID_TEXT_BYTES], message[COLUMBA_ID_TEXT_BYTES];
+    const struct columba_id id = columba_conversation_id("garden");
+    columba_id_to_text(&id, garden);
+    snprintf(message, sizeof(message), "%.36s", inside.out);
+    ended(command("fetch %s %s", garden, message), 0, "alice: x\n");
+    ended(command("fetch %s %s --format json", garden, message), 0, "`text`:`x`");
+    static char large[COLUMBA_ROW_VALUE_MAX_BYTES + 2];
+    inside.input = memset(large, 'x', sizeof(large) - 1);
+    ended(command("row put t p r --stdin a"), 2, "more than 65536 bytes");
+}
+
+static bool first_send_refuse(struct fake_node *fake, const struct message *request,
+                              struct message *answer)
+{
+    return request->type == MESSAGE_SEND && fake->asked[MESSAGE_SEND] == 1
+               ? refuse(answer, ERR_FORBIDDEN)
+               : group_answer(fake, request, answer);
+}
+
+static void a_talk_goes_on_behind_a_line_that_was_refused_and_fails_in_the_end(void **state)
+{
+    (void)state;
+    ended(command("secure devices bob"), 0, "");
+    file_add("lines", "lost\n\n\nsecond\nx");
+    const int kept = dup(STDIN_FILENO), lines = open("lines", O_RDONLY);
+    dup2(lines, STDIN_FILENO);
+    node->script = first_send_refuse;
+    const int code = command("secure talk alice garden");
+    dup2(kept, STDIN_FILENO);
+    close(kept);
+    close(lines);
+    ended(code, 2, "sending to garden: FORBIDDEN");
+    assert_int_equal(node->asked[MESSAGE_SEND], 3);
+    ended(command("sync bob --secure"), 0, "alice: second\n");
+    ended(0, 0, "alice: x\n");
+}
+
 int commands_parts_tests(void)
 {
     const struct CMUnitTest tests[] = {
@@ -457,6 +512,8 @@ int commands_parts_tests(void)
         COMMANDS_TEST(all_files_of_both_devices_are_sealed_up_to_the_first_that_cannot_be),
         COMMANDS_TEST(a_device_that_is_not_linked_names_the_first_that_is),
         COMMANDS_TEST(an_encrypted_message_and_its_changes_are_told_by_the_ids_that_nodes_have),
+        COMMANDS_TEST(each_option_of_a_device_is_let_go_again),
+        COMMANDS_TEST(a_talk_goes_on_behind_a_line_that_was_refused_and_fails_in_the_end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
