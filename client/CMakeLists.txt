@@ -115,12 +115,13 @@ endif()
 columba_unit_test(http LIBS columba_client LABELS threads)
 columba_unit_test(library_identity LIBS libcolumba columba_trust)
 if(COLUMBA_TESTS)
-    target_link_options(test_http PRIVATE -Wl,--wrap=dlopen,--wrap=dlsym)
+    # Not by --wrap, which would also meet a sanitizer while that starts.
+    target_compile_definitions(test_http PRIVATE dlopen=test_dlopen dlsym=test_dlsym)
     foreach(noun messages members envelope history futures nodes rows session calls)
         target_sources(test_library_${noun} PRIVATE ${CMAKE_SOURCE_DIR}/tests/unit/leftovers.c
             ${CMAKE_SOURCE_DIR}/tests/unit/library_leftovers.c)
     endforeach()
-    target_sources(test_http PRIVATE ${CMAKE_SOURCE_DIR}/tests/unit/leftovers.c)
+    target_sources(test_http PRIVATE http.c ${CMAKE_SOURCE_DIR}/tests/unit/leftovers.c)
 endif()
 if(TARGET columba_shell)
     columba_unit_test(library_sealed LIBS libcolumba columba_shell LABELS threads

@@ -91,6 +91,16 @@ It is said what was deleted, and where the user has left.
   work 0 TIME ID ben: [deleted]
   quiet\u{e0041} 0 
 
+In a terminal a text is cut at the edge, and a name goes on below.
+
+  $ long=$(printf 'n%.0s' {1..90}); quietly columba conversation create $long --member yan
+  $ send yan --to $long $(printf 't%.0s' {1..90}); eventually says ttt columba inbox yan
+  $ script -qec 'stty cols 120; columba inbox yan' /dev/null </dev/null | tr -d '\r' >seen
+  $ wc -L <seen; grep -o '^n*' seen | tr -d '\n' | wc -c; grep -c ttt seen
+  120
+  90
+  1
+
 More conversations than a page has are all listed, each once.
 
   $ gojq -nc 'range(1; 111) | {conversation: "c\(.)", sender: "zoe", ts_ms: (1600000000000 + .), text: "x"}' > log

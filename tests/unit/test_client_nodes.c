@@ -564,6 +564,64 @@ static void no_ring_makes_a_client_remember_ever_more_nodes(void **state)
     world_end(&world);
 }
 
+static void a_client_stays_where_it_was_when_a_second_data_centre_comes(void **state)
+{
+    (void)state;
+    start_with_connections(4, 1);
+    world.has_centres = true;
+    world.nodes[3].greeting = world_welcome(&world, 3);
+    world.nodes[3].greeting.welcome.topology_version++;
+    assert_int_equal(world_reach(&world, "node4"), COLUMBA_OK);
+    for (uint8_t i = 0; i < 20; i++) {
+        struct client_request request = world_send_request(&(struct id){{i}});
+        world_do(&world, &request);
+    }
+    assert_true(world.nodes[0].asked + world.nodes[1].asked == 20 && world.nodes[2].connects == 0);
+    world_end(&world);
+}
+
+static void behind_a_replica_that_drains_the_next_one_is_connected(void **state)
+{
+    (void)state;
+    struct client_request request = world_send_request(&conversation);
+    start_with_connections(3, 1);
+    while (token_on_ring(token_of_partition(PARTITION_CONVERSATION, &request.partition)) <=
+           UINT64_MAX / 3 * 2) {
+        request.partition.bytes[0]++;
+    }
+    all_refuse(ERR_SHUTTING_DOWN, 0);
+    world.nodes[1].answer = world_answers_well;
+    assert_true(world_do(&world, &request) == COLUMBA_OK && world.nodes[2].connects == 0);
+    world_end(&world);
+}
+
+static void all_that_wait_end_together_when_the_last_node_is_given_up(void **state)
+{
+    (void)state;
+    struct client_request requests[3];
+    start_with_connections(1, 1);
+    all_refuse(ERR_STARTING, 0);
+    refusal.needed = 2;
+    world.nodes[0].refuses = true;
+    for (unsigned i = 0; i < 3; i++) {
+        requests[i] = world_send_request(&conversation);
+        refusal.outcome_unknown = i == 1;
+        client_submit(world.client, &requests[i]);
+        world_drain(&world);
+    }
+    world_cut(&world, 0);
+    world_run(&world, 4000);
+    for (unsigned i = 0; i < 3; i++) {
+        assert_true(requests[i].error.code == ERR_NO_NODE && requests[i].error.needed == 0 &&
+                    requests[i].error.outcome_unknown == (i == 1));
+        assert_string_equal(requests[i].error.text, "10.0.0.1:7411: connection refused");
+        client_submit(world.client, &requests[i]);
+    }
+    world_run_until(&world, world.completed + 1);
+    assert_int_equal(client_in_flight(world.client), 0);
+    world_end(&world);
+}
+
 int test_client_nodes(void)
 {
     const struct CMUnitTest tests[] = {
@@ -591,6 +649,9 @@ int test_client_nodes(void)
         cmocka_unit_test(a_contact_that_the_ring_does_not_list_counts_as_at_home),
         cmocka_unit_test(a_node_that_has_taken_the_address_of_another_gets_its_requests_there),
         cmocka_unit_test(no_ring_makes_a_client_remember_ever_more_nodes),
+        cmocka_unit_test(a_client_stays_where_it_was_when_a_second_data_centre_comes),
+        cmocka_unit_test(behind_a_replica_that_drains_the_next_one_is_connected),
+        cmocka_unit_test(all_that_wait_end_together_when_the_last_node_is_given_up),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

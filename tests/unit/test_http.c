@@ -1,4 +1,9 @@
 /* Requests to an endpoint: what is sent, and what each answer of the server means. */
+#undef dlopen /* those of the library are test_dlopen and test_dlsym */
+#undef dlsym
+#define CURL_DISABLE_TYPECHECK
+#include <curl/curl.h>
+#include <dlfcn.h>
 #include <fcntl.h>
 #include <sys/epoll.h>
 #include <sys/resource.h>
@@ -379,24 +384,61 @@ static void a_child_that_lets_go_leaves_its_parent_the_request(void **state)
 /* Libraries and functions whose names have this in them are not there. */
 static const char *missing = "none is";
 
-void *__real_dlopen(const char *name, int flags);
-void *__wrap_dlopen(const char *name, int flags);
-void *__real_dlsym(void *library, const char *name);
-void *__wrap_dlsym(void *library, const char *name);
+void *test_dlopen(const char *name, int flags);
+void *test_dlsym(void *library, const char *name);
 
 /* Whichever of the two this machine has stands in for the other. */
-void *__wrap_dlopen(const char *name, int flags)
+void *test_dlopen(const char *name, int flags)
 {
     if (strstr(name, missing) != NULL || strstr("libcurl.so.4 libcurl-gnutls.so.4", name) == NULL) {
         return NULL;
     }
-    void *library = __real_dlopen("libcurl.so.4", flags);
-    return library != NULL ? library : __real_dlopen("libcurl-gnutls.so.4", flags);
+    void *library = dlopen("libcurl.so.4", flags);
+    return library != NULL ? library : dlopen("libcurl-gnutls.so.4", flags);
 }
 
-void *__wrap_dlsym(void *library, const char *name)
+/* In front of two functions of libcurl. */
+static __typeof__(curl_easy_setopt) *real_set;
+static __typeof__(curl_multi_info_read) *real_read;
+static unsigned refused_option; /* counts down; 0: none */
+static unsigned guards;         /* options that no server can tell, a bit for each */
+static CURLcode made_up;
+
+static CURLcode option_set(CURL *easy, CURLoption option, ...)
 {
-    return strstr(name, missing) != NULL ? NULL : __real_dlsym(library, name);
+    va_list arguments;
+    va_start(arguments, option);
+    const long value = va_arg(arguments, long); /* or a pointer, which is as wide */
+    va_end(arguments);
+    guards |= (option == CURLOPT_NOSIGNAL && value == 1 ? 1u : 0) |
+              (option == CURLOPT_QUICK_EXIT && value == 1 ? 2u : 0) |
+              (option == CURLOPT_LOW_SPEED_LIMIT && value == 1000 ? 4u : 0) |
+              (option == CURLOPT_CAPATH && value == 0 ? 8u : 0);
+    return refused_option > 0 && --refused_option == 0 ? CURLE_UNKNOWN_OPTION
+                                                       : real_set(easy, option, value);
+}
+
+static CURLMsg *end_read(CURLM *multi, int *out_left)
+{
+    CURLMsg *ended = real_read(multi, out_left);
+    if (ended != NULL && made_up != CURLE_OK) {
+        ended->data.result = made_up;
+    }
+    return ended;
+}
+
+void *test_dlsym(void *library, const char *name)
+{
+    void *found = strstr(name, missing) != NULL ? NULL : dlsym(library, name);
+    if (found != NULL && strcmp(name, "curl_easy_setopt") == 0) {
+        *(void **)&real_set = found;
+        return (void *)option_set;
+    }
+    if (found != NULL && strcmp(name, "curl_multi_info_read") == 0) {
+        *(void **)&real_read = found;
+        return (void *)end_read;
+    }
+    return found;
 }
 
 static void either_libcurl_serves_if_it_is_whole_and_no_authorization_is_left_in_memory(
@@ -418,6 +460,37 @@ static void either_libcurl_serves_if_it_is_whole_and_no_authorization_is_left_in
     server_end();
 }
 
+/* Who names an authority trusts no other one. */
+static void nothing_is_asked_unless_libcurl_has_taken_every_option(void **state)
+{
+    (void)state;
+    guards = 0;
+    server_begin();
+    assert_int_equal(guards, 7);
+    for (unsigned nth = 1; refused_option == 0; nth++) {
+        refused_option = nth;
+        is_told = false;
+        struct http *made = http_create(
+            client, &(struct columba_endpoint){.url = url, .ca_file = "ours"}, &told, &told);
+        assert_int_equal(made == NULL, refused_option == 0);
+        if (made != NULL) {
+            http_ask(made, HTTP_PUT, "piece.0", body, sizeof(body), tell);
+            assert_false(is_told);
+            if (refused_option == 0) {
+                columba_dispatch(client, 0);
+                assert_true(is_told && told.code == COLUMBA_ERROR_UNAVAILABLE);
+            }
+        }
+        http_destroy(made);
+    }
+    refused_option = 0;
+    assert_int_equal(guards, 15);
+    made_up = CURLE_PEER_FAILED_VERIFICATION;
+    assert_int_equal(answered(HTTP_GET, 200, ""), COLUMBA_ERROR_UNTRUSTED);
+    made_up = CURLE_OK;
+    server_end();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -434,6 +507,7 @@ int main(void)
         cmocka_unit_test(a_child_that_lets_go_leaves_its_parent_the_request),
         cmocka_unit_test(
             either_libcurl_serves_if_it_is_whole_and_no_authorization_is_left_in_memory),
+        cmocka_unit_test(nothing_is_asked_unless_libcurl_has_taken_every_option),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,7 +4,9 @@
 #include <sys/timerfd.h>
 
 #include "client/library.h"
+#include "client/places.h"
 #include "client/seen.h"
+#include "client/watched.h"
 #include "tests/unit/trust_cast.h"
 
 #include "library_canned.h"
@@ -444,6 +446,91 @@ static void marks_that_no_client_could_have_made_are_not_opened(void **state)
     columba_client_destroy(client);
 }
 
+static void who_is_watched_is_news_on_coming_and_on_going_each_by_themselves(void **state)
+{
+    (void)state;
+    static struct watched watched;
+    assert_int_equal(watched_add(&watched, "ann") | watched_add(&watched, "bob"), COLUMBA_ERROR_OK);
+    assert_true(watched_user_is_due(&watched.users[0], 1)); /* on a machine that has just started */
+    for (unsigned turn = 0; turn < 6; turn++) {
+        for (unsigned i = 0; i < 2; i++) {
+            watched_user_hear(&watched.users[i],
+                              &(struct message_presence){(turn >> i) % 2, 9 - turn});
+            assert_true(watched_user_is_news(&watched.users[i]) == (i == 0 || turn % 2 == 0) &&
+                        watched.users[i].seen_ms == 9 - turn);
+        }
+        watched_told(&watched);
+    }
+    assert_int_equal(watched_remove(&watched, "bob"), COLUMBA_ERROR_OK);
+    assert_int_equal(watched_add(&watched, "cid"), COLUMBA_ERROR_OK);
+    assert_false(watched.users[1].is_known || watched.users[1].is_told);
+    watched_clear(&watched);
+}
+
+static void the_fullest_cursor_is_read_back_by_its_owner_and_a_longer_one_is_none(void **state)
+{
+    (void)state;
+    static struct places places = {.count = POSITIONS_MAX}, read;
+    const size_t size = places_size(&places),
+                 one = size - places_size(&(struct places){.count = POSITIONS_MAX - 1});
+    const struct id user = {{1, [15] = 3}},
+                    owner = places_owner(&user, &(struct id){{2, [15] = 1}});
+    uint8_t *bytes = calloc(1, size + one);
+    places.positions[POSITIONS_MAX - 1].sequence = 7;
+    places_encode(&places, owner, bytes);
+    assert_true(id_equal(&owner, &(struct id){{3, [15] = 2}})); /* cursors outlast versions */
+    assert_true(!places_decode(slice_of(bytes, size + one), owner, &read) && read.count == 0);
+    assert_true(places_decode(slice_of(bytes, size), owner, &read) &&
+                read.positions[POSITIONS_MAX - 1].sequence == 7);
+    free(bytes);
+}
+
+static void a_first_message_to_a_user_is_the_same_one_when_its_conversation_is_there(void **state)
+{
+    (void)state;
+    const struct columba_message_send send = {
+        .from = "alice", .to_user = "bob", .body = "hi", .body_bytes = 2};
+    struct content content;
+    begin_unconnected(FAKE_WELL, NULL);
+    node->script = for_alice_alone;
+    const uint64_t began_ms = fake_unix_ms(), wall_ms = library_wall_ms();
+    assert_in_range(wall_ms, began_ms, fake_unix_ms());
+    struct columba_future *future = done(
+        columba_send(client, &send, &OF(columba_call, .consistency = COLUMBA_CONSISTENCY_ALL)));
+    const struct message_send again = last_asked(MESSAGE_SEND).send;
+    assert_true(node->asked[MESSAGE_SEND] == 2 && again.consistency == COLUMBA_CONSISTENCY_ALL);
+    assert_true(content_decode(again.content, &content) == COLUMBA_OK &&
+                slice_equal(content.body, slice_of_text("hi")));
+    assert_memory_equal(&again.message, &future->message, ID_BYTES);
+    columba_future_destroy(future);
+    end();
+}
+
+/* Else each would be greeted with the key of the other. */
+static void nodes_are_remembered_by_host_and_port_and_a_fresh_key_is_wiped(void **state)
+{
+    (void)state;
+    const struct identity cluster = trust_cluster(1),
+                          ada = trust_somebody(&cluster, CERTIFICATE_USER, "ada", 0);
+    static const char *const hosts[] = {"127.0.0.1", "127.0.0.1", "127.0.0.2", "127.0.0.1"};
+    client = client_to(1, NULL);
+    client->identity = identity_copy(&ada);
+    for (uint32_t i = 0; i < 4; i++) {
+        socket_open(client, 20 * i, slice_of_text(hosts[i]), i == 3 ? 2 : 1);
+        assert_int_equal(id_equal(&client->sockets[20 * i]->called, &client->sockets[0]->called),
+                         i < 2);
+    }
+    struct socket *socket = client->sockets[0];
+    struct noise_pair fresh;
+    assert_true(socket_channel_make(client, socket));
+    LOOKING(socket_channel_begin(client, socket));
+    assert_true(wiped_bytes >= NOISE_KEY_BYTES);
+    noise_pair_init(&fresh, wiped + wiped_bytes - NOISE_KEY_BYTES);
+    assert_non_null(
+        memmem(socket->sealed_out.data, socket->sealed_out.end, fresh.public, NOISE_KEY_BYTES));
+    columba_client_destroy(client);
+}
+
 int test_library_inside(void)
 {
     const struct CMUnitTest tests[] = {
@@ -461,6 +548,10 @@ int test_library_inside(void)
         cmocka_unit_test(a_page_larger_than_all_reads_of_one_turn_comes_whole),
         cmocka_unit_test(a_call_that_runs_out_of_memory_between_two_requests_asks_no_more),
         cmocka_unit_test(marks_that_no_client_could_have_made_are_not_opened),
+        cmocka_unit_test(who_is_watched_is_news_on_coming_and_on_going_each_by_themselves),
+        cmocka_unit_test(the_fullest_cursor_is_read_back_by_its_owner_and_a_longer_one_is_none),
+        cmocka_unit_test(a_first_message_to_a_user_is_the_same_one_when_its_conversation_is_there),
+        cmocka_unit_test(nodes_are_remembered_by_host_and_port_and_a_fresh_key_is_wiped),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

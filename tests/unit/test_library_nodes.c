@@ -2,6 +2,7 @@
 #include <ares.h>
 #include <dlfcn.h>
 
+#include "client/resolver.h"
 #include "library_canned.h"
 
 /* --- when nodes misbehave -------------------------------------------------------------------- */
@@ -89,7 +90,7 @@ static void a_refusal_comes_with_all_the_node_said(void **state)
  * real one. */
 static char name_server[32];
 static unsigned resolvers_made;
-static int resolver_failure, resolver_timeout_ms;
+static int resolver_failure, resolver_flags, resolver_timeout_ms;
 
 __attribute__((visibility("default"))) int ares_init_options(ares_channel *out_channel,
                                                              struct ares_options *options,
@@ -100,6 +101,10 @@ int ares_init_options(ares_channel *out_channel, struct ares_options *options, i
     int (*real)(ares_channel *, struct ares_options *, int);
     *(void **)&real = dlsym(RTLD_NEXT, "ares_init_options");
     resolvers_made++;
+    assert_true((mask & ARES_OPT_TIMEOUTMS) && options->timeout == RESOLVER_TIMEOUT_MS);
+    assert_true((mask & ARES_OPT_TRIES) && options->tries == RESOLVER_TRIES);
+    options->flags = resolver_flags;
+    mask |= resolver_flags != 0 ? ARES_OPT_FLAGS : 0;
     options->timeout = resolver_timeout_ms > 0 ? resolver_timeout_ms : options->timeout;
     int failed = resolver_failure ? resolver_failure : real(out_channel, options, mask);
     return failed ? failed : ares_set_servers_ports_csv(*out_channel, name_server);
@@ -344,6 +349,70 @@ static void each_connection_gets_the_addresses_that_were_looked_up_for_it(void *
     names_end(&server, at);
 }
 
+static void dispatch_until_readable(int fd)
+{
+    struct pollfd ready[] = {{.fd = fd, .events = POLLIN},
+                             {.fd = columba_fd(client), .events = POLLIN}};
+    for (unsigned turns = 0; poll(ready, 2, -1) > 0 && ready[0].revents == 0; turns++) {
+        assert_true(turns < 1000 && warnings[0] == '\0');
+        columba_dispatch(client, 0);
+    }
+}
+
+/* As it has to be where an answer is too long for a packet. */
+static void a_name_server_may_be_asked_over_a_connection(void **state)
+{
+    (void)state;
+    struct fake_node *listening = fake_prepare(FAKE_WELL);
+    snprintf(name_server, sizeof(name_server), "127.0.0.1:%u", listening->port);
+    resolver_flags = ARES_FLAG_USEVC;
+    resolver_timeout_ms = 60000;
+    node = fake_start(FAKE_WELL);
+    client = client_to_name(node->port);
+    struct columba_future *future = columba_connect(client, NULL);
+    resolver_flags = resolver_timeout_ms = 0;
+    dispatch_until_readable(listening->listener);
+    const int fd = accept(listening->listener, NULL, NULL);
+    for (unsigned family = 0; family < 2; family++) {
+        uint8_t bytes[512];
+        dispatch_until_readable(fd);
+        assert_true(read(fd, bytes, 2) == 2 && read(fd, bytes + 2, bytes[1]) == bytes[1]);
+        bytes[1] = (uint8_t)name_answer(bytes + 2, bytes[1]);
+        fake_write(fd, bytes, 2u + bytes[1]);
+    }
+    ends(future, COLUMBA_ERROR_OK, "");
+    end();
+    close(fd);
+    fake_begin(listening);
+    fake_stop(listening);
+}
+
+static void an_address_of_version_six_is_connected_without_a_look_up(void **state)
+{
+    (void)state;
+    struct sockaddr_in6 at = {.sin6_family = AF_INET6, .sin6_addr = IN6ADDR_LOOPBACK_INIT};
+    const int listener = socket(AF_INET6, SOCK_STREAM, 0);
+    char contact[32];
+    if (bind(listener, (struct sockaddr *)&at, sizeof(at)) != 0 || listen(listener, 1) != 0) {
+        close(listener);
+        skip();
+    }
+    getsockname(listener, (struct sockaddr *)&at, &(socklen_t){sizeof(at)});
+    node = fake_prepare(FAKE_WELL);
+    close(node->listener);
+    node->listener = listener;
+    fake_begin(node);
+    snprintf(contact, sizeof(contact), "[::1]:%u", ntohs(at.sin6_port));
+    struct columba_options *options = columba_options_create();
+    columba_options_set_contacts(options, contact);
+    client = columba_client_create(options, NULL);
+    columba_options_destroy(options);
+    resolvers_made = 0;
+    ends(columba_ping(client, contact, NULL), COLUMBA_ERROR_OK, "");
+    assert_int_equal(resolvers_made, 0);
+    end();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -358,6 +427,8 @@ int main(void)
         cmocka_unit_test(an_answer_is_heard_at_once_and_a_lost_question_is_asked_again),
         cmocka_unit_test(a_client_goes_silently_while_several_names_are_looked_up),
         cmocka_unit_test(each_connection_gets_the_addresses_that_were_looked_up_for_it),
+        cmocka_unit_test(a_name_server_may_be_asked_over_a_connection),
+        cmocka_unit_test(an_address_of_version_six_is_connected_without_a_look_up),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -494,6 +494,28 @@ static void no_advice_is_given_where_it_is_known_that_nothing_was_done(void **st
     }
 }
 
+static bool next_second_await(struct fake_node *fake, const struct message *request,
+                              struct message *answer)
+{
+    struct timespec now;
+    (void)answer;
+    if (request->type == MESSAGE_PING && fake->asked[MESSAGE_PING] == 2) {
+        clock_gettime(CLOCK_MONOTONIC, &now);
+        usleep((useconds_t)(1001000 - now.tv_nsec / 1000));
+    }
+    return false;
+}
+
+static void a_ping_is_timed_across_the_turn_of_a_second(void **state)
+{
+    (void)state;
+    const uint64_t began_ms = fake_unix_ms();
+    node->script = next_second_await;
+    ended(command("ping"), 0, "1 of 1 answered; ");
+    const double ms = atof(strchr(inside.out, ';') + 1);
+    assert_true(ms >= 1 && ms <= (double)(fake_unix_ms() - began_ms + 1));
+}
+
 int commands_reading_tests(void)
 {
     const struct CMUnitTest tests[] = {
@@ -512,6 +534,7 @@ int commands_reading_tests(void)
         COMMANDS_TEST(a_column_is_shown_with_its_own_times_and_under_its_own_name),
         COMMANDS_TEST(hexadecimal_digits_are_all_sixteen_in_either_case_and_no_others),
         COMMANDS_TEST(no_advice_is_given_where_it_is_known_that_nothing_was_done),
+        COMMANDS_TEST(a_ping_is_timed_across_the_turn_of_a_second),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
