@@ -26,14 +26,14 @@ struct columba_future *call_begin(struct columba_client *client, const struct co
     struct columba_call own = {.size = 0};
     enum consistency known;
     if (call != NULL && !call_arguments(future, call, &own, sizeof(own))) {
-        return future;
+        return call_end(future);
     }
     if (own.consistency != COLUMBA_CONSISTENCY_DEFAULT &&
         (!consistency_from_number((uint32_t)own.consistency, &known) ||
          known == CONSISTENCY_SERIAL)) {
         future_refuse(future, ERR_INVALID, "there is no consistency level %d",
                       (int)own.consistency);
-        return future;
+        return call_end(future);
     }
     future->deadline_ms =
         library_now(client) + (own.timeout_ms > 0 ? own.timeout_ms : client->timeout_ms);
@@ -287,6 +287,16 @@ bool call_part_ok(struct part *part)
     }
     future_fail(part->future, &part->request.error);
     return false;
+}
+
+bool call_history_goes_on(struct part *part, const struct message_history *page)
+{
+    if (page->row_count > 0 || !page->more) {
+        return false;
+    }
+    part->request.message.history_read.before = page->next;
+    call_submit(part->future, part);
+    return true;
 }
 
 void call_parts_begin(struct columba_future *future, uint32_t count, part_done step,

@@ -1,11 +1,19 @@
 /* Requests to an endpoint: what is sent, and what each answer of the server means. */
+#undef dlopen /* those of the library are test_dlopen and test_dlsym */
+#undef dlsym
+#define CURL_DISABLE_TYPECHECK
+#include <curl/curl.h>
+#include <dlfcn.h>
 #include <fcntl.h>
+#include <sys/epoll.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
+#include <sys/wait.h>
 
 #include "client/http.h"
 
 #include "client/library.h"
+#include "leftovers.h"
 #include "library_canned.h"
 
 /* In front of the C library's. Where it is not 0, libcurl's time; it hardly moves by itself. */
@@ -135,6 +143,8 @@ static void what_is_put_asked_for_and_got_lies_below_the_url(void **state)
     assert_non_null(strstr(told.text, "longer than it can be"));
     assert_true(told_bytes <= sizeof(body));
     assert_int_equal(answered(HTTP_GET, 0, ""), COLUMBA_ERROR_UNAVAILABLE);
+    assert_true(strstr(told.text, url) == told.text &&
+                strstr(told.text, "piece.0: Server") != NULL);
     server_end();
 }
 
@@ -150,6 +160,12 @@ static void each_status_has_its_error_and_advice(void **state)
         {HTTP_PUT, 200, COLUMBA_ERROR_OK, ""},
         {HTTP_GET, 499, COLUMBA_ERROR_BAD_ANSWER, "HTTP 499"},
         {HTTP_PUT, 204, COLUMBA_ERROR_OK, ""},
+        {HTTP_HEAD, 204, COLUMBA_ERROR_BAD_ANSWER, "/files/piece.0: an endpoint answers"},
+        {HTTP_PUT, 202, COLUMBA_ERROR_BAD_ANSWER, "HTTP 202"},
+        {HTTP_GET, 206, COLUMBA_ERROR_BAD_ANSWER, "HTTP 206"},
+        {HTTP_GET, 400, COLUMBA_ERROR_BAD_ANSWER, "HTTP 400"},
+        {HTTP_GET, 402, COLUMBA_ERROR_BAD_ANSWER, "HTTP 402"},
+        {HTTP_PUT, 503, COLUMBA_ERROR_UNAVAILABLE, "again later"},
         {HTTP_GET, 201, COLUMBA_ERROR_BAD_ANSWER, "HTTP 201 for http://127.0.0.1:"},
         {HTTP_PUT, 302, COLUMBA_ERROR_BAD_ANSWER, "without redirects"},
         {HTTP_GET, 401, COLUMBA_ERROR_FORBIDDEN, "another authorization"},
@@ -189,7 +205,9 @@ static void an_endpoint_is_a_host_a_path_and_a_line(void **state)
     const char *const wrong[] = {NULL,         "ftp://example.org", "https://me@example.org",
                                  "https://",   "http:///a",         "httpx://a",
                                  "http:/xa",   "https:/xa",         "http://a?b",
-                                 "http://a#b", "http://a b",        "http://a\n"};
+                                 "http://a#b", "http://a b",        "http://a\n",
+                                 "http://a\r", "http://a\t",        "http://",
+                                 "https:///a"};
     for (size_t i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++) {
         assert_int_equal(made_for(wrong[i], NULL), COLUMBA_ERROR_INVALID);
         assert_non_null(strstr(told.text, "an endpoint's URL"));
@@ -310,6 +328,169 @@ static void a_request_that_is_given_up_closes_its_connection_and_is_not_told(voi
     server_end();
 }
 
+static void the_longest_url_and_authorization_leave_whole_and_pieces_count_together(void **state)
+{
+    (void)state;
+    static char line[9000];
+    server_begin();
+    http_destroy(http);
+    strcat(url, letters(HTTP_URL_MAX_BYTES - strlen(url)));
+    http =
+        http_create(client, &(struct columba_endpoint){.url = url, .authorization = letters(8192)},
+                    &told, &told);
+    const int fd = asked(HTTP_GET);
+    snprintf(line, sizeof(line), "GET %s/piece.0 ", strstr(url, "/files"));
+    assert_ptr_equal(strstr(request, line), request);
+    snprintf(line, sizeof(line), "\nAuthorization: %s\r", letters(8192));
+    assert_non_null(strstr(request, line));
+    dprintf(fd, "HTTP/1.1 200 So\r\nTransfer-Encoding: chunked\r\n\r\n"
+                "5\r\nabcde\r\n4\r\nfghi\r\n0\r\n\r\n");
+    while (!is_told) {
+        columba_dispatch(client, -1);
+    }
+    assert_int_equal(told.code, COLUMBA_ERROR_BAD_ANSWER);
+    close(fd);
+    server_end();
+}
+
+/* Their set of sockets is one and the same. */
+static void a_child_that_lets_go_leaves_its_parent_the_request(void **state)
+{
+    (void)state;
+    int status;
+    server_begin();
+    const int fd = asked(HTTP_GET);
+    const pid_t child = fork();
+    if (child == 0) {
+        http_destroy(http);
+        _exit(0);
+    }
+    assert_true(waitpid(child, &status, 0) == child && status == 0);
+    dprintf(fd, "HTTP/1.1 200 So\r\nContent-Length: 0\r\n\r\n");
+    struct epoll_event event = {0}; /* of its socket, and not of the timer */
+    for (unsigned looks = 0; event.data.ptr != &client->alarms; looks++) {
+        assert_true(looks < 10000 && usleep(1000) == 0);
+        epoll_wait(columba_fd(client), &event, 1, 0);
+    }
+    for (unsigned turns = 0; !is_told; turns++) {
+        assert_in_range(turns, 0, 100);
+        columba_dispatch(client, -1);
+    }
+    assert_int_equal(told.code, COLUMBA_ERROR_OK);
+    close(fd);
+    server_end();
+}
+
+/* Libraries and functions whose names have this in them are not there. */
+static const char *missing = "none is";
+
+void *test_dlopen(const char *name, int flags);
+void *test_dlsym(void *library, const char *name);
+
+/* Whichever of the two this machine has stands in for the other. */
+void *test_dlopen(const char *name, int flags)
+{
+    if (strstr(name, missing) != NULL || strstr("libcurl.so.4 libcurl-gnutls.so.4", name) == NULL) {
+        return NULL;
+    }
+    void *library = dlopen("libcurl.so.4", flags);
+    return library != NULL ? library : dlopen("libcurl-gnutls.so.4", flags);
+}
+
+/* In front of two functions of libcurl. */
+static __typeof__(curl_easy_setopt) *real_set;
+static __typeof__(curl_multi_info_read) *real_read;
+static unsigned refused_option; /* counts down; 0: none */
+static unsigned guards;         /* options that no server can tell, a bit for each */
+static CURLcode made_up;
+
+static CURLcode option_set(CURL *easy, CURLoption option, ...)
+{
+    va_list arguments;
+    va_start(arguments, option);
+    const long value = va_arg(arguments, long); /* or a pointer, which is as wide */
+    va_end(arguments);
+    guards |= (option == CURLOPT_NOSIGNAL && value == 1 ? 1u : 0) |
+              (option == CURLOPT_QUICK_EXIT && value == 1 ? 2u : 0) |
+              (option == CURLOPT_LOW_SPEED_LIMIT && value == 1000 ? 4u : 0) |
+              (option == CURLOPT_CAPATH && value == 0 ? 8u : 0);
+    return refused_option > 0 && --refused_option == 0 ? CURLE_UNKNOWN_OPTION
+                                                       : real_set(easy, option, value);
+}
+
+static CURLMsg *end_read(CURLM *multi, int *out_left)
+{
+    CURLMsg *ended = real_read(multi, out_left);
+    if (ended != NULL && made_up != CURLE_OK) {
+        ended->data.result = made_up;
+    }
+    return ended;
+}
+
+void *test_dlsym(void *library, const char *name)
+{
+    void *found = strstr(name, missing) != NULL ? NULL : dlsym(library, name);
+    if (found != NULL && strcmp(name, "curl_easy_setopt") == 0) {
+        *(void **)&real_set = found;
+        return (void *)option_set;
+    }
+    if (found != NULL && strcmp(name, "curl_multi_info_read") == 0) {
+        *(void **)&real_read = found;
+        return (void *)end_read;
+    }
+    return found;
+}
+
+static void either_libcurl_serves_if_it_is_whole_and_no_authorization_is_left_in_memory(
+    void **state)
+{
+    (void)state;
+    static const char *const names[] = {"libcurl",    "easy_strerror", "info_read",
+                                        "libcurl.so", "gnutls",        "none is"};
+    static const char authorization[] = "Bearer of a secret that is long enough";
+    server_begin();
+    leftovers_secret_add(authorization);
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        missing = names[i];
+        assert_int_equal(made_for("https://a", authorization),
+                         i < 3 ? COLUMBA_ERROR_NOT_SUPPORTED : COLUMBA_ERROR_OK);
+        assert_non_null(strstr(told.text, "(libcurl.so.4): install it"));
+    }
+    assert_int_equal(leftovers_secrets_found(), 0);
+    server_end();
+}
+
+/* Who names an authority trusts no other one. */
+static void nothing_is_asked_unless_libcurl_has_taken_every_option(void **state)
+{
+    (void)state;
+    guards = 0;
+    server_begin();
+    assert_int_equal(guards, 7);
+    for (unsigned nth = 1; refused_option == 0; nth++) {
+        refused_option = nth;
+        is_told = false;
+        struct http *made = http_create(
+            client, &(struct columba_endpoint){.url = url, .ca_file = "ours"}, &told, &told);
+        assert_int_equal(made == NULL, refused_option == 0);
+        if (made != NULL) {
+            http_ask(made, HTTP_PUT, "piece.0", body, sizeof(body), tell);
+            assert_false(is_told);
+            if (refused_option == 0) {
+                columba_dispatch(client, 0);
+                assert_true(is_told && told.code == COLUMBA_ERROR_UNAVAILABLE);
+            }
+        }
+        http_destroy(made);
+    }
+    refused_option = 0;
+    assert_int_equal(guards, 15);
+    made_up = CURLE_PEER_FAILED_VERIFICATION;
+    assert_int_equal(answered(HTTP_GET, 200, ""), COLUMBA_ERROR_UNTRUSTED);
+    made_up = CURLE_OK;
+    server_end();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -322,6 +503,11 @@ int main(void)
             a_server_that_stalls_or_does_not_connect_is_given_up_after_the_time_of_a_call),
         cmocka_unit_test(a_page_about_an_error_has_a_limit_and_a_short_body_its_own_length),
         cmocka_unit_test(a_request_that_is_given_up_closes_its_connection_and_is_not_told),
+        cmocka_unit_test(the_longest_url_and_authorization_leave_whole_and_pieces_count_together),
+        cmocka_unit_test(a_child_that_lets_go_leaves_its_parent_the_request),
+        cmocka_unit_test(
+            either_libcurl_serves_if_it_is_whole_and_no_authorization_is_left_in_memory),
+        cmocka_unit_test(nothing_is_asked_unless_libcurl_has_taken_every_option),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -247,6 +247,7 @@ static bool oddities_play(struct fake_node *fake, const struct message *request,
     }
     return answer->type != MESSAGE_HISTORY ||
            (request->type == MESSAGE_HISTORY_READ &&
+            !id_equal(&request->history_read.before, &first) &&
             id_compare(&request->history_read.after, &first) < 0);
 }
 
@@ -758,5 +759,6 @@ int __wrap_main(void)
         PROGRAM_TEST(pings_are_timed_each_by_itself_and_without_the_connecting),
     };
     return cmocka_run_group_tests(tests, NULL, NULL) + programs_ctl_tests() +
-           programs_pages_tests() + commands_tests();
+           programs_pages_tests() + commands_tests() + commands_reading_tests() +
+           commands_parts_tests();
 }
