@@ -324,6 +324,26 @@ static void any_event_of_a_row_may_have_the_newest_id_of_a_channels_page(void **
     assert_int_equal(trimmed_in_a_round(), 0);
 }
 
+static void long_rows_go_a_few_a_step_and_all_in_one_round_until_the_disk_breaks(void **state)
+{
+    (void)state;
+    const struct id ann = ANN;
+    trimming_start();
+    for (unsigned i = 0; i < 10; i++) {
+        assert_true(user_log_take(solo.core, &ann, letters(500 * LOG_EVENT_BYTES)));
+    }
+    solo_wait(ROUND_MS + 10);
+    assert_int_equal(solo_counters().log_rows_trimmed, 3);
+    solo_wait(SECOND_MS);
+    assert_int_equal(solo_counters().log_rows_trimmed, 10);
+    user_row_put(ANN, 1, solo.unix_ms);
+    solo.holds_reads = true;
+    solo_wait(ROUND_MS + SECOND_MS);
+    solo_disk_breaks();
+    solo.holds_reads = false;
+    assert_int_equal(trimmed_in_a_round(), 0);
+}
+
 int test_solo_trim(void)
 {
     const struct CMUnitTest tests[] = {
@@ -342,6 +362,7 @@ int test_solo_trim(void)
         TEST(only_a_channels_whole_page_is_as_old_as_its_ids),
         TEST(a_device_that_does_not_count_hides_none_behind_it_and_a_quorum_says_which_there_are),
         TEST(any_event_of_a_row_may_have_the_newest_id_of_a_channels_page),
+        TEST(long_rows_go_a_few_a_step_and_all_in_one_round_until_the_disk_breaks),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

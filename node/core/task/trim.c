@@ -25,6 +25,7 @@ struct trim_row {
 struct trimming {
     struct id user;
     bool is_channel;       /* whose followers' places nobody knows all of: its rows go by age */
+    bool is_cut;           /* a limit ended the page, of rows or of bytes: the user may have more */
     uint64_t newest_id_ms; /* of the events in rows without a time */
     uint32_t count;
     struct trim_row rows[TRIM_ROWS];
@@ -112,7 +113,8 @@ static void devices_read(struct core *core, struct op *op)
         core->counters.log_rows_trimmed += gone;
     }
     /* The first that stays keeps all behind it: then the next user's. */
-    core->trim.after = gone < TRIM_ROWS ? UINT64_MAX : trimming->rows[gone - 1].sequence;
+    const bool goes_on = trimming->is_cut && gone == trimming->count;
+    core->trim.after = goes_on ? trimming->rows[gone - 1].sequence : UINT64_MAX;
     trim_end(core, op, TRIM_STEP_MS);
 }
 
@@ -132,11 +134,11 @@ static void ids_note(struct trimming *trimming, struct slice row)
 
 /* One of which the time is not known is at least as old as the one behind it. A channel's log may
  * have a whole page of them, which no device's word takes away: that is as old as its newest id. */
-static void times_complete(struct trimming *trimming, bool is_cut)
+static void times_complete(struct trimming *trimming)
 {
     COLUMBA_ASSERT(trimming->count > 0 && trimming->count <= TRIM_ROWS);
     struct trim_row *last = &trimming->rows[trimming->count - 1];
-    if (trimming->is_channel && is_cut && last->unix_ms == 0) {
+    if (trimming->is_channel && trimming->is_cut && last->unix_ms == 0) {
         last->unix_ms = trimming->newest_id_ms;
     }
     for (uint32_t i = trimming->count; i > 1; i--) {
@@ -187,8 +189,8 @@ static void rows_scanned(struct core *core, struct op *op, const struct event *e
         trim_end(core, op, core->config.trim_round_ms);
         return;
     }
-    times_complete(trimming,
-                   event->read_done.more && trimming->count == event->read_done.row_count);
+    trimming->is_cut = event->read_done.more && trimming->count == event->read_done.row_count;
+    times_complete(trimming);
     struct partition user = partition_user(&core->cluster, &trimming->user);
     core->trim.token = user.token;
     core->trim.user = trimming->user;
