@@ -159,6 +159,8 @@ int test_solo_pages(void);
 int test_solo_rows(void);
 int test_solo_replica(void);
 int test_solo_logs(void);
+int test_solo_pace(void);
+int test_solo_folds(void);
 int test_solo_sessions(void);
 int test_solo_outbox(void);
 int test_solo_runs(void);

@@ -350,6 +350,85 @@ static void hints_go_when_a_node_that_lives_is_connected_again(void **state)
     assert_given("11");
 }
 
+static void a_write_is_given_if_its_partition_of_its_own_kind_is_the_nodes(void **state)
+{
+    (void)state;
+    away_start(2, 1);
+    solo.peers = NULL;
+    for (unsigned i = 0; i < 20; i++) {
+        hints_keep(solo.core, PEER,
+                   write_of(PARTITION_USER, id_placed(PARTITION_USER, i >= 15, i), TEXT("rows")));
+    }
+    solo_peer_is(PEER, true);
+    solo_wait(SECOND_MS);
+    assert_int_equal(solo_sent_count(MESSAGE_WRITE), 15);
+    solo_peer_is(PEER, false);
+}
+
+static void each_byte_of_a_frame_takes_its_time_whatever_is_heard_of_the_node_meanwhile(
+    void **state)
+{
+    (void)state;
+    away_start(2, 2);
+    solo.core->config.hint_bytes_per_s = 1000;
+    rows_miss(1);
+    solo_peer_is(PEER, true);
+    solo_wait(1);
+    solo_peer_is(PEER, false);
+    solo_peer_is(PEER, true);
+    solo_wait(FRAME_HEADER_BYTES + solo_sent(MESSAGE_WRITE)->bytes.size - HINT_BURST_MS - 1);
+    assert_given("10");
+    solo_wait(HINT_BURST_MS + 1);
+    assert_given("11");
+}
+
+static void a_pause_after_a_refusal_is_not_cut_short_by_the_word_that_the_node_is_still_there(
+    void **state)
+{
+    (void)state;
+    away_start(2, 2);
+    rows_miss(1);
+    missed.refusal[0] = ERR_OVERLOADED;
+    for (unsigned i = 0; i < 2; i++) {
+        solo_peer_is(PEER, true);
+        solo_wait(10);
+        assert_given("11");
+    }
+}
+
+static void another_is_missed(const struct read_query *query)
+{
+    (void)query;
+    solo.before_read = NULL;
+    hints_keep(solo.core, PEER, next_write());
+    hints_batch_close(solo.core);
+}
+
+static void a_hint_that_comes_while_the_last_page_is_found_empty_is_given_too(void **state)
+{
+    (void)state;
+    away_start(2, 2);
+    rows_miss(1);
+    solo_peer_is(PEER, true);
+    solo_wait(1);
+    solo.before_read = another_is_missed;
+    solo_wait(3 * SECOND_MS);
+    assert_given("111");
+}
+
+static void a_hint_is_given_to_the_last_moment_of_its_life(void **state)
+{
+    (void)state;
+    for (unsigned over = 0; over <= 1; over++) {
+        away_start(2, 2);
+        solo.core->config.hint_life_ms = SECOND_MS + 1 - over;
+        rows_miss(1);
+        solo_peer_is(PEER, true);
+        solo_wait(1);
+        assert_given(over ? "00" : "11");
+    }
+}
+
 int test_solo_hints(void)
 {
     const struct CMUnitTest tests[] = {
@@ -366,6 +445,11 @@ int test_solo_hints(void)
         TEST(hints_are_outlived_row_by_row_and_only_by_a_clock_that_has_settled),
         TEST(what_is_kept_stays_counted_while_older_ones_are_given_up_or_the_disk_is_slow),
         TEST(hints_go_when_a_node_that_lives_is_connected_again),
+        TEST(a_write_is_given_if_its_partition_of_its_own_kind_is_the_nodes),
+        TEST(each_byte_of_a_frame_takes_its_time_whatever_is_heard_of_the_node_meanwhile),
+        TEST(a_pause_after_a_refusal_is_not_cut_short_by_the_word_that_the_node_is_still_there),
+        TEST(a_hint_that_comes_while_the_last_page_is_found_empty_is_given_too),
+        TEST(a_hint_is_given_to_the_last_moment_of_its_life),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -507,6 +507,50 @@ static void a_comparison_finds_just_what_differs_whichever_answer_is_cut_and_wha
     }
 }
 
+static void the_own_disk_has_as_long_for_a_chunk_as_a_giver(void **state)
+{
+    (void)state;
+    twins_start(NODES);
+    solo.holds_commits = true;
+    chunk_ask();
+    solo_wait(solo.config.read_timeout_ms - 1);
+    assert_false(ring.is_over);
+    solo_wait(1);
+    assert_true(ring.is_over && ring.chunk.has_failed && !ring.chunk.is_whole);
+}
+
+static const struct message *lists_are_empty(const struct said *asked)
+{
+    struct said narrowed = *asked;
+    if (!asked->message.compare.wants_rows && !asked->message.compare.is_bounded) {
+        narrowed.message.compare.tables = UINT64_C(1) << TABLE_WIDE;
+    }
+    return stores_answer(&narrowed);
+}
+
+static void a_dispute_about_rows_that_have_gone_meanwhile_is_settled(void **state)
+{
+    (void)state;
+    twins_start(2);
+    solo.peers = lists_are_empty;
+    chunk_ask();
+    assert_true(ring.chunk.is_whole && solo_counters().comparison_differences == 0);
+}
+
+static void a_node_is_not_busy_by_the_rows_that_it_mends(void **state)
+{
+    (void)state;
+    ring_start();
+    for (uint64_t number = 0; number < 100 * NODES; number++) {
+        row_put(
+            key_of(PARTITION_REGISTER, id_of_name(ID_REGISTER, u64_bytes(number)), TABLE_REGISTER),
+            NODES);
+    }
+    solo.holds_commits = true;
+    pieces_order(0, LAST_TOKEN);
+    assert_true(solo_counters().replica_writes > 70 && !compare_is_in_the_way(solo.core));
+}
+
 int test_solo_mending(void)
 {
     const struct CMUnitTest tests[] = {
@@ -529,6 +573,9 @@ int test_solo_mending(void)
         TEST(a_node_is_not_busy_by_the_rows_that_it_is_given),
         TEST(who_turns_out_to_be_rebuilt_has_no_say_in_a_dispute),
         TEST(a_comparison_finds_just_what_differs_whichever_answer_is_cut_and_whatever_was_before),
+        TEST(the_own_disk_has_as_long_for_a_chunk_as_a_giver),
+        TEST(a_dispute_about_rows_that_have_gone_meanwhile_is_settled),
+        TEST(a_node_is_not_busy_by_the_rows_that_it_mends),
     };
     const int failed = cmocka_run_group_tests(tests, NULL, NULL);
     stores_close();

@@ -619,6 +619,44 @@ static void rows_are_mended_by_a_read_for_each_partition_and_table_of_as_many_as
     assert_true(named == COUNT_OF(keys) - 2 && outcome.failed + outcome.refused == 0);
 }
 
+static void rows_are_mended_among_those_who_are_there_and_behind_one_of_a_dropped_keyspace(
+    void **state)
+{
+    (void)state;
+    ring_start(5, 5, NULL);
+    const struct cell cell = {
+        .column = COLUMN_REGISTER_STATE, .timestamp = 1, .value = letters(KIB)};
+    solo.peers = peers_alike;
+    for (uint16_t i = 0; i < 3; i++) {
+        struct row_key key = {.partition = id_of_number(1 + i), .table = TABLE_REGISTER};
+        id_keyspace_set(&key.partition, i == 0 ? TOKEN_STRETCHES + 1 : 0);
+        key.token = token_of_partition(PARTITION_REGISTER, &key.partition);
+        keys[i] = row_key_encode(&key);
+        peer_asks(
+            write_of(PARTITION_REGISTER, key.partition, packed_of(TABLE_REGISTER, NOTHING, cell)));
+        solo_peer_is((uint16_t)(2 + i), false);
+    }
+    keys_mend(3);
+    assert_true(outcome.in_vain == 2 && outcome.failed + outcome.refused == 0);
+    assert_int_equal(outcome.bytes, 2 * 5 * packed_of(TABLE_REGISTER, NOTHING, cell).size);
+}
+
+static void a_former_replica_keeps_an_entry_whose_record_it_has_though_that_says_nothing(
+    void **state)
+{
+    (void)state;
+    const struct cell cell = {.column = COLUMN_CHANGE_RECORD, .timestamp = 1, .value = TEXT("?")};
+    thinned_start();
+    solo.peers = peers_answer;
+    struct message *write = former_write();
+    write->write.outbox_kind = HAPPENED_CHANGE;
+    write->write.packed = packed_of(TABLE_CHANGE, id_bytes(write->write.outbox_message), cell);
+    assert_peer_asked(write, COLUMBA_OK);
+    core_settle(solo.core);
+    solo_wait(solo.config.takeover_delay_ms + 10);
+    assert_true(solo_counters().takeovers == 1 && solo_counters().outbox_entries == 1);
+}
+
 int test_solo_moves(void)
 {
     const struct CMUnitTest tests[] = {
@@ -646,6 +684,8 @@ int test_solo_moves(void)
         TEST(comparisons_are_slow_just_while_either_is_busy_and_quick_while_they_are_waited_for),
         TEST(chunks_are_slow_just_while_somebody_is_busy),
         TEST(rows_are_mended_by_a_read_for_each_partition_and_table_of_as_many_as_it_can_name),
+        TEST(rows_are_mended_among_those_who_are_there_and_behind_one_of_a_dropped_keyspace),
+        TEST(a_former_replica_keeps_an_entry_whose_record_it_has_though_that_says_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -275,6 +275,63 @@ static void a_message_and_its_push_come_back_as_they_were_and_a_loss_delays_none
                                   &its->outbox_sender, 1));
 }
 
+static void the_longest_row_is_written_and_read_back_whole(void **state)
+{
+    (void)state;
+    solo.config.outbox_entries_max = 4 * OUTBOX_ROW_ENTRIES_MAX;
+    solo_start();
+    for (unsigned i = 0; i < OUTBOX_ROW_ENTRIES_MAX; i++) {
+        solo_post(PEER, write_with_entry("club", i));
+    }
+    assert_peer_asked(write_with_entry("other", 0), ERR_OVERLOADED);
+    solo.holds_reads = true;
+    solo_start();
+    assert_true(outbox_has_former(solo.core)); /* for all it knows */
+    solo.holds_reads = false;
+    solo_play();
+    assert_true(entries() == OUTBOX_ROW_ENTRIES_MAX && rows_stored() == 1);
+}
+
+static void a_push_that_is_done_leaves_room_and_memory_for_just_one_more(void **state)
+{
+    (void)state;
+    const unsigned most = CAPACITY / OUTBOX_PUSHES_PART;
+    small_start();
+    for (unsigned i = 0; i < 2 * OUTBOX_CHUNK_ENTRIES; i++) {
+        const struct id oldest = id_of_number(i - most);
+        outbox_push_done(solo.core, &oldest, &oldest, true);
+        solo.failing_allocation = i > 0;
+        assert_true(push_add(i) && (i + 1 < most || !push_add(i + 1)));
+        solo.failing_allocation = 0;
+        solo.core->batch.has_writes = true;
+        solo_play();
+    }
+}
+
+static void a_push_is_read_back_behind_its_message_too(void **state)
+{
+    (void)state;
+    const struct message *write = write_with_entry("club", 1);
+    solo_post(PEER, write);
+    assert_true(outbox_push_add(solo.core, &write->write.partition, &write->write.outbox_message,
+                                &write->write.outbox_sender));
+    solo_play();
+    solo_start();
+    assert_int_equal(entries(), 2);
+}
+
+static void rows_are_not_read_while_there_is_no_room_for_them(void **state)
+{
+    (void)state;
+    row_put(OUTBOX_ROW_FORMAT, 1, CAPACITY / 2 + 1, 0);
+    row_put(OUTBOX_ROW_FORMAT, 100, 1, 0);
+    solo.config.outbox_entries_max = CAPACITY;
+    solo_start();
+    solo.reads = 0;
+    solo_wait(2 * SECOND_MS);
+    assert_int_equal(solo.reads, 0);
+}
+
 int test_solo_outbox(void)
 {
     const struct CMUnitTest tests[] = {
@@ -290,6 +347,10 @@ int test_solo_outbox(void)
         TEST(whatever_allocation_fails_more_rows_than_a_page_has_are_read_back),
         TEST(a_row_that_has_nothing_to_tell_is_not_written_or_goes_and_its_place_is_used_again),
         TEST(a_message_and_its_push_come_back_as_they_were_and_a_loss_delays_none),
+        TEST(the_longest_row_is_written_and_read_back_whole),
+        TEST(a_push_that_is_done_leaves_room_and_memory_for_just_one_more),
+        TEST(a_push_is_read_back_behind_its_message_too),
+        TEST(rows_are_not_read_while_there_is_no_room_for_them),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -671,6 +671,41 @@ static void members_are_seen_to_a_few_at_a_time_and_wait_for_each_others_room(vo
     assert_int_equal(solo.woken, 2);
 }
 
+static void where_contacts_are_ignored_who_has_blocked_the_sender_is_woken_with_a_read_less(
+    void **state)
+{
+    (void)state;
+    uint64_t reads[2];
+    const struct id club = club_start();
+    ben_rules("ann", CONTACT_BLOCKED);
+    for (unsigned ignores = 0; ignores <= 1; ignores++) {
+        solo.core->config.ignores_contacts = ignores;
+        send_text(club, "ann", "hello");
+        solo.reads = solo.woken = 0;
+        solo_wait(10);
+        reads[ignores] = solo.reads;
+        assert_int_equal(solo.woken, 1 + ignores);
+    }
+    assert_int_equal(reads[1] + 1, reads[0]);
+    send_text(club, "ann", "hello");
+    solo.failing_read = (unsigned)reads[1]; /* nor can an inbox row be a request */
+    solo_wait(10);
+    assert_int_equal(solo.woken, 4);
+}
+
+static void a_message_that_is_over_when_it_is_taken_over_is_unread_for_nobody(void **state)
+{
+    (void)state;
+    const struct id club = conversation_make("club", "ann", "ben", NULL);
+    solo.core->config.forget_after_ms = SECOND_MS;
+    solo.while_committing = disk_fills; /* so that nobody is told */
+    send_content(club, (struct content){.sender = TEXT("ann"), .lifetime_s = 1});
+    solo_step(&(struct event){.type = EVENT_DISK});
+    service_works_it_off();
+    assert_int_equal(
+        ask(MESSAGE(INBOX_READ, .inbox_read.user = user_of("ben")))->inbox.rows[0].unread, 0);
+}
+
 int test_solo_pushes(void)
 {
     const struct CMUnitTest tests[] = {
@@ -702,6 +737,8 @@ int test_solo_pushes(void)
         TEST(fewer_are_tried_too_where_there_is_no_room_to_fan_out_or_to_read_whom_to_wake),
         TEST(a_request_that_was_accepted_wakes_and_so_does_what_is_muted_no_more_by_any_clock),
         TEST(members_are_seen_to_a_few_at_a_time_and_wait_for_each_others_room),
+        TEST(where_contacts_are_ignored_who_has_blocked_the_sender_is_woken_with_a_read_less),
+        TEST(a_message_that_is_over_when_it_is_taken_over_is_unread_for_nobody),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

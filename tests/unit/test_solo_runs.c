@@ -507,6 +507,81 @@ static void a_stored_run_does_not_come_back_over_a_message_that_is_on_its_way_to
     assert_null(run_at(2, 1));
 }
 
+static void runs_that_are_too_many_take_the_places_in_turn(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < 2 * DEAD_RUN_WAYS + 3; i++) {
+        run_put(2 * i, 2 * i, 1);
+    }
+    for (unsigned i = 0; i < 2 * DEAD_RUN_WAYS + 3; i++) {
+        assert_int_equal(run_at(2 * i, 1) != NULL, i >= DEAD_RUN_WAYS + 3);
+    }
+}
+
+static void the_runs_of_every_place_are_read_back_but_not_over_those_that_were_found_since(
+    void **state)
+{
+    (void)state;
+    const struct dead_runs_view view = {PASSES_DEAD, 1, false};
+    for (unsigned i = 0; i < DEAD_RUN_PLACES; i++) {
+        dead_runs_put(&solo.core->dead_runs, &(struct id){{1, 0, 0, (uint8_t)i}},
+                      &(struct dead_run){place(i), place(i), 1, PASSES_OVER});
+    }
+    solo_wait(SECOND_MS);
+    solo.holds_reads = true;
+    solo_start();
+    run_put(1, 2, 1);
+    solo.holds_reads = false;
+    solo_play();
+    for (unsigned i = 0; i < DEAD_RUN_PLACES; i++) {
+        assert_int_equal(dead_runs_ahead(&solo.core->dead_runs, &(struct id){{1, 0, 0, (uint8_t)i}},
+                                         &view, NOTHING, NOTHING) == NULL,
+                         i == CLUB.bytes[3]);
+    }
+    assert_non_null(run_at(1, 1));
+}
+
+/* With those that are deleted. */
+static uint32_t lasting_count(void)
+{
+    rows_in_the_way = 0;
+    solo.before_read = scan_measure;
+    return peer_asks(
+               MESSAGE(READ, .read = {0, PARTITION_CONVERSATION, CLUB, TABLE_MESSAGE,
+                                      .limit_rows = PAGE_MAX_ROWS, .limit_bytes = PAGE_MAX_BYTES,
+                                      .passes = PASSES_OVER, .unix_ms = solo.unix_ms}))
+        ->rows.row_count;
+}
+
+static void who_wants_deleted_messages_jumps_over_those_that_are_over_alone(void **state)
+{
+    (void)state;
+    struct kept room;
+    const struct cell left = kept_cell(text_of("ann", "over"), 1, &room);
+    gap_make();
+    for (unsigned i = 201; i < 300; i++) {
+        solo_post(PEER, write_of(PARTITION_CONVERSATION, CLUB,
+                                 packed_of(TABLE_MESSAGE, message_key(message_at(i)), left)));
+    }
+    living_put(300);
+    assert_true(lasting_count() == 201 && rows_in_the_way == 300);
+    assert_true(page_of(0, NOTHING)->row_count == 3 && rows_in_the_way == 201);
+    assert_true(lasting_count() == 201 && rows_in_the_way == 201);
+}
+
+static void neither_a_deletion_in_a_run_nor_a_message_in_front_of_it_changes_it(void **state)
+{
+    (void)state;
+    deleted_put(1, 100);
+    page_of(0, NOTHING);
+    solo_wait(SECOND_MS);
+    deleted_put(50, 51);
+    solo.puts = 0;
+    living_put(200);
+    assert_int_equal(solo.puts, 1); /* the bound of ids */
+    assert_true(page_of(0, NOTHING)->row_count == 1 && rows_in_the_way == 1);
+}
+
 int test_solo_runs(void)
 {
     const struct CMUnitTest tests[] = {
@@ -527,6 +602,10 @@ int test_solo_runs(void)
         TEST(runs_of_another_kind_clock_or_conversation_are_not_joined_and_a_message_cuts_all),
         TEST(a_page_has_so_many_bytes_however_many_runs_lie_in_it),
         TEST(a_stored_run_does_not_come_back_over_a_message_that_is_on_its_way_to_the_disk),
+        TEST(runs_that_are_too_many_take_the_places_in_turn),
+        TEST(the_runs_of_every_place_are_read_back_but_not_over_those_that_were_found_since),
+        TEST(who_wants_deleted_messages_jumps_over_those_that_are_over_alone),
+        TEST(neither_a_deletion_in_a_run_nor_a_message_in_front_of_it_changes_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -501,6 +501,152 @@ static void a_row_into_which_something_is_on_its_way_stays_and_those_beside_it_g
     assert_peer_asked(collect, ERR_INVALID);
 }
 
+static void registers_and_looks_of_two_partitions_do_not_wait_for_each_other(void **state)
+{
+    (void)state;
+    const struct id partitions[] = {CLUB, ANN};
+    assert_peer_asked(message_write_of(CLUB, id_at(solo.unix_ms, "ann"), "new"), COLUMBA_OK);
+    solo_start();
+    solo.holds_commits = true;
+    solo.reads = 0;
+    for (unsigned i = 0; i < COUNT_OF(partitions); i++) {
+        solo_post(PEER, message_write_of(partitions[i], id_at(1, "ann"), "old"));
+        solo_post(PEER, MESSAGE(BALLOT, .ballot = {0, PARTITION_REGISTER, id_of_number(1 + i),
+                                                   BALLOT_PREPARE, .number = 1}));
+    }
+    assert_int_equal(solo_counters().looks, 2);
+    solo_play();
+    assert_int_equal(solo.reads, 4);
+}
+
+static void nothing_is_taken_whose_row_could_not_be_looked_at(void **state)
+{
+    (void)state;
+    const struct id hello = id_at(solo.unix_ms, "ann");
+    assert_peer_asked(message_write_of(CLUB, hello, "hello"), COLUMBA_OK);
+    solo_start();
+    solo.failing_read = 1;
+    assert_peer_asked(city_put(CLUB), ERR_IO);
+    for (unsigned at = 1; solo.failing_allocation == 0; at++) {
+        solo.failing_allocation = at;
+        solo_post(PEER, message_write_of(CLUB, hello, "hallo"));
+        solo_play();
+    }
+    assert_int_equal(solo_counters().replica_writes, 0);
+}
+
+static void a_body_is_judged_behind_one_that_is_settled_and_behind_a_page_of_long_ones(void **state)
+{
+    (void)state;
+    enum { COUNT = 2 + PAGE_MAX_BYTES / BODY_MAX_BYTES };
+    const struct cell settled = {.column = COLUMN_MESSAGE_CONTENT, .value = text_of("ann", "hi")};
+    struct writer rows = writer_with(4 * KIB);
+    for (unsigned i = 1; i <= COUNT; i++) {
+        const struct id id = id_at(solo.unix_ms - i, "ann");
+        assert_peer_asked(message_write_of(CLUB, id, (const char *)letters(BODY_MAX_BYTES).data),
+                          COLUMBA_OK);
+        writer_bytes(&rows, i < COUNT ? packed_of(TABLE_MESSAGE, message_key(id), settled)
+                                      : message_write_of(CLUB, id, "hi")->write.packed);
+    }
+    solo_start();
+    assert_peer_asked(write_of(PARTITION_CONVERSATION, CLUB, writer_done(&rows)), ERR_ID_CONFLICT);
+    assert_int_equal(solo_counters().looks, COUNT);
+}
+
+static void members_change_meanwhile(void)
+{
+    solo_post(PEER, version_put(7));
+}
+
+static void a_version_of_members_that_was_read_while_the_next_was_on_its_way_is_not_remembered(
+    void **state)
+{
+    (void)state;
+    struct message *write = message_write_of(CLUB, id_at(solo.unix_ms, "ann"), "hello");
+    write->write.has_outbox = true;
+    assert_peer_asked(version_put(5), COLUMBA_OK);
+    solo.while_committing = members_change_meanwhile;
+    assert_int_equal(peer_asks(write)->written.membership_version, 5);
+    assert_int_equal(peer_asks(write)->written.membership_version, 7);
+}
+
+static void a_page_of_an_inbox_keeps_to_its_bytes_and_other_tables_are_no_channels(void **state)
+{
+    (void)state;
+    struct message *read = page_behind(99, ACTIVITY_ALL, 3);
+    inbox_fill(6);
+    assert_peer_asked(fanout_of(ANN, HAPPENED_MESSAGE, ANN, id_of_number(1)), COLUMBA_OK);
+    assert_false(peer_asks(read)->rows.has_channels);
+    read->read.limit_bytes = 1;
+    assert_page(peer_asks(read), "6 +");
+}
+
+static void a_range_of_tables_ends_in_the_last_one_and_its_bounds_may_be_the_longest(void **state)
+{
+    (void)state;
+    inbox_fill(4);
+    struct message *read =
+        MESSAGE(READ, .read = {0, PARTITION_USER, ANN, TABLE_DEVICE, TABLE_INBOX,
+                               letters(KEY_CLUSTERING_MAX_BYTES), id_bytes(id_of_number(3)),
+                               .limit_rows = 9, .limit_bytes = KIB});
+    assert_page(peer_asks(read), "1 2 ");
+    read->read.end = read->read.begin;
+    assert_page(peer_asks(read), "1 2 3 4 ");
+}
+
+static void a_comparison_has_no_empty_part_and_no_parts_where_it_wants_rows(void **state)
+{
+    (void)state;
+    for (uint64_t i = 0; i < 6; i++) {
+        struct writer bounds = writer_with(KIB);
+        writer_sized(&bounds, u64_bytes(1 + i % 3));
+        assert_peer_asked(
+            MESSAGE(COMPARE, .compare = {0, u64_bytes(1), u64_bytes(3), true, writer_done(&bounds),
+                                         .hash_key = 1, .wants_rows = i >= 3}),
+            i == 1 ? COLUMBA_OK : ERR_INVALID);
+    }
+}
+
+static void a_collection_is_acknowledged_only_if_all_went_whatever_comes_into_another_partition(
+    void **state)
+{
+    (void)state;
+    const struct cell removal = {.column = COLUMN_WIDE_DELETED,
+                                 .timestamp = hlc_of_unix_ms(solo.unix_ms - DAY_MS)};
+    struct message *repair = city_put(ANN);
+    repair->write.is_repair = true;
+    for (unsigned at = 1, left = 0; left == 0; at++) {
+        const uint64_t before = solo_counters().garbage;
+        assert_peer_asked(
+            write_of(PARTITION_WIDE, CLUB, packed_of(TABLE_WIDE, TEXT("home"), removal)),
+            COLUMBA_OK);
+        assert_peer_asked(
+            write_of(PARTITION_WIDE, CLUB, packed_of(TABLE_WIDE, TEXT("work"), removal)),
+            COLUMBA_OK);
+        solo_post(PEER, repair);
+        solo.failing_allocation = at;
+        const uint64_t asked = solo_post(
+            PEER,
+            MESSAGE(COLLECT, .collect = {0, CLUB, TEXT("\4home\4work"), solo.unix_ms, TABLE_WIDE}));
+        solo_play();
+        left = solo.failing_allocation;
+        solo.failing_allocation = 0;
+        assert_int_equal(solo_answer(asked) == NULL || error_of(solo_answer(asked)) == COLUMBA_OK,
+                         solo_counters().garbage == before + 2);
+    }
+}
+
+static void a_vote_that_could_not_be_made_durable_tells_nothing_but_that(void **state)
+{
+    (void)state;
+    solo.commits_fail = true;
+    const struct message_vote *vote =
+        &peer_asks(MESSAGE(BALLOT,
+                           .ballot = {0, PARTITION_REGISTER, CLUB, BALLOT_ACCEPT, 4, TEXT("one")}))
+             ->vote;
+    assert_true(vote->error == ERR_SHUTTING_DOWN && vote->promised == 0 && vote->accepted == 0);
+}
+
 int test_solo_served(void)
 {
     const struct CMUnitTest tests[] = {
@@ -524,6 +670,15 @@ int test_solo_served(void)
         TEST(only_what_a_quorum_has_may_be_told_to_a_device_before_it_is_durable_here),
         TEST(of_two_bodies_that_are_looked_up_at_once_the_first_is_taken),
         TEST(a_row_into_which_something_is_on_its_way_stays_and_those_beside_it_go),
+        TEST(registers_and_looks_of_two_partitions_do_not_wait_for_each_other),
+        TEST(nothing_is_taken_whose_row_could_not_be_looked_at),
+        TEST(a_body_is_judged_behind_one_that_is_settled_and_behind_a_page_of_long_ones),
+        TEST(a_version_of_members_that_was_read_while_the_next_was_on_its_way_is_not_remembered),
+        TEST(a_page_of_an_inbox_keeps_to_its_bytes_and_other_tables_are_no_channels),
+        TEST(a_range_of_tables_ends_in_the_last_one_and_its_bounds_may_be_the_longest),
+        TEST(a_comparison_has_no_empty_part_and_no_parts_where_it_wants_rows),
+        TEST(a_collection_is_acknowledged_only_if_all_went_whatever_comes_into_another_partition),
+        TEST(a_vote_that_could_not_be_made_durable_tells_nothing_but_that),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

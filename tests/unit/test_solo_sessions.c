@@ -445,6 +445,62 @@ static void of_two_sessions_of_a_device_the_later_one_stays_and_no_other_device_
     }
 }
 
+static void what_is_to_be_read_of_this_replica_adds_to_what_is_of_the_others(void **state)
+{
+    (void)state;
+    solo_reopen(3, 3);
+    solo_start();
+    for (unsigned nth = 0; nth < 12; nth++) {
+        const struct id user = id_placed(PARTITION_USER, true, nth);
+        const struct cluster *cluster = &solo.core->cluster;
+        struct session *session = session_of(user, 0);
+        session->log.unread =
+            7 ^ replicas_bit(cluster, partition_user_replicas(cluster, &user), SELF);
+        for (unsigned i = 0; i <= SESSION_QUEUE_MAX; i++) {
+            nth % 2 == 0
+                ? sessions_reread(solo.core, &user)
+                : sessions_note_event(solo.core, &user, &(struct session_event){.kind = 0});
+        }
+        assert_int_equal(session->log.unread, 7);
+        session_end(session);
+    }
+}
+
+static void events_are_told_before_they_are_durable_only_all_together_and_of_the_next_batch(
+    void **state)
+{
+    (void)state;
+    /* d: durable here; q: on a quorum, and in the next batch; l: in a later one; n: on no quorum.
+     */
+    const struct {
+        const char *queue;
+        unsigned ready;
+    } cases[] = {{"ddqq", 4}, {"ddqn", 2}, {"dnq", 1}, {"dql", 1}, {"l", 0}, {"dddddd", 6}};
+    struct session *session = session_of(ANN, 0);
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        session->queue_count = 0;
+        for (const char *is = cases[i].queue; *is != '\0'; is++) {
+            session->queue[session->queue_count++] = (struct session_event){
+                .batch = solo.core->batch.durable + (*is != 'd') + (*is == 'l'),
+                .is_on_quorum = *is == 'q' || *is == 'l'};
+        }
+        assert_int_equal(session_ready_events(solo.core, session), cases[i].ready);
+    }
+}
+
+static void a_signal_within_a_pause_waits_for_a_whole_one_and_at_its_end_for_none(void **state)
+{
+    (void)state;
+    for (unsigned is_over = 0; is_over <= 1; is_over++) {
+        struct session *session = session_of(ANN, 0);
+        session->signals.told_ms = solo.now_ms - SIGNAL_PAUSE_MS + 1 - is_over;
+        typing_tell(1);
+        assert_int_equal(signals_next_due_ms(solo.core),
+                         is_over ? UINT64_MAX : solo.now_ms + SIGNAL_PAUSE_MS);
+        session_end(session);
+    }
+}
+
 int test_solo_sessions(void)
 {
     const struct CMUnitTest tests[] = {
@@ -468,6 +524,9 @@ int test_solo_sessions(void)
         TEST(a_signal_renews_just_its_like_on_each_device_and_old_ones_go),
         TEST(a_signal_that_is_none_or_finds_no_room_is_dropped),
         TEST(of_two_sessions_of_a_device_the_later_one_stays_and_no_other_device_is_touched),
+        TEST(what_is_to_be_read_of_this_replica_adds_to_what_is_of_the_others),
+        TEST(events_are_told_before_they_are_durable_only_all_together_and_of_the_next_batch),
+        TEST(a_signal_within_a_pause_waits_for_a_whole_one_and_at_its_end_for_none),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
