@@ -149,6 +149,21 @@ static void what_begins_like_a_pairs_name_is_one(void **state)
     assert_int_equal(named("", "bob", buffer).data[strlen("direct:")], '#');
 }
 
+static void the_longest_name_comes_back(void **state)
+{
+    (void)state;
+    uint8_t name[NAME_MAX_BYTES], bytes[2 * NAME_MAX_BYTES];
+    const struct act_record record = {.kind = ACT_ADD,
+                                      .by = slice_of(memset(name, 'a', sizeof name), sizeof name),
+                                      .users = name,
+                                      .user_count = 1};
+    struct act_record back;
+    act_record_encode(&record, bytes);
+    assert_int_equal(act_record_decode(slice_of(bytes, act_record_size(&record)), &back),
+                     COLUMBA_OK);
+    assert_true(slice_equal(back.by, record.by));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -159,6 +174,7 @@ int main(void)
         cmocka_unit_test(no_two_pairs_have_one_name),
         cmocka_unit_test(an_act_names_no_more_users_than_a_write_has_rows),
         cmocka_unit_test(what_begins_like_a_pairs_name_is_one),
+        cmocka_unit_test(the_longest_name_comes_back),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

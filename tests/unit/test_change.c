@@ -8,6 +8,7 @@
 #include <cmocka.h>
 
 #include "proto/change.h"
+#include "base/limits.h"
 
 static const struct id message = {{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16}};
 
@@ -161,6 +162,19 @@ static void a_mark_has_a_key_of_its_kind_and_no_flag_that_is_not_known(void **st
     }
 }
 
+static void the_longest_name_comes_back(void **state)
+{
+    (void)state;
+    uint8_t name[NAME_MAX_BYTES], bytes[2 * NAME_MAX_BYTES];
+    const struct change_record record = {
+        .kind = CHANGE_EDIT, .actor = slice_of(memset(name, 'a', sizeof name), sizeof name)};
+    struct change_record back;
+    change_record_encode(&record, bytes);
+    assert_int_equal(change_record_decode(slice_of(bytes, change_record_size(&record)), &back),
+                     COLUMBA_OK);
+    assert_true(slice_equal(back.actor, record.actor));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -170,6 +184,7 @@ int main(void)
         cmocka_unit_test(marks_are_read_one_after_the_other),
         cmocka_unit_test(marks_come_back_as_they_were_written),
         cmocka_unit_test(a_mark_has_a_key_of_its_kind_and_no_flag_that_is_not_known),
+        cmocka_unit_test(the_longest_name_comes_back),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

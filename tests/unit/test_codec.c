@@ -546,6 +546,19 @@ static void a_field_is_whole_of_a_type_of_this_schema_and_comes_once(void **stat
     assert_int_equal(decode(MESSAGE_STATUS, slice_of(large, sizeof large)), ERR_TOO_LARGE);
 }
 
+static void a_tag_or_a_length_has_five_bytes_at_most(void **state)
+{
+    (void)state;
+    const struct slice payloads[] = {
+        slice_of("\x88\x80\x80\x80\0\0", 6), slice_of("\x12\x80\x80\x80\x80\0", 6),
+        slice_of("\x88\x80\x80\x80\x80\0\0", 7), slice_of("\x12\x80\x80\x80\x80\x80\0", 7)};
+    for (size_t i = 0; i < 4; i++) {
+        struct message message;
+        assert_int_equal(codec_decode(MESSAGE_WRITTEN, payloads[i], NULL, &message),
+                         i < 2 ? COLUMBA_OK : ERR_MALFORMED);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -575,6 +588,7 @@ int main(void)
         cmocka_unit_test(tokens_are_aligned_wherever_they_came),
         cmocka_unit_test(a_sender_has_no_say_in_the_keyspace_of_a_name),
         cmocka_unit_test(a_field_is_whole_of_a_type_of_this_schema_and_comes_once),
+        cmocka_unit_test(a_tag_or_a_length_has_five_bytes_at_most),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -584,6 +584,152 @@ static void a_packet_is_taken_at_each_limit_and_not_beyond(void **state)
     assert_int_equal(gossip_member_count(gossip), 2 + 52);
 }
 
+static void each_call_goes_by_the_time_that_it_is_given(void **state)
+{
+    (void)state;
+    meet(2);
+    run(0);
+    is_silent[1] = true;
+    now_ms += 10;
+    hint(1);
+    run(TIMEOUT_MS);
+    assert_int_equal(last(GOSSIP_PING_REQUEST, 2)->at_ms, now_ms);
+    gossip_hurry(gossip, ++now_ms);
+    assert_int_equal(gossip_next_deadline(gossip), now_ms);
+    struct gossip_change change;
+    gossip_leave(gossip, ++now_ms);
+    assert_int_equal(member(0).since_ms, now_ms);
+    while (gossip_change_next(gossip, &change)) {
+        assert_false(id_equal(&change.host, &config.host));
+    }
+}
+
+static void called_late_it_waits_half_an_interval_and_then_ends_all_that_is_over(void **state)
+{
+    (void)state;
+    meet(4);
+    tell(1, record_of(2, GOSSIP_SUSPECT));
+    tell(1, record_of(3, GOSSIP_SUSPECT));
+    is_silent[4] = true;
+    hint(4);
+    gossip_tick(gossip, now_ms += 10 * INTERVAL_MS);
+    drain();
+    run(INTERVAL_MS / 2);
+    for (size_t node = 2; node <= 4; node++) {
+        assert_int_equal(member(node).since_ms, now_ms);
+    }
+}
+
+static void it_pings_for_several_at_once_and_each_gets_its_own_answer(void **state)
+{
+    (void)state;
+    meet(8);
+    memset(is_silent, true, sizeof is_silent);
+    for (uint32_t node = 1; node <= 4; node++) {
+        SAY(node, GOSSIP_PING_REQUEST, .sequence = 70 + node,
+            ONE(record_of(4 + node, GOSSIP_ALIVE)));
+    }
+    for (uint32_t sequence = 0; sequence < 256; sequence++) {
+        SAY(5, GOSSIP_ACK, .sequence = sequence); /* of no ping */
+    }
+    for (size_t node = 1; node <= 4; node++) {
+        SAY(4 + node, GOSSIP_ACK, .sequence = last(GOSSIP_PING, 4 + node)->packet.sequence);
+        assert_true(last(GOSSIP_ACK, node)->packet.sequence == 70 + node &&
+                    count(GOSSIP_ACK, ANYBODY) == node);
+    }
+}
+
+static void a_first_confirmation_is_news_like_the_suspicion_and_takes_most_of_its_stretch(
+    void **state)
+{
+    (void)state;
+    struct gossip_record suspicion = record_of(2, GOSSIP_SUSPECT);
+    meet(6);
+    tell(1, suspicion);
+    const unsigned times = times_told(2);
+    suspicion.suspecters[0]++;
+    tell(1, suspicion);
+    assert_int_equal(times_told(2), times);
+    state_tell(2, 1);
+    state_tell(2, 2);
+    assert_int_equal(times_told(2), times / 2);
+    run(LONGEST_MS);
+    assert_int_equal(member(2).since_ms,
+                     START_MS + SHORTEST_MS + (LONGEST_MS - SHORTEST_MS) * 369 / 1000);
+}
+
+static void an_answer_is_a_packet_at_whichever_byte_its_states_end(void **state)
+{
+    (void)state;
+    uint8_t packed[GOSSIP_STATE_MAX_BYTES] = {200, 1};
+    for (size_t bytes = 3 * 400; bytes < 3 * 450; bytes++) {
+        restart();
+        meet(4);
+        for (size_t node = 2; node <= 4; node++) {
+            struct writer size = writer_of(packed + 2, 2);
+            writer_varint(&size, (bytes + node) / 3 - 4);
+            SAY(1, GOSSIP_EXCHANGE,
+                .deltas = {{host_of(node), BORN, 0, 1, slice_of(packed, (bytes + node) / 3)}},
+                .deltas_count = 1);
+        }
+        SAY(1, GOSSIP_EXCHANGE, .requests_count = 3,
+            .requests = {{host_of(2), BORN, 0}, {host_of(3), BORN, 0}, {host_of(4), BORN, 0}});
+        SAY(1, GOSSIP_SYNC, .begin = host_of(2), .end = host_of(5), .records_count = 3,
+            .records = {record_with(2, 0), record_with(3, 0), record_with(4, 0)});
+        assert_int_equal(said[1].packet.deltas_count + said[1].packet.more, 3);
+    }
+}
+
+static void an_answer_is_a_packet_at_whichever_byte_its_records_end_and_has_none_that_was_told(
+    void **state)
+{
+    (void)state;
+    meet(99);
+    for (size_t node = 2; node < 54; node++) {
+        struct gossip_record longer = record_of(node, GOSSIP_ALIVE);
+        longer.incarnation += 128;
+        tell(1, longer);
+        for (unsigned i = 0; i < 8; i++) {
+            SAY(1, GOSSIP_SYNC);
+            assert_true(last(GOSSIP_EXCHANGE, 1)->packet.more);
+        }
+    }
+    SAY(1, GOSSIP_SYNC, .begin = host_of(70), .end = host_of(72), ONE(record_with(70, 0)));
+    assert_int_equal(last(GOSSIP_EXCHANGE, 1)->packet.records_count, 1);
+    SAY(1, GOSSIP_PING_REQUEST, ONE(record_with(70, 1)));
+    assert_int_equal(last(GOSSIP_EXCHANGE, 1)->packet.requests_count, 1);
+}
+
+static void there_is_room_for_others_however_many_were_forgotten(void **state)
+{
+    (void)state;
+    config.forget_ms = INTERVAL_MS;
+    restart();
+    for (unsigned round = 0; round < 2 * NODES_MAX / 50; round++) {
+        meet(50);
+        for (size_t node = 50; node > 0; node--) {
+            tell(1, record_of(node, GOSSIP_LEFT));
+        }
+        run(60 * INTERVAL_MS);
+        assert_int_equal(gossip_member_count(gossip), 1);
+    }
+}
+
+static void a_wall_clock_that_leaps_is_wrong_at_once(void **state)
+{
+    (void)state;
+    meet(2);
+    gossip_wall(gossip, now_ms, NETWORK_UNIX_MS);
+    for (size_t node = 1; node <= 2; node++) {
+        is_silent[node] = true;
+        hint(node);
+        SAY(node, GOSSIP_ACK, .sequence = last(GOSSIP_PING, node)->packet.sequence,
+            .unix_ms = NETWORK_UNIX_MS);
+    }
+    gossip_wall(gossip, now_ms, NETWORK_UNIX_MS + CLOCK_WRONG_MS + 1);
+    assert_true(gossip_clock(gossip).is_wrong);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -614,6 +760,14 @@ int main(void)
         TEST(who_leaves_tells_some_of_the_living_once_and_asks_nothing_more),
         TEST(the_hosts_of_a_cluster_are_each_named_once_and_may_be_as_many_as_nodes),
         TEST(a_packet_is_taken_at_each_limit_and_not_beyond),
+        TEST(each_call_goes_by_the_time_that_it_is_given),
+        TEST(called_late_it_waits_half_an_interval_and_then_ends_all_that_is_over),
+        TEST(it_pings_for_several_at_once_and_each_gets_its_own_answer),
+        TEST(a_first_confirmation_is_news_like_the_suspicion_and_takes_most_of_its_stretch),
+        TEST(an_answer_is_a_packet_at_whichever_byte_its_states_end),
+        TEST(an_answer_is_a_packet_at_whichever_byte_its_records_end_and_has_none_that_was_told),
+        TEST(there_is_room_for_others_however_many_were_forgotten),
+        TEST(a_wall_clock_that_leaps_is_wrong_at_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL) + test_gossip_talk_lives();
 }

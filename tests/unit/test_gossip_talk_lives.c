@@ -1,4 +1,6 @@
 /* Lives and incarnations that are not the first, and what a node does in its turn. */
+#include "gossip/parts.h"
+
 #include "gossip_talk.h"
 
 /* `raised`: its incarnation less the one that its life began with. */
@@ -693,6 +695,32 @@ static void a_value_without_a_version_is_none_and_one_without_memory_is_still_la
     assert_int_equal(member(0).state_version, 0);
 }
 
+static void an_incarnation_far_ahead_is_believed_as_far_as_refutations_raise_one(void **state)
+{
+    (void)state;
+    tell(1, life_of(2, GOSSIP_ALIVE, 2 * NETWORK_UNIX_MS, 0, 0));
+    gossip_wall(gossip, now_ms, NETWORK_UNIX_MS);
+    tell(1, life_of(2, GOSSIP_DEAD, 2 * NETWORK_UNIX_MS, GOSSIP_INCARNATION_RAISES + 1, 0));
+    tell(1, life_of(2, GOSSIP_SUSPECT, 2 * NETWORK_UNIX_MS, GOSSIP_INCARNATION_RAISES, 0));
+    assert_true(member(2).status == GOSSIP_SUSPECT && COUNTED(incarnations_refused) == 1);
+    config.incarnation = GOSSIP_INCARNATION_MAX; /* it could refute nothing */
+    assert_int_equal(gossip_create(&memory.memory, &config, now_ms, &gossip), ERR_INVALID);
+}
+
+static void it_is_young_for_so_many_exchanges_however_quick_they_are(void **state)
+{
+    (void)state;
+    config.sync_interval_ms = INTERVAL_MS / 10;
+    restart();
+    meet(1);
+    for (unsigned is_old = 0; is_old <= 1; is_old++) {
+        run(is_old ? 1 : GOSSIP_YOUNG_SYNCS * config.sync_interval_ms - 1);
+        said_count = 0;
+        SAY(1, GOSSIP_EXCHANGE, .living = 3);
+        assert_int_equal(said_count, !is_old);
+    }
+}
+
 int test_gossip_talk_lives(void)
 {
     const struct CMUnitTest tests[] = {
@@ -729,6 +757,8 @@ int test_gossip_talk_lives(void)
         TEST(an_answer_tells_the_distance_though_others_were_probed_since),
         TEST(who_is_back_is_probed_in_the_round_that_is_under_way),
         TEST(a_value_without_a_version_is_none_and_one_without_memory_is_still_lacking),
+        TEST(an_incarnation_far_ahead_is_believed_as_far_as_refutations_raise_one),
+        TEST(it_is_young_for_so_many_exchanges_however_quick_they_are),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

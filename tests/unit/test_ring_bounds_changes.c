@@ -1,6 +1,8 @@
 /* Changes of a ring that are rare: what is refused, who is waited for, and what is said of them. */
 #include "ring_bounds.h"
 #include "scarce_memory.h"
+#include "ring/join.h"
+#include "ring/keyspaces.h"
 
 static void refused(struct ring_change change, enum columba_error error, const char *part)
 {
@@ -381,6 +383,150 @@ static void any_data_centre_serves_once_it_has_replicas_can_be_held_up_and_is_kn
     assert_string_equal(step(change_of(RING_JOIN, "")), "\"new\" joins");
 }
 
+static void replicas_move_while_those_of_both_sides_are_not_too_many(void **state)
+{
+    (void)state;
+    crowd_take(REPLICAS_MAX, 0);
+    step(keyspace_with(RING_ALTER, "", REPLICAS_MAX));
+    assert_int_equal(now->factors_since, now->version);
+    step(change_of(RING_FINISH, ""));
+    refused(change_of(RING_JOIN, ""), ERR_INVALID,
+            "keyspace \"chat\" keeps so many replicas that they cannot move: 16 are the most, "
+            "those from before and from afterwards together");
+}
+
+static void a_sentence_takes_the_place_of_the_one_before(void **state)
+{
+    (void)state;
+    struct topology_problem problem = {"older"};
+    keyspaces_name_all(now, slice_of_text("x"), &problem);
+    assert_string_equal(problem.text, "there is no keyspace \"x\": there is only \"chat\"");
+    problem_about_both(&problem, "nodes", slice_of_text("a"), slice_of_text("b"), "differ");
+    assert_string_equal(problem.text, "nodes \"a\" and \"b\" differ");
+}
+
+static void the_first_of_a_data_centre_gets_up_to_the_most_tokens_by_the_seed(void **state)
+{
+    (void)state;
+    uint64_t firsts[2];
+    struct topology_node_spec coming = *change_of(RING_JOIN, "").node;
+    coming.datacenter = slice_of_text("dc3");
+    coming.token_count = TOKENS_PER_NODE_MAX;
+    for (unsigned seed = 0; seed < 2; seed++) {
+        spec_take();
+        step((struct ring_change){RING_JOIN, .node = &coming, .seed = seed});
+        firsts[seed] = node_named("new")->tokens[0];
+    }
+    assert_int_not_equal(firsts[0], firsts[1]);
+}
+
+static void who_joins_beside_one_that_moves_gets_the_tokens_that_it_would_get_afterwards(
+    void **state)
+{
+    (void)state;
+    struct topology_spec spec;
+    struct ring_wish wishes[] = {{.change = move_of("n1", 9)},
+                                 {.change = change_of(RING_JOIN, "")}};
+    assert_true(ring_change_gather(now, wishes, 2, memory_system(), &arena, &spec));
+    step(wishes[0].change);
+    step(change_of(RING_FINISH, ""));
+    step(wishes[1].change);
+    assert_memory_equal(spec.nodes[4].tokens, node_named("new")->tokens, 2 * sizeof(uint64_t));
+}
+
+static void one_leaver_that_is_away_is_not_waited_for_whoever_else_is(void **state)
+{
+    (void)state;
+    const struct member_view there = {true, UINT64_MAX, UINT64_MAX, UINT64_MAX};
+    const struct member_view views[4] = {[1] = there, [3] = there};
+    enum member_step lacking;
+    step(change_of(RING_LEAVE, "n0"));
+    assert_int_equal(steps_awaited(now, views, &lacking), 2);
+}
+
+static void the_last_data_centre_gets_tokens_too_and_one_without_replicas_as_for_one(void **state)
+{
+    (void)state;
+    uint64_t chosen[2][3 * 4];
+    const struct allocation_node nodes[] = {{DATACENTERS_MAX - 1, .rack = 0},
+                                            {DATACENTERS_MAX - 1, .rack = 0},
+                                            {DATACENTERS_MAX - 1, .rack = 1}};
+    for (uint8_t factor = 0; factor <= 1; factor++) {
+        const struct allocation_request request = {
+            nodes, 3, {[DATACENTERS_MAX - 1] = factor}, 4, 0};
+        assert_int_equal(allocation_cluster(memory_system(), &request, chosen[factor]), COLUMBA_OK);
+    }
+    assert_memory_equal(chosen[0], chosen[1], sizeof chosen[0]);
+    crowd_take(3, 0);
+    for (unsigned i = 0; i < 3; i++) {
+        ring_cluster_tokens(cluster, i, chosen[0] + 4 * i, 4);
+    }
+    spec_take();
+    for (uint16_t i = 0; i < 3; i++) {
+        assert_int_equal((int)(placement_ownership(now, i) * 1000), 333);
+    }
+}
+
+/* How far the first so many nodes are from their shares: squared, and more so above them. */
+static double unevenness(const struct join *join, uint16_t nodes)
+{
+    double sum = 0;
+    for (uint16_t i = 0; i < nodes; i++) {
+        const double over = join->load[i] - join->target * join->weight[i];
+        sum += over * over * (over > 0 ? 1 + 16 * over / join->part : 1);
+    }
+    return sum;
+}
+
+#define assert_near(a, b) assert_true((a) - (b) < 1e-9 && (b) - (a) < 1e-9)
+
+static void a_token_is_rated_by_what_it_does_to_the_loads_when_it_is_taken_or_given_back(
+    void **state)
+{
+    (void)state;
+    struct allocation_node places[6];
+    for (uint8_t round = 0; round < 12; round++) {
+        struct join join, anew;
+        struct cut cut;
+        uint64_t own[] = {tokens[100], tokens[101], 0};
+        for (unsigned i = 0; i < 6; i++) {
+            places[i] = (struct allocation_node){0, (uint16_t)(i % (1u + round % 4)),
+                                                 tokens + 7 * i, 2 + i % 3};
+        }
+        const struct allocation_request request = {places, 6, {(uint8_t)(1 + round / 4)}, 3, 0};
+        assert_true(join_init(&join, &request, &(struct allocation_node){0, 0, own, 2}, &arena));
+        for (uint32_t gap = 0; gap < join.ring_count; gap++) {
+            const double width = token_range_fraction(join.ring[join_before(&join, gap)].token,
+                                                      join.ring[gap].token);
+            const double others = unevenness(&join, join.joining),
+                         all = unevenness(&join, join.node_count),
+                         wanted = join.load[join.joining] + 0.05;
+            assert_true(join_rate(&join, gap, 0.05, &cut) && cut.part > 0.099 && cut.part < 0.901);
+            own[2] = join_insert(&join, &cut);
+            assert_true(
+                join_init(&anew, &request, &(struct allocation_node){0, 0, own, 3}, &arena));
+            const double off = anew.load[anew.joining] - wanted,
+                         narrower = 2 * cut.part * (1 - cut.part) * width * width;
+            assert_near(cut.cost, off * off + unevenness(&anew, anew.joining) - others - narrower);
+            assert_near(join_rate_removal(&join, own[2]), all - unevenness(&anew, anew.node_count));
+            join_remove(&join, own[2]);
+        }
+    }
+}
+
+static void a_gap_is_cut_as_long_as_a_token_fits_into_it(void **state)
+{
+    (void)state;
+    struct join join;
+    struct cut cut;
+    const struct allocation_node place = {0, 0, (const uint64_t[]){10, 11, 13}, 3};
+    assert_true(join_init(&join, &(struct allocation_request){&place, 1, {1}, 1, 0},
+                          &(struct allocation_node){0}, &arena));
+    assert_true(!join_rate(&join, 1, 0, &cut) && join_rate(&join, 2, 0, &cut));
+    cut.part = 0.1;
+    assert_int_equal(join_insert(&join, &cut), 12);
+}
+
 int test_ring_bounds_changes(void)
 {
     const struct CMUnitTest tests[] = {
@@ -402,6 +548,14 @@ int test_ring_bounds_changes(void)
         TEST(who_joins_gets_tokens_by_its_own_rack_and_the_factor_of_its_data_centre),
         TEST(each_keyspace_has_its_say_in_how_many_nodes_there_have_to_be),
         TEST(any_data_centre_serves_once_it_has_replicas_can_be_held_up_and_is_known_by_its_name),
+        TEST(replicas_move_while_those_of_both_sides_are_not_too_many),
+        TEST(a_sentence_takes_the_place_of_the_one_before),
+        TEST(the_first_of_a_data_centre_gets_up_to_the_most_tokens_by_the_seed),
+        TEST(who_joins_beside_one_that_moves_gets_the_tokens_that_it_would_get_afterwards),
+        TEST(one_leaver_that_is_away_is_not_waited_for_whoever_else_is),
+        TEST(the_last_data_centre_gets_tokens_too_and_one_without_replicas_as_for_one),
+        TEST(a_token_is_rated_by_what_it_does_to_the_loads_when_it_is_taken_or_given_back),
+        TEST(a_gap_is_cut_as_long_as_a_token_fits_into_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
