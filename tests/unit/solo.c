@@ -517,8 +517,10 @@ void solo_start(void)
     assert_non_null(solo.core);
     assert_int_equal(tasks_load(core_tasks(solo.core), solo.engine, 0), COLUMBA_OK);
     solo_step(&(struct event){.type = EVENT_STARTED});
-    for (uint16_t node = PEER; node < solo.topology->node_count; node++) {
-        solo_peer_is(node, true);
+    for (uint16_t node = 0; node < solo.topology->node_count; node++) {
+        if (node != solo.config.self) {
+            solo_peer_is(node, true);
+        }
     }
     solo_play();
 }

@@ -405,6 +405,46 @@ static void there_is_an_end_to_levels(void **state)
     assert_int_equal(answers_taken(two_rows_are_never_listed), 2 * RECONCILE_LEVELS_MAX + 1);
 }
 
+static void lists_are_of_one_row(const struct reconcile_question *question)
+{
+    assert_true(!question->is_for_them || question->has_bounds ||
+                bytes_get_u64_be(question->end.data) == bytes_get_u64_be(question->begin.data) + 1);
+}
+
+static void only_parts_that_differ_are_listed_and_as_many_as_fit_at_once(void **state)
+{
+    (void)state;
+    sets_fill(SUMMARY_PARTS_MAX, 0, 1);
+    row_differs(50);
+    meanwhile = lists_are_of_one_row;
+    compare();
+    const uint32_t rounds = cost.rounds;
+    meanwhile = NULL;
+    row_differs(0);
+    row_differs(SUMMARY_PARTS_MAX - 1);
+    compare();
+    assert_int_equal(cost.rounds, rounds);
+}
+
+static void eight_parts_are_worth_asking_for_their_sum(void **state)
+{
+    (void)state;
+    for (uint32_t rows = 7; rows <= 8; rows++) {
+        sets_clear();
+        sets_fill(rows, 0, 1000);
+        compare();
+        assert_int_equal(cost.wholes, rows == 8);
+    }
+}
+
+static void any_number_of_answers_may_find_something(void **state)
+{
+    (void)state;
+    sets_fill(RECONCILE_FRUITLESS_MAX * SUMMARY_PARTS_MAX, 1000, 1000);
+    compare();
+    assert_true(cost.rounds + cost.own > RECONCILE_FRUITLESS_MAX);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -430,6 +470,10 @@ int main(void)
                                         clear),
         cmocka_unit_test_setup_teardown(so_many_answers_in_a_row_may_find_nothing, clear, clear),
         cmocka_unit_test_setup_teardown(there_is_an_end_to_levels, clear, clear),
+        cmocka_unit_test_setup_teardown(
+            only_parts_that_differ_are_listed_and_as_many_as_fit_at_once, clear, clear),
+        cmocka_unit_test_setup_teardown(eight_parts_are_worth_asking_for_their_sum, clear, clear),
+        cmocka_unit_test_setup_teardown(any_number_of_answers_may_find_something, clear, clear),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

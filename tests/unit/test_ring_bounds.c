@@ -549,7 +549,8 @@ static void who_is_gone_for_good_stays_so_until_its_own_part_is_taken_back(void 
     leave.others = &also;
     leave.other_count = 1;
     step(leave);
-    step(change_of(RING_ABORT, "n3"));
+    assert_string_equal(step(change_of(RING_ABORT, "n3")),
+                        "\"n0\" goes on in the next version; \"n3\" stays after all");
     assert_true(now->is_parting && node_named("n0")->is_gone && !node_named("n3")->is_gone);
     assert_string_equal(step(change_of(RING_FINISH, "")), "\"n0\" leaves");
     const struct ring_change stranger = change_of(RING_ABORT, "nobody");

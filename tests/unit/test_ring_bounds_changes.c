@@ -527,6 +527,51 @@ static void a_gap_is_cut_as_long_as_a_token_fits_into_it(void **state)
     assert_int_equal(join_insert(&join, &cut), 12);
 }
 
+static void a_data_centre_that_gets_its_first_replicas_needs_a_quorum_of_them_and_no_more(
+    void **state)
+{
+    (void)state;
+    struct consistency_plan plan;
+    const struct topology_factor_spec factors[] = {{slice_of_text("dc1"), 0, 0},
+                                                   {slice_of_text("dc2"), 1, 0}};
+    for (unsigned is_taken_back = 0; is_taken_back <= 1; is_taken_back++) {
+        step((struct ring_change){is_taken_back ? RING_ABORT : RING_ALTER, .factors = factors,
+                                  .factor_count = 2});
+        consistency_plan_init(&plan, now, placement_replicas(now, 0), CONSISTENCY_EACH_QUORUM, 0);
+        assert_true(plan.group_count == 2 - is_taken_back && plan.needed == 3 - is_taken_back);
+    }
+}
+
+static void who_has_many_more_tokens_than_the_others_is_to_hold_everything_and_no_more(void **state)
+{
+    (void)state;
+    struct join join;
+    const struct allocation_node places[] = {{0, 0, tokens, 1}, {0, 0, tokens + 1, 1}};
+    assert_true(join_init(&join, &(struct allocation_request){places, 2, {2}, 8, 0},
+                          &(struct allocation_node){0}, &arena));
+    assert_near(join.target, 1);
+}
+
+static void a_document_that_has_just_room_for_the_end_of_a_change_only_gets_smaller(void **state)
+{
+    (void)state;
+    enum { NODES = (DOCUMENT_MAX_BYTES - KIB) / (8 * TOKENS_PER_NODE_MAX + 50) };
+    static uint64_t many[NODES * TOKENS_PER_NODE_MAX];
+    const struct topology_keyspace other = {slice_of_text("a"), 1, CONSISTENCY_ONE, CONSISTENCY_ONE,
+                                            .factor_count = 0};
+    crowd_take(NODES, 0);
+    for (unsigned i = 0; i < NODES * TOKENS_PER_NODE_MAX; i++) {
+        many[i] = i;
+        ring_cluster_tokens(cluster, i % NODES, many + i % NODES * TOKENS_PER_NODE_MAX,
+                            TOKENS_PER_NODE_MAX);
+    }
+    cluster->spec.others = &other;
+    cluster->spec.other_count = cluster->spec.keyspace_last = 1;
+    spec_take();
+    refused(change_of(RING_KEYSPACE_CREATE, "b"), ERR_INVALID, "would have too many tokens");
+    assert_string_equal(step(change_of(RING_KEYSPACE_DROP, "a")), "\"a\" is dropped");
+}
+
 int test_ring_bounds_changes(void)
 {
     const struct CMUnitTest tests[] = {
@@ -556,6 +601,9 @@ int test_ring_bounds_changes(void)
         TEST(the_last_data_centre_gets_tokens_too_and_one_without_replicas_as_for_one),
         TEST(a_token_is_rated_by_what_it_does_to_the_loads_when_it_is_taken_or_given_back),
         TEST(a_gap_is_cut_as_long_as_a_token_fits_into_it),
+        TEST(a_data_centre_that_gets_its_first_replicas_needs_a_quorum_of_them_and_no_more),
+        TEST(who_has_many_more_tokens_than_the_others_is_to_hold_everything_and_no_more),
+        TEST(a_document_that_has_just_room_for_the_end_of_a_change_only_gets_smaller),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -312,6 +312,64 @@ static void since_any_second_a_log_has_just_the_rows_that_came_since(void **stat
     }
 }
 
+static void
+each_user_of_a_large_fan_out_has_its_event_once_though_some_were_folded_before_the_commit(
+    void **state)
+{
+    (void)state;
+    struct id users[300];
+    for (unsigned i = 0; i < COUNT_OF(users); i++) {
+        users[i] = user_at(i);
+    }
+    solo_post(PEER,
+              MESSAGE(FANOUT, .fanout = {0, CLUB, ANN, ANN, HAPPENED_ACT, users, COUNT_OF(users),
+                                         .mentioned_count = 280, .subjects = users + 10,
+                                         .subject_count = 290, .subject_kind = HAPPENED_LEFT}));
+    for (unsigned i = 256; i < COUNT_OF(users); i += 1 + i % 3) {
+        assert_int_equal(fold_user(solo.core, &users[i]), FOLD_GATHERED);
+    }
+    solo_play();
+    solo_start();
+    for (unsigned i = 0; i < COUNT_OF(users); i++) {
+        struct log_rows_reader reader;
+        struct log_rows_event event;
+        log_rows_begin(&reader,
+                       peer_asks(MESSAGE(LOG_READ, .log_read.user = users[i]))->log.packed);
+        assert_true(log_rows_next(&reader, &event));
+        assert_int_equal(event.kind, i < 10 ? HAPPENED_ACT : HAPPENED_LEFT);
+        assert_int_equal(event.flags, i < 280 ? EVENT_MENTIONS : 0);
+        assert_false(log_rows_next(&reader, &event));
+    }
+}
+
+static void a_node_whose_disk_broke_reads_nothing_back(void **state)
+{
+    (void)state;
+    users_are_told(0, 1);
+    solo_play();
+    solo.holds_reads = true;
+    solo_start();
+    solo_disk_breaks();
+    solo.holds_reads = false;
+    solo_play();
+    assert_int_equal(core_unfolded(solo.core), 0);
+}
+
+static void a_clearing_waits_for_logs_that_cannot_be_read_back(void **state)
+{
+    (void)state;
+    users_are_told(0, 1);
+    solo_play();
+    solo.reads_fail = true;
+    solo_start();
+    core_settle(solo.core);
+    solo_wait(40 * SECOND_MS);
+    assert_true(!core_has_settled(solo.core) && core_in_flight(solo.core) == 0);
+    solo.reads_fail = false;
+    solo_wait(2 * SECOND_MS);
+    assert_true(core_has_settled(solo.core) && solo_counters().folds == 1);
+}
+
 int test_solo_folds(void)
 {
     const struct CMUnitTest tests[] = {
@@ -324,6 +382,10 @@ int test_solo_folds(void)
         TEST(a_fold_whose_last_commit_fails_counts_for_nobody),
         TEST(a_page_of_a_log_has_so_many_bytes_and_nothing_that_came_after_the_question),
         TEST(since_any_second_a_log_has_just_the_rows_that_came_since),
+        TEST(
+            each_user_of_a_large_fan_out_has_its_event_once_though_some_were_folded_before_the_commit),
+        TEST(a_node_whose_disk_broke_reads_nothing_back),
+        TEST(a_clearing_waits_for_logs_that_cannot_be_read_back),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

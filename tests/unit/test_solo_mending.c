@@ -551,6 +551,53 @@ static void a_node_is_not_busy_by_the_rows_that_it_mends(void **state)
     assert_true(solo_counters().replica_writes > 70 && !compare_is_in_the_way(solo.core));
 }
 
+static void rows_of_several_tables_of_a_partition_come_each_into_its_own(void **state)
+{
+    (void)state;
+    twins_start(NODES);
+    row_put(key_of(twins[0], twins_id(), TABLE_USER), NODES); /* whose profile has that column */
+    chunk_ask();
+    assert_true(ring.chunk.is_whole && twins_are_here());
+    assert_text(stored_cell(twins[0], twins_id(), TABLE_USER, NOTHING, COLUMN_USER_PROFILE).value,
+                "x");
+    assert_true(solo_counters().rows_streamed == 3 && solo_counters().replica_writes == 2);
+}
+
+static void each_key_that_is_none_is_counted(void **state)
+{
+    (void)state;
+    ring_start();
+    for (uint64_t token = 1; token <= 3; token++) {
+        row_put(row_key_encode(&(struct row_key){.token = token, .table = TABLE_REGISTER}), NODES);
+    }
+    pieces_order(0, 5);
+    assert_int_equal(solo_counters().comparisons_refused, 3);
+}
+
+static unsigned reads_answered;
+
+/* Nine of ten rows that they have listed are not there when they are read. */
+static const struct message *most_have_gone(const struct said *asked)
+{
+    const bool has_gone =
+        asked->message.type == MESSAGE_READ && reads_answered++ / (NODES - 1) % 10 > 0;
+    return has_gone ? message_kept(MESSAGE(ROWS, .rows = {0})) : stores_answer(asked);
+}
+
+static void differences_that_are_none_end_no_comparison_while_others_are_mended(void **state)
+{
+    (void)state;
+    ring_start();
+    for (uint64_t number = 0; number < 100 * NODES; number++) {
+        row_put(
+            key_of(PARTITION_REGISTER, id_of_name(ID_REGISTER, u64_bytes(number)), TABLE_REGISTER),
+            NODES);
+    }
+    solo.peers = most_have_gone;
+    const struct task *task = pieces_order(0, LAST_TOKEN);
+    assert_true(task->state == TASK_DONE && task->found > 3 * 70);
+}
+
 int test_solo_mending(void)
 {
     const struct CMUnitTest tests[] = {
@@ -576,6 +623,9 @@ int test_solo_mending(void)
         TEST(the_own_disk_has_as_long_for_a_chunk_as_a_giver),
         TEST(a_dispute_about_rows_that_have_gone_meanwhile_is_settled),
         TEST(a_node_is_not_busy_by_the_rows_that_it_mends),
+        TEST(rows_of_several_tables_of_a_partition_come_each_into_its_own),
+        TEST(each_key_that_is_none_is_counted),
+        TEST(differences_that_are_none_end_no_comparison_while_others_are_mended),
     };
     const int failed = cmocka_run_group_tests(tests, NULL, NULL);
     stores_close();

@@ -180,7 +180,7 @@ static void all_hints_go_of_each_that_has_left_and_none_of_another(void **state)
     for (size_t i = 0; i < COUNT_OF(left); i++) {
         local_put(local_hinted_key(&left[i].host_id), TEXT("count"));
         for (unsigned row = 0; row <= HINT_PAGE_ROWS; row++) {
-            local_put(local_hint_key(&left[i].host_id, 1 + row), TEXT("row"));
+            local_put(local_hint_key(&left[i].host_id, UINT64_MAX - 1 - row), TEXT("row"));
         }
     }
     solo.topology->left = left;
@@ -657,6 +657,41 @@ static void a_former_replica_keeps_an_entry_whose_record_it_has_though_that_says
     assert_true(solo_counters().takeovers == 1 && solo_counters().outbox_entries == 1);
 }
 
+static void a_clearing_goes_on_as_soon_as_the_last_message_is_told(void **state)
+{
+    (void)state;
+    thinned_start();
+    const struct message *write = former_write();
+    assert_peer_asked(write, COLUMBA_OK);
+    core_settle(solo.core);
+    solo_wait(1);
+    outbox_done(solo.core, &write->write.partition, &write->write.outbox_message);
+    solo_wait(100);
+    assert_true(core_has_settled(solo.core));
+}
+
+static void rows_of_a_whole_page_are_mended_by_one_read(void **state)
+{
+    (void)state;
+    ring_start(2, 2, NULL);
+    solo.peers = peers_alike;
+    struct row_key key = {
+        .partition = user_of("club"), .table = TABLE_MESSAGE, .clustering_size = ID_BYTES};
+    key.token = token_of_partition(PARTITION_CONVERSATION, &key.partition);
+    for (unsigned i = 0; i < 12; i++) {
+        const struct id id = id_at(solo.unix_ms - i, "ann");
+        clustering_of_id(TABLE_MESSAGE, &id, key.clustering);
+        keys[i] = row_key_encode(&key);
+        peer_asks(message_write_of(key.partition, id,
+                                   (const char *)letters(PAGE_MAX_BYTES / 12 - 100).data));
+    }
+    keys_mend(12);
+    assert_true(outcome.in_vain == 1 && outcome.failed == 0);
+    solo_operations_fill();
+    assert_false(mend_begin(solo.core, keys, 1, 0, mended_note));
+    solo_operations_free();
+}
+
 int test_solo_moves(void)
 {
     const struct CMUnitTest tests[] = {
@@ -686,6 +721,8 @@ int test_solo_moves(void)
         TEST(rows_are_mended_by_a_read_for_each_partition_and_table_of_as_many_as_it_can_name),
         TEST(rows_are_mended_among_those_who_are_there_and_behind_one_of_a_dropped_keyspace),
         TEST(a_former_replica_keeps_an_entry_whose_record_it_has_though_that_says_nothing),
+        TEST(a_clearing_goes_on_as_soon_as_the_last_message_is_told),
+        TEST(rows_of_a_whole_page_are_mended_by_one_read),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

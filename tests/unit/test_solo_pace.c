@@ -474,6 +474,140 @@ static void a_replica_that_is_silent_about_garbage_is_waited_for_as_for_a_write(
     silent_type = 0;
 }
 
+static void connection_breaks(uint16_t node)
+{
+    solo_step(&(struct event){.type = EVENT_PEER, .peer = {.node = node, .alive = true}});
+}
+
+static void no_garbage_goes_while_the_last_replica_is_away_or_there_is_no_room_for_it(void **state)
+{
+    (void)state;
+    garbage_start(0);
+    connection_breaks(2);
+    solo_wait(30 * SECOND_MS);
+    assert_int_equal(solo_sent_count(MESSAGE_COLLECT), 0);
+    solo_peer_is(2, true);
+    silent_type = MESSAGE_COLLECT;
+    next_sent_ms(MESSAGE_COLLECT);
+    solo_operations_fill();
+    struct op *one_more = op_begin(solo.core);
+    solo_wait(2 * solo.config.write_timeout_ms);
+    assert_int_equal(solo_sent_count(MESSAGE_COLLECT), 2);
+    op_end(solo.core, one_more);
+    solo_operations_free();
+}
+
+/* ---- any node, any piece ---- */
+
+static void the_peer_with_the_first_handle_gives_and_is_waited_for_like_any_other(void **state)
+{
+    (void)state;
+    ring_start(2, false);
+    solo.config.self = 1;
+    solo.config.is_rebuilding = true;
+    solo_start();
+    solo_wait(solo.config.write_timeout_ms + SECOND_MS);
+    assert_true(!core_is_rebuilding(solo.core) && solo_counters().comparisons == 0);
+    solo_peer_is(0, false);
+    const struct task *task = all_order();
+    solo_wait(SECOND_MS);
+    assert_true(task->total == CHANGES_PIECES &&
+                solo_counters().comparisons_held_up == CHANGES_PIECES);
+    assert_text(task->awaited, "n0");
+}
+
+static void the_peer_with_the_first_handle_is_told_of_channels_and_missed_by_who_parts(void **state)
+{
+    (void)state;
+    solo_reopen(2, 1);
+    solo.config.self = 1;
+    solo_start();
+    const struct id channel = id_placed(PARTITION_USER, false, 0);
+    struct message *fanout = fanout_of(channel, HAPPENED_MESSAGE, channel, channel);
+    fanout->fanout.is_channel = true;
+    solo_post(0, fanout);
+    assert_int_equal(solo_sent_count(MESSAGE_NEWS), 1);
+    ring_becomes((struct ring_change){RING_LEAVE, .name = TEXT("n1")});
+    ring_becomes((struct ring_change){.kind = RING_FINISH});
+    core_settle(solo.core);
+    assert_true(core_has_settled(solo.core));
+    hints_keep(solo.core, 0, fanout);
+    solo_play();
+    assert_false(core_has_settled(solo.core));
+}
+
+static void a_giver_that_lives_is_not_missed_and_streams_when_it_is_connected(void **state)
+{
+    (void)state;
+    ring_start(2, true);
+    connection_breaks(PEER);
+    solo_wait(solo.config.write_timeout_ms + SECOND_MS);
+    assert_text(rebuild_measure(solo.core, false).awaited, "");
+    solo_peer_is(PEER, true);
+    solo_wait(2 * SECOND_MS);
+    assert_true(!core_is_rebuilding(solo.core) && solo_counters().comparisons == 0);
+}
+
+static void a_rebuild_that_was_over_before_a_start_ends_with_it(void **state)
+{
+    (void)state;
+    ring_start(2, true);
+    const ptrdiff_t place =
+        task_running(core_tasks(solo.core), TASK_REBUILD) - core_tasks(solo.core)->tasks;
+    solo_wait(10);
+    solo.config.is_rebuilding = false;
+    solo_start();
+    const struct task *task = &core_tasks(solo.core)->tasks[place];
+    assert_true(task->state == TASK_DONE && task->ended_ms == solo.unix_ms);
+}
+
+static void a_rebuilt_node_may_have_promised_whatever_clock_it_has_heard(void **state)
+{
+    (void)state;
+    ring_start(2, true);
+    const uint64_t heard = solo.core->hlc.last =
+        hlc_of_unix_ms(solo.unix_ms + CLOCK_NODE_DRAG_MAX_MS);
+    solo_wait(solo.config.write_timeout_ms + SECOND_MS);
+    assert_true(peer_asks(MESSAGE(BALLOT, .ballot = {0, PARTITION_REGISTER, .step = BALLOT_READ}))
+                    ->vote.promised >= heard);
+}
+
+static void all_pieces_are_repaired_through_a_new_begin_and_none_after_a_wrong_clock(void **state)
+{
+    (void)state;
+    ring_start(2, false);
+    const uint64_t begun_ms = solo.unix_ms;
+    repair_anew(solo.core);
+    solo_wait(SECOND_MS);
+    assert_int_equal(core_repaired_through_ms(solo.core, 0, UINT64_MAX), begun_ms);
+    solo_step(&(struct event){.type = EVENT_CLOCK});
+    solo_wait(1);
+    assert_int_equal(core_repaired_through_ms(solo.core, UINT64_MAX, UINT64_MAX), 0);
+}
+
+static void an_order_from_a_token_around_to_the_one_before_is_of_all_pieces(void **state)
+{
+    (void)state;
+    ring_start(2, false);
+    solo_step(&(struct event){.type = EVENT_REPAIR, .repair = {.after = 9, .up_to = 8}});
+    assert_int_equal(repair_map_ordered(&solo.core->repair.map, PEER), CHANGES_PIECES);
+}
+
+static void what_is_written_into_the_last_piece_of_a_comparison_waits_for_its_end(void **state)
+{
+    (void)state;
+    ring_start(2, false);
+    solo.core->config.repair_pause_ms = 100;
+    solo_wait(2 * SECOND_MS);
+    silent_type = MESSAGE_COMPARE;
+    for (unsigned i = 0; i < 2; i++) {
+        register_put(5);
+        solo_wait(SECOND_MS);
+        assert_int_equal(solo_counters().comparisons_left, 1);
+    }
+    silent_type = 0;
+}
+
 int test_solo_pace(void)
 {
     const struct CMUnitTest tests[] = {
@@ -498,6 +632,15 @@ int test_solo_pace(void)
         TEST(who_gave_no_logs_of_one_range_is_asked_for_those_of_the_next),
         TEST(garbage_is_found_behind_more_rows_of_its_partition_than_one_look_takes),
         TEST(a_replica_that_is_silent_about_garbage_is_waited_for_as_for_a_write),
+        TEST(no_garbage_goes_while_the_last_replica_is_away_or_there_is_no_room_for_it),
+        TEST(the_peer_with_the_first_handle_gives_and_is_waited_for_like_any_other),
+        TEST(the_peer_with_the_first_handle_is_told_of_channels_and_missed_by_who_parts),
+        TEST(a_giver_that_lives_is_not_missed_and_streams_when_it_is_connected),
+        TEST(a_rebuild_that_was_over_before_a_start_ends_with_it),
+        TEST(a_rebuilt_node_may_have_promised_whatever_clock_it_has_heard),
+        TEST(all_pieces_are_repaired_through_a_new_begin_and_none_after_a_wrong_clock),
+        TEST(an_order_from_a_token_around_to_the_one_before_is_of_all_pieces),
+        TEST(what_is_written_into_the_last_piece_of_a_comparison_waits_for_its_end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

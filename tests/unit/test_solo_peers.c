@@ -278,6 +278,107 @@ static void what_came_of_a_write_that_was_handed_on_goes_to_who_asked(void **sta
     assert_int_equal(core_in_flight(solo.core), 0);
 }
 
+/* The refusals when its first allocation fails, its second, and so on: each once in a row. */
+static void assert_without_memory(const struct message *request, const char *refusals)
+{
+    char told[128] = "";
+    enum columba_error before = COLUMBA_OK, error = COLUMBA_OK;
+    for (unsigned at = 1; solo.failing_allocation == 0; at++) {
+        solo_start();
+        solo.failing_allocation = at;
+        const uint64_t asked = solo_post(PEER, request);
+        solo_play();
+        error = solo_answer(asked) == NULL ? before : error_of(solo_answer(asked));
+        if (error != before && error != COLUMBA_OK) {
+            snprintf(told + strlen(told), sizeof told - strlen(told), "%s ", error_name(error));
+            before = error;
+        }
+    }
+    solo.failing_allocation = 0;
+    assert_int_equal(error, COLUMBA_OK);
+    assert_string_equal(told, refusals);
+}
+
+static void without_memory_what_cannot_be_begun_is_too_much_and_what_cannot_go_on_says_why(
+    void **state)
+{
+    (void)state;
+    const struct id ann = user_of("ann"), club = conversation_make("club", "ann", NULL),
+                    hello = send_text(club, "ann", "hello");
+    const struct cell city = {.column = COLUMN_WIDE_GREATEST, .subkey = TEXT("city")};
+    const struct message *requests[] = {
+        message_write_of(club, hello, "hello"),
+        write_of(PARTITION_WIDE, club, packed_of(TABLE_WIDE, TEXT("a"), city)),
+        request_of(LOOK, true, 0),
+        request_of(COLLECT, true, 0),
+        MESSAGE(LOG_READ, .log_read.user = ann),
+        PAGE(.partition = club, .flags = READ_DIGEST | READ_FOLD),
+        PAGE(.partition = club, .keys = TEXT("\020sixteen letters.")),
+        PAGE(.partition = club, .passes = PASSES_DEAD),
+        INBOX(.partition = ann, .flags = READ_BY_ACTIVITY),
+        request_of(LOGS, true, 0),
+        request_of(COMPARE, true, 0)};
+    solo_step(&(struct event){.type = EVENT_FOLD});
+    solo_play();
+    for (size_t i = 0; i < COUNT_OF(requests); i++) {
+        const bool can_wait = requests[i]->type == MESSAGE_COLLECT ||
+                              requests[i]->type == MESSAGE_LOGS_READ ||
+                              requests[i]->type == MESSAGE_COMPARE;
+        assert_without_memory(requests[i], can_wait ? "OVERLOADED " : "OVERLOADED NO_MEMORY ");
+        solo_start();
+        solo.reads_fail = true;
+        assert_peer_asked(requests[i], ERR_IO);
+        solo.reads_fail = false;
+    }
+}
+
+static void whatever_allocation_fails_a_state_that_is_granted_is_kept_under_its_partitions_token(
+    void **state)
+{
+    (void)state;
+    for (unsigned at = 1; solo.failing_allocation == 0; at++) {
+        const struct id id = id_of_number(at);
+        solo.failing_allocation = at;
+        const uint64_t asked = solo_post(
+            PEER,
+            MESSAGE(BALLOT, .ballot = {0, PARTITION_USER, id, BALLOT_ACCEPT, 5, TEXT("one")}));
+        solo_play();
+        const bool is_refused = solo_answer(asked) != NULL && !solo_answer(asked)->vote.is_granted;
+        assert_text(
+            stored_cell(PARTITION_USER, id, TABLE_REGISTER, NOTHING, COLUMN_REGISTER_STATE).value,
+            is_refused ? "" : "one");
+    }
+}
+
+static void a_comparison_reaches_no_key_of_the_next_range(void **state)
+{
+    (void)state;
+    half_start();
+    struct writer end = writer_with(KIB);
+    writer_u64(&end, placement_range_at(solo.topology, 1).up_to + 1);
+    for (unsigned is_within = 0; is_within <= 1; is_within++) {
+        assert_peer_asked(
+            MESSAGE(COMPARE, .compare = {0, u64_bytes(1), writer_done(&end), .hash_key = 1}),
+            is_within ? ERR_NOT_A_REPLICA : COLUMBA_OK);
+        writer_u8(&end, 1);
+    }
+}
+
+static void a_new_message_brings_no_reaction_and_a_change_may(void **state)
+{
+    (void)state;
+    const struct cell reaction = {
+        .column = COLUMN_MESSAGE_REACTION, .timestamp = 1, .subkey = letters(ID_BYTES)};
+    struct message *write =
+        write_of(PARTITION_CONVERSATION, user_of("club"),
+                 packed_of(TABLE_MESSAGE, message_key(id_at(1, "ann")), reaction));
+    write->write.has_outbox = true;
+    write->write.outbox_kind = HAPPENED_MESSAGE;
+    assert_peer_asked(write, ERR_NOT_SUPPORTED);
+    write->write.outbox_kind = HAPPENED_CHANGE;
+    assert_peer_asked(write, COLUMBA_OK);
+}
+
 int test_solo_peers(void)
 {
     const struct CMUnitTest tests[] = {
@@ -287,6 +388,10 @@ int test_solo_peers(void)
         TEST(a_question_that_can_be_none_is_refused),
         TEST(a_collection_takes_messages_that_are_over_by_its_time_and_no_others),
         TEST(what_came_of_a_write_that_was_handed_on_goes_to_who_asked),
+        TEST(without_memory_what_cannot_be_begun_is_too_much_and_what_cannot_go_on_says_why),
+        TEST(whatever_allocation_fails_a_state_that_is_granted_is_kept_under_its_partitions_token),
+        TEST(a_comparison_reaches_no_key_of_the_next_range),
+        TEST(a_new_message_brings_no_reaction_and_a_change_may),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

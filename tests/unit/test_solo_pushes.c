@@ -706,6 +706,24 @@ static void a_message_that_is_over_when_it_is_taken_over_is_unread_for_nobody(vo
         ask(MESSAGE(INBOX_READ, .inbox_read.user = user_of("ben")))->inbox.rows[0].unread, 0);
 }
 
+static void pushes_and_take_overs_read_at_the_level_of_their_keyspace(void **state)
+{
+    (void)state;
+    solo_reopen(3, 3);
+    solo.peers = peers_alike;
+    const struct id club = club_start();
+    send_text(club, "ann", "hello");
+    message_is_left_here(club);
+    const uint64_t events = solo_counters().log_events;
+    levels_set(0, CONSISTENCY_ONE, CONSISTENCY_ONE);
+    const unsigned reads = solo_sent_count(MESSAGE_READ);
+    solo_wait(10);
+    assert_true(solo.woken == 2 && solo_sent_count(MESSAGE_READ) == reads);
+    solo_wait(3 * solo.config.takeover_delay_ms);
+    assert_true(solo_counters().log_events > events);
+    assert_true(solo_sent_count(MESSAGE_READ) == reads);
+}
+
 int test_solo_pushes(void)
 {
     const struct CMUnitTest tests[] = {
@@ -739,6 +757,7 @@ int test_solo_pushes(void)
         TEST(members_are_seen_to_a_few_at_a_time_and_wait_for_each_others_room),
         TEST(where_contacts_are_ignored_who_has_blocked_the_sender_is_woken_with_a_read_less),
         TEST(a_message_that_is_over_when_it_is_taken_over_is_unread_for_nobody),
+        TEST(pushes_and_take_overs_read_at_the_level_of_their_keyspace),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

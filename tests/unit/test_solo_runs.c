@@ -11,10 +11,12 @@
 #define CLUB conversation_of("club")
 #define PLACES 14u /* no more runs fit between so many than are kept */
 
-/* They lie around a carry into the next byte. */
+/* They lie around a carry through all bytes. */
 static struct id place(unsigned number)
 {
-    return id_of_number(250 + number);
+    struct id id = id_of_number((uint64_t)number - 6);
+    bytes_put_u64_be(id.bytes, (UINT64_C(1) << 56) - (number < 6));
+    return id;
 }
 
 static void run_put(unsigned first, unsigned last, uint64_t unix_ms)
@@ -82,6 +84,9 @@ static void joined_runs_are_as_old_as_the_later_one(void **state)
     const uint64_t earlier_ms = solo.unix_ms - CLOCK_WRONG_MS;
     run_put(1, 2, solo.unix_ms);
     run_put(3, 4, earlier_ms);
+    run_put(6, 7, 1);
+    run_put(8, 9, solo.unix_ms);
+    assert_null(run_at(6, earlier_ms - 1));
     assert_non_null(run_at(1, earlier_ms));
     assert_null(run_at(1, earlier_ms - 1));
 }
@@ -582,6 +587,35 @@ static void neither_a_deletion_in_a_run_nor_a_message_in_front_of_it_changes_it(
     assert_true(page_of(0, NOTHING)->row_count == 1 && rows_in_the_way == 1);
 }
 
+static void a_run_is_as_late_as_the_clock_of_who_asked(void **state)
+{
+    (void)state;
+    struct kept room;
+    const struct cell fleeting = kept_cell(text_of("ann", "hello"), 2 * DAY_MS / 1000, &room);
+    gap_make();
+    living_put(100);
+    assert_peer_asked(write_of(PARTITION_CONVERSATION, CLUB,
+                               packed_of(TABLE_MESSAGE, message_key(message_at(100)), fleeting)),
+                      COLUMBA_OK);
+    assert_int_equal(page_at(solo.unix_ms + 2 * DAY_MS, 0, NOTHING)->row_count, 2);
+    assert_int_equal(page_of(0, NOTHING)->row_count, 3);
+}
+
+static void of_a_run_within_another_the_outer_one_is_met_first_either_way(void **state)
+{
+    (void)state;
+    const struct id club = CLUB;
+    dead_runs_put(&solo.core->dead_runs, &club,
+                  &(struct dead_run){place(3), place(4), 1, PASSES_OVER});
+    run_put(1, 8, 1);
+    for (unsigned backwards = 0; backwards <= 1; backwards++) {
+        assert_ptr_equal(dead_runs_ahead(&solo.core->dead_runs, &club,
+                                         &(struct dead_runs_view){PASSES_DEAD, 1, backwards},
+                                         NOTHING, NOTHING),
+                         run_at(1, 1));
+    }
+}
+
 int test_solo_runs(void)
 {
     const struct CMUnitTest tests[] = {
@@ -606,6 +640,8 @@ int test_solo_runs(void)
         TEST(the_runs_of_every_place_are_read_back_but_not_over_those_that_were_found_since),
         TEST(who_wants_deleted_messages_jumps_over_those_that_are_over_alone),
         TEST(neither_a_deletion_in_a_run_nor_a_message_in_front_of_it_changes_it),
+        TEST(a_run_is_as_late_as_the_clock_of_who_asked),
+        TEST(of_a_run_within_another_the_outer_one_is_met_first_either_way),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -483,11 +483,11 @@ static void a_row_into_which_something_is_on_its_way_stays_and_those_beside_it_g
     const struct cell removal = {.column = COLUMN_WIDE_DELETED,
                                  .timestamp = hlc_of_unix_ms(solo.unix_ms - DAY_MS)};
     struct message *collect =
-        MESSAGE(COLLECT, .collect = {0, CLUB, TEXT("\4home\4work"), solo.unix_ms, TABLE_WIDE});
+        MESSAGE(COLLECT, .collect = {0, CLUB, TEXT("\4home\4hall"), solo.unix_ms, TABLE_WIDE});
     struct message *repair = city_put(CLUB);
     repair->write.is_repair = true;
     solo_post(PEER, write_of(PARTITION_WIDE, CLUB, packed_of(TABLE_WIDE, TEXT("home"), removal)));
-    solo_post(PEER, write_of(PARTITION_WIDE, CLUB, packed_of(TABLE_WIDE, TEXT("work"), removal)));
+    solo_post(PEER, write_of(PARTITION_WIDE, CLUB, packed_of(TABLE_WIDE, TEXT("hall"), removal)));
     solo_play();
     solo_post(PEER, repair);
     assert_peer_asked(collect, COLUMBA_OK);
@@ -570,13 +570,11 @@ static void a_version_of_members_that_was_read_while_the_next_was_on_its_way_is_
     assert_int_equal(peer_asks(write)->written.membership_version, 7);
 }
 
-static void a_page_of_an_inbox_keeps_to_its_bytes_and_other_tables_are_no_channels(void **state)
+static void a_page_of_an_inbox_keeps_to_its_bytes(void **state)
 {
     (void)state;
     struct message *read = page_behind(99, ACTIVITY_ALL, 3);
     inbox_fill(6);
-    assert_peer_asked(fanout_of(ANN, HAPPENED_MESSAGE, ANN, id_of_number(1)), COLUMBA_OK);
-    assert_false(peer_asks(read)->rows.has_channels);
     read->read.limit_bytes = 1;
     assert_page(peer_asks(read), "6 +");
 }
@@ -621,13 +619,13 @@ static void a_collection_is_acknowledged_only_if_all_went_whatever_comes_into_an
             write_of(PARTITION_WIDE, CLUB, packed_of(TABLE_WIDE, TEXT("home"), removal)),
             COLUMBA_OK);
         assert_peer_asked(
-            write_of(PARTITION_WIDE, CLUB, packed_of(TABLE_WIDE, TEXT("work"), removal)),
+            write_of(PARTITION_WIDE, CLUB, packed_of(TABLE_WIDE, TEXT("hall"), removal)),
             COLUMBA_OK);
         solo_post(PEER, repair);
         solo.failing_allocation = at;
         const uint64_t asked = solo_post(
             PEER,
-            MESSAGE(COLLECT, .collect = {0, CLUB, TEXT("\4home\4work"), solo.unix_ms, TABLE_WIDE}));
+            MESSAGE(COLLECT, .collect = {0, CLUB, TEXT("\4home\4hall"), solo.unix_ms, TABLE_WIDE}));
         solo_play();
         left = solo.failing_allocation;
         solo.failing_allocation = 0;
@@ -645,6 +643,42 @@ static void a_vote_that_could_not_be_made_durable_tells_nothing_but_that(void **
                            .ballot = {0, PARTITION_REGISTER, CLUB, BALLOT_ACCEPT, 4, TEXT("one")}))
              ->vote;
     assert_true(vote->error == ERR_SHUTTING_DOWN && vote->promised == 0 && vote->accepted == 0);
+}
+
+static void what_was_on_its_way_when_a_row_was_asked_for_counts_though_it_is_durable_by_the_answer(
+    void **state)
+{
+    (void)state;
+    const struct cell removal = {.column = COLUMN_WIDE_DELETED,
+                                 .timestamp = hlc_of_unix_ms(DAY_MS)};
+    struct message *write = message_write_of(CLUB, id_at(solo.unix_ms, "ann"), "hello");
+    write->write.membership_version = 5;
+    solo_post(PEER, version_put(5));
+    solo_post(PEER, write);
+    solo_post(PEER, write_of(PARTITION_WIDE, CLUB, packed_of(TABLE_WIDE, TEXT("a"), removal)));
+    solo_post(PEER, MESSAGE(COLLECT, .collect = {0, CLUB, TEXT("\1a"), solo.unix_ms, TABLE_WIDE}));
+    solo.holds_reads = true;
+    solo_play();
+    solo.holds_reads = false;
+    solo_play();
+    assert_int_equal(solo_counters().garbage, 0);
+    assert_int_equal(version_cache_get(&solo.core->versions, &write->write.partition), 0);
+}
+
+static void the_most_messages_go_with_one_collection_however_long_they_were(void **state)
+{
+    (void)state;
+    struct id ids[COLLECT_MAX];
+    const struct id club = conversation_make("club", "ann", NULL);
+    for (size_t i = COUNT_OF(ids); i-- > 0;) {
+        ids[i] = send_content(
+            club,
+            (struct content){.sender = TEXT("ann"), .body = letters(4 * KIB), .lifetime_s = 1});
+    }
+    assert_peer_asked(MESSAGE(COLLECT, .collect = {0, club, slice_of(ids, sizeof ids),
+                                                   solo.unix_ms + DAY_MS, TABLE_MESSAGE}),
+                      COLUMBA_OK);
+    assert_int_equal(solo_counters().garbage, COLLECT_MAX);
 }
 
 int test_solo_served(void)
@@ -674,11 +708,14 @@ int test_solo_served(void)
         TEST(nothing_is_taken_whose_row_could_not_be_looked_at),
         TEST(a_body_is_judged_behind_one_that_is_settled_and_behind_a_page_of_long_ones),
         TEST(a_version_of_members_that_was_read_while_the_next_was_on_its_way_is_not_remembered),
-        TEST(a_page_of_an_inbox_keeps_to_its_bytes_and_other_tables_are_no_channels),
+        TEST(a_page_of_an_inbox_keeps_to_its_bytes),
         TEST(a_range_of_tables_ends_in_the_last_one_and_its_bounds_may_be_the_longest),
         TEST(a_comparison_has_no_empty_part_and_no_parts_where_it_wants_rows),
         TEST(a_collection_is_acknowledged_only_if_all_went_whatever_comes_into_another_partition),
         TEST(a_vote_that_could_not_be_made_durable_tells_nothing_but_that),
+        TEST(
+            what_was_on_its_way_when_a_row_was_asked_for_counts_though_it_is_durable_by_the_answer),
+        TEST(the_most_messages_go_with_one_collection_however_long_they_were),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -501,6 +501,30 @@ static void a_signal_within_a_pause_waits_for_a_whole_one_and_at_its_end_for_non
     }
 }
 
+static void pauses_end_in_their_order_and_the_longest_name_is_told_whole(void **state)
+{
+    (void)state;
+    struct message_sync_event event;
+    struct session *sessions[2];
+    for (unsigned i = 0; i < COUNT_OF(sessions); i++) {
+        core_now(solo.core, ++solo.now_ms, solo.unix_ms);
+        sessions[i] = session_of(ANN, i);
+        sessions[i]->signals.told_ms = solo.now_ms;
+        signal_tell(HAPPENED_READ, letters(NAME_MAX_BYTES), 1);
+    }
+    assert_int_equal(signals_next_due_ms(solo.core), solo.now_ms - 1 + SIGNAL_PAUSE_MS);
+    assert_int_equal(signals_take(solo.core, sessions[0], 1, &event), 1);
+    assert_bytes_equal(event.record, letters(NAME_MAX_BYTES));
+}
+
+static void a_channel_is_to_be_read_on_each_of_the_most_replicas(void **state)
+{
+    (void)state;
+    solo_reopen(REPLICAS_MAX, REPLICAS_MAX);
+    solo_start();
+    assert_int_equal(follow(session_of(ANN, 0), CLUB, 5, true)->log.unread, UINT16_MAX);
+}
+
 int test_solo_sessions(void)
 {
     const struct CMUnitTest tests[] = {
@@ -527,6 +551,8 @@ int test_solo_sessions(void)
         TEST(what_is_to_be_read_of_this_replica_adds_to_what_is_of_the_others),
         TEST(events_are_told_before_they_are_durable_only_all_together_and_of_the_next_batch),
         TEST(a_signal_within_a_pause_waits_for_a_whole_one_and_at_its_end_for_none),
+        TEST(pauses_end_in_their_order_and_the_longest_name_is_told_whole),
+        TEST(a_channel_is_to_be_read_on_each_of_the_most_replicas),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

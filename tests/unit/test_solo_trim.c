@@ -344,6 +344,25 @@ static void long_rows_go_a_few_a_step_and_all_in_one_round_until_the_disk_breaks
     assert_int_equal(trimmed_in_a_round(), 0);
 }
 
+static void
+behind_a_row_that_stays_the_next_step_is_of_the_next_user_however_long_the_devices_rows_are(
+    void **state)
+{
+    (void)state;
+    const struct cell name = {
+        .column = COLUMN_POSITION_NAME, .timestamp = 1, .value = letters(NAME_MAX_BYTES)};
+    trimming_start();
+    device_confirms(1, solo.unix_ms, SELF, 1, 2);
+    for (unsigned i = 1; i <= 300; i++) {
+        user_row_put(ANN, i, solo.unix_ms);
+        solo_post(PEER, write_of(PARTITION_USER, ANN,
+                                 packed_of(TABLE_POSITION, id_bytes(id_of_number(i)), name)));
+    }
+    solo.reads = 0;
+    assert_int_equal(trimmed_in_a_round(), 2);
+    assert_int_equal(solo.reads, 3); /* the rows, the devices, and that nobody follows */
+}
+
 int test_solo_trim(void)
 {
     const struct CMUnitTest tests[] = {
@@ -363,6 +382,8 @@ int test_solo_trim(void)
         TEST(a_device_that_does_not_count_hides_none_behind_it_and_a_quorum_says_which_there_are),
         TEST(any_event_of_a_row_may_have_the_newest_id_of_a_channels_page),
         TEST(long_rows_go_a_few_a_step_and_all_in_one_round_until_the_disk_breaks),
+        TEST(
+            behind_a_row_that_stays_the_next_step_is_of_the_next_user_however_long_the_devices_rows_are),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
