@@ -98,7 +98,8 @@ static void story_tell(const struct story *story, unsigned number)
         const bool is_plain = story->kinds > 1 && i % 3 == 0;
         const struct log_event event = {
             .conversation = id_of_number(1 + conversation),
-            .message = message_id_make(solo.unix_ms - i * 37 % 1009, 1, &user),
+            .message = message_id_make(solo.unix_ms - (story->kinds == 1 ? i / 2 : i) * 37 % 1009,
+                                       1, &(struct id){{(uint8_t)i}}),
             .lifetime_s = is_plain ? 0 : 100000 + i,
             .kind =
                 kinds[story->first_kind + random_below(&random, story->kinds - conversation % 2)],
@@ -115,7 +116,7 @@ static void an_inbox_has_what_each_event_means_however_many_are_folded_at_once(v
     (void)state;
     const struct story stories[] = {{90, 4, 0, 7},
                                     {FOLD_EVENTS_MAX + 90, 1, 0, 7},
-                                    {150, 1, 0, 1},
+                                    {MENTION_IDS_MAX + 1, 1, 0, 1},
                                     {MENTION_IDS_MAX + 1, 1, 1, 2},
                                     {600, 300, 0, 2}};
     for (unsigned i = 0; i < COUNT_OF(stories); i++) {
@@ -370,6 +371,61 @@ static void a_clearing_waits_for_logs_that_cannot_be_read_back(void **state)
     assert_true(core_has_settled(solo.core) && solo_counters().folds == 1);
 }
 
+static void a_fan_out_of_two_rows_is_acknowledged_only_if_there_was_memory_for_the_first(
+    void **state)
+{
+    (void)state;
+    for (unsigned at = 1, left = 0; left == 0; at++) {
+        solo_reopen(0, 1);
+        solo.config.log_events_max = LOG_EVENTS_MIN;
+        solo_start();
+        solo.failing_allocation = at;
+        users_are_told(0, LOG_EVENTS_MIN / 8 + 1);
+        left = solo.failing_allocation;
+        solo.failing_allocation = 0;
+        solo_play();
+        assert_int_equal(error_of(&solo.said[0]->message), left > 0 ? COLUMBA_OK : ERR_NO_MEMORY);
+        solo_start();
+        assert_int_equal(core_unfolded(solo.core), LOG_EVENTS_MIN / 8 + (left > 0));
+    }
+}
+
+static void rows_of_a_log_that_are_cut_anywhere_are_none(void **state)
+{
+    (void)state;
+    row_comes(1);
+    row_comes(1);
+    const struct slice rows = peer_asks(MESSAGE(LOG_READ, .log_read.user = ANN))->log.packed;
+    for (size_t size = 0; size <= rows.size; size++) {
+        assert_int_equal(log_rows_are_valid(slice_of(rows.data, size), 0, UINT64_MAX),
+                         size % (rows.size / 2) == 0);
+    }
+}
+
+static void messages_whose_ids_differ_only_by_their_senders_are_unread_whichever_lives_longer(
+    void **state)
+{
+    (void)state;
+    const char *const senders[] = {"ben", "cy", "dan"};
+    const struct id club = conversation_make("club", "ann", "ben", "cy", "dan", NULL);
+    for (unsigned round = 0; round < COUNT_OF(senders); round++) {
+        solo_wait(1);
+        for (unsigned i = 0; i < COUNT_OF(senders); i++) {
+            const struct id sender = user_of(senders[i]);
+            const struct content content = {.sender = TEXT(senders[i]),
+                                            .lifetime_s = i == round ? 100 : 200};
+            assert_asked(
+                MESSAGE(SEND, .send = {.conversation = club,
+                                       .message = message_id_make(solo.unix_ms, 1, &sender),
+                                       .content = content_of(content)}),
+                COLUMBA_OK);
+        }
+    }
+    const struct message *answer = ask(MESSAGE(INBOX_READ, .inbox_read.user = ANN));
+    assert_int_equal(error_of(answer), COLUMBA_OK);
+    assert_int_equal(answer->inbox.rows[0].unread, 9);
+}
+
 int test_solo_folds(void)
 {
     const struct CMUnitTest tests[] = {
@@ -386,6 +442,9 @@ int test_solo_folds(void)
             each_user_of_a_large_fan_out_has_its_event_once_though_some_were_folded_before_the_commit),
         TEST(a_node_whose_disk_broke_reads_nothing_back),
         TEST(a_clearing_waits_for_logs_that_cannot_be_read_back),
+        TEST(a_fan_out_of_two_rows_is_acknowledged_only_if_there_was_memory_for_the_first),
+        TEST(rows_of_a_log_that_are_cut_anywhere_are_none),
+        TEST(messages_whose_ids_differ_only_by_their_senders_are_unread_whichever_lives_longer),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

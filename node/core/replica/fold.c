@@ -26,19 +26,11 @@ struct user_event {
     uint32_t group; /* a place in groups.groups */
 };
 
-/* By message; of one that was sent again under another retention the shorter lifetime comes first,
- * for a row's sets ascend. */
 static int event_compare(const void *a, const void *b)
 {
     const struct user_event *left = a;
     const struct user_event *right = b;
-    int order = id_compare(&left->message, &right->message);
-#ifndef COLUMBA_BUG_lives_by_arrival
-    order = order != 0
-                ? order
-                : (left->lifetime_s > right->lifetime_s) - (left->lifetime_s < right->lifetime_s);
-#endif
-    return order;
+    return id_compare(&left->message, &right->message);
 }
 
 static bool makes_unread(const struct user_event *event)
@@ -72,20 +64,42 @@ static size_t ids_collect(const struct user_event *events, uint32_t count,
     return size;
 }
 
-/* The lifetimes of messages that have one, ascending, each once; returns their bytes. */
+static int life_compare(const void *a, const void *b)
+{
+    return id_bytes_compare(a, b);
+}
+
+/* Ascending, each once; returns their bytes. */
+static size_t lives_order(uint8_t *lives, size_t bytes)
+{
+    size_t size = ID_BYTES;
+#ifndef COLUMBA_BUG_lives_by_arrival
+    sort_heap(lives, bytes / ID_BYTES, ID_BYTES, life_compare);
+#endif
+    for (size_t at = ID_BYTES; at < bytes; at += ID_BYTES) {
+        bool repeated = life_compare(lives + size - ID_BYTES, lives + at) == 0;
+        memmove(lives + size, lives + at, ID_BYTES);
+        size += repeated ? 0 : ID_BYTES;
+    }
+    return size;
+}
+
+/* The lifetimes of messages that have one, ascending, each once; returns their bytes. That is the
+ * order of their ids, unless one was sent again, perhaps under another retention, or two senders
+ * have chosen ids that begin alike. */
 static size_t lives_collect(const struct user_event *events, uint32_t count, uint8_t *out_lives)
 {
     size_t size = 0;
+    bool ascend = true;
     for (uint32_t i = 0; i < count; i++) {
         if (makes_unread(&events[i]) && events[i].lifetime_s > 0) {
             struct id life = inbox_life_of(&events[i].message, events[i].lifetime_s);
-            bool repeated =
-                size > 0 && memcmp(out_lives + size - ID_BYTES, life.bytes, ID_BYTES) == 0;
+            ascend &= size == 0 || life_compare(out_lives + size - ID_BYTES, life.bytes) < 0;
             memcpy(out_lives + size, life.bytes, ID_BYTES);
-            size += repeated ? 0 : ID_BYTES;
+            size += ID_BYTES;
         }
     }
-    return size;
+    return ascend ? size : lives_order(out_lives, size);
 }
 
 /* NULL: no message among them. */
