@@ -214,7 +214,7 @@ static void read_next(void)
         .read_done = {read->id, found.error, found.packed, found.row_count, found.more}};
     if (counts_down(&solo.failing_read) || solo.reads_fail) {
         done = (struct event){.type = EVENT_READ_DONE,
-                              .read_done = {.read_id = read->id, .error = ERR_IO}};
+                              .read_done = {.read_id = read->id, .error = solo.read_error}};
     }
     solo.rows_read += found.row_count;
     solo_step(&done);
@@ -481,6 +481,7 @@ void solo_open(unsigned nodes, unsigned factor)
                          .engine = engine_memory_open(memory_system()),
                          .now_ms = SECOND_MS,
                          .unix_ms = START_UNIX_MS,
+                         .read_error = ERR_IO,
                          .said = said};
     memset(&own, 0, sizeof own);
     own.scarce = scarce_memory(UINT_MAX);

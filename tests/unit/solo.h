@@ -47,6 +47,7 @@ struct solo {
     uint64_t clock;
     /* The disk. */
     bool holds_commits, holds_reads, commits_fail, reads_fail;
+    enum columba_error read_error; /* of those that fail */
     uint64_t read_takes_ms;
     void (*before_read)(const struct read_query *query);
     void (*while_committing)(void); /* once */

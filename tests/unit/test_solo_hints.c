@@ -429,6 +429,48 @@ static void a_hint_is_given_to_the_last_moment_of_its_life(void **state)
     }
 }
 
+static void nothing_is_given_of_a_keyspace_that_was_dropped(void **state)
+{
+    (void)state;
+    away_start(2, 2);
+    struct message *write = next_write();
+    id_keyspace_set(&write->write.partition, 1 + TOKEN_STRETCHES);
+    hints_keep(solo.core, PEER, write);
+    rows_miss(1);
+    solo_peer_is(PEER, true);
+    solo_wait(SECOND_MS);
+    assert_given("011");
+}
+
+static void what_is_given_up_goes_a_page_at_a_time(void **state)
+{
+    (void)state;
+    away_start(2, 2);
+    rows_miss(4);
+    solo.rows_read = 0;
+    hints_pause(false, true);
+    solo_wait(2 * SECOND_MS);
+    assert_int_equal(solo.rows_read, 4);
+}
+
+static void operations_run_out(const struct read_query *query)
+{
+    solo_operations_fill();
+    assert_true(query->limit_bytes < 2 * HINT_ROW_MAX_BYTES); /* the page is held in memory */
+}
+
+static void hints_leave_the_last_operations_to_replicas(void **state)
+{
+    (void)state;
+    away_start(2, 2);
+    rows_miss(1);
+    solo.before_read = operations_run_out;
+    solo_peer_is(PEER, true);
+    solo_wait(10);
+    assert_given("00");
+    solo_operations_free();
+}
+
 int test_solo_hints(void)
 {
     const struct CMUnitTest tests[] = {
@@ -450,6 +492,9 @@ int test_solo_hints(void)
         TEST(a_pause_after_a_refusal_is_not_cut_short_by_the_word_that_the_node_is_still_there),
         TEST(a_hint_that_comes_while_the_last_page_is_found_empty_is_given_too),
         TEST(a_hint_is_given_to_the_last_moment_of_its_life),
+        TEST(nothing_is_given_of_a_keyspace_that_was_dropped),
+        TEST(what_is_given_up_goes_a_page_at_a_time),
+        TEST(hints_leave_the_last_operations_to_replicas),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

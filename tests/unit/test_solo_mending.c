@@ -598,6 +598,71 @@ static void differences_that_are_none_end_no_comparison_while_others_are_mended(
     assert_true(task->state == TASK_DONE && task->found > 3 * 70);
 }
 
+static void rows_with_the_longest_keys_are_streamed_each_once_though_a_chunk_ends_among_them(
+    void **state)
+{
+    (void)state;
+    const struct cell cell = {.column = COLUMN_WIDE_DELETED, .timestamp = 1};
+    struct row_key key = {
+        .partition = user_of("rows"), .table = TABLE_WIDE, .clustering_size = WIDE_KEY_MAX_BYTES};
+    key.token = token_of_partition(PARTITION_WIDE, &key.partition);
+    ring_start();
+    for (uint8_t i = 0; i < 5 * (NODES - 1); i++) {
+        struct engine *store = ring.stores[PEER + i / 5];
+        struct engine_batch *batch = store->table->batch_create(store);
+        key.clustering[WIDE_KEY_MAX_BYTES - 1] = i % 5;
+        const struct key_bytes bytes = row_key_encode(&key);
+        store->table->batch_merge(batch, key_slice(&bytes), row_build(&solo.arena, &cell, 1));
+        assert_int_equal(store->table->commit(store, batch, true), COLUMBA_OK);
+        store->table->batch_destroy(batch);
+    }
+    solo.config.compare_rows_max = 4; /* two rows each */
+    solo.config.is_rebuilding = true;
+    solo_start();
+    solo_wait(solo.config.write_timeout_ms + SECOND_MS);
+    assert_true(solo_counters().rows_streamed == 5 && solo_counters().comparisons == 0);
+    assert_int_equal(stored_cell(PARTITION_WIDE, key.partition, TABLE_WIDE,
+                                 slice_of(key.clustering, WIDE_KEY_MAX_BYTES), cell.column)
+                         .timestamp,
+                     1);
+}
+
+static void a_dispute_is_about_so_many_keys(void **state)
+{
+    (void)state;
+    for (unsigned count = 32; count <= 33; count++) {
+        ring_start();
+        for (uint64_t number = 0, rows = 0; rows < count; number++) {
+            const struct id id = id_of_name(ID_REGISTER, u64_bytes(number));
+            rows += token_of_partition(PARTITION_REGISTER, &id) <= LAST_TOKEN;
+            row_put(key_of(PARTITION_REGISTER, id, TABLE_REGISTER), PEER);
+        }
+        chunk_ask();
+        assert_int_equal(ring.chunk.is_whole, count == 32);
+        assert_int_equal(solo_counters().comparison_differences, count == 32 ? 32 : 0);
+    }
+}
+
+static const struct message *all_have_gone(const struct said *asked)
+{
+    return asked->message.type == MESSAGE_READ ? message_kept(MESSAGE(ROWS, .rows = {0}))
+                                               : stores_answer(asked);
+}
+
+static void differences_that_are_none_add_up_over_the_answers(void **state)
+{
+    (void)state;
+    ring_start();
+    solo.core->config.compare_rows_max = 16;
+    for (uint64_t number = 0; number < 120 * NODES; number++) {
+        row_put(
+            key_of(PARTITION_REGISTER, id_of_name(ID_REGISTER, u64_bytes(number)), TABLE_REGISTER),
+            NODES);
+    }
+    solo.peers = all_have_gone;
+    assert_int_equal(pieces_order(0, LAST_TOKEN)->state, TASK_RUNNING);
+}
+
 int test_solo_mending(void)
 {
     const struct CMUnitTest tests[] = {
@@ -626,6 +691,9 @@ int test_solo_mending(void)
         TEST(rows_of_several_tables_of_a_partition_come_each_into_its_own),
         TEST(each_key_that_is_none_is_counted),
         TEST(differences_that_are_none_end_no_comparison_while_others_are_mended),
+        TEST(rows_with_the_longest_keys_are_streamed_each_once_though_a_chunk_ends_among_them),
+        TEST(a_dispute_is_about_so_many_keys),
+        TEST(differences_that_are_none_add_up_over_the_answers),
     };
     const int failed = cmocka_run_group_tests(tests, NULL, NULL);
     stores_close();

@@ -332,6 +332,14 @@ static void rows_are_not_read_while_there_is_no_room_for_them(void **state)
     assert_int_equal(solo.reads, 0);
 }
 
+static void a_message_is_refused_without_memory_for_its_entry(void **state)
+{
+    (void)state;
+    solo.failing_allocation = 1;
+    assert_peer_asked(write_with_entry("club", 1), ERR_OVERLOADED);
+    assert_int_equal(entries() + solo_counters().replica_writes, 0);
+}
+
 int test_solo_outbox(void)
 {
     const struct CMUnitTest tests[] = {
@@ -351,6 +359,7 @@ int test_solo_outbox(void)
         TEST(a_push_that_is_done_leaves_room_and_memory_for_just_one_more),
         TEST(a_push_is_read_back_behind_its_message_too),
         TEST(rows_are_not_read_while_there_is_no_room_for_them),
+        TEST(a_message_is_refused_without_memory_for_its_entry),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -569,7 +569,7 @@ static void a_rebuilt_node_may_have_promised_whatever_clock_it_has_heard(void **
         hlc_of_unix_ms(solo.unix_ms + CLOCK_NODE_DRAG_MAX_MS);
     solo_wait(solo.config.write_timeout_ms + SECOND_MS);
     assert_true(peer_asks(MESSAGE(BALLOT, .ballot = {0, PARTITION_REGISTER, .step = BALLOT_READ}))
-                    ->vote.promised >= heard);
+                    ->vote.promised > heard);
 }
 
 static void all_pieces_are_repaired_through_a_new_begin_and_none_after_a_wrong_clock(void **state)
@@ -608,6 +608,68 @@ static void what_is_written_into_the_last_piece_of_a_comparison_waits_for_its_en
     silent_type = 0;
 }
 
+static void a_range_takes_its_share_of_a_long_round_of_looking_for_garbage(void **state)
+{
+    (void)state;
+    garbage_start(0);
+    next_sent_ms(MESSAGE_COLLECT);
+    solo.core->config.garbage_round_ms = 6 * DAY_MS;
+    solo_wait(2 * SECOND_MS);
+    assert_in_range(solo.core->garbage.due_ms - solo.now_ms, 2 * DAY_MS - 2 * SECOND_MS,
+                    2 * DAY_MS);
+}
+
+/* ---- more events than can be remembered ---- */
+
+#define BUSY_EVENTS 15000u
+
+/* Of the first range, in its order. */
+static struct id busy_users[4];
+
+static uint64_t busy_token(size_t nth)
+{
+    return token_of_partition(PARTITION_USER, &busy_users[nth]);
+}
+
+/* A user a page. Events may differ in any one byte. */
+static const struct message *logs_are_long(const struct said *asked)
+{
+    const struct message_logs_read *read = &asked->message.logs_read;
+    for (size_t i = 0; asked->message.type == MESSAGE_LOGS_READ && i < COUNT_OF(busy_users); i++) {
+        const struct key_bytes key = local_log_key(busy_token(i), &busy_users[i], 1);
+        if (busy_token(i) < read->first || busy_token(i) > read->last ||
+            slice_compare(key_slice(&key), read->after) <= 0) {
+            continue;
+        }
+        struct writer page = writer_with(KIB + BUSY_EVENTS * LOG_EVENT_BYTES);
+        writer_sized(&page, key_slice(&key));
+        writer_varint(&page, 1 + BUSY_EVENTS * LOG_EVENT_BYTES);
+        writer_u8(&page, USER_LOG_FORMAT);
+        for (unsigned event = 0; event < BUSY_EVENTS; event++, page.at += LOG_EVENT_BYTES) {
+            bytes_put_u16_be(page.at + event % (LOG_EVENT_BYTES / 2) * 2,
+                             (uint16_t)(1 + event / (LOG_EVENT_BYTES / 2)));
+        }
+        return message_kept(MESSAGE(LOGS, .logs = {.packed = writer_done(&page), .more = true}));
+    }
+    return peers_answer(asked);
+}
+
+static void long_logs_are_taken_in_parts_and_each_event_once(void **state)
+{
+    (void)state;
+    for (size_t i = 0, number = 0; i < COUNT_OF(busy_users); number++) {
+        busy_users[i] = id_of_number(number);
+        i += busy_token(i) >> 60 == i;
+    }
+    ring_start(3, true);
+    solo.peers = logs_are_long;
+    solo_wait(SECOND_MS);
+    assert_true(logs_take_is_done(&solo.core->logs_take));
+    assert_int_equal(solo.core->logs_take.events, COUNT_OF(busy_users) * BUSY_EVENTS);
+    /* The third user is one too many for the first giver. */
+    assert_true(solo.said[3]->to == 2 && solo.said[3]->message.logs_read.last == busy_token(2) - 1);
+}
+
 int test_solo_pace(void)
 {
     const struct CMUnitTest tests[] = {
@@ -641,6 +703,8 @@ int test_solo_pace(void)
         TEST(all_pieces_are_repaired_through_a_new_begin_and_none_after_a_wrong_clock),
         TEST(an_order_from_a_token_around_to_the_one_before_is_of_all_pieces),
         TEST(what_is_written_into_the_last_piece_of_a_comparison_waits_for_its_end),
+        TEST(a_range_takes_its_share_of_a_long_round_of_looking_for_garbage),
+        TEST(long_logs_are_taken_in_parts_and_each_event_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

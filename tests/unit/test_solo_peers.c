@@ -5,7 +5,21 @@
 #include "proto/happening.h"
 #include "ring/placement.h"
 
-enum { WRITE, REPAIR, FANOUT, PREPARE, COLLECT, READ, READ_ALL, LOOK, LOG, LOGS, COMPARE, KINDS };
+enum {
+    WRITE,
+    REPAIR,
+    FANOUT,
+    PREPARE,
+    ACCEPT,
+    COLLECT,
+    READ,
+    READ_ALL,
+    LOOK,
+    LOG,
+    LOGS,
+    COMPARE,
+    KINDS
+};
 
 /* Of a partition that is this node's, or is not. */
 static const struct message *request_of(unsigned kind, bool is_here, uint64_t version)
@@ -35,6 +49,9 @@ static const struct message *request_of(unsigned kind, bool is_here, uint64_t ve
     all[PREPARE] = all[LOOK];
     all[PREPARE].ballot.step = BALLOT_PREPARE;
     all[PREPARE].ballot.number = 5;
+    all[ACCEPT] = all[PREPARE];
+    all[ACCEPT].ballot.step = BALLOT_ACCEPT;
+    all[ACCEPT].ballot.state = TEXT("one");
     all[READ_ALL] = all[READ];
     all[READ_ALL].read.flags = READ_FROM_ALL;
     return message_kept(&all[kind]);
@@ -74,7 +91,7 @@ static void a_replica_serves_its_own_rows_by_the_rings_that_it_knows(void **stat
 }
 
 #define OF(kind) (1u << (kind))
-#define WRITING (OF(WRITE) | OF(REPAIR) | OF(FANOUT) | OF(PREPARE))
+#define WRITING (OF(WRITE) | OF(REPAIR) | OF(FANOUT) | OF(PREPARE) | OF(ACCEPT))
 
 /* These kinds are refused so, and all others served. */
 static void assert_refused(unsigned kinds, enum columba_error error)
@@ -111,7 +128,8 @@ static void a_replica_in_trouble_refuses_what_it_cannot_stand_for_and_no_more(vo
 
     half_start();
     solo.core->is_rebuilding = true;
-    assert_refused(OF(WRITE) | OF(PREPARE) | OF(LOOK) | OF(READ) | OF(LOG), ERR_UNAVAILABLE);
+    assert_refused(OF(WRITE) | OF(PREPARE) | OF(ACCEPT) | OF(LOOK) | OF(READ) | OF(LOG),
+                   ERR_UNAVAILABLE);
     assert_true(peer_asks(request_of(LOGS, true, 0))->logs.is_rebuilding);
     assert_true(peer_asks(request_of(COMPARE, true, 0))->compared.is_rebuilding);
 }
@@ -327,7 +345,8 @@ static void without_memory_what_cannot_be_begun_is_too_much_and_what_cannot_go_o
         assert_without_memory(requests[i], can_wait ? "OVERLOADED " : "OVERLOADED NO_MEMORY ");
         solo_start();
         solo.reads_fail = true;
-        assert_peer_asked(requests[i], ERR_IO);
+        solo.read_error = ERR_CORRUPT;
+        assert_peer_asked(requests[i], ERR_CORRUPT);
         solo.reads_fail = false;
     }
 }
@@ -379,6 +398,24 @@ static void a_new_message_brings_no_reaction_and_a_change_may(void **state)
     assert_peer_asked(write, COLUMBA_OK);
 }
 
+static void a_fragment_that_is_torn_or_whose_second_row_grows_too_much_leaves_nothing(void **state)
+{
+    (void)state;
+    solo_reopen(REPLICAS_MAX, REPLICAS_MAX);
+    solo_start();
+    struct writer rows = writer_with(2 * WIDE_VALUE_MAX_BYTES);
+    const struct cell city = {.column = COLUMN_WIDE_GREATEST,
+                              .subkey = TEXT("city"),
+                              .value = letters(WIDE_VALUE_MAX_BYTES)};
+    writer_bytes(&rows, packed_of(TABLE_WIDE, TEXT("a"),
+                                  (struct cell){.column = COLUMN_WIDE_DELETED, .timestamp = 1}));
+    writer_bytes(&rows, packed_of(TABLE_WIDE, TEXT("b"), city));
+    assert_peer_asked(write_of(PARTITION_WIDE, user_of("rows"), writer_done(&rows)), ERR_TOO_LARGE);
+    rows.at--;
+    assert_peer_asked(write_of(PARTITION_WIDE, user_of("rows"), writer_done(&rows)), ERR_MALFORMED);
+    assert_int_equal(solo_counters().replica_writes, 0);
+}
+
 int test_solo_peers(void)
 {
     const struct CMUnitTest tests[] = {
@@ -392,6 +429,7 @@ int test_solo_peers(void)
         TEST(whatever_allocation_fails_a_state_that_is_granted_is_kept_under_its_partitions_token),
         TEST(a_comparison_reaches_no_key_of_the_next_range),
         TEST(a_new_message_brings_no_reaction_and_a_change_may),
+        TEST(a_fragment_that_is_torn_or_whose_second_row_grows_too_much_leaves_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

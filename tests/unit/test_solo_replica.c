@@ -191,7 +191,7 @@ static void rows_of_an_application_wait_for_nobody_but_themselves(void **state)
     const unsigned reads = solo.reads;
     solo.holds_commits = true;
     solo_post(PEER, city_put("home", 1));
-    solo_post(PEER, city_put("work", 1));
+    solo_post(PEER, city_put("hall", 1));
     solo_play();
     assert_int_equal(solo.reads, reads + 2);
     solo_post(PEER, city_put("home", 2));

@@ -681,6 +681,36 @@ static void the_most_messages_go_with_one_collection_however_long_they_were(void
     assert_int_equal(solo_counters().garbage, COLLECT_MAX);
 }
 
+static void a_long_page_counts_its_rows_and_a_list_is_filled_from_all_places_that_are_known(
+    void **state)
+{
+    (void)state;
+    inbox_fill(300);
+    struct message *read = page_behind(999, ACTIVITY_PINNED, 12);
+    solo.rows_read = 0;
+    assert_page(peer_asks(read), "300 290 280 270 260 250 240 230 220 210 200 190 +");
+    assert_int_equal(solo.rows_read, 1 + NEWEST_PLACES_MAX);
+    read->read.flags = 0;
+    read->read.begin = NOTHING;
+    read->read.limit_rows = 299;
+    assert_int_equal(peer_asks(read)->rows.row_count, 299);
+}
+
+static void each_message_of_a_fragment_that_was_looked_up_is_known_while_it_waits_for_the_disk(
+    void **state)
+{
+    (void)state;
+    const struct id ids[] = {id_at(2, "ann"), id_at(1, "ann")};
+    struct writer rows = writer_with(KIB);
+    assert_peer_asked(message_write_of(CLUB, id_at(solo.unix_ms, "ann"), "new"), COLUMBA_OK);
+    solo_start();
+    for (size_t i = 0; i < COUNT_OF(ids); i++) {
+        writer_bytes(&rows, message_write_of(CLUB, ids[i], "hello")->write.packed);
+    }
+    solo_post(PEER, write_of(PARTITION_CONVERSATION, CLUB, writer_done(&rows)));
+    assert_peer_asked(message_write_of(CLUB, ids[1], "hallo"), ERR_ID_CONFLICT);
+}
+
 int test_solo_served(void)
 {
     const struct CMUnitTest tests[] = {
@@ -716,6 +746,8 @@ int test_solo_served(void)
         TEST(
             what_was_on_its_way_when_a_row_was_asked_for_counts_though_it_is_durable_by_the_answer),
         TEST(the_most_messages_go_with_one_collection_however_long_they_were),
+        TEST(a_long_page_counts_its_rows_and_a_list_is_filled_from_all_places_that_are_known),
+        TEST(each_message_of_a_fragment_that_was_looked_up_is_known_while_it_waits_for_the_disk),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -525,6 +525,42 @@ static void a_channel_is_to_be_read_on_each_of_the_most_replicas(void **state)
     assert_int_equal(follow(session_of(ANN, 0), CLUB, 5, true)->log.unread, UINT16_MAX);
 }
 
+static void just_the_device_that_is_unlinked_loses_its_session_and_the_others_go_with_the_node(
+    void **state)
+{
+    (void)state;
+    const struct id users[] = {{{0, 0, 0, 0, [15] = 1}},
+                               {{0xff, 0xff, 0xff, 0xff}}}; /* the first and last bucket */
+    const struct id device = id_of_number(1);
+    const struct cell unlinked = {.column = COLUMN_POSITION_UNLINKED,
+                                  .value = u64_bytes(solo.unix_ms)};
+    for (unsigned i = 0; i < 6; i++) {
+        session_of(users[i % 2], i / 2);
+    }
+    assert_peer_asked(
+        write_of(PARTITION_USER, users[0], packed_of(TABLE_POSITION, id_bytes(device), unlinked)),
+        COLUMBA_OK);
+    assert_true(session_find(&solo.core->sessions, &users[0], &device) == NULL &&
+                solo_counters().sessions == 5);
+}
+
+static void what_the_first_and_the_last_node_have_read_is_forgotten_in_time(void **state)
+{
+    (void)state;
+    struct interest *interest = &solo.core->interest;
+    const struct id club = CLUB;
+    for (uint64_t turn = 0; turn < 3; turn++) {
+        for (uint16_t node = 0; node < interest->node_count; node++) {
+            if (turn == 0) {
+                interest_note(interest, solo.core->memory, node, &club, solo.now_ms);
+            }
+            assert_int_equal(
+                interest_may_be(interest, node, &club, solo.now_ms + turn * interest->turn_ms),
+                turn < 2);
+        }
+    }
+}
+
 int test_solo_sessions(void)
 {
     const struct CMUnitTest tests[] = {
@@ -553,6 +589,8 @@ int test_solo_sessions(void)
         TEST(a_signal_within_a_pause_waits_for_a_whole_one_and_at_its_end_for_none),
         TEST(pauses_end_in_their_order_and_the_longest_name_is_told_whole),
         TEST(a_channel_is_to_be_read_on_each_of_the_most_replicas),
+        TEST(just_the_device_that_is_unlinked_loses_its_session_and_the_others_go_with_the_node),
+        TEST(what_the_first_and_the_last_node_have_read_is_forgotten_in_time),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

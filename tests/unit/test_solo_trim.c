@@ -363,6 +363,16 @@ behind_a_row_that_stays_the_next_step_is_of_the_next_user_however_long_the_devic
     assert_int_equal(solo.reads, 3); /* the rows, the devices, and that nobody follows */
 }
 
+static void a_channels_page_is_as_young_as_its_last_row_however_old_the_ids_in_front(void **state)
+{
+    (void)state;
+    const struct id old = id_at(settled_start(), "ben"), channel = conversation_of("channel");
+    for (unsigned i = 1; i <= 300; i++) {
+        row_put(channel, i, i == 1 ? 0 : solo.unix_ms, channel, old);
+    }
+    assert_int_equal(trimmed_in_a_round(), 0);
+}
+
 int test_solo_trim(void)
 {
     const struct CMUnitTest tests[] = {
@@ -384,6 +394,7 @@ int test_solo_trim(void)
         TEST(long_rows_go_a_few_a_step_and_all_in_one_round_until_the_disk_breaks),
         TEST(
             behind_a_row_that_stays_the_next_step_is_of_the_next_user_however_long_the_devices_rows_are),
+        TEST(a_channels_page_is_as_young_as_its_last_row_however_old_the_ids_in_front),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
