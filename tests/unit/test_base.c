@@ -14,6 +14,10 @@
 #include "base/error.h"
 #include "base/list.h"
 #include "base/assert.h"
+#include "base/hlc.h"
+#include "base/id.h"
+#include "base/random.h"
+#include "base/slots.h"
 
 static const struct {
     uint32_t number;
@@ -158,6 +162,60 @@ static void the_sentence_is_the_tables(void **state)
                         "an error this version does not know");
 }
 
+/* A seed names a run of the simulator. These are the numbers of the generators' authors. */
+static void random_numbers_are_those_of_splitmix_and_xoshiro(void **state)
+{
+    (void)state;
+    const uint64_t split[] = {0xe220a8397b1dcdafu, 0x6e789e6aa1b965f4u, 0x06c45d188009454fu,
+                              0xf88bb8a8724c81ecu};
+    const uint64_t drawn[] = {
+        11520, 0, 1509978240, 1215971899390074240u, 1216172134540287360u, 607988272756665600u};
+    struct random random;
+    random_init(&random, 0);
+    assert_memory_equal(random.state, split, sizeof split);
+    random = (struct random){{1, 2, 3, 4}};
+    for (size_t i = 0; i < sizeof drawn / sizeof drawn[0]; i++) {
+        struct random same = random;
+        assert_int_equal(random_next(&random), drawn[i]);
+        assert_int_equal(random_below(&same, 1u << 31), drawn[i] >> 33);
+    }
+}
+
+static void a_list_goes_behind_another_in_its_order_either_way(void **state)
+{
+    (void)state;
+    for (unsigned split = 0; split <= 4; split++) {
+        struct list heads[2], items[4];
+        list_init(&heads[0]);
+        list_init(&heads[1]);
+        for (unsigned i = 0; i < 4; i++) {
+            list_append(&heads[i >= split], &items[i]);
+        }
+        list_move_all(&heads[0], &heads[1]);
+        assert_true(list_is_empty(&heads[1]) && heads[0].next == items &&
+                    heads[0].previous == items + 3);
+        for (unsigned i = 0; i < 4; i++) {
+            assert_ptr_equal(items[i].next, i == 3 ? heads : items + i + 1);
+            assert_ptr_equal(items[i].previous, i == 0 ? heads : items + i - 1);
+        }
+    }
+}
+
+static void each_bit_of_a_keyspace_and_of_a_stamps_counter_counts_and_slots_are_half_free(
+    void **state)
+{
+    (void)state;
+    for (unsigned bit = 0; bit < 16; bit++) {
+        struct id id = {{0}};
+        id_keyspace_set(&id, (uint16_t)(1u << bit));
+        assert_true(id_keyspace(&id) == 1u << bit &&
+                    bytes_get_u16_be(id.bytes + ID_KEYSPACE_OFFSET) == 1u << bit);
+        assert_true(!hlc_is_wall(1u << bit) && hlc_is_wall(hlc_of_unix_ms(1u << bit)));
+        assert_true(slots_needed(1u << bit) == 2u << bit &&
+                    slots_needed((1u << bit) + 1) == 4u << bit);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -170,6 +228,10 @@ int main(void)
         cmocka_unit_test(items_may_leave_while_walking),
         cmocka_unit_test(an_assertion_that_fails_ends_the_process),
         cmocka_unit_test(the_sentence_is_the_tables),
+        cmocka_unit_test(random_numbers_are_those_of_splitmix_and_xoshiro),
+        cmocka_unit_test(a_list_goes_behind_another_in_its_order_either_way),
+        cmocka_unit_test(
+            each_bit_of_a_keyspace_and_of_a_stamps_counter_counts_and_slots_are_half_free),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

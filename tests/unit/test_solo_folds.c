@@ -7,6 +7,7 @@
 #include "node/core/replica/fold.h"
 #include "node/core/replica/log_recovery.h"
 #include "node/core/replica/log_rows.h"
+#include "node/store/activity.h"
 #include "proto/act.h"
 #include "proto/happening.h"
 #include "solo_hindrance.h"
@@ -426,6 +427,28 @@ static void messages_whose_ids_differ_only_by_their_senders_are_unread_whichever
     assert_int_equal(answer->inbox.rows[0].unread, 9);
 }
 
+static void a_page_of_an_inbox_lacks_no_row_where_those_of_its_places_are_too_long_for_one_read(
+    void **state)
+{
+    (void)state;
+    struct writer ids = writer_with(UNREAD_IDS_MAX * ID_BYTES);
+    for (unsigned i = 1; i <= UNREAD_IDS_MAX; i++) {
+        writer_u64(&ids, 0);
+        writer_u64(&ids, i);
+    }
+    for (unsigned i = 1; i <= 8; i++) {
+        const struct log_event event = {.conversation = id_of_number(i)};
+        cell_write(ANN, &event, COLUMN_INBOX_LAST, 0, id_bytes(id_of_number(UNREAD_IDS_MAX + i)));
+        cell_write(ANN, &event, i <= 2 ? COLUMN_INBOX_PINNED : COLUMN_INBOX_UNREAD, i <= 2,
+                   i <= 2 ? TEXT("\1") : writer_done(&ids));
+    }
+    solo_play();
+    const struct message_inbox *page =
+        &ask(MESSAGE(INBOX_READ, .inbox_read = {ANN, .limit = 1, .list = ACTIVITY_PINNED}))->inbox;
+    assert_true(page->row_count == 1 && page->more);
+    assert_id_equal(page->rows[0].conversation, id_of_number(2));
+}
+
 int test_solo_folds(void)
 {
     const struct CMUnitTest tests[] = {
@@ -445,6 +468,7 @@ int test_solo_folds(void)
         TEST(a_fan_out_of_two_rows_is_acknowledged_only_if_there_was_memory_for_the_first),
         TEST(rows_of_a_log_that_are_cut_anywhere_are_none),
         TEST(messages_whose_ids_differ_only_by_their_senders_are_unread_whichever_lives_longer),
+        TEST(a_page_of_an_inbox_lacks_no_row_where_those_of_its_places_are_too_long_for_one_read),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

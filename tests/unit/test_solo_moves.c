@@ -692,6 +692,41 @@ static void rows_of_a_whole_page_are_mended_by_one_read(void **state)
     solo_operations_free();
 }
 
+static void while_replicas_are_added_each_takes_the_share_of_a_row_and_a_channel_is_read_on_all(
+    void **state)
+{
+    (void)state;
+    const struct topology_factor_spec all = {.datacenter = TEXT("dc1"), .factor = REPLICAS_MAX};
+    const struct id ann = user_of("ann");
+    solo_reopen(REPLICAS_MAX, 1);
+    ring_is(ring_cluster_next(solo.topology,
+                              &(struct ring_change){RING_ALTER, .factors = &all, .factor_count = 1},
+                              &solo.arena));
+    solo_start();
+    const struct cell city = {.column = COLUMN_WIDE_GREATEST,
+                              .subkey = TEXT("city"),
+                              .value = letters(WIDE_VALUE_MAX_BYTES)};
+    assert_peer_asked(write_of(PARTITION_WIDE, ann, packed_of(TABLE_WIDE, TEXT("a"), city)),
+                      ERR_TOO_LARGE);
+    struct session *session = session_create(solo.core, &ann, &ann, 1);
+    assert_true(session_follow(solo.core, session, &ann, 1, true));
+    assert_int_equal(follow_find(&session->follows, &ann)->log.position_count, REPLICAS_MAX);
+}
+
+static void a_record_has_not_gone_for_its_age_by_a_clock_that_is_not_proved(void **state)
+{
+    (void)state;
+    ring_start(0, 1, NULL);
+    struct message *write =
+        message_write_of(conversation_make("club", "ann", NULL), id_at(DAY_MS, "ann"), "hello");
+    write->write.has_outbox = true;
+    write->write.outbox_kind = HAPPENED_CHANGE;
+    write->write.outbox_message = id_at(DAY_MS, "ann");
+    assert_peer_asked(write, COLUMBA_OK);
+    solo_wait(solo.config.takeover_delay_ms + 10);
+    assert_true(solo_counters().takeovers == 1 && solo_counters().outbox_entries == 1);
+}
+
 int test_solo_moves(void)
 {
     const struct CMUnitTest tests[] = {
@@ -723,6 +758,8 @@ int test_solo_moves(void)
         TEST(a_former_replica_keeps_an_entry_whose_record_it_has_though_that_says_nothing),
         TEST(a_clearing_goes_on_as_soon_as_the_last_message_is_told),
         TEST(rows_of_a_whole_page_are_mended_by_one_read),
+        TEST(while_replicas_are_added_each_takes_the_share_of_a_row_and_a_channel_is_read_on_all),
+        TEST(a_record_has_not_gone_for_its_age_by_a_clock_that_is_not_proved),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -724,6 +724,21 @@ static void pushes_and_take_overs_read_at_the_level_of_their_keyspace(void **sta
     assert_true(solo_sent_count(MESSAGE_READ) == reads);
 }
 
+static void without_memory_to_see_to_those_who_were_left_over_nobody_is_woken_twice(void **state)
+{
+    (void)state;
+    for (unsigned at = 1; at <= 4; at++) {
+        two_will_be_left_over();
+        solo_wait(SECOND_MS);
+        service_answers();
+        solo_play();
+        solo.peers = peers_alike;
+        solo.failing_allocation = at;
+        service_works_it_off();
+        assert_int_equal(solo.woken, 3);
+    }
+}
+
 int test_solo_pushes(void)
 {
     const struct CMUnitTest tests[] = {
@@ -758,6 +773,7 @@ int test_solo_pushes(void)
         TEST(where_contacts_are_ignored_who_has_blocked_the_sender_is_woken_with_a_read_less),
         TEST(a_message_that_is_over_when_it_is_taken_over_is_unread_for_nobody),
         TEST(pushes_and_take_overs_read_at_the_level_of_their_keyspace),
+        TEST(without_memory_to_see_to_those_who_were_left_over_nobody_is_woken_twice),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
