@@ -9,7 +9,8 @@ columba_unit_test(gossip_scale SOURCES ${GOSSIP_NETWORK} LIBS columba_gossip TIM
 columba_unit_test(gossip_trust SOURCES ${GOSSIP_NETWORK} LIBS columba_gossip)
 columba_unit_test(gossip_parts SOURCES ${GOSSIP_NETWORK} LIBS columba_gossip)
 columba_unit_test(gossip_talk LIBS columba_gossip
-    SOURCES ${GOSSIP_NETWORK} ${CMAKE_SOURCE_DIR}/tests/unit/test_gossip_talk_lives.c)
+    SOURCES ${GOSSIP_NETWORK} ${CMAKE_SOURCE_DIR}/tests/unit/test_gossip_talk_lives.c
+        ${CMAKE_SOURCE_DIR}/tests/unit/test_gossip_talk_places.c)
 columba_unit_test(gossip_clocks LIBS columba_gossip)
 columba_unit_test(gossip_members LIBS columba_gossip)
 columba_unit_test(gossip_state LIBS columba_gossip)

@@ -245,7 +245,8 @@ static inline void state_tell(size_t node, uint8_t version)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, make, destroy)
 
-/* Runs its tests, and says how many have failed. */
+/* Each runs its tests, and says how many have failed. */
 int test_gossip_talk_lives(void);
+int test_gossip_talk_places(void);
 
 #endif

@@ -93,6 +93,15 @@ static void the_last_of_several_lines_needs_no_end(void **state)
     assert_true(data_keys_parse(&read, slice_of(given, 6 + 64), why));
 }
 
+static void spaces_and_tabs_may_stand_around_a_key(void **state)
+{
+    (void)state;
+    struct data_keys parsed;
+    char said[DATA_KEYS_PROBLEM_BYTES], line[2 + 64 + 3] = "\t ";
+    memcpy((char *)memset(line + 2, 'a', 64) + 64, " \t\r", 3);
+    assert_true(data_keys_parse(&parsed, slice_of(line, sizeof line), said) && parsed.count == 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -102,6 +111,7 @@ int main(void)
         cmocka_unit_test(keys_are_bounded),
         cmocka_unit_test(the_text_is_bounded),
         cmocka_unit_test(the_last_of_several_lines_needs_no_end),
+        cmocka_unit_test(spaces_and_tabs_may_stand_around_a_key),
     };
     return sodium_init() < 0 ? 1 : cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -769,5 +769,6 @@ int main(void)
         TEST(there_is_room_for_others_however_many_were_forgotten),
         TEST(a_wall_clock_that_leaps_is_wrong_at_once),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL) + test_gossip_talk_lives();
+    return cmocka_run_group_tests(tests, NULL, NULL) + test_gossip_talk_lives() +
+           test_gossip_talk_places();
 }

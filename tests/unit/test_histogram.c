@@ -118,6 +118,15 @@ static void no_quantile_is_above_the_maximum_and_none_is_above_everything(void *
     assert_int_equal(histogram_count_up_to(&one, UINT64_MAX), 1);
 }
 
+static void the_greatest_values_are_merged_too(void **state)
+{
+    (void)state;
+    static struct histogram into, from;
+    histogram_add(&from, HISTOGRAM_VALUE_MAX);
+    histogram_merge(&into, &from);
+    assert_memory_equal(&into, &from, sizeof into);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -130,6 +139,7 @@ int main(void)
         cmocka_unit_test(a_step_ends_before_the_next_begins),
         cmocka_unit_test(the_largest_of_both_is_the_largest_after_a_merge),
         cmocka_unit_test(no_quantile_is_above_the_maximum_and_none_is_above_everything),
+        cmocka_unit_test(the_greatest_values_are_merged_too),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -115,7 +115,7 @@ static void the_smallest_loss_is_not_told_as_none_and_the_last_node_cannot_go(vo
     for (enum member_state its = MEMBER_JOINING; its <= MEMBER_LEAVING; its++) {
         cluster->nodes[0].state = its;
         cluster->nodes[0].since = cluster->spec.version;
-        spec_judged("would have no node before or afterwards");
+        spec_judged("cluster \"test\" would have no node before or afterwards");
     }
 }
 
@@ -234,10 +234,11 @@ static void a_keyspace_has_no_factor_of_its_own_where_no_node_is(void **state)
 {
     (void)state;
     const struct topology_factor_spec own = {slice_of_text("dc9"), 1, 1};
-    const struct topology_keyspace other = {
-        slice_of_text("other"), 1, CONSISTENCY_ONE, CONSISTENCY_ONE, 0, &own, 1};
-    cluster->spec.others = &other;
-    cluster->spec.other_count = cluster->spec.keyspace_last = 1;
+    const struct topology_keyspace others[] = {
+        {slice_of_text("other"), 1, CONSISTENCY_ONE, CONSISTENCY_ONE, 0, &own, 1},
+        {slice_of_text("good"), 2, CONSISTENCY_ONE, CONSISTENCY_ONE, 0, cluster->factors, 1}};
+    cluster->spec.others = others;
+    cluster->spec.other_count = cluster->spec.keyspace_last = 2;
     spec_judged("\"dc9\" has a replication factor, but no node is in it");
 }
 
@@ -572,6 +573,140 @@ static void a_document_that_has_just_room_for_the_end_of_a_change_only_gets_smal
     assert_string_equal(step(change_of(RING_KEYSPACE_DROP, "a")), "\"a\" is dropped");
 }
 
+static void assert_told(struct ring_change change, const char *before, const char *name,
+                        const char *behind)
+{
+    struct topology_problem text = {""};
+    problem_add(&text, before);
+    problem_add_quoted(&text, slice_of_text(name));
+    problem_add(&text, behind);
+    assert_string_equal(step(change), text.text);
+}
+
+static void any_node_keeps_its_name_leaves_and_is_replaced_alike(void **state)
+{
+    (void)state;
+    crowd_take(5, 0);
+    for (unsigned i = 0; i < 5; i++) {
+        const char *name = cluster->texts[i][0];
+        spec_take();
+        refused((struct ring_change){RING_JOIN, .node = &cluster->nodes[i]}, ERR_INVALID,
+                "is part of the cluster already");
+        assert_told(change_of(RING_LEAVE, name), "", name, " leaves");
+        assert_int_equal(node_named(name)->since, now->version);
+        step(change_of(RING_FINISH, ""));
+        assert_told(change_of(RING_FINISH, ""), "", name, " has left");
+        spec_take();
+        assert_told(change_of(RING_REPLACE, name), "\"new\" takes the place of ", name, "");
+    }
+    assert_told((struct ring_change){RING_ALTER, .read = CONSISTENCY_ONE}, "", "chat",
+                " has another consistency or retention");
+}
+
+static void any_node_is_missed_by_the_last_keyspace_for_just_the_range_that_it_owns(void **state)
+{
+    (void)state;
+    crowd_take(300, 0);
+    step(keyspace_with(RING_KEYSPACE_CREATE, "a", 2));
+    step(keyspace_with(RING_KEYSPACE_CREATE, "b", 1));
+    for (uint16_t node = 0; node < 300; node += 23) {
+        uint8_t away[NODES_MAX / 8] = {0};
+        away[node / 8] = (uint8_t)(1u << node % 8);
+        assert_near(absence_losses(now, away).all, placement_ownership(now, node));
+        assert_true(tokens[node] >= TOKEN_STRETCHES_BEGIN ||
+                    placement_range_at(now, tokens[node]).owner == node);
+    }
+}
+
+static void the_level_of_any_keyspace_says_who_may_be_alone_and_any_range_may_hold_writes_up(
+    void **state)
+{
+    (void)state;
+    struct ring_change local = change_of(RING_KEYSPACE_CREATE, "a");
+    local.write = CONSISTENCY_LOCAL_QUORUM;
+    ring_cluster_factor(cluster, "dc2", 1);
+    spec_take();
+    step(local);
+    assert_near(absence_losses(now, (const uint8_t[NODES_MAX / 8]){0x8}).newest, 1);
+    crowd_take(4, 0);
+    cluster->factors[0].factor = 1;
+    for (unsigned i = 0; i < 4; i++) {
+        cluster->nodes[i].state = MEMBER_JOINING;
+        spec_take();
+        assert_true(absence_holds_up(now, (const uint8_t[NODES_MAX / 8]){(uint8_t)(1u << i)}));
+        cluster->nodes[i].state = MEMBER_NORMAL;
+    }
+}
+
+static void large_numbers_come_back_from_a_document_and_so_do_all_keyspaces_behind_one_that_went(
+    void **state)
+{
+    (void)state;
+    const char *const names[] = {"a", "b", "c", "d"};
+    uint8_t bytes[4096];
+    struct topology_spec spec;
+    now->keyspace_last = 60000;
+    for (unsigned i = 0; i < 4; i++) {
+        step(change_of(RING_KEYSPACE_CREATE, names[i]));
+    }
+    step(change_of(RING_KEYSPACE_DROP, "a"));
+    step(move_of("n3", TOKENS_PER_NODE_MAX));
+    assert_int_equal(document_decode(document_made(now, bytes), &arena, &spec), COLUMBA_OK);
+    assert_true(spec.keyspace_last == 60004 && spec.others[2].number == 60004 &&
+                spec.nodes[3].other_count == TOKENS_PER_NODE_MAX);
+}
+
+static void a_local_level_counts_the_most_replicas_and_none_that_is_only_being_given_the_rows(
+    void **state)
+{
+    (void)state;
+    struct consistency_plan plan;
+    const struct topology_factor_spec second = {slice_of_text("dc2"), 1, 0};
+    step((struct ring_change){RING_ALTER, .factors = &second, .factor_count = 1});
+    consistency_plan_init(&plan, now, placement_replicas(now, 0), CONSISTENCY_LOCAL_ONE, 1);
+    assert_int_equal(plan.groups[0].members, 0);
+    crowd_take(REPLICAS_MAX, 0);
+    cluster->factors[0].factor = REPLICAS_MAX;
+    spec_take();
+    consistency_plan_init(&plan, now, placement_replicas(now, 0), CONSISTENCY_LOCAL_ONE, 0);
+    assert_int_equal(plan.groups[0].members, UINT16_MAX);
+}
+
+static void who_is_further_than_the_version_is_not_waited_for(void **state)
+{
+    (void)state;
+    const struct member_view there = {true, 9, 9, 9};
+    const struct member_view views[] = {there, there, there, there};
+    enum member_step lacking = STEP_NONE;
+    assert_true(steps_is_turn(now, 3, views, 8));
+    assert_true(steps_awaited(now, views, &lacking) == TOPOLOGY_NODE_NONE &&
+                lacking == STEP_FINISH);
+}
+
+static void one_token_goes_into_the_best_of_all_gaps(void **state)
+{
+    (void)state;
+    for (unsigned round = 0; round < 20; round++) {
+        struct allocation_node places[5];
+        struct join join;
+        struct cut cut, best = {.cost = 1e9};
+        uint64_t chosen;
+        for (unsigned i = 0; i < 5; i++) {
+            places[i] = (struct allocation_node){0, i == 4, tokens + 7 * round + i * i, 1};
+        }
+        const struct allocation_request request = {places, 5, {(uint8_t)(1 + round % 3)}, 1, 0};
+        assert_true(join_init(&join, &request, &(struct allocation_node){0}, &arena) &&
+                    join.target < 1);
+        for (uint32_t gap = 0; gap < join.ring_count; gap++) {
+            best = join_rate(&join, gap, join.target, &cut) && cut.cost < best.cost ? cut : best;
+        }
+        assert_int_equal(
+            allocation_join(memory_system(), &request, &(struct allocation_node){0}, &chosen),
+            COLUMBA_OK);
+        assert_int_equal(chosen, join_insert(&join, &best));
+    }
+}
+
 int test_ring_bounds_changes(void)
 {
     const struct CMUnitTest tests[] = {
@@ -604,6 +739,13 @@ int test_ring_bounds_changes(void)
         TEST(a_data_centre_that_gets_its_first_replicas_needs_a_quorum_of_them_and_no_more),
         TEST(who_has_many_more_tokens_than_the_others_is_to_hold_everything_and_no_more),
         TEST(a_document_that_has_just_room_for_the_end_of_a_change_only_gets_smaller),
+        TEST(any_node_keeps_its_name_leaves_and_is_replaced_alike),
+        TEST(any_node_is_missed_by_the_last_keyspace_for_just_the_range_that_it_owns),
+        TEST(the_level_of_any_keyspace_says_who_may_be_alone_and_any_range_may_hold_writes_up),
+        TEST(large_numbers_come_back_from_a_document_and_so_do_all_keyspaces_behind_one_that_went),
+        TEST(a_local_level_counts_the_most_replicas_and_none_that_is_only_being_given_the_rows),
+        TEST(who_is_further_than_the_version_is_not_waited_for),
+        TEST(one_token_goes_into_the_best_of_all_gaps),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
