@@ -311,6 +311,17 @@ static void a_weak_write_to_a_range_that_moves_reaches_one_that_keeps_it(void **
     assert_int_equal(plan.needed, 4);
 }
 
+static void each_letter_of_a_levels_name_counts(void **state)
+{
+    (void)state;
+    for (size_t at = 0; at < strlen("quorum"); at++) {
+        char name[] = "quorum";
+        enum consistency level;
+        name[at] = '{';
+        assert_false(consistency_from_name(slice_of_text(name), &level));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -327,6 +338,7 @@ int main(void)
         cmocka_unit_test(no_more_replicas_are_chosen_than_needed),
         cmocka_unit_test(a_data_centre_has_a_quorum_of_its_own),
         cmocka_unit_test(a_weak_write_to_a_range_that_moves_reaches_one_that_keeps_it),
+        cmocka_unit_test(each_letter_of_a_levels_name_counts),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

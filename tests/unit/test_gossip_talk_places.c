@@ -194,6 +194,22 @@ static void refutations_are_believed_on_top_of_each_other_and_of_a_clock_that_wa
     }
 }
 
+static void a_sync_of_a_small_cluster_has_everybody_and_each_record_of_one_is_answered(void **state)
+{
+    (void)state;
+    meet(3);
+    run(0);
+    struct gossip_packet sync = last(GOSSIP_SYNC, ANYBODY)->packet;
+    assert_int_equal(sync.records_count, 4);
+    for (size_t node = 0; node <= 3; node++) {
+        tell(1, record_of(node, GOSSIP_SUSPECT));
+    }
+    sync.sender = record_of(1, GOSSIP_ALIVE);
+    deliver(1, &sync);
+    drain();
+    assert_int_equal(last(GOSSIP_EXCHANGE, 1)->packet.records_count, 4);
+}
+
 int test_gossip_talk_places(void)
 {
     const struct CMUnitTest tests[] = {
@@ -209,6 +225,7 @@ int test_gossip_talk_places(void)
         TEST(a_seed_is_an_address_and_is_not_asked_while_it_lives_though_its_host_comes_first),
         TEST(every_key_has_the_value_that_was_set_last_however_many_there_were),
         TEST(refutations_are_believed_on_top_of_each_other_and_of_a_clock_that_was_ahead),
+        TEST(a_sync_of_a_small_cluster_has_everybody_and_each_record_of_one_is_answered),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

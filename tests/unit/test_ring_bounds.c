@@ -661,6 +661,60 @@ static void a_document_has_so_many_nodes(void **state)
     }
 }
 
+static void any_node_moves_beside_another_goes_on_without_it_and_keeps_its_address(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < 4; i++) {
+        struct topology_spec spec;
+        struct topology_problem problem;
+        struct ring_wish wishes[] = {
+            {.change = {RING_MOVE, cluster->nodes[i].name, .token_count = 9}},
+            {.change = {RING_MOVE, cluster->nodes[i ^ 1].name, .token_count = 1}}};
+        struct topology_node_spec coming = *change_of(RING_JOIN, "").node;
+        const struct ring_change back = {.kind = RING_ABORT}, join = {RING_JOIN, .node = &coming};
+        struct topology *first = ring_cluster_topology(cluster);
+        assert_true(ring_change_gather(first, wishes, 2, memory_system(), &arena, &spec));
+        topology_destroy(now);
+        assert_int_equal(topology_create(memory_system(), &spec, &now, NULL), COLUMBA_OK);
+        topology_destroy(first);
+        assert_int_equal(placement_range_count(now), 9 + 3 * 2);
+        step(change_of(RING_ABORT, cluster->texts[i ^ 1][0]));
+        assert_int_equal(ring_change_make(now, &back, memory_system(), &arena, &spec, &problem),
+                         ERR_UNAVAILABLE);
+        assert_int_equal(ring_change_make(now, &join, memory_system(), &arena, &spec, &problem),
+                         ERR_UNAVAILABLE);
+        step(change_of(RING_FINISH, ""));
+        step(change_of(RING_FINISH, ""));
+        assert_int_equal(now->nodes[i].token_count, 9);
+        coming.address = cluster->nodes[i].address;
+        coming.port = cluster->nodes[i].port;
+        assert_int_equal(ring_change_make(now, &join, memory_system(), &arena, &spec, &problem),
+                         ERR_INVALID);
+        assert_non_null(strstr(problem.text, "has this address and port already"));
+    }
+}
+
+static void the_first_and_the_last_node_are_waited_for_when_both_leave_and_are_away(void **state)
+{
+    (void)state;
+    const struct member_view there = {true, 9, 9, 9};
+    struct member_view views[4] = {[1] = there, [2] = there};
+    enum member_step lacking;
+    step((struct ring_change){RING_LEAVE, cluster->nodes[0].name, &cluster->nodes[3].name,
+                              .other_count = 1});
+    assert_int_equal(steps_awaited(now, views, &lacking), 0);
+    views[0] = there;
+    assert_false(steps_is_turn(now, 0, views, 9));
+}
+
+static void a_keyspace_keeps_nothing_in_a_data_centre_that_it_does_not_name(void **state)
+{
+    (void)state;
+    all_have_all(CONSISTENCY_QUORUM);
+    step(keyspace_with(RING_KEYSPACE_CREATE, "a", 2));
+    assert_int_equal(placement_replicas(now, token_stretch_first(1))->count, 2);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -692,6 +746,9 @@ int main(void)
         TEST(whichever_block_is_lacking_no_step_of_a_change_is_made_and_none_is_kept),
         TEST(whichever_allocation_fails_a_new_cluster_gets_no_tokens),
         TEST(a_document_has_so_many_nodes),
+        TEST(any_node_moves_beside_another_goes_on_without_it_and_keeps_its_address),
+        TEST(the_first_and_the_last_node_are_waited_for_when_both_leave_and_are_away),
+        TEST(a_keyspace_keeps_nothing_in_a_data_centre_that_it_does_not_name),
     };
     return cmocka_run_group_tests(tests, NULL, NULL) + test_ring_bounds_changes();
 }

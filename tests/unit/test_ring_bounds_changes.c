@@ -707,6 +707,37 @@ static void one_token_goes_into_the_best_of_all_gaps(void **state)
     }
 }
 
+static void who_joins_the_first_rack_reckons_with_every_node_and_the_widest_gap_may_be_any(
+    void **state)
+{
+    (void)state;
+    struct allocation_node places[4];
+    uint64_t token;
+    crowd_take(4, 0);
+    for (unsigned i = 0; i < 4; i++) {
+        ring_cluster_put(cluster, i, "dc1", i < 2 ? "r1" : "r2");
+        places[i] = (struct allocation_node){0, i >= 2, tokens + i, 1};
+    }
+    cluster->factors[0].factor = 2;
+    spec_take();
+    step(change_of(RING_JOIN, ""));
+    struct allocation_request request = {places, 4, {2}, 1, 0};
+    const struct allocation_node coming = {0};
+    assert_int_equal(allocation_join(memory_system(), &request, &coming, &token), COLUMBA_OK);
+    assert_int_equal(node_named("new")->tokens[0], token);
+    request.factors[0] = 5;
+    for (uint64_t widest = 0; widest < 4; widest++) {
+        for (uint64_t i = 0; i < 4; i++) {
+            tokens[i] = (i << 62) + (i == widest ? 2 : 0);
+        }
+        assert_int_equal(allocation_join(memory_system(), &request, &coming, &token), COLUMBA_OK);
+        assert_int_equal(token, tokens[widest] - (UINT64_C(1) << 61) - 1);
+        places[widest].token_count = TOKENS_PER_NODE_MAX + 1;
+        assert_int_equal(allocation_join(memory_system(), &request, &coming, &token), ERR_INVALID);
+        places[widest].token_count = 1;
+    }
+}
+
 int test_ring_bounds_changes(void)
 {
     const struct CMUnitTest tests[] = {
@@ -746,6 +777,7 @@ int test_ring_bounds_changes(void)
         TEST(a_local_level_counts_the_most_replicas_and_none_that_is_only_being_given_the_rows),
         TEST(who_is_further_than_the_version_is_not_waited_for),
         TEST(one_token_goes_into_the_best_of_all_gaps),
+        TEST(who_joins_the_first_rack_reckons_with_every_node_and_the_widest_gap_may_be_any),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

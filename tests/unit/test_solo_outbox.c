@@ -340,6 +340,19 @@ static void a_message_is_refused_without_memory_for_its_entry(void **state)
     assert_int_equal(entries() + solo_counters().replica_writes, 0);
 }
 
+static void each_entry_of_a_chunk_is_its_own_and_what_it_holds_goes_with_the_node(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < 2 * OUTBOX_CHUNK_ENTRIES; i++) {
+        const struct id id = id_of_number(i % OUTBOX_CHUNK_ENTRIES);
+        assert_true(i >= OUTBOX_CHUNK_ENTRIES ? outbox_push_leave(solo.core, &id, &id, &id, 1)
+                                              : push_add(i));
+    }
+    for (unsigned i = 0; i < OUTBOX_CHUNK_ENTRIES; i++) {
+        assert_id_equal(outbox_try_next(solo.core)->left->ids[0], id_of_number(i));
+    }
+}
+
 int test_solo_outbox(void)
 {
     const struct CMUnitTest tests[] = {
@@ -360,6 +373,7 @@ int test_solo_outbox(void)
         TEST(a_push_is_read_back_behind_its_message_too),
         TEST(rows_are_not_read_while_there_is_no_room_for_them),
         TEST(a_message_is_refused_without_memory_for_its_entry),
+        TEST(each_entry_of_a_chunk_is_its_own_and_what_it_holds_goes_with_the_node),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

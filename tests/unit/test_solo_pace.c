@@ -670,6 +670,81 @@ static void long_logs_are_taken_in_parts_and_each_event_once(void **state)
     assert_true(solo.said[3]->to == 2 && solo.said[3]->message.logs_read.last == busy_token(2) - 1);
 }
 
+/* Between the peers 0 and 2. */
+static void middle_start(bool is_rebuilding)
+{
+    ring_start(3, false);
+    solo.config.self = 1;
+    solo.config.is_rebuilding = is_rebuilding;
+    solo_start();
+}
+
+static void either_peer_holds_up_the_rounds_of_the_first_and_the_last_piece(void **state)
+{
+    (void)state;
+    for (uint16_t away = 0; away <= 2; away += 2) {
+        struct changes busy;
+        middle_start(false);
+        struct repair_map *map = &solo.core->repair.map;
+        const uint64_t first_ms = solo.unix_ms;
+        all_order();
+        solo_wait(SECOND_MS);
+        solo_peer_is(away, false);
+        all_order();
+        solo_wait(SECOND_MS);
+        assert_true(repair_map_through_ms(map, 0, 0) == first_ms &&
+                    repair_map_through_ms(map, CHANGES_PIECES - 1, 0) == first_ms);
+        solo_peer_is(away, true);
+        repair_map_under_way(map, &solo.core->cluster, &busy);
+        assert_true(changes_has(&busy, 0) && changes_has(&busy, CHANGES_PIECES - 1));
+        repair_map_order_drop(map);
+        assert_true(map->rounds[0].begun_s == 0 && map->rounds[CHANGES_PIECES - 1].begun_s == 0);
+        repair_map_order_tables(map, NULL, 1);
+        assert_int_equal(repair_map_ordered(map, away), CHANGES_PIECES);
+        repair_anew(solo.core);
+        assert_false(changes_has(&map->peers[away].compared, 0));
+    }
+    ring_start(2, false);
+    solo.config.self = 1;
+    solo_start();
+    assert_int_equal(core_repaired_through_ms(solo.core, 0, 0), 0);
+}
+
+static void a_giver_at_any_position_that_misses_one_range_has_not_given(void **state)
+{
+    (void)state;
+    for (uint16_t away = 0; away <= 2; away += 2) {
+        middle_start(true);
+        register_put(5); /* so that the first chunk is alone */
+        solo_peer_is(away, false);
+        next_sent_ms(MESSAGE_COMPARE);
+        solo_peer_is(away, true);
+        while (solo.core->streaming.is_under_way) {
+            solo_wait(1);
+        }
+        assert_int_equal(repair_map_due(&solo.core->repair.map, away), CHANGES_PIECES);
+    }
+}
+
+static void who_parts_is_missed_by_the_last_peer_too_and_who_stays_gains_at_the_first_position(
+    void **state)
+{
+    (void)state;
+    solo_reopen(3, 1);
+    ring_becomes((struct ring_change){RING_LEAVE, .name = TEXT("n0")});
+    ring_becomes((struct ring_change){.kind = RING_FINISH});
+    core_settle(solo.core);
+    hints_keep(solo.core, 2, fanout_of(user_of("a"), HAPPENED_ACT, user_of("b"), user_of("c")));
+    solo_play();
+    assert_false(core_has_settled(solo.core));
+    const struct replica_set both = {.node = {solo_position(SELF), solo_position(PEER)},
+                                     .count = 2,
+                                     .settled = 2,
+                                     .after = 1,
+                                     .is_thinned = true};
+    assert_true(givers_gains(&solo.core->cluster, &both));
+}
+
 int test_solo_pace(void)
 {
     const struct CMUnitTest tests[] = {
@@ -705,6 +780,9 @@ int test_solo_pace(void)
         TEST(what_is_written_into_the_last_piece_of_a_comparison_waits_for_its_end),
         TEST(a_range_takes_its_share_of_a_long_round_of_looking_for_garbage),
         TEST(long_logs_are_taken_in_parts_and_each_event_once),
+        TEST(either_peer_holds_up_the_rounds_of_the_first_and_the_last_piece),
+        TEST(a_giver_at_any_position_that_misses_one_range_has_not_given),
+        TEST(who_parts_is_missed_by_the_last_peer_too_and_who_stays_gains_at_the_first_position),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -616,6 +616,21 @@ static void of_a_run_within_another_the_outer_one_is_met_first_either_way(void *
     }
 }
 
+static void a_run_over_all_that_are_known_leaves_their_places_to_others(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < DEAD_RUN_WAYS; i++) {
+        run_put(2 * i, 2 * i, 1);
+    }
+    run_put(0, 2 * DEAD_RUN_WAYS, 1);
+    for (unsigned i = 1; i < DEAD_RUN_WAYS; i++) {
+        run_put(50 + 2 * i, 50 + 2 * i, 1);
+    }
+    for (unsigned i = 1; i < DEAD_RUN_WAYS; i++) {
+        assert_true(run_at(1, 1) != NULL && run_at(50 + 2 * i, 1) != NULL);
+    }
+}
+
 int test_solo_runs(void)
 {
     const struct CMUnitTest tests[] = {
@@ -642,6 +657,7 @@ int test_solo_runs(void)
         TEST(neither_a_deletion_in_a_run_nor_a_message_in_front_of_it_changes_it),
         TEST(a_run_is_as_late_as_the_clock_of_who_asked),
         TEST(of_a_run_within_another_the_outer_one_is_met_first_either_way),
+        TEST(a_run_over_all_that_are_known_leaves_their_places_to_others),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
