@@ -314,8 +314,7 @@ static void since_any_second_a_log_has_just_the_rows_that_came_since(void **stat
     }
 }
 
-static void
-each_user_of_a_large_fan_out_has_its_event_once_though_some_were_folded_before_the_commit(
+static void each_user_of_a_large_fan_out_has_its_event_once_though_some_were_folded_early(
     void **state)
 {
     (void)state;
@@ -461,8 +460,7 @@ int test_solo_folds(void)
         TEST(a_fold_whose_last_commit_fails_counts_for_nobody),
         TEST(a_page_of_a_log_has_so_many_bytes_and_nothing_that_came_after_the_question),
         TEST(since_any_second_a_log_has_just_the_rows_that_came_since),
-        TEST(
-            each_user_of_a_large_fan_out_has_its_event_once_though_some_were_folded_before_the_commit),
+        TEST(each_user_of_a_large_fan_out_has_its_event_once_though_some_were_folded_early),
         TEST(a_node_whose_disk_broke_reads_nothing_back),
         TEST(a_clearing_waits_for_logs_that_cannot_be_read_back),
         TEST(a_fan_out_of_two_rows_is_acknowledged_only_if_there_was_memory_for_the_first),

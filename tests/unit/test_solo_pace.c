@@ -108,7 +108,7 @@ static void no_work_in_the_background_takes_the_operations_that_are_kept_for_rep
 
 /* ---- comparisons ---- */
 
-static void silence_or_a_read_that_fails_is_no_bad_answer_and_who_is_waited_for_asks_again_soon(
+static void silence_or_a_failed_read_is_no_bad_answer_and_who_is_awaited_asks_again_soon(
     void **state)
 {
     (void)state;
@@ -163,8 +163,7 @@ static void every_piece_is_due_for_its_age_within_a_week(void **state)
     }
 }
 
-static void a_piece_that_is_written_to_is_repaired_through_a_round_by_one_that_begins_after_its_end(
-    void **state)
+static void a_piece_that_is_written_to_is_repaired_through_a_round_by_a_later_one(void **state)
 {
     (void)state;
     ring_start(2, false);
@@ -276,8 +275,7 @@ static void a_rebuild_misses_nobody_who_has_given_and_shows_what_is_compared_as_
 
 /* ---- a ring that changes ---- */
 
-static void none_of_those_who_are_gone_for_good_is_waited_for_and_a_gain_that_is_taken_back_says_so(
-    void **state)
+static void nobody_who_is_gone_is_waited_for_and_a_gain_that_is_taken_back_says_so(void **state)
 {
     (void)state;
     const struct slice also = TEXT("n2");
@@ -388,8 +386,7 @@ static void no_log_is_taken_that_is_torn_or_under_another_token_or_for_a_disk_th
     }
 }
 
-static void who_gives_logs_is_heard_to_the_end_or_for_as_long_as_a_read_and_the_next_from_the_begin(
-    void **state)
+static void who_gives_logs_is_heard_until_it_is_silent_and_the_next_from_the_begin(void **state)
 {
     (void)state;
     ring_start(3, true);
@@ -749,23 +746,20 @@ int test_solo_pace(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(no_work_in_the_background_takes_the_operations_that_are_kept_for_replicas),
-        TEST(silence_or_a_read_that_fails_is_no_bad_answer_and_who_is_waited_for_asks_again_soon),
+        TEST(silence_or_a_failed_read_is_no_bad_answer_and_who_is_awaited_asks_again_soon),
         TEST(an_order_that_fails_says_why_and_has_waited_from_when_it_came),
         TEST(every_piece_is_due_for_its_age_within_a_week),
-        TEST(
-            a_piece_that_is_written_to_is_repaired_through_a_round_by_one_that_begins_after_its_end),
+        TEST(a_piece_that_is_written_to_is_repaired_through_a_round_by_a_later_one),
         TEST(a_chunk_that_comes_at_the_sixteenth_try_leaves_nothing_to_comparisons),
         TEST(of_many_givers_just_the_one_that_was_away_is_still_to_be_compared_with),
         TEST(what_is_streamed_before_the_ring_has_settled_is_compared_and_nothing_behind_it),
         TEST(while_it_leaps_one_chunk_is_under_way_also_behind_one_that_was_empty),
         TEST(a_rebuild_misses_nobody_who_has_given_and_shows_what_is_compared_as_done),
-        TEST(
-            none_of_those_who_are_gone_for_good_is_waited_for_and_a_gain_that_is_taken_back_says_so),
+        TEST(nobody_who_is_gone_is_waited_for_and_a_gain_that_is_taken_back_says_so),
         TEST(who_parts_waits_with_its_hints_for_one_that_lives_and_is_not_connected),
         TEST(a_clearing_neither_chases_what_comes_into_logs_nor_looks_again_where_it_has_removed),
         TEST(no_log_is_taken_that_is_torn_or_under_another_token_or_for_a_disk_that_broke),
-        TEST(
-            who_gives_logs_is_heard_to_the_end_or_for_as_long_as_a_read_and_the_next_from_the_begin),
+        TEST(who_gives_logs_is_heard_until_it_is_silent_and_the_next_from_the_begin),
         TEST(who_gave_no_logs_of_one_range_is_asked_for_those_of_the_next),
         TEST(garbage_is_found_behind_more_rows_of_its_partition_than_one_look_takes),
         TEST(a_replica_that_is_silent_about_garbage_is_waited_for_as_for_a_write),

@@ -344,8 +344,7 @@ static void long_rows_go_a_few_a_step_and_all_in_one_round_until_the_disk_breaks
     assert_int_equal(trimmed_in_a_round(), 0);
 }
 
-static void
-behind_a_row_that_stays_the_next_step_is_of_the_next_user_however_long_the_devices_rows_are(
+static void behind_a_row_that_stays_comes_the_next_user_however_long_the_devices_rows_are(
     void **state)
 {
     (void)state;
@@ -392,8 +391,7 @@ int test_solo_trim(void)
         TEST(a_device_that_does_not_count_hides_none_behind_it_and_a_quorum_says_which_there_are),
         TEST(any_event_of_a_row_may_have_the_newest_id_of_a_channels_page),
         TEST(long_rows_go_a_few_a_step_and_all_in_one_round_until_the_disk_breaks),
-        TEST(
-            behind_a_row_that_stays_the_next_step_is_of_the_next_user_however_long_the_devices_rows_are),
+        TEST(behind_a_row_that_stays_comes_the_next_user_however_long_the_devices_rows_are),
         TEST(a_channels_page_is_as_young_as_its_last_row_however_old_the_ids_in_front),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
