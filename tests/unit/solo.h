@@ -47,6 +47,7 @@ struct solo {
     uint64_t clock;
     /* The disk. */
     bool holds_commits, holds_reads, commits_fail, reads_fail;
+    enum columba_error read_error; /* of those that fail */
     uint64_t read_takes_ms;
     void (*before_read)(const struct read_query *query);
     void (*while_committing)(void); /* once */
@@ -159,6 +160,8 @@ int test_solo_pages(void);
 int test_solo_rows(void);
 int test_solo_replica(void);
 int test_solo_logs(void);
+int test_solo_pace(void);
+int test_solo_folds(void);
 int test_solo_sessions(void);
 int test_solo_outbox(void);
 int test_solo_runs(void);

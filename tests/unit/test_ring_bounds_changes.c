@@ -1,6 +1,8 @@
 /* Changes of a ring that are rare: what is refused, who is waited for, and what is said of them. */
 #include "ring_bounds.h"
 #include "scarce_memory.h"
+#include "ring/join.h"
+#include "ring/keyspaces.h"
 
 static void refused(struct ring_change change, enum columba_error error, const char *part)
 {
@@ -113,7 +115,7 @@ static void the_smallest_loss_is_not_told_as_none_and_the_last_node_cannot_go(vo
     for (enum member_state its = MEMBER_JOINING; its <= MEMBER_LEAVING; its++) {
         cluster->nodes[0].state = its;
         cluster->nodes[0].since = cluster->spec.version;
-        spec_judged("would have no node before or afterwards");
+        spec_judged("cluster \"test\" would have no node before or afterwards");
     }
 }
 
@@ -232,10 +234,11 @@ static void a_keyspace_has_no_factor_of_its_own_where_no_node_is(void **state)
 {
     (void)state;
     const struct topology_factor_spec own = {slice_of_text("dc9"), 1, 1};
-    const struct topology_keyspace other = {
-        slice_of_text("other"), 1, CONSISTENCY_ONE, CONSISTENCY_ONE, 0, &own, 1};
-    cluster->spec.others = &other;
-    cluster->spec.other_count = cluster->spec.keyspace_last = 1;
+    const struct topology_keyspace others[] = {
+        {slice_of_text("other"), 1, CONSISTENCY_ONE, CONSISTENCY_ONE, 0, &own, 1},
+        {slice_of_text("good"), 2, CONSISTENCY_ONE, CONSISTENCY_ONE, 0, cluster->factors, 1}};
+    cluster->spec.others = others;
+    cluster->spec.other_count = cluster->spec.keyspace_last = 2;
     spec_judged("\"dc9\" has a replication factor, but no node is in it");
 }
 
@@ -381,6 +384,360 @@ static void any_data_centre_serves_once_it_has_replicas_can_be_held_up_and_is_kn
     assert_string_equal(step(change_of(RING_JOIN, "")), "\"new\" joins");
 }
 
+static void replicas_move_while_those_of_both_sides_are_not_too_many(void **state)
+{
+    (void)state;
+    crowd_take(REPLICAS_MAX, 0);
+    step(keyspace_with(RING_ALTER, "", REPLICAS_MAX));
+    assert_int_equal(now->factors_since, now->version);
+    step(change_of(RING_FINISH, ""));
+    refused(change_of(RING_JOIN, ""), ERR_INVALID,
+            "keyspace \"chat\" keeps so many replicas that they cannot move: 16 are the most, "
+            "those from before and from afterwards together");
+}
+
+static void a_sentence_takes_the_place_of_the_one_before(void **state)
+{
+    (void)state;
+    struct topology_problem problem = {"older"};
+    keyspaces_name_all(now, slice_of_text("x"), &problem);
+    assert_string_equal(problem.text, "there is no keyspace \"x\": there is only \"chat\"");
+    problem_about_both(&problem, "nodes", slice_of_text("a"), slice_of_text("b"), "differ");
+    assert_string_equal(problem.text, "nodes \"a\" and \"b\" differ");
+}
+
+static void the_first_of_a_data_centre_gets_up_to_the_most_tokens_by_the_seed(void **state)
+{
+    (void)state;
+    uint64_t firsts[2];
+    struct topology_node_spec coming = *change_of(RING_JOIN, "").node;
+    coming.datacenter = slice_of_text("dc3");
+    coming.token_count = TOKENS_PER_NODE_MAX;
+    for (unsigned seed = 0; seed < 2; seed++) {
+        spec_take();
+        step((struct ring_change){RING_JOIN, .node = &coming, .seed = seed});
+        firsts[seed] = node_named("new")->tokens[0];
+    }
+    assert_int_not_equal(firsts[0], firsts[1]);
+}
+
+static void who_joins_beside_one_that_moves_gets_the_tokens_that_it_would_get_afterwards(
+    void **state)
+{
+    (void)state;
+    struct topology_spec spec;
+    struct ring_wish wishes[] = {{.change = move_of("n1", 9)},
+                                 {.change = change_of(RING_JOIN, "")}};
+    assert_true(ring_change_gather(now, wishes, 2, memory_system(), &arena, &spec));
+    step(wishes[0].change);
+    step(change_of(RING_FINISH, ""));
+    step(wishes[1].change);
+    assert_memory_equal(spec.nodes[4].tokens, node_named("new")->tokens, 2 * sizeof(uint64_t));
+}
+
+static void one_leaver_that_is_away_is_not_waited_for_whoever_else_is(void **state)
+{
+    (void)state;
+    const struct member_view there = {true, UINT64_MAX, UINT64_MAX, UINT64_MAX};
+    const struct member_view views[4] = {[1] = there, [3] = there};
+    enum member_step lacking;
+    step(change_of(RING_LEAVE, "n0"));
+    assert_int_equal(steps_awaited(now, views, &lacking), 2);
+}
+
+static void the_last_data_centre_gets_tokens_too_and_one_without_replicas_as_for_one(void **state)
+{
+    (void)state;
+    uint64_t chosen[2][3 * 4];
+    const struct allocation_node nodes[] = {{DATACENTERS_MAX - 1, .rack = 0},
+                                            {DATACENTERS_MAX - 1, .rack = 0},
+                                            {DATACENTERS_MAX - 1, .rack = 1}};
+    for (uint8_t factor = 0; factor <= 1; factor++) {
+        const struct allocation_request request = {
+            nodes, 3, {[DATACENTERS_MAX - 1] = factor}, 4, 0};
+        assert_int_equal(allocation_cluster(memory_system(), &request, chosen[factor]), COLUMBA_OK);
+    }
+    assert_memory_equal(chosen[0], chosen[1], sizeof chosen[0]);
+    crowd_take(3, 0);
+    for (unsigned i = 0; i < 3; i++) {
+        ring_cluster_tokens(cluster, i, chosen[0] + 4 * i, 4);
+    }
+    spec_take();
+    for (uint16_t i = 0; i < 3; i++) {
+        assert_int_equal((int)(placement_ownership(now, i) * 1000), 333);
+    }
+}
+
+/* How far the first so many nodes are from their shares: squared, and more so above them. */
+static double unevenness(const struct join *join, uint16_t nodes)
+{
+    double sum = 0;
+    for (uint16_t i = 0; i < nodes; i++) {
+        const double over = join->load[i] - join->target * join->weight[i];
+        sum += over * over * (over > 0 ? 1 + 16 * over / join->part : 1);
+    }
+    return sum;
+}
+
+#define assert_near(a, b) assert_true((a) - (b) < 1e-9 && (b) - (a) < 1e-9)
+
+static void a_token_is_rated_by_what_it_does_to_the_loads_when_it_is_taken_or_given_back(
+    void **state)
+{
+    (void)state;
+    struct allocation_node places[6];
+    for (uint8_t round = 0; round < 12; round++) {
+        struct join join, anew;
+        struct cut cut;
+        uint64_t own[] = {tokens[100], tokens[101], 0};
+        for (unsigned i = 0; i < 6; i++) {
+            places[i] = (struct allocation_node){0, (uint16_t)(i % (1u + round % 4)),
+                                                 tokens + 7 * i, 2 + i % 3};
+        }
+        const struct allocation_request request = {places, 6, {(uint8_t)(1 + round / 4)}, 3, 0};
+        assert_true(join_init(&join, &request, &(struct allocation_node){0, 0, own, 2}, &arena));
+        for (uint32_t gap = 0; gap < join.ring_count; gap++) {
+            const double width = token_range_fraction(join.ring[join_before(&join, gap)].token,
+                                                      join.ring[gap].token);
+            const double others = unevenness(&join, join.joining),
+                         all = unevenness(&join, join.node_count),
+                         wanted = join.load[join.joining] + 0.05;
+            assert_true(join_rate(&join, gap, 0.05, &cut) && cut.part > 0.099 && cut.part < 0.901);
+            own[2] = join_insert(&join, &cut);
+            assert_true(
+                join_init(&anew, &request, &(struct allocation_node){0, 0, own, 3}, &arena));
+            const double off = anew.load[anew.joining] - wanted,
+                         narrower = 2 * cut.part * (1 - cut.part) * width * width;
+            assert_near(cut.cost, off * off + unevenness(&anew, anew.joining) - others - narrower);
+            assert_near(join_rate_removal(&join, own[2]), all - unevenness(&anew, anew.node_count));
+            join_remove(&join, own[2]);
+        }
+    }
+}
+
+static void a_gap_is_cut_as_long_as_a_token_fits_into_it(void **state)
+{
+    (void)state;
+    struct join join;
+    struct cut cut;
+    const struct allocation_node place = {0, 0, (const uint64_t[]){10, 11, 13}, 3};
+    assert_true(join_init(&join, &(struct allocation_request){&place, 1, {1}, 1, 0},
+                          &(struct allocation_node){0}, &arena));
+    assert_true(!join_rate(&join, 1, 0, &cut) && join_rate(&join, 2, 0, &cut));
+    cut.part = 0.1;
+    assert_int_equal(join_insert(&join, &cut), 12);
+}
+
+static void a_data_centre_that_gets_its_first_replicas_needs_a_quorum_of_them_and_no_more(
+    void **state)
+{
+    (void)state;
+    struct consistency_plan plan;
+    const struct topology_factor_spec factors[] = {{slice_of_text("dc1"), 0, 0},
+                                                   {slice_of_text("dc2"), 1, 0}};
+    for (unsigned is_taken_back = 0; is_taken_back <= 1; is_taken_back++) {
+        step((struct ring_change){is_taken_back ? RING_ABORT : RING_ALTER, .factors = factors,
+                                  .factor_count = 2});
+        consistency_plan_init(&plan, now, placement_replicas(now, 0), CONSISTENCY_EACH_QUORUM, 0);
+        assert_true(plan.group_count == 2 - is_taken_back && plan.needed == 3 - is_taken_back);
+    }
+}
+
+static void who_has_many_more_tokens_than_the_others_is_to_hold_everything_and_no_more(void **state)
+{
+    (void)state;
+    struct join join;
+    const struct allocation_node places[] = {{0, 0, tokens, 1}, {0, 0, tokens + 1, 1}};
+    assert_true(join_init(&join, &(struct allocation_request){places, 2, {2}, 8, 0},
+                          &(struct allocation_node){0}, &arena));
+    assert_near(join.target, 1);
+}
+
+static void a_document_that_has_just_room_for_the_end_of_a_change_only_gets_smaller(void **state)
+{
+    (void)state;
+    enum { NODES = (DOCUMENT_MAX_BYTES - KIB) / (8 * TOKENS_PER_NODE_MAX + 50) };
+    static uint64_t many[NODES * TOKENS_PER_NODE_MAX];
+    const struct topology_keyspace other = {slice_of_text("a"), 1, CONSISTENCY_ONE, CONSISTENCY_ONE,
+                                            .factor_count = 0};
+    crowd_take(NODES, 0);
+    for (unsigned i = 0; i < NODES * TOKENS_PER_NODE_MAX; i++) {
+        many[i] = i;
+        ring_cluster_tokens(cluster, i % NODES, many + i % NODES * TOKENS_PER_NODE_MAX,
+                            TOKENS_PER_NODE_MAX);
+    }
+    cluster->spec.others = &other;
+    cluster->spec.other_count = cluster->spec.keyspace_last = 1;
+    spec_take();
+    refused(change_of(RING_KEYSPACE_CREATE, "b"), ERR_INVALID, "would have too many tokens");
+    assert_string_equal(step(change_of(RING_KEYSPACE_DROP, "a")), "\"a\" is dropped");
+}
+
+static void assert_told(struct ring_change change, const char *before, const char *name,
+                        const char *behind)
+{
+    struct topology_problem text = {""};
+    problem_add(&text, before);
+    problem_add_quoted(&text, slice_of_text(name));
+    problem_add(&text, behind);
+    assert_string_equal(step(change), text.text);
+}
+
+static void any_node_keeps_its_name_leaves_and_is_replaced_alike(void **state)
+{
+    (void)state;
+    crowd_take(5, 0);
+    for (unsigned i = 0; i < 5; i++) {
+        const char *name = cluster->texts[i][0];
+        spec_take();
+        refused((struct ring_change){RING_JOIN, .node = &cluster->nodes[i]}, ERR_INVALID,
+                "is part of the cluster already");
+        assert_told(change_of(RING_LEAVE, name), "", name, " leaves");
+        assert_int_equal(node_named(name)->since, now->version);
+        step(change_of(RING_FINISH, ""));
+        assert_told(change_of(RING_FINISH, ""), "", name, " has left");
+        spec_take();
+        assert_told(change_of(RING_REPLACE, name), "\"new\" takes the place of ", name, "");
+    }
+    assert_told((struct ring_change){RING_ALTER, .read = CONSISTENCY_ONE}, "", "chat",
+                " has another consistency or retention");
+}
+
+static void any_node_is_missed_by_the_last_keyspace_for_just_the_range_that_it_owns(void **state)
+{
+    (void)state;
+    crowd_take(300, 0);
+    step(keyspace_with(RING_KEYSPACE_CREATE, "a", 2));
+    step(keyspace_with(RING_KEYSPACE_CREATE, "b", 1));
+    for (uint16_t node = 0; node < 300; node += 23) {
+        uint8_t away[NODES_MAX / 8] = {0};
+        away[node / 8] = (uint8_t)(1u << node % 8);
+        assert_near(absence_losses(now, away).all, placement_ownership(now, node));
+        assert_true(tokens[node] >= TOKEN_STRETCHES_BEGIN ||
+                    placement_range_at(now, tokens[node]).owner == node);
+    }
+}
+
+static void the_level_of_any_keyspace_says_who_may_be_alone_and_any_range_may_hold_writes_up(
+    void **state)
+{
+    (void)state;
+    struct ring_change local = change_of(RING_KEYSPACE_CREATE, "a");
+    local.write = CONSISTENCY_LOCAL_QUORUM;
+    ring_cluster_factor(cluster, "dc2", 1);
+    spec_take();
+    step(local);
+    assert_near(absence_losses(now, (const uint8_t[NODES_MAX / 8]){0x8}).newest, 1);
+    crowd_take(4, 0);
+    cluster->factors[0].factor = 1;
+    for (unsigned i = 0; i < 4; i++) {
+        cluster->nodes[i].state = MEMBER_JOINING;
+        spec_take();
+        assert_true(absence_holds_up(now, (const uint8_t[NODES_MAX / 8]){(uint8_t)(1u << i)}));
+        cluster->nodes[i].state = MEMBER_NORMAL;
+    }
+}
+
+static void large_numbers_come_back_from_a_document_and_so_do_all_keyspaces_behind_one_that_went(
+    void **state)
+{
+    (void)state;
+    const char *const names[] = {"a", "b", "c", "d"};
+    uint8_t bytes[4096];
+    struct topology_spec spec;
+    now->keyspace_last = 60000;
+    for (unsigned i = 0; i < 4; i++) {
+        step(change_of(RING_KEYSPACE_CREATE, names[i]));
+    }
+    step(change_of(RING_KEYSPACE_DROP, "a"));
+    step(move_of("n3", TOKENS_PER_NODE_MAX));
+    assert_int_equal(document_decode(document_made(now, bytes), &arena, &spec), COLUMBA_OK);
+    assert_true(spec.keyspace_last == 60004 && spec.others[2].number == 60004 &&
+                spec.nodes[3].other_count == TOKENS_PER_NODE_MAX);
+}
+
+static void a_local_level_counts_the_most_replicas_and_none_that_is_only_being_given_the_rows(
+    void **state)
+{
+    (void)state;
+    struct consistency_plan plan;
+    const struct topology_factor_spec second = {slice_of_text("dc2"), 1, 0};
+    step((struct ring_change){RING_ALTER, .factors = &second, .factor_count = 1});
+    consistency_plan_init(&plan, now, placement_replicas(now, 0), CONSISTENCY_LOCAL_ONE, 1);
+    assert_int_equal(plan.groups[0].members, 0);
+    crowd_take(REPLICAS_MAX, 0);
+    cluster->factors[0].factor = REPLICAS_MAX;
+    spec_take();
+    consistency_plan_init(&plan, now, placement_replicas(now, 0), CONSISTENCY_LOCAL_ONE, 0);
+    assert_int_equal(plan.groups[0].members, UINT16_MAX);
+}
+
+static void who_is_further_than_the_version_is_not_waited_for(void **state)
+{
+    (void)state;
+    const struct member_view there = {true, 9, 9, 9};
+    const struct member_view views[] = {there, there, there, there};
+    enum member_step lacking = STEP_NONE;
+    assert_true(steps_is_turn(now, 3, views, 8));
+    assert_true(steps_awaited(now, views, &lacking) == TOPOLOGY_NODE_NONE &&
+                lacking == STEP_FINISH);
+}
+
+static void one_token_goes_into_the_best_of_all_gaps(void **state)
+{
+    (void)state;
+    for (unsigned round = 0; round < 20; round++) {
+        struct allocation_node places[5];
+        struct join join;
+        struct cut cut, best = {.cost = 1e9};
+        uint64_t chosen;
+        for (unsigned i = 0; i < 5; i++) {
+            places[i] = (struct allocation_node){0, i == 4, tokens + 7 * round + i * i, 1};
+        }
+        const struct allocation_request request = {places, 5, {(uint8_t)(1 + round % 3)}, 1, 0};
+        assert_true(join_init(&join, &request, &(struct allocation_node){0}, &arena) &&
+                    join.target < 1);
+        for (uint32_t gap = 0; gap < join.ring_count; gap++) {
+            best = join_rate(&join, gap, join.target, &cut) && cut.cost < best.cost ? cut : best;
+        }
+        assert_int_equal(
+            allocation_join(memory_system(), &request, &(struct allocation_node){0}, &chosen),
+            COLUMBA_OK);
+        assert_int_equal(chosen, join_insert(&join, &best));
+    }
+}
+
+static void who_joins_the_first_rack_reckons_with_every_node_and_the_widest_gap_may_be_any(
+    void **state)
+{
+    (void)state;
+    struct allocation_node places[4];
+    uint64_t token;
+    crowd_take(4, 0);
+    for (unsigned i = 0; i < 4; i++) {
+        ring_cluster_put(cluster, i, "dc1", i < 2 ? "r1" : "r2");
+        places[i] = (struct allocation_node){0, i >= 2, tokens + i, 1};
+    }
+    cluster->factors[0].factor = 2;
+    spec_take();
+    step(change_of(RING_JOIN, ""));
+    struct allocation_request request = {places, 4, {2}, 1, 0};
+    const struct allocation_node coming = {0};
+    assert_int_equal(allocation_join(memory_system(), &request, &coming, &token), COLUMBA_OK);
+    assert_int_equal(node_named("new")->tokens[0], token);
+    request.factors[0] = 5;
+    for (uint64_t widest = 0; widest < 4; widest++) {
+        for (uint64_t i = 0; i < 4; i++) {
+            tokens[i] = (i << 62) + (i == widest ? 2 : 0);
+        }
+        assert_int_equal(allocation_join(memory_system(), &request, &coming, &token), COLUMBA_OK);
+        assert_int_equal(token, tokens[widest] - (UINT64_C(1) << 61) - 1);
+        places[widest].token_count = TOKENS_PER_NODE_MAX + 1;
+        assert_int_equal(allocation_join(memory_system(), &request, &coming, &token), ERR_INVALID);
+        places[widest].token_count = 1;
+    }
+}
+
 int test_ring_bounds_changes(void)
 {
     const struct CMUnitTest tests[] = {
@@ -402,6 +759,25 @@ int test_ring_bounds_changes(void)
         TEST(who_joins_gets_tokens_by_its_own_rack_and_the_factor_of_its_data_centre),
         TEST(each_keyspace_has_its_say_in_how_many_nodes_there_have_to_be),
         TEST(any_data_centre_serves_once_it_has_replicas_can_be_held_up_and_is_known_by_its_name),
+        TEST(replicas_move_while_those_of_both_sides_are_not_too_many),
+        TEST(a_sentence_takes_the_place_of_the_one_before),
+        TEST(the_first_of_a_data_centre_gets_up_to_the_most_tokens_by_the_seed),
+        TEST(who_joins_beside_one_that_moves_gets_the_tokens_that_it_would_get_afterwards),
+        TEST(one_leaver_that_is_away_is_not_waited_for_whoever_else_is),
+        TEST(the_last_data_centre_gets_tokens_too_and_one_without_replicas_as_for_one),
+        TEST(a_token_is_rated_by_what_it_does_to_the_loads_when_it_is_taken_or_given_back),
+        TEST(a_gap_is_cut_as_long_as_a_token_fits_into_it),
+        TEST(a_data_centre_that_gets_its_first_replicas_needs_a_quorum_of_them_and_no_more),
+        TEST(who_has_many_more_tokens_than_the_others_is_to_hold_everything_and_no_more),
+        TEST(a_document_that_has_just_room_for_the_end_of_a_change_only_gets_smaller),
+        TEST(any_node_keeps_its_name_leaves_and_is_replaced_alike),
+        TEST(any_node_is_missed_by_the_last_keyspace_for_just_the_range_that_it_owns),
+        TEST(the_level_of_any_keyspace_says_who_may_be_alone_and_any_range_may_hold_writes_up),
+        TEST(large_numbers_come_back_from_a_document_and_so_do_all_keyspaces_behind_one_that_went),
+        TEST(a_local_level_counts_the_most_replicas_and_none_that_is_only_being_given_the_rows),
+        TEST(who_is_further_than_the_version_is_not_waited_for),
+        TEST(one_token_goes_into_the_best_of_all_gaps),
+        TEST(who_joins_the_first_rack_reckons_with_every_node_and_the_widest_gap_may_be_any),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -507,6 +507,162 @@ static void a_comparison_finds_just_what_differs_whichever_answer_is_cut_and_wha
     }
 }
 
+static void the_own_disk_has_as_long_for_a_chunk_as_a_giver(void **state)
+{
+    (void)state;
+    twins_start(NODES);
+    solo.holds_commits = true;
+    chunk_ask();
+    solo_wait(solo.config.read_timeout_ms - 1);
+    assert_false(ring.is_over);
+    solo_wait(1);
+    assert_true(ring.is_over && ring.chunk.has_failed && !ring.chunk.is_whole);
+}
+
+static const struct message *lists_are_empty(const struct said *asked)
+{
+    struct said narrowed = *asked;
+    if (!asked->message.compare.wants_rows && !asked->message.compare.is_bounded) {
+        narrowed.message.compare.tables = UINT64_C(1) << TABLE_WIDE;
+    }
+    return stores_answer(&narrowed);
+}
+
+static void a_dispute_about_rows_that_have_gone_meanwhile_is_settled(void **state)
+{
+    (void)state;
+    twins_start(2);
+    solo.peers = lists_are_empty;
+    chunk_ask();
+    assert_true(ring.chunk.is_whole && solo_counters().comparison_differences == 0);
+}
+
+static void a_node_is_not_busy_by_the_rows_that_it_mends(void **state)
+{
+    (void)state;
+    ring_start();
+    for (uint64_t number = 0; number < 100 * NODES; number++) {
+        row_put(
+            key_of(PARTITION_REGISTER, id_of_name(ID_REGISTER, u64_bytes(number)), TABLE_REGISTER),
+            NODES);
+    }
+    solo.holds_commits = true;
+    pieces_order(0, LAST_TOKEN);
+    assert_true(solo_counters().replica_writes > 70 && !compare_is_in_the_way(solo.core));
+}
+
+static void rows_of_several_tables_of_a_partition_come_each_into_its_own(void **state)
+{
+    (void)state;
+    twins_start(NODES);
+    row_put(key_of(twins[0], twins_id(), TABLE_USER), NODES); /* whose profile has that column */
+    chunk_ask();
+    assert_true(ring.chunk.is_whole && twins_are_here());
+    assert_text(stored_cell(twins[0], twins_id(), TABLE_USER, NOTHING, COLUMN_USER_PROFILE).value,
+                "x");
+    assert_true(solo_counters().rows_streamed == 3 && solo_counters().replica_writes == 2);
+}
+
+static void each_key_that_is_none_is_counted(void **state)
+{
+    (void)state;
+    ring_start();
+    for (uint64_t token = 1; token <= 3; token++) {
+        row_put(row_key_encode(&(struct row_key){.token = token, .table = TABLE_REGISTER}), NODES);
+    }
+    pieces_order(0, 5);
+    assert_int_equal(solo_counters().comparisons_refused, 3);
+}
+
+static unsigned reads_answered;
+
+/* Nine of ten rows that they have listed are not there when they are read. */
+static const struct message *most_have_gone(const struct said *asked)
+{
+    const bool has_gone =
+        asked->message.type == MESSAGE_READ && reads_answered++ / (NODES - 1) % 10 > 0;
+    return has_gone ? message_kept(MESSAGE(ROWS, .rows = {0})) : stores_answer(asked);
+}
+
+static void differences_that_are_none_end_no_comparison_while_others_are_mended(void **state)
+{
+    (void)state;
+    ring_start();
+    for (uint64_t number = 0; number < 100 * NODES; number++) {
+        row_put(
+            key_of(PARTITION_REGISTER, id_of_name(ID_REGISTER, u64_bytes(number)), TABLE_REGISTER),
+            NODES);
+    }
+    solo.peers = most_have_gone;
+    const struct task *task = pieces_order(0, LAST_TOKEN);
+    assert_true(task->state == TASK_DONE && task->found > 3 * 70);
+}
+
+static void rows_with_the_longest_keys_are_streamed_each_once_though_a_chunk_ends_among_them(
+    void **state)
+{
+    (void)state;
+    const struct cell cell = {.column = COLUMN_WIDE_DELETED, .timestamp = 1};
+    struct row_key key = {
+        .partition = user_of("rows"), .table = TABLE_WIDE, .clustering_size = WIDE_KEY_MAX_BYTES};
+    key.token = token_of_partition(PARTITION_WIDE, &key.partition);
+    ring_start();
+    for (uint8_t i = 0; i < 5 * (NODES - 1); i++) {
+        struct engine *store = ring.stores[PEER + i / 5];
+        struct engine_batch *batch = store->table->batch_create(store);
+        key.clustering[WIDE_KEY_MAX_BYTES - 1] = i % 5;
+        const struct key_bytes bytes = row_key_encode(&key);
+        store->table->batch_merge(batch, key_slice(&bytes), row_build(&solo.arena, &cell, 1));
+        assert_int_equal(store->table->commit(store, batch, true), COLUMBA_OK);
+        store->table->batch_destroy(batch);
+    }
+    solo.config.compare_rows_max = 4; /* two rows each */
+    solo.config.is_rebuilding = true;
+    solo_start();
+    solo_wait(solo.config.write_timeout_ms + SECOND_MS);
+    assert_true(solo_counters().rows_streamed == 5 && solo_counters().comparisons == 0);
+    assert_int_equal(stored_cell(PARTITION_WIDE, key.partition, TABLE_WIDE,
+                                 slice_of(key.clustering, WIDE_KEY_MAX_BYTES), cell.column)
+                         .timestamp,
+                     1);
+}
+
+static void a_dispute_is_about_so_many_keys(void **state)
+{
+    (void)state;
+    for (unsigned count = 32; count <= 33; count++) {
+        ring_start();
+        for (uint64_t number = 0, rows = 0; rows < count; number++) {
+            const struct id id = id_of_name(ID_REGISTER, u64_bytes(number));
+            rows += token_of_partition(PARTITION_REGISTER, &id) <= LAST_TOKEN;
+            row_put(key_of(PARTITION_REGISTER, id, TABLE_REGISTER), PEER);
+        }
+        chunk_ask();
+        assert_int_equal(ring.chunk.is_whole, count == 32);
+        assert_int_equal(solo_counters().comparison_differences, count == 32 ? 32 : 0);
+    }
+}
+
+static const struct message *all_have_gone(const struct said *asked)
+{
+    return asked->message.type == MESSAGE_READ ? message_kept(MESSAGE(ROWS, .rows = {0}))
+                                               : stores_answer(asked);
+}
+
+static void differences_that_are_none_add_up_over_the_answers(void **state)
+{
+    (void)state;
+    ring_start();
+    solo.core->config.compare_rows_max = 16;
+    for (uint64_t number = 0; number < 120 * NODES; number++) {
+        row_put(
+            key_of(PARTITION_REGISTER, id_of_name(ID_REGISTER, u64_bytes(number)), TABLE_REGISTER),
+            NODES);
+    }
+    solo.peers = all_have_gone;
+    assert_int_equal(pieces_order(0, LAST_TOKEN)->state, TASK_RUNNING);
+}
+
 int test_solo_mending(void)
 {
     const struct CMUnitTest tests[] = {
@@ -529,6 +685,15 @@ int test_solo_mending(void)
         TEST(a_node_is_not_busy_by_the_rows_that_it_is_given),
         TEST(who_turns_out_to_be_rebuilt_has_no_say_in_a_dispute),
         TEST(a_comparison_finds_just_what_differs_whichever_answer_is_cut_and_whatever_was_before),
+        TEST(the_own_disk_has_as_long_for_a_chunk_as_a_giver),
+        TEST(a_dispute_about_rows_that_have_gone_meanwhile_is_settled),
+        TEST(a_node_is_not_busy_by_the_rows_that_it_mends),
+        TEST(rows_of_several_tables_of_a_partition_come_each_into_its_own),
+        TEST(each_key_that_is_none_is_counted),
+        TEST(differences_that_are_none_end_no_comparison_while_others_are_mended),
+        TEST(rows_with_the_longest_keys_are_streamed_each_once_though_a_chunk_ends_among_them),
+        TEST(a_dispute_is_about_so_many_keys),
+        TEST(differences_that_are_none_add_up_over_the_answers),
     };
     const int failed = cmocka_run_group_tests(tests, NULL, NULL);
     stores_close();

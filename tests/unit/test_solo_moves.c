@@ -180,7 +180,7 @@ static void all_hints_go_of_each_that_has_left_and_none_of_another(void **state)
     for (size_t i = 0; i < COUNT_OF(left); i++) {
         local_put(local_hinted_key(&left[i].host_id), TEXT("count"));
         for (unsigned row = 0; row <= HINT_PAGE_ROWS; row++) {
-            local_put(local_hint_key(&left[i].host_id, 1 + row), TEXT("row"));
+            local_put(local_hint_key(&left[i].host_id, UINT64_MAX - 1 - row), TEXT("row"));
         }
     }
     solo.topology->left = left;
@@ -619,6 +619,114 @@ static void rows_are_mended_by_a_read_for_each_partition_and_table_of_as_many_as
     assert_true(named == COUNT_OF(keys) - 2 && outcome.failed + outcome.refused == 0);
 }
 
+static void rows_are_mended_among_those_who_are_there_and_behind_one_of_a_dropped_keyspace(
+    void **state)
+{
+    (void)state;
+    ring_start(5, 5, NULL);
+    const struct cell cell = {
+        .column = COLUMN_REGISTER_STATE, .timestamp = 1, .value = letters(KIB)};
+    solo.peers = peers_alike;
+    for (uint16_t i = 0; i < 3; i++) {
+        struct row_key key = {.partition = id_of_number(1 + i), .table = TABLE_REGISTER};
+        id_keyspace_set(&key.partition, i == 0 ? TOKEN_STRETCHES + 1 : 0);
+        key.token = token_of_partition(PARTITION_REGISTER, &key.partition);
+        keys[i] = row_key_encode(&key);
+        peer_asks(
+            write_of(PARTITION_REGISTER, key.partition, packed_of(TABLE_REGISTER, NOTHING, cell)));
+        solo_peer_is((uint16_t)(2 + i), false);
+    }
+    keys_mend(3);
+    assert_true(outcome.in_vain == 2 && outcome.failed + outcome.refused == 0);
+    assert_int_equal(outcome.bytes, 2 * 5 * packed_of(TABLE_REGISTER, NOTHING, cell).size);
+}
+
+static void a_former_replica_keeps_an_entry_whose_record_it_has_though_that_says_nothing(
+    void **state)
+{
+    (void)state;
+    const struct cell cell = {.column = COLUMN_CHANGE_RECORD, .timestamp = 1, .value = TEXT("?")};
+    thinned_start();
+    solo.peers = peers_answer;
+    struct message *write = former_write();
+    write->write.outbox_kind = HAPPENED_CHANGE;
+    write->write.packed = packed_of(TABLE_CHANGE, id_bytes(write->write.outbox_message), cell);
+    assert_peer_asked(write, COLUMBA_OK);
+    core_settle(solo.core);
+    solo_wait(solo.config.takeover_delay_ms + 10);
+    assert_true(solo_counters().takeovers == 1 && solo_counters().outbox_entries == 1);
+}
+
+static void a_clearing_goes_on_as_soon_as_the_last_message_is_told(void **state)
+{
+    (void)state;
+    thinned_start();
+    const struct message *write = former_write();
+    assert_peer_asked(write, COLUMBA_OK);
+    core_settle(solo.core);
+    solo_wait(1);
+    outbox_done(solo.core, &write->write.partition, &write->write.outbox_message);
+    solo_wait(100);
+    assert_true(core_has_settled(solo.core));
+}
+
+static void rows_of_a_whole_page_are_mended_by_one_read(void **state)
+{
+    (void)state;
+    ring_start(2, 2, NULL);
+    solo.peers = peers_alike;
+    struct row_key key = {
+        .partition = user_of("club"), .table = TABLE_MESSAGE, .clustering_size = ID_BYTES};
+    key.token = token_of_partition(PARTITION_CONVERSATION, &key.partition);
+    for (unsigned i = 0; i < 12; i++) {
+        const struct id id = id_at(solo.unix_ms - i, "ann");
+        clustering_of_id(TABLE_MESSAGE, &id, key.clustering);
+        keys[i] = row_key_encode(&key);
+        peer_asks(message_write_of(key.partition, id,
+                                   (const char *)letters(PAGE_MAX_BYTES / 12 - 100).data));
+    }
+    keys_mend(12);
+    assert_true(outcome.in_vain == 1 && outcome.failed == 0);
+    solo_operations_fill();
+    assert_false(mend_begin(solo.core, keys, 1, 0, mended_note));
+    solo_operations_free();
+}
+
+static void while_replicas_are_added_each_takes_the_share_of_a_row_and_a_channel_is_read_on_all(
+    void **state)
+{
+    (void)state;
+    const struct topology_factor_spec all = {.datacenter = TEXT("dc1"), .factor = REPLICAS_MAX};
+    const struct id ann = user_of("ann");
+    solo_reopen(REPLICAS_MAX, 1);
+    ring_is(ring_cluster_next(solo.topology,
+                              &(struct ring_change){RING_ALTER, .factors = &all, .factor_count = 1},
+                              &solo.arena));
+    solo_start();
+    const struct cell city = {.column = COLUMN_WIDE_GREATEST,
+                              .subkey = TEXT("city"),
+                              .value = letters(WIDE_VALUE_MAX_BYTES)};
+    assert_peer_asked(write_of(PARTITION_WIDE, ann, packed_of(TABLE_WIDE, TEXT("a"), city)),
+                      ERR_TOO_LARGE);
+    struct session *session = session_create(solo.core, &ann, &ann, 1);
+    assert_true(session_follow(solo.core, session, &ann, 1, true));
+    assert_int_equal(follow_find(&session->follows, &ann)->log.position_count, REPLICAS_MAX);
+}
+
+static void a_record_has_not_gone_for_its_age_by_a_clock_that_is_not_proved(void **state)
+{
+    (void)state;
+    ring_start(0, 1, NULL);
+    struct message *write =
+        message_write_of(conversation_make("club", "ann", NULL), id_at(DAY_MS, "ann"), "hello");
+    write->write.has_outbox = true;
+    write->write.outbox_kind = HAPPENED_CHANGE;
+    write->write.outbox_message = id_at(DAY_MS, "ann");
+    assert_peer_asked(write, COLUMBA_OK);
+    solo_wait(solo.config.takeover_delay_ms + 10);
+    assert_true(solo_counters().takeovers == 1 && solo_counters().outbox_entries == 1);
+}
+
 int test_solo_moves(void)
 {
     const struct CMUnitTest tests[] = {
@@ -646,6 +754,12 @@ int test_solo_moves(void)
         TEST(comparisons_are_slow_just_while_either_is_busy_and_quick_while_they_are_waited_for),
         TEST(chunks_are_slow_just_while_somebody_is_busy),
         TEST(rows_are_mended_by_a_read_for_each_partition_and_table_of_as_many_as_it_can_name),
+        TEST(rows_are_mended_among_those_who_are_there_and_behind_one_of_a_dropped_keyspace),
+        TEST(a_former_replica_keeps_an_entry_whose_record_it_has_though_that_says_nothing),
+        TEST(a_clearing_goes_on_as_soon_as_the_last_message_is_told),
+        TEST(rows_of_a_whole_page_are_mended_by_one_read),
+        TEST(while_replicas_are_added_each_takes_the_share_of_a_row_and_a_channel_is_read_on_all),
+        TEST(a_record_has_not_gone_for_its_age_by_a_clock_that_is_not_proved),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -5,7 +5,21 @@
 #include "proto/happening.h"
 #include "ring/placement.h"
 
-enum { WRITE, REPAIR, FANOUT, PREPARE, COLLECT, READ, READ_ALL, LOOK, LOG, LOGS, COMPARE, KINDS };
+enum {
+    WRITE,
+    REPAIR,
+    FANOUT,
+    PREPARE,
+    ACCEPT,
+    COLLECT,
+    READ,
+    READ_ALL,
+    LOOK,
+    LOG,
+    LOGS,
+    COMPARE,
+    KINDS
+};
 
 /* Of a partition that is this node's, or is not. */
 static const struct message *request_of(unsigned kind, bool is_here, uint64_t version)
@@ -35,6 +49,9 @@ static const struct message *request_of(unsigned kind, bool is_here, uint64_t ve
     all[PREPARE] = all[LOOK];
     all[PREPARE].ballot.step = BALLOT_PREPARE;
     all[PREPARE].ballot.number = 5;
+    all[ACCEPT] = all[PREPARE];
+    all[ACCEPT].ballot.step = BALLOT_ACCEPT;
+    all[ACCEPT].ballot.state = TEXT("one");
     all[READ_ALL] = all[READ];
     all[READ_ALL].read.flags = READ_FROM_ALL;
     return message_kept(&all[kind]);
@@ -74,7 +91,7 @@ static void a_replica_serves_its_own_rows_by_the_rings_that_it_knows(void **stat
 }
 
 #define OF(kind) (1u << (kind))
-#define WRITING (OF(WRITE) | OF(REPAIR) | OF(FANOUT) | OF(PREPARE))
+#define WRITING (OF(WRITE) | OF(REPAIR) | OF(FANOUT) | OF(PREPARE) | OF(ACCEPT))
 
 /* These kinds are refused so, and all others served. */
 static void assert_refused(unsigned kinds, enum columba_error error)
@@ -111,7 +128,8 @@ static void a_replica_in_trouble_refuses_what_it_cannot_stand_for_and_no_more(vo
 
     half_start();
     solo.core->is_rebuilding = true;
-    assert_refused(OF(WRITE) | OF(PREPARE) | OF(LOOK) | OF(READ) | OF(LOG), ERR_UNAVAILABLE);
+    assert_refused(OF(WRITE) | OF(PREPARE) | OF(ACCEPT) | OF(LOOK) | OF(READ) | OF(LOG),
+                   ERR_UNAVAILABLE);
     assert_true(peer_asks(request_of(LOGS, true, 0))->logs.is_rebuilding);
     assert_true(peer_asks(request_of(COMPARE, true, 0))->compared.is_rebuilding);
 }
@@ -278,6 +296,126 @@ static void what_came_of_a_write_that_was_handed_on_goes_to_who_asked(void **sta
     assert_int_equal(core_in_flight(solo.core), 0);
 }
 
+/* The refusals when its first allocation fails, its second, and so on: each once in a row. */
+static void assert_without_memory(const struct message *request, const char *refusals)
+{
+    char told[128] = "";
+    enum columba_error before = COLUMBA_OK, error = COLUMBA_OK;
+    for (unsigned at = 1; solo.failing_allocation == 0; at++) {
+        solo_start();
+        solo.failing_allocation = at;
+        const uint64_t asked = solo_post(PEER, request);
+        solo_play();
+        error = solo_answer(asked) == NULL ? before : error_of(solo_answer(asked));
+        if (error != before && error != COLUMBA_OK) {
+            snprintf(told + strlen(told), sizeof told - strlen(told), "%s ", error_name(error));
+            before = error;
+        }
+    }
+    solo.failing_allocation = 0;
+    assert_int_equal(error, COLUMBA_OK);
+    assert_string_equal(told, refusals);
+}
+
+static void without_memory_what_cannot_be_begun_is_too_much_and_what_cannot_go_on_says_why(
+    void **state)
+{
+    (void)state;
+    const struct id ann = user_of("ann"), club = conversation_make("club", "ann", NULL),
+                    hello = send_text(club, "ann", "hello");
+    const struct cell city = {.column = COLUMN_WIDE_GREATEST, .subkey = TEXT("city")};
+    const struct message *requests[] = {
+        message_write_of(club, hello, "hello"),
+        write_of(PARTITION_WIDE, club, packed_of(TABLE_WIDE, TEXT("a"), city)),
+        request_of(LOOK, true, 0),
+        request_of(COLLECT, true, 0),
+        MESSAGE(LOG_READ, .log_read.user = ann),
+        PAGE(.partition = club, .flags = READ_DIGEST | READ_FOLD),
+        PAGE(.partition = club, .keys = TEXT("\020sixteen letters.")),
+        PAGE(.partition = club, .passes = PASSES_DEAD),
+        INBOX(.partition = ann, .flags = READ_BY_ACTIVITY),
+        request_of(LOGS, true, 0),
+        request_of(COMPARE, true, 0)};
+    solo_step(&(struct event){.type = EVENT_FOLD});
+    solo_play();
+    for (size_t i = 0; i < COUNT_OF(requests); i++) {
+        const bool can_wait = requests[i]->type == MESSAGE_COLLECT ||
+                              requests[i]->type == MESSAGE_LOGS_READ ||
+                              requests[i]->type == MESSAGE_COMPARE;
+        assert_without_memory(requests[i], can_wait ? "OVERLOADED " : "OVERLOADED NO_MEMORY ");
+        solo_start();
+        solo.reads_fail = true;
+        solo.read_error = ERR_CORRUPT;
+        assert_peer_asked(requests[i], ERR_CORRUPT);
+        solo.reads_fail = false;
+    }
+}
+
+static void whatever_allocation_fails_a_state_that_is_granted_is_kept_under_its_partitions_token(
+    void **state)
+{
+    (void)state;
+    for (unsigned at = 1; solo.failing_allocation == 0; at++) {
+        const struct id id = id_of_number(at);
+        solo.failing_allocation = at;
+        const uint64_t asked = solo_post(
+            PEER,
+            MESSAGE(BALLOT, .ballot = {0, PARTITION_USER, id, BALLOT_ACCEPT, 5, TEXT("one")}));
+        solo_play();
+        const bool is_refused = solo_answer(asked) != NULL && !solo_answer(asked)->vote.is_granted;
+        assert_text(
+            stored_cell(PARTITION_USER, id, TABLE_REGISTER, NOTHING, COLUMN_REGISTER_STATE).value,
+            is_refused ? "" : "one");
+    }
+}
+
+static void a_comparison_reaches_no_key_of_the_next_range(void **state)
+{
+    (void)state;
+    half_start();
+    struct writer end = writer_with(KIB);
+    writer_u64(&end, placement_range_at(solo.topology, 1).up_to + 1);
+    for (unsigned is_within = 0; is_within <= 1; is_within++) {
+        assert_peer_asked(
+            MESSAGE(COMPARE, .compare = {0, u64_bytes(1), writer_done(&end), .hash_key = 1}),
+            is_within ? ERR_NOT_A_REPLICA : COLUMBA_OK);
+        writer_u8(&end, 1);
+    }
+}
+
+static void a_new_message_brings_no_reaction_and_a_change_may(void **state)
+{
+    (void)state;
+    const struct cell reaction = {
+        .column = COLUMN_MESSAGE_REACTION, .timestamp = 1, .subkey = letters(ID_BYTES)};
+    struct message *write =
+        write_of(PARTITION_CONVERSATION, user_of("club"),
+                 packed_of(TABLE_MESSAGE, message_key(id_at(1, "ann")), reaction));
+    write->write.has_outbox = true;
+    write->write.outbox_kind = HAPPENED_MESSAGE;
+    assert_peer_asked(write, ERR_NOT_SUPPORTED);
+    write->write.outbox_kind = HAPPENED_CHANGE;
+    assert_peer_asked(write, COLUMBA_OK);
+}
+
+static void a_fragment_that_is_torn_or_whose_second_row_grows_too_much_leaves_nothing(void **state)
+{
+    (void)state;
+    solo_reopen(REPLICAS_MAX, REPLICAS_MAX);
+    solo_start();
+    struct writer rows = writer_with(2 * WIDE_VALUE_MAX_BYTES);
+    const struct cell city = {.column = COLUMN_WIDE_GREATEST,
+                              .subkey = TEXT("city"),
+                              .value = letters(WIDE_VALUE_MAX_BYTES)};
+    writer_bytes(&rows, packed_of(TABLE_WIDE, TEXT("a"),
+                                  (struct cell){.column = COLUMN_WIDE_DELETED, .timestamp = 1}));
+    writer_bytes(&rows, packed_of(TABLE_WIDE, TEXT("b"), city));
+    assert_peer_asked(write_of(PARTITION_WIDE, user_of("rows"), writer_done(&rows)), ERR_TOO_LARGE);
+    rows.at--;
+    assert_peer_asked(write_of(PARTITION_WIDE, user_of("rows"), writer_done(&rows)), ERR_MALFORMED);
+    assert_int_equal(solo_counters().replica_writes, 0);
+}
+
 int test_solo_peers(void)
 {
     const struct CMUnitTest tests[] = {
@@ -287,6 +425,11 @@ int test_solo_peers(void)
         TEST(a_question_that_can_be_none_is_refused),
         TEST(a_collection_takes_messages_that_are_over_by_its_time_and_no_others),
         TEST(what_came_of_a_write_that_was_handed_on_goes_to_who_asked),
+        TEST(without_memory_what_cannot_be_begun_is_too_much_and_what_cannot_go_on_says_why),
+        TEST(whatever_allocation_fails_a_state_that_is_granted_is_kept_under_its_partitions_token),
+        TEST(a_comparison_reaches_no_key_of_the_next_range),
+        TEST(a_new_message_brings_no_reaction_and_a_change_may),
+        TEST(a_fragment_that_is_torn_or_whose_second_row_grows_too_much_leaves_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -11,10 +11,12 @@
 #define CLUB conversation_of("club")
 #define PLACES 14u /* no more runs fit between so many than are kept */
 
-/* They lie around a carry into the next byte. */
+/* They lie around a carry through all bytes. */
 static struct id place(unsigned number)
 {
-    return id_of_number(250 + number);
+    struct id id = id_of_number((uint64_t)number - 6);
+    bytes_put_u64_be(id.bytes, (UINT64_C(1) << 56) - (number < 6));
+    return id;
 }
 
 static void run_put(unsigned first, unsigned last, uint64_t unix_ms)
@@ -82,6 +84,9 @@ static void joined_runs_are_as_old_as_the_later_one(void **state)
     const uint64_t earlier_ms = solo.unix_ms - CLOCK_WRONG_MS;
     run_put(1, 2, solo.unix_ms);
     run_put(3, 4, earlier_ms);
+    run_put(6, 7, 1);
+    run_put(8, 9, solo.unix_ms);
+    assert_null(run_at(6, earlier_ms - 1));
     assert_non_null(run_at(1, earlier_ms));
     assert_null(run_at(1, earlier_ms - 1));
 }
@@ -507,6 +512,125 @@ static void a_stored_run_does_not_come_back_over_a_message_that_is_on_its_way_to
     assert_null(run_at(2, 1));
 }
 
+static void runs_that_are_too_many_take_the_places_in_turn(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < 2 * DEAD_RUN_WAYS + 3; i++) {
+        run_put(2 * i, 2 * i, 1);
+    }
+    for (unsigned i = 0; i < 2 * DEAD_RUN_WAYS + 3; i++) {
+        assert_int_equal(run_at(2 * i, 1) != NULL, i >= DEAD_RUN_WAYS + 3);
+    }
+}
+
+static void the_runs_of_every_place_are_read_back_but_not_over_those_that_were_found_since(
+    void **state)
+{
+    (void)state;
+    const struct dead_runs_view view = {PASSES_DEAD, 1, false};
+    for (unsigned i = 0; i < DEAD_RUN_PLACES; i++) {
+        dead_runs_put(&solo.core->dead_runs, &(struct id){{1, 0, 0, (uint8_t)i}},
+                      &(struct dead_run){place(i), place(i), 1, PASSES_OVER});
+    }
+    solo_wait(SECOND_MS);
+    solo.holds_reads = true;
+    solo_start();
+    run_put(1, 2, 1);
+    solo.holds_reads = false;
+    solo_play();
+    for (unsigned i = 0; i < DEAD_RUN_PLACES; i++) {
+        assert_int_equal(dead_runs_ahead(&solo.core->dead_runs, &(struct id){{1, 0, 0, (uint8_t)i}},
+                                         &view, NOTHING, NOTHING) == NULL,
+                         i == CLUB.bytes[3]);
+    }
+    assert_non_null(run_at(1, 1));
+}
+
+/* With those that are deleted. */
+static uint32_t lasting_count(void)
+{
+    rows_in_the_way = 0;
+    solo.before_read = scan_measure;
+    return peer_asks(
+               MESSAGE(READ, .read = {0, PARTITION_CONVERSATION, CLUB, TABLE_MESSAGE,
+                                      .limit_rows = PAGE_MAX_ROWS, .limit_bytes = PAGE_MAX_BYTES,
+                                      .passes = PASSES_OVER, .unix_ms = solo.unix_ms}))
+        ->rows.row_count;
+}
+
+static void who_wants_deleted_messages_jumps_over_those_that_are_over_alone(void **state)
+{
+    (void)state;
+    struct kept room;
+    const struct cell left = kept_cell(text_of("ann", "over"), 1, &room);
+    gap_make();
+    for (unsigned i = 201; i < 300; i++) {
+        solo_post(PEER, write_of(PARTITION_CONVERSATION, CLUB,
+                                 packed_of(TABLE_MESSAGE, message_key(message_at(i)), left)));
+    }
+    living_put(300);
+    assert_true(lasting_count() == 201 && rows_in_the_way == 300);
+    assert_true(page_of(0, NOTHING)->row_count == 3 && rows_in_the_way == 201);
+    assert_true(lasting_count() == 201 && rows_in_the_way == 201);
+}
+
+static void neither_a_deletion_in_a_run_nor_a_message_in_front_of_it_changes_it(void **state)
+{
+    (void)state;
+    deleted_put(1, 100);
+    page_of(0, NOTHING);
+    solo_wait(SECOND_MS);
+    deleted_put(50, 51);
+    solo.puts = 0;
+    living_put(200);
+    assert_int_equal(solo.puts, 1); /* the bound of ids */
+    assert_true(page_of(0, NOTHING)->row_count == 1 && rows_in_the_way == 1);
+}
+
+static void a_run_is_as_late_as_the_clock_of_who_asked(void **state)
+{
+    (void)state;
+    struct kept room;
+    const struct cell fleeting = kept_cell(text_of("ann", "hello"), 2 * DAY_MS / 1000, &room);
+    gap_make();
+    living_put(100);
+    assert_peer_asked(write_of(PARTITION_CONVERSATION, CLUB,
+                               packed_of(TABLE_MESSAGE, message_key(message_at(100)), fleeting)),
+                      COLUMBA_OK);
+    assert_int_equal(page_at(solo.unix_ms + 2 * DAY_MS, 0, NOTHING)->row_count, 2);
+    assert_int_equal(page_of(0, NOTHING)->row_count, 3);
+}
+
+static void of_a_run_within_another_the_outer_one_is_met_first_either_way(void **state)
+{
+    (void)state;
+    const struct id club = CLUB;
+    dead_runs_put(&solo.core->dead_runs, &club,
+                  &(struct dead_run){place(3), place(4), 1, PASSES_OVER});
+    run_put(1, 8, 1);
+    for (unsigned backwards = 0; backwards <= 1; backwards++) {
+        assert_ptr_equal(dead_runs_ahead(&solo.core->dead_runs, &club,
+                                         &(struct dead_runs_view){PASSES_DEAD, 1, backwards},
+                                         NOTHING, NOTHING),
+                         run_at(1, 1));
+    }
+}
+
+static void a_run_over_all_that_are_known_leaves_their_places_to_others(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < DEAD_RUN_WAYS; i++) {
+        run_put(2 * i, 2 * i, 1);
+    }
+    run_put(0, 2 * DEAD_RUN_WAYS, 1);
+    for (unsigned i = 1; i < DEAD_RUN_WAYS; i++) {
+        run_put(50 + 2 * i, 50 + 2 * i, 1);
+    }
+    for (unsigned i = 1; i < DEAD_RUN_WAYS; i++) {
+        assert_true(run_at(1, 1) != NULL && run_at(50 + 2 * i, 1) != NULL);
+    }
+}
+
 int test_solo_runs(void)
 {
     const struct CMUnitTest tests[] = {
@@ -527,6 +651,13 @@ int test_solo_runs(void)
         TEST(runs_of_another_kind_clock_or_conversation_are_not_joined_and_a_message_cuts_all),
         TEST(a_page_has_so_many_bytes_however_many_runs_lie_in_it),
         TEST(a_stored_run_does_not_come_back_over_a_message_that_is_on_its_way_to_the_disk),
+        TEST(runs_that_are_too_many_take_the_places_in_turn),
+        TEST(the_runs_of_every_place_are_read_back_but_not_over_those_that_were_found_since),
+        TEST(who_wants_deleted_messages_jumps_over_those_that_are_over_alone),
+        TEST(neither_a_deletion_in_a_run_nor_a_message_in_front_of_it_changes_it),
+        TEST(a_run_is_as_late_as_the_clock_of_who_asked),
+        TEST(of_a_run_within_another_the_outer_one_is_met_first_either_way),
+        TEST(a_run_over_all_that_are_known_leaves_their_places_to_others),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -324,6 +324,54 @@ static void any_event_of_a_row_may_have_the_newest_id_of_a_channels_page(void **
     assert_int_equal(trimmed_in_a_round(), 0);
 }
 
+static void long_rows_go_a_few_a_step_and_all_in_one_round_until_the_disk_breaks(void **state)
+{
+    (void)state;
+    const struct id ann = ANN;
+    trimming_start();
+    for (unsigned i = 0; i < 10; i++) {
+        assert_true(user_log_take(solo.core, &ann, letters(500 * LOG_EVENT_BYTES)));
+    }
+    solo_wait(ROUND_MS + 10);
+    assert_int_equal(solo_counters().log_rows_trimmed, 3);
+    solo_wait(SECOND_MS);
+    assert_int_equal(solo_counters().log_rows_trimmed, 10);
+    user_row_put(ANN, 1, solo.unix_ms);
+    solo.holds_reads = true;
+    solo_wait(ROUND_MS + SECOND_MS);
+    solo_disk_breaks();
+    solo.holds_reads = false;
+    assert_int_equal(trimmed_in_a_round(), 0);
+}
+
+static void behind_a_row_that_stays_comes_the_next_user_however_long_the_devices_rows_are(
+    void **state)
+{
+    (void)state;
+    const struct cell name = {
+        .column = COLUMN_POSITION_NAME, .timestamp = 1, .value = letters(NAME_MAX_BYTES)};
+    trimming_start();
+    device_confirms(1, solo.unix_ms, SELF, 1, 2);
+    for (unsigned i = 1; i <= 300; i++) {
+        user_row_put(ANN, i, solo.unix_ms);
+        solo_post(PEER, write_of(PARTITION_USER, ANN,
+                                 packed_of(TABLE_POSITION, id_bytes(id_of_number(i)), name)));
+    }
+    solo.reads = 0;
+    assert_int_equal(trimmed_in_a_round(), 2);
+    assert_int_equal(solo.reads, 3); /* the rows, the devices, and that nobody follows */
+}
+
+static void a_channels_page_is_as_young_as_its_last_row_however_old_the_ids_in_front(void **state)
+{
+    (void)state;
+    const struct id old = id_at(settled_start(), "ben"), channel = conversation_of("channel");
+    for (unsigned i = 1; i <= 300; i++) {
+        row_put(channel, i, i == 1 ? 0 : solo.unix_ms, channel, old);
+    }
+    assert_int_equal(trimmed_in_a_round(), 0);
+}
+
 int test_solo_trim(void)
 {
     const struct CMUnitTest tests[] = {
@@ -342,6 +390,9 @@ int test_solo_trim(void)
         TEST(only_a_channels_whole_page_is_as_old_as_its_ids),
         TEST(a_device_that_does_not_count_hides_none_behind_it_and_a_quorum_says_which_there_are),
         TEST(any_event_of_a_row_may_have_the_newest_id_of_a_channels_page),
+        TEST(long_rows_go_a_few_a_step_and_all_in_one_round_until_the_disk_breaks),
+        TEST(behind_a_row_that_stays_comes_the_next_user_however_long_the_devices_rows_are),
+        TEST(a_channels_page_is_as_young_as_its_last_row_however_old_the_ids_in_front),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
