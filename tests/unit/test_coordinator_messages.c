@@ -144,6 +144,7 @@ static void an_inbox_of_which_a_part_found_no_room_may_have_been_imported(void *
         &ask(N1, REQUEST(INBOX_IMPORT, .inbox_import = {rows, .row_count = COUNT_OF(rows)}))
              ->status;
     assert_true(refusal->error == ERR_OVERLOADED && refusal->outcome_unknown);
+    assert_int_equal(counted(N1).overloaded, 1);
 }
 
 static void pages_have_their_usual_size_where_none_is_asked_for(void **state)
@@ -682,6 +683,24 @@ static void who_came_later_changes_no_message_of_before_and_learns_of_none_that_
     assert_int_equal(verdict_on(changing(CHANGE_PIN, &since, "cid")), 'd');
 }
 
+static void many_marks_take_a_few_operations_and_count_once_if_there_are_none(void **state)
+{
+    (void)state;
+    struct message_delivered_mark marks[40];
+    const struct id hello = club_begin().send.message;
+    for (size_t i = 0; i < COUNT_OF(marks); i++) {
+        marks[i] = (struct message_delivered_mark){CLUB, hello};
+    }
+    for (unsigned has_room = 0; has_room <= 1; has_room++) {
+        settings.operations_max = has_room ? 32 : 4;
+        stage_node_restarts(world.stage, N1);
+        assert_answered(
+            has_room ? COLUMBA_OK : ERR_OVERLOADED, N1,
+            REQUEST(MARK_DELIVERED, .mark_delivered = {BEN, marks, .mark_count = COUNT_OF(marks)}));
+        assert_int_equal(counted(N1).overloaded, !has_room);
+    }
+}
+
 int test_coordinator_messages(void)
 {
     const struct CMUnitTest tests[] = {
@@ -719,6 +738,7 @@ int test_coordinator_messages(void)
         WORLD_TEST(edits_and_drafts_count_for_what_a_page_with_previews_has_room_for),
         WORLD_TEST(
             who_came_later_changes_no_message_of_before_and_learns_of_none_that_it_was_deleted),
+        WORLD_TEST(many_marks_take_a_few_operations_and_count_once_if_there_are_none),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -118,6 +118,7 @@ static void part_start(struct core *core, struct op *op, const struct message_in
     struct slice packed = import_row_packed(core, row);
     struct op *part = packed.size == 0 ? NULL : part_begin(core, op, row);
     if (part == NULL) {
+        core->counters.overloaded += op->status.error != ERR_OVERLOADED; /* once for a request */
         op->status = (struct message_status){.error = ERR_OVERLOADED};
         import->parts_left--;
         return;

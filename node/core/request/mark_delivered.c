@@ -118,6 +118,7 @@ static void part_begin(struct core *core, struct op *op, const struct message_de
         if (part != NULL) {
             op_end(core, part);
         }
+        core->counters.overloaded += op->status.error != ERR_OVERLOADED; /* once for a request */
         part_ends(core, op, &(struct message_status){.error = ERR_OVERLOADED});
         return;
     }
