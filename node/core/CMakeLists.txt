@@ -96,7 +96,7 @@ list(TRANSFORM solo_sources PREPEND ${CMAKE_SOURCE_DIR}/tests/unit/)
 columba_unit_test(solo LIBS columba_core
     SOURCES ${solo_sources} ${CMAKE_SOURCE_DIR}/tests/sim/found.c)
 if(COLUMBA_TESTS)
-    foreach(name arena_allocate arena_allocate_array arena_allocate_zero arena_copy)
+    foreach(name arena_allocate arena_allocate_array arena_allocate_zero arena_copy mail_answer)
         target_link_options(test_solo PRIVATE -Wl,--wrap=${name})
     endforeach()
 endif()

@@ -255,6 +255,9 @@ static void make_topology(struct stage *stage)
         .other_count = 1,
         .keyspace_last = 1,
     };
+    if (stage->limits.shape != NULL) {
+        stage->limits.shape(nodes, &factor);
+    }
     enum columba_error error = topology_create(memory_system(), &spec, &stage->topology, NULL);
     COLUMBA_ASSERT(error == COLUMBA_OK);
 }

@@ -18,6 +18,8 @@
 #define CLIENT_CONNECTION 1000u
 
 struct stage;
+struct topology_factor_spec;
+struct topology_node_spec;
 
 struct stage_limits {
     uint32_t group_max;    /* more members make a channel */
@@ -32,6 +34,8 @@ struct stage_limits {
     void (*configure)(struct core_config *config); /* has the last word; may be NULL, as the next */
     /* Sees each effect before it is carried out, and may change it. False: it is lost. */
     bool (*watch)(uint16_t node, struct effect *effect);
+    /* May change the ring before it is made; NULL: all three nodes have everything. */
+    void (*shape)(struct topology_node_spec *nodes, struct topology_factor_spec *factor);
 };
 
 /* As `configure`: to make and clear the tables of a real node takes longer than a scene. */

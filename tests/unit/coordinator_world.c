@@ -132,6 +132,7 @@ static void answer_keep(uint64_t request, const struct message *message)
     assert_in_range(request, 1, requests);
     assert_null(answers[request]);
     answers[request] = message_kept(message);
+    manners_check_answer(questions[request], message);
     const bool is_page = message->type != MESSAGE_STATUS && message->type != MESSAGE_REGISTER_STATE;
     const char *problem = is_page && world.stage->keyspace == 0
                               ? answer_problem(questions[request], answers[request])
@@ -139,40 +140,13 @@ static void answer_keep(uint64_t request, const struct message *message)
     assert_string_equal(problem == NULL ? "" : problem, "");
 }
 
-static void assert_in_order(struct slice keys, bool backwards)
-{
-    struct slice before = slice_of(NULL, 0);
-    for (struct reader reader = reader_of(keys); reader_left(&reader) > 0;) {
-        const struct slice key = reader_sized(&reader);
-        const int order = backwards ? slice_compare(key, before) : slice_compare(before, key);
-        assert_true(before.size == 0 || order < 0);
-        before = key;
-    }
-}
-
-static void fanout_check(const struct message_fanout *fanout)
-{
-    const bool is_of_coming = fanout->kind == HAPPENED_JOINED || fanout->kind == HAPPENED_CHANNEL;
-    assert_int_equal(fanout->members_version != 0, fanout->is_channel && !is_of_coming);
-    assert_true(fanout->kind == HAPPENED_MESSAGE || fanout->mentioned_count == 0);
-    for (uint32_t i = 0; i < fanout->user_count; i++) {
-        for (uint32_t k = 0; k < i; k++) {
-            assert_false(id_equal(&fanout->users[k], &fanout->users[i]));
-        }
-    }
-}
-
 static void request_count(const struct message *message)
 {
     world.sent[message->type]++;
     if (message->type == MESSAGE_READ) {
-        assert_in_range(message->read.flags, 0, 2 * READ_FROM_ALL - 1); /* a peer knows no others */
-        assert_in_order(message->read.keys, (message->read.flags & READ_BACKWARDS) != 0);
         world.reads_of[message->read.table]++;
     } else if (message->type == MESSAGE_WRITE) {
         world.writes_to[message->write.partition_kind]++;
-    } else if (message->type == MESSAGE_FANOUT) {
-        fanout_check(&message->fanout);
     }
 }
 
@@ -184,6 +158,7 @@ static bool watch(uint16_t node, struct effect *effect)
     }
     if (effect->type == EFFECT_SEND) {
         assert_false(world.stage->players[effect->send.node].is_dead);
+        manners_check(node, effect);
         request_count(effect->send.message);
         if (trouble.is_on && trouble.kind != TROUBLE_MISHAP && !step_passes(effect)) {
             return false;
@@ -226,8 +201,9 @@ int world_prepare(void **state)
 
 void world_begin(void)
 {
-    world.stage =
-        stage_create(NULL, &(struct stage_limits){.configure = configure, .watch = watch});
+    manners_begin();
+    world.stage = stage_create(
+        NULL, &(struct stage_limits){.configure = configure, .watch = watch, .shape = world.shape});
 }
 
 void isolate(uint16_t node, bool is_isolated)
@@ -606,7 +582,7 @@ struct message done_alone(uint16_t node, struct message request)
 
 struct slice packed_of(enum table table, struct slice clustering, struct cell cell)
 {
-    struct writer packed = writer_of(room_for(KIB), KIB);
+    struct writer packed = writer_of(room_for(KIB + cell.value.size), KIB + cell.value.size);
     packed_row_write(&packed, &(struct packed_row){.table = (uint8_t)table,
                                                    .clustering = clustering,
                                                    .row = row_build(&world.arena, &cell, 1)});
@@ -621,6 +597,14 @@ void cell_put(uint16_t node, enum partition_kind kind, struct id partition, enum
     const struct slice packed = packed_of(table, slice_of(clustering, ID_BYTES), cell);
     stage_peer_asks(world.stage, node == N1 ? N2 : N1, node,
                     &REQUEST(WRITE, .write = {1, kind, partition, packed, .is_repair = true}));
+}
+
+void rows_put(enum partition_kind kind, struct id partition, struct slice packed)
+{
+    for (uint16_t node = N1; node <= N3; node++) {
+        stage_peer_asks(world.stage, node == N1 ? N2 : N1, node,
+                        &REQUEST(WRITE, .write = {1, kind, partition, packed, .is_repair = true}));
+    }
 }
 
 bool trouble_is_of_memory(void)

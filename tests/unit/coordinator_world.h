@@ -33,6 +33,9 @@ struct world {
     uint32_t page_rows;
     uint64_t clock;                                       /* on the frames of clients */
     bool (*meddle)(uint16_t node, struct effect *effect); /* as stage_limits.watch */
+    /* As stage_limits.shape, if it is set before the world begins. */
+    void (*shape)(struct topology_node_spec *nodes, struct topology_factor_spec *factor);
+    enum consistency write_level; /* of the last coordinated write */
     /* Requests between nodes: by type, reads by their first table, writes by their partition. */
     unsigned sent[256], reads_of[256], writes_to[8];
     struct act_note notes[NOTES_MAX]; /* without what their records point to */
@@ -114,6 +117,8 @@ struct message done_alone(uint16_t node, struct message request);
 /* … as a peer's repair. */
 void cell_put(uint16_t node, enum partition_kind kind, struct id partition, enum table table,
               struct id key, struct cell cell);
+/* … and on all replicas. */
+void rows_put(enum partition_kind kind, struct id partition, struct slice packed);
 struct slice packed_of(enum table table, struct slice clustering, struct cell cell);
 /* The conversation's row; NULL: the page has none. */
 const struct message_inbox_row *row_in(const struct message_inbox *inbox, const char *name);
@@ -166,6 +171,16 @@ uint64_t dropped_by_all(void);
 const struct message *told_despite_trouble(uint16_t node, struct message request);
 /* … or when all that follows from the request has had its time. */
 void done_despite_trouble(uint16_t node, struct message request);
+
+/* ---- what holds for every request between nodes, in all tests (test_coordinator_manners.c) ----
+ */
+
+void manners_begin(void);
+void manners_check(uint16_t node, const struct effect *send);
+void manners_check_answer(const struct message *question, const struct message *answer);
+void manners_check_read(const struct id *partition, const struct message_read *query);
+void manners_check_write(const struct core *core, const struct id *partition,
+                         const struct message_write *write);
 
 /* The other files of the program; each returns how many of its tests have failed. */
 int test_coordinator_acts(void);

@@ -5,6 +5,7 @@
  *
  *   /a  the level that is asked for, else the keyspace's    /k  the keyspace's in any case
  *   /w  the one that is asked for only if it is weak        /q  QUORUM in any case
+ *   /d  that of devices: QUORUM, or LOCAL_QUORUM where the keyspace is read so
  *
  *   ?   without it the outcome is unknown    +  it is answered all the same; else it is refused
  */
@@ -70,6 +71,9 @@ static void page_hand_on(struct core *core, struct op *op)
     if (op->status.error == COLUMBA_OK && op->read->packed.size > 0) {
         (void)__real_arena_copy(&core->effects.arena, op->read->packed, &op->read->packed);
     }
+    if (op->status.error != COLUMBA_OK) {
+        op->read = NULL; /* as where there was no memory for it: nobody may look into it */
+    }
     readers[core->config.self][op->index](core, op);
 }
 
@@ -80,6 +84,7 @@ __typeof__(write_start) __real_write_start, __wrap_write_start;
 void __wrap_read_start(struct core *core, struct op *op, const struct partition *partition,
                        const struct message_read *query, enum consistency level, op_next *next)
 {
+    manners_check_read(&partition->id, query);
     if (step_begin(core, op, (struct step){query->table, false, level}, next)) {
         assert_true(op->index < COUNT_OF(readers[0]));
         readers[core->config.self][op->index] = next;
@@ -90,13 +95,15 @@ void __wrap_read_start(struct core *core, struct op *op, const struct partition 
 void __wrap_write_start(struct core *core, struct op *op, const struct partition *partition,
                         const struct message_write *write, enum consistency level, op_next *next)
 {
+    manners_check_write(core, &partition->id, write);
+    world.write_level = level;
     if (step_begin(core, op, (struct step){write->packed.data[0], true, level}, next)) {
         __real_write_start(core, op, partition, write, level, next);
     }
 }
 
 /* N1 has nothing at hand, and alone has a message of the club and a row of gus's inbox. */
-static void world_fill(void)
+static void world_fill(enum consistency reads)
 {
     static uint8_t bytes[32];
     struct writer columns = writer_of(bytes, sizeof bytes);
@@ -107,7 +114,7 @@ static void world_fill(void)
     struct topology_keyspace *keyspaces =
         (void *)(uintptr_t)stage_core(world.stage, N1)->cluster.topology->keyspaces;
     keyspaces[0].read_consistency = keyspaces[0].write_consistency = CONSISTENCY_ONE;
-    keyspaces[1].read_consistency = READS;
+    keyspaces[1].read_consistency = reads;
     keyspaces[1].write_consistency = WRITES;
     stage_keyspace(world.stage, 1);
     done(N2, creating("club", "", "ann ben"));
@@ -137,9 +144,10 @@ static void world_fill(void)
 
 typedef struct way way_of(unsigned number);
 
-static struct run way_run(way_of *way, unsigned number, uint32_t level, unsigned failing)
+static struct run way_run(way_of *way, unsigned number, enum consistency reads, uint32_t level,
+                          unsigned failing)
 {
-    world_fill();
+    world_fill(reads);
     run = (struct run){.is_on = true, .failing = failing, .outcome = "+"};
     const struct message *answer = ask(N1, at_level(level, way(number).request));
     run.is_on = false;
@@ -153,11 +161,12 @@ static struct run way_run(way_of *way, unsigned number, uint32_t level, unsigned
     return run;
 }
 
-static char level_letter(struct step plain, enum consistency weak, enum consistency strong)
+static char level_letter(struct step plain, enum consistency weak, enum consistency strong,
+                         enum consistency local)
 {
     const bool is_fixed = weak == plain.level && strong == plain.level;
     if (plain.level != (plain.writes ? WRITES : READS)) {
-        return is_fixed && plain.level == CONSISTENCY_QUORUM ? 'q' : '!';
+        return !is_fixed || plain.level != CONSISTENCY_QUORUM ? '!' : local == WEAK ? 'd' : 'q';
     }
     return is_fixed           ? 'k'
            : weak != WEAK     ? '!'
@@ -173,17 +182,20 @@ static const char *steps_of(way_of *way, unsigned number)
 #undef X
     static char text[STEPS_MAX * 20];
     char *end = text;
-    const struct run plain = way_run(way, number, 0, 0), weak = way_run(way, number, WEAK, 0),
-                     strong = way_run(way, number, STRONG, 0);
+    const struct run plain = way_run(way, number, READS, 0, 0),
+                     weak = way_run(way, number, READS, WEAK, 0),
+                     strong = way_run(way, number, READS, STRONG, 0),
+                     local = way_run(way, number, WEAK, 0, 0);
     assert_true(plain.count > 0 && weak.count == plain.count && strong.count == plain.count);
     for (unsigned i = 0; i < plain.count; i++) {
         const struct step step = plain.steps[i];
         for (const char *letter = tables[step.table]; *letter != '\0'; letter++) {
             *end++ = (char)(step.writes ? *letter : tolower(*letter));
         }
-        end += snprintf(end, 5, "/%c%s ",
-                        level_letter(step, weak.steps[i].level, strong.steps[i].level),
-                        way_run(way, number, 0, i + 1).outcome);
+        end += snprintf(
+            end, 5, "/%c%s ",
+            level_letter(step, weak.steps[i].level, strong.steps[i].level, local.steps[i].level),
+            way_run(way, number, READS, 0, i + 1).outcome);
     }
     end[-1] = '\0';
     return text;
@@ -220,7 +232,7 @@ static struct way of_messages(unsigned number)
          "conversation/w member/w MESSAGE/a message/k+ member/k+"},
         {changing(CHANGE_EDIT, &hello, "ann"), "conversation/w message/k change/k MESSAGE/a"},
         {changing(CHANGE_PIN, &hello, "ben"),
-         "conversation/w message/k member/q change/k pin/k MESSAGE/a"},
+         "conversation/w message/k member/d change/k pin/k MESSAGE/a"},
         {changing(CHANGE_HIDING, &hello, "ben"), "conversation/w message/k change/k MESSAGE/a"},
         {changing(CHANGE_DELETION, &news, "ann"),
          "conversation/w member/w message/k MESSAGE/a member/k+"},
@@ -273,10 +285,10 @@ static struct way of_pages(unsigned number)
         {REQUEST(HISTORY_READ, .history_read = {conversation("news"), .only_pinned = true}),
          "pin/a message/a"},
         {REQUEST(INBOX_READ, .inbox_read = {BEN, .with_previews = true}),
-         "inbox/a followed/a recent/a+ message/a+ member/q+ inbox/a message/a+ message/a+ "
-         "member/q+ member/q+"},
+         "inbox/a followed/a recent/a+ message/a+ member/d+ inbox/a message/a+ message/a+ "
+         "member/d+ member/d+"},
         {REQUEST(INBOX_READ, .inbox_read = {BEN, .conversation = CLUB}),
-         "inbox/a followed/a recent/a+ message/a+ member/q+ inbox/a"},
+         "inbox/a followed/a recent/a+ message/a+ member/d+ inbox/a"},
         {inbox_of("gus"), "inbox/a inbox/a"},
         {REQUEST(MEMBERS_READ, .members_read = {CLUB, .reader = BEN}),
          "conversation/w member/k member/a"},
@@ -289,14 +301,14 @@ static struct way of_pages(unsigned number)
 static struct way of_devices_and_rows(unsigned number)
 {
     const struct way ways[] = {
-        {asking(&(struct device){.user = "cid"}), "position/q followed/q POSITION/q"},
-        {asking(&eve), "position/q followed/q change/q conversation/q+ "
-                       "member/q message/q conversation/q+ member/q"},
-        {asking(&ben), "position/q followed/q change/q message/q member/q message/q member/q"},
-        {REQUEST(DEVICES_READ, .devices_read.user = BEN), "position/q"},
-        {REQUEST(PRESENCE_READ, .presence_read.user = BEN), "position/q"},
+        {asking(&(struct device){.user = "cid"}), "position/d followed/d POSITION/d"},
+        {asking(&eve), "position/d followed/d change/d conversation/d+ "
+                       "member/d message/d conversation/d+ member/d"},
+        {asking(&ben), "position/d followed/d change/d message/d member/d message/d member/d"},
+        {REQUEST(DEVICES_READ, .devices_read.user = BEN), "position/d"},
+        {REQUEST(PRESENCE_READ, .presence_read.user = BEN), "position/d"},
         {REQUEST(DEVICE_UNLINK, .device_unlink = {BEN, asking(&ben).sync.device}),
-         "position/q POSITION/q"},
+         "position/d POSITION/d"},
         {REQUEST(DEVICE_SET, .device_set = {TEXT("ben"), .device = TEXT("phone")}), "DEVICE/a"},
         {put, "WIDE/a"},
         {REQUEST(WIDE_READ, .wide_read.partition = CLUB), "wide/a"},

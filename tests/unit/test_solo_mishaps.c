@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <xxhash.h>
 
+#include "node/core/machine/mail.h"
 #include "proto/act.h"
 #include "proto/change.h"
 #include "proto/happening.h"
@@ -25,7 +26,7 @@
 typedef bool requests(unsigned number);
 
 struct outcome {
-    bool is_of_client, has_failed, is_answered, has_dropped, is_in_doubt;
+    bool is_of_client, has_failed, is_answered, has_dropped, is_in_doubt, is_overloaded;
     enum columba_error error;
     uint8_t answer[ANSWER_MAX_BYTES];
     size_t answer_bytes;
@@ -65,6 +66,16 @@ static uint64_t stored_hash(void)
         }
     }
     return hash;
+}
+
+__typeof__(mail_answer) __real_mail_answer, __wrap_mail_answer;
+
+/* The linker leads here. */
+void __wrap_mail_answer(struct core *core, const struct answer_to *to,
+                        const struct message *message)
+{
+    trial.outcome.is_overloaded |= message != NULL && error_of(message) == ERR_OVERLOADED;
+    __real_mail_answer(core, to, message);
 }
 
 static unsigned failing_write;
@@ -112,6 +123,7 @@ static bool post(uint16_t from, const struct message *request)
         }
     }
     outcome->has_dropped = solo_counters().effects_dropped > 0;
+    outcome->is_overloaded |= solo_counters().overloaded > 0;
     outcome->stored = stored_hash();
     return true;
 }
@@ -128,6 +140,9 @@ static const char *problem_of(const struct outcome *outcome, const struct outcom
 {
     if (!outcome->is_answered) {
         return outcome->has_dropped ? NULL : "no answer";
+    }
+    if (outcome->is_of_client && outcome->error == ERR_OVERLOADED && !outcome->is_overloaded) {
+        return "overloaded, which no replica has said and nobody has counted";
     }
     if (outcome->error != COLUMBA_OK) {
         const bool has_left_something = outcome->is_of_client && !outcome->is_in_doubt &&
