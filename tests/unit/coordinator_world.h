@@ -196,5 +196,10 @@ int test_coordinator_owners(void);
 int test_coordinator_messages(void);
 int test_coordinator_replicas(void);
 int test_coordinator_races(void);
+int test_coordinator_refusals(void);
+int test_coordinator_places(void);
+int test_coordinator_edges(void);
+int test_coordinator_clocks(void);
+int test_coordinator_rings(void);
 
 #endif

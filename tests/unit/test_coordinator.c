@@ -573,5 +573,7 @@ int main(void)
            test_coordinator_channels() + test_coordinator_devices() + test_coordinator_node() +
            test_coordinator_reads() + test_coordinator_rows() + test_coordinator_sessions() +
            test_coordinator_following() + test_coordinator_steps() + test_coordinator_owners() +
-           test_coordinator_messages() + test_coordinator_replicas() + test_coordinator_races();
+           test_coordinator_messages() + test_coordinator_replicas() + test_coordinator_races() +
+           test_coordinator_refusals() + test_coordinator_places() + test_coordinator_edges() +
+           test_coordinator_clocks() + test_coordinator_rings();
 }

@@ -518,6 +518,37 @@ static void among_many_nodes_just_those_that_are_out_are_not_waited_for(void **s
     keeper_clear(NULL);
 }
 
+static void the_first_and_the_last_node_are_missed_like_any_other(void **state)
+{
+    (void)state;
+    static struct keeper_absences absences;
+    for (unsigned away = 0; away < NODES; away += NODES - 1) {
+        const uint16_t driver = away == 0 ? 1 : 0;
+        keeper_make(driver, away); /* it joins */
+        assert_int_equal(look(away, 0, 100 * SECOND), KEEPER_REST);
+        assert_int_equal(look(away, 0, 700 * SECOND), KEEPER_TAKE_BACK);
+        assert_true(
+            slice_equal(keeper_change(&keeper, KEEPER_TAKE_BACK).name, topology->nodes[away].name));
+        keeper_absences_get(&keeper, 700 * SECOND, &absences);
+        assert_true(absences.count == 1 && absences.for_ms[0] == 600 * SECOND);
+        keeper_clear(NULL);
+
+        keeper_of(driver, NODES, 2, 3); /* writes fail without it */
+        assert_int_equal(look(away, 0, 100 * SECOND), KEEPER_REST);
+        assert_int_equal(look(away, 0, 160 * SECOND), KEEPER_TAKE_BACK);
+        keeper_clear(NULL);
+
+        keeper_make(driver, NODES); /* it may come back */
+        keeper_init(&keeper, core, topology, driver, 1, 1);
+        assert_int_equal(look_among(1, 1, away, 100 * SECOND), KEEPER_REST);
+        assert_int_equal(look_among(1, 1, away, 110 * SECOND), KEEPER_KEEP);
+        learn_of(away, false, 111 * SECOND); /* it is out, and has no turn */
+        assert_int_equal(look(NODES, 0, 111 * SECOND), KEEPER_REST);
+        assert_int_equal(look(away, 0, 112 * SECOND), KEEPER_TAKE_UP);
+        keeper_clear(NULL);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -557,6 +588,7 @@ int main(void)
                                   keeper_clear),
         cmocka_unit_test(who_parts_is_not_waited_for_if_it_is_gone_or_goes_on),
         cmocka_unit_test(each_absence_goes_to_the_next_keeper_as_far_as_its_clock_reaches_back),
+        cmocka_unit_test(the_first_and_the_last_node_are_missed_like_any_other),
         cmocka_unit_test(among_many_nodes_just_those_that_are_out_are_not_waited_for),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -26,6 +26,7 @@
 static struct topology *topology;
 static struct core *core;
 static struct id host_ids[NODES];
+static uint32_t first_factor = 3;
 
 static void make_with(uint16_t self, bool is_unsettled)
 {
@@ -36,7 +37,7 @@ static void make_with(uint16_t self, bool is_unsettled)
         ring_cluster_tokens(cluster, i, &tokens[i], 1);
         ring_cluster_put(cluster, i, i < 3 ? "dc1" : "dc2", "r1");
     }
-    ring_cluster_factor(cluster, "dc1", 3);
+    ring_cluster_factor(cluster, "dc1", first_factor);
     ring_cluster_factor(cluster, "dc2", 3);
     cluster->spec.keyspace.read_consistency = CONSISTENCY_LOCAL_QUORUM;
     topology = ring_cluster_topology(cluster);
@@ -326,6 +327,43 @@ static void a_user_is_reached_when_a_quorum_of_the_own_data_centre_has_the_event
     end();
 }
 
+static void so_is_one_by_a_node_of_the_second_data_centre_with_a_factor_of_its_own(void **state)
+{
+    (void)state;
+    const struct id user = {{1}};
+    const struct fanout_order order = {
+        .kind = HAPPENED_MESSAGE, .conversation = {{2}}, .users = &user, .user_count = 1};
+    first_factor = 1;
+    make(NODES - 1);
+    first_factor = 3;
+    struct op *op = op_begin(core);
+    const op_ref fanout = op_reference(op);
+    fanout_begin(core, op, &order, NULL);
+    for (uint16_t node = 0; node < NODES - 1; node++) {
+        assert_int_equal(core->counters.fanouts, 0);
+        acknowledges(fanout, node);
+    }
+    assert_int_equal(core->counters.fanouts, 1);
+    end();
+}
+
+static void a_write_is_handed_on_to_a_replica_that_is_being_given_the_range_too(void **state)
+{
+    (void)state;
+    const struct replica_set moving = {
+        .count = 6, .settled = 5, .after = 0x3f, .node = {0, 1, 2, 3, 4, 5}};
+    const struct partition partition = {.kind = PARTITION_CONVERSATION, .replicas = &moving};
+    const struct message_write write = {.packed = slice_of_text("a row")};
+    unsigned crossed = 0;
+    make(0);
+    write_start(core, op_begin(core), &partition, &write, CONSISTENCY_LOCAL_QUORUM, passed_over);
+    for (struct effect effect; core_effect_next(core, &effect); crossed += effect.send.node >= 3) {
+        assert_int_equal(effect.send.message->write.relay_count, effect.send.node >= 3 ? 2 : 0);
+    }
+    assert_int_equal(crossed, 1);
+    end();
+}
+
 /* Who is asked in the first round, by handle; this node too. */
 static unsigned asked_for_rows(struct op *op, const struct replica_set *replicas,
                                enum consistency level)
@@ -469,6 +507,8 @@ int main(void)
         cmocka_unit_test(a_node_speaks_once_for_those_it_was_to_hand_it_to),
         cmocka_unit_test(a_read_asks_those_of_its_own_data_centre_first),
         cmocka_unit_test(a_user_is_reached_when_a_quorum_of_the_own_data_centre_has_the_event),
+        cmocka_unit_test(so_is_one_by_a_node_of_the_second_data_centre_with_a_factor_of_its_own),
+        cmocka_unit_test(a_write_is_handed_on_to_a_replica_that_is_being_given_the_range_too),
         cmocka_unit_test(who_is_being_given_a_range_reads_it_from_the_others),
         cmocka_unit_test(who_hands_on_a_range_reads_its_own_rows_too_until_it_has_let_go),
         cmocka_unit_test(a_write_at_one_is_not_left_to_the_replica_that_gives_the_range_up),
