@@ -284,6 +284,12 @@ bool loses_fanouts(uint16_t node, struct effect *effect)
     return request_in(effect, MESSAGE_FANOUT) == NULL;
 }
 
+bool refuses_writes(uint16_t node, struct effect *effect)
+{
+    const struct message refusal = {.type = MESSAGE_WRITTEN, .written.error = ERR_IO};
+    return request_in(effect, MESSAGE_WRITE) == NULL || peer_says(node, effect, refusal);
+}
+
 static enum table refused_table;
 
 static bool refuses_reads(uint16_t node, struct effect *effect)

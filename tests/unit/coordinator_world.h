@@ -60,6 +60,7 @@ void world_restart(void);
 void isolate(uint16_t node, bool is_isolated);
 /* As world.meddle. */
 bool loses_fanouts(uint16_t node, struct effect *effect);
+bool refuses_writes(uint16_t node, struct effect *effect);
 /* Of world.meddle: the request of that type, if the effect sends one to a peer; else NULL. */
 const struct message *request_in(const struct effect *effect, enum message_type type);
 /* … who never gets it, and says this. Returns false. */

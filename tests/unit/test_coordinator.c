@@ -423,6 +423,7 @@ static void a_strangers_invitation_is_a_request_whatever_goes_wrong(void **state
 /* Its coordinator is gone before it has told anybody. */
 static void the_owners_leaving_is_taken_over(void)
 {
+    settings.takeover_lost_ms = UINT32_MAX; /* else both do it at once, and one gets through */
     world_begin();
     done(N1, creating("club", "ann", "ann ben"));
     done(N1, sending("club", "ben", "hello"));

@@ -189,6 +189,7 @@ static void a_message_is_sent(void)
 
 static void a_message_is_taken_over(void)
 {
+    settings.takeover_lost_ms = UINT32_MAX; /* else both do it at once, and one gets through */
     world_begin();
     done(N1, creating("club", "ann", "ann ben"));
     world.meddle = loses_fanouts;

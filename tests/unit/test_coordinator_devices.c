@@ -648,12 +648,6 @@ static void a_device_that_asks_anew_at_any_moment_misses_nothing(void **state)
     }
 }
 
-static bool refuses_writes(uint16_t node, struct effect *effect)
-{
-    const struct message refusal = {.type = MESSAGE_WRITTEN, .written.error = ERR_IO};
-    return request_in(effect, MESSAGE_WRITE) == NULL || peer_says(node, effect, refusal);
-}
-
 static void a_new_device_is_placed_only_where_all_its_places_are_known_and_kept(void **state)
 {
     (void)state;

@@ -270,6 +270,7 @@ static bool loses_stamp;
 
 static void a_groups_messages_are_taken_over_in_its_channel(void)
 {
+    settings.takeover_lost_ms = UINT32_MAX; /* else both do it at once, and one gets through */
     settings.fanout_members_max = 2;
     club_begin();
     world.meddle = loses_fanouts;
@@ -551,6 +552,107 @@ static void bodies_that_were_settled_reach_any_replica_while_another_one_is_away
     }
 }
 
+static void a_long_run_of_what_is_not_to_be_shown_ends_a_request_with_where_to_go_on(void **state)
+{
+    (void)state;
+    static struct message_history_row rows[PAGE_MAX_ROWS];
+    const struct id ben = BEN;
+    club_begin();
+    const struct slice content = sending("club", "ben", "").send.content;
+    const uint64_t newest_ms = stage_unix_ms(world.stage) + CLOCK_AHEAD_MAX_MS;
+    for (unsigned look = 0; look < 8; look++) {
+        for (unsigned i = 0; i < PAGE_MAX_ROWS; i++) {
+            rows[i] = (struct message_history_row){
+                message_id_make(newest_ms - look * PAGE_MAX_ROWS - i, 0, &ben), .content = content};
+        }
+        done(N1,
+             REQUEST(HISTORY_IMPORT, .history_import = {CLUB, rows, .row_count = PAGE_MAX_ROWS}));
+    }
+    const struct message_history *page = HISTORY(.sender = user("ann"));
+    assert_true(page->row_count == 0 && page->more &&
+                id_equal(&page->next, &rows[PAGE_MAX_ROWS - 1].message));
+    assert_int_equal(HISTORY(page->next, .sender = user("ann"))->row_count, 1);
+}
+
+static void members_are_found_on_pages_of_a_single_row(void **state)
+{
+    (void)state;
+    world_begin();
+    done(N1, creating("club", "ann", crowd(3)));
+    world.meddle = cuts_pages_of_named_rows;
+    done(N1, giving(MEMBER_ADMIN, "club", crowd(3)));
+    for (unsigned i = 0; i < 3; i++) {
+        assert_int_equal(role_of(name_of(i), "club"), MEMBER_ADMIN);
+    }
+}
+
+static void a_replica_that_has_members_and_no_conversation_is_given_it(void **state)
+{
+    (void)state;
+    settings.hint_window_ms = 0;
+    world_begin();
+    done(N1, ruling(CONTACT_BLOCKED, "ben", "ann"));
+    done_alone(N1, creating("direct:ann,ben", "", "ann ben"));
+    assert_answered(ERR_NOT_ALLOWED, N1, sending("direct:ann,ben", "ann", "hello"));
+    assert_int_equal(counted(N1).read_repairs, 3);
+}
+
+static void a_mention_is_deleted(void)
+{
+    settings.fanout_members_max = 1;
+    club_begin();
+    const struct message send = done(N1, mentioning("club", "ann", "ben"));
+    const uint64_t before = counted(N2).log_events;
+    done_despite_trouble(N1, changing(CHANGE_DELETION, &send, "ann"));
+    assert_int_equal(told(N1, inbox_of("ben"))->inbox.rows->mentions, 0);
+    const uint64_t takeovers =
+        counted(N1).takeovers + counted(N2).takeovers + counted(N3).takeovers;
+    assert_true(takeovers > 0 || counted(N2).log_events - before >= 2); /* his, and the channel's */
+}
+
+static void a_mention_in_a_channel_goes_with_its_message_whatever_goes_wrong(void **state)
+{
+    (void)state;
+    trouble_sweep(a_mention_is_deleted);
+}
+
+static bool writes_counts_of_a_later_release(uint16_t node, struct effect *effect)
+{
+    (void)node;
+    if (effect->type == EFFECT_PUT && effect->write.key.data[0] == LOCAL_HINTED) {
+        effect->write.value = filler(effect->write.value.size);
+    }
+    return true;
+}
+
+static void a_count_of_hints_in_another_format_is_none(void **state)
+{
+    (void)state;
+    club_begin();
+    stage_node_dies(world.stage, N3);
+    world.meddle = writes_counts_of_a_later_release;
+    done(N1, sending("club", "ann", "hello"));
+    stage_node_restarts(world.stage, N1);
+    assert_int_equal(counted(N1).hints, 0);
+}
+
+/* Its disk had failed it at first. */
+static void a_start_reads_back_what_was_before_it_and_nothing_of_since(void **state)
+{
+    (void)state;
+    world_begin();
+    done(N1, creating("club", "", "ann ben"));
+    done(N1, sending("club", "ann", "before"));
+    stage_reads_fail(world.stage, N3, true);
+    stage_node_restarts(world.stage, N3);
+    stage_reads_fail(world.stage, N3, false);
+    done(N1, sending("club", "ann", "since"));
+    stage_wait(world.stage, 2 * SECOND);
+    assert_int_equal(counted(N3).log_unfolded, 0);
+    stage_node_restarts(world.stage, N3);
+    assert_int_equal(told(N3, at_level(CONSISTENCY_ONE, inbox_of("ben")))->inbox.rows->unread, 2);
+}
+
 int test_coordinator_edges(void)
 {
     const struct CMUnitTest tests[] = {
@@ -582,6 +684,12 @@ int test_coordinator_edges(void)
         WORLD_TEST(pins_count_whose_messages_one_page_has_no_room_for),
         WORLD_TEST(living_messages_that_differ_are_all_found_though_their_merge_is_cut),
         WORLD_TEST(bodies_that_were_settled_reach_any_replica_while_another_one_is_away),
+        WORLD_TEST(a_long_run_of_what_is_not_to_be_shown_ends_a_request_with_where_to_go_on),
+        WORLD_TEST(members_are_found_on_pages_of_a_single_row),
+        WORLD_TEST(a_replica_that_has_members_and_no_conversation_is_given_it),
+        WORLD_TEST(a_mention_in_a_channel_goes_with_its_message_whatever_goes_wrong),
+        WORLD_TEST(a_count_of_hints_in_another_format_is_none),
+        WORLD_TEST(a_start_reads_back_what_was_before_it_and_nothing_of_since),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

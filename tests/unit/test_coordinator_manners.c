@@ -36,6 +36,8 @@ void __wrap_mail_answer(struct core *core, const struct answer_to *to,
 /* A want of memory is told as that, unless it left no room for a round, a part or a session. */
 void manners_check_answer(const struct message *question, const struct message *answer)
 {
+    assert_false(answer->type == MESSAGE_STATUS && answer->status.error == COLUMBA_OK &&
+                 answer->status.outcome_unknown);
     if (error_of(answer) == ERR_OVERLOADED && trouble_is_of_memory() && !replica_was_overloaded &&
         question->type != MESSAGE_SYNC) {
         assert_true(counted(N1).overloaded + counted(N2).overloaded + counted(N3).overloaded > 0);

@@ -373,6 +373,86 @@ static void a_log_that_is_needed_is_waited_for_as_long_as_any_read(void **state)
     assert_int_equal(error_of(answer_to(asked)), ERR_UNAVAILABLE);
 }
 
+static void the_rest_of_a_backlog_is_not_passed_after_a_long_pause(void **state)
+{
+    (void)state;
+    ben_begins();
+    backlog_make("club", 1, SESSION_QUEUE_MAX + 1);
+    ben.limit = 1;
+    assert_true(device_step(&ben));
+    stage_wait(world.stage, SESSION_WAIT_MS);
+    ben.limit = 0;
+    assert_true(device_step(&ben));
+    assert_int_equal(ben.last->row_count, SESSION_QUEUE_MAX);
+}
+
+static void nothing_more_is_read_for_an_answer_that_is_full(void **state)
+{
+    (void)state;
+    ben_begins();
+    done(N1, creating("other", "", "ann ben"));
+    backlog_make("other", BODY_MAX_BYTES, 6);
+    backlog_make("club", BODY_MAX_BYTES, 6);
+    done(N1, creating("third", "", "ann ben"));
+    backlog_make("third", 1, 1);
+    counts_reset();
+    assert_true(device_step(&ben) && ben.count == 11);
+    assert_int_equal(world.reads_of[TABLE_MESSAGE], 2);
+}
+
+static unsigned overloads;
+
+static void ben_asks_for_a_changed_message(void)
+{
+    ben_begins();
+    const struct message hello = done(N1, sending("club", "ann", "hello"));
+    done(N1, changing(CHANGE_EDIT, &hello, "ann"));
+    trouble_begin();
+    overloads += error_of(ask(N2, asking(&ben))) == ERR_OVERLOADED && trouble_is_of_memory();
+}
+
+static void a_device_is_told_of_a_want_of_memory_as_that_once_its_question_is_taken(void **state)
+{
+    (void)state;
+    overloads = 0;
+    trouble_sweep(ben_asks_for_a_changed_message);
+    assert_in_range(overloads, 0, 1);
+}
+
+/* His session has heard of the leaving, and not yet that he is back and may read all. */
+static void what_happened_in_a_channel_between_leaving_and_return_is_no_news(void **state)
+{
+    (void)state;
+    ben_begins();
+    done(N1, acting(ACT_REMOVE, "news", "", "ben"));
+    const struct message between = done(N1, sending("news", "ann", "between"));
+    done(N1, changing(CHANGE_EDIT, &between, "ann"));
+    world.meddle = loses_fanouts;
+    done(N3, acting(ACT_ADD, "news", "", "ben"));
+    assert_true(device_step(&ben) && ben.count == 1);
+    assert_true(device_step(&ben) && ben.count == 1);
+}
+
+static void a_new_device_that_was_placed_by_another_node_is_not_placed_anew_by_the_first(
+    void **state)
+{
+    (void)state;
+    struct device cid = {.user = "cid", .node = N2};
+    ben_begins();
+    stage_tell(world.stage, N2, &(struct event){.type = EVENT_DISK, .disk.is_full = true});
+    world.meddle = refuses_writes;
+    assert_false(device_step(&cid));
+    world.meddle = NULL;
+    stage_tell(world.stage, N2, &(struct event){.type = EVENT_DISK});
+    backlog_make("news", 1, 1);
+    cid.node = N3;
+    assert_true(device_step(&cid));
+    const struct message after = done(N1, sending("news", "ann", "after"));
+    cid.node = N2;
+    device_listen(&cid);
+    assert_true(cid.count == 1 && id_equal(&cid.heard[0].event.message, &after.send.message));
+}
+
 int test_coordinator_places(void)
 {
     const struct CMUnitTest tests[] = {
@@ -395,6 +475,11 @@ int test_coordinator_places(void)
             a_device_is_written_down_once_a_minute_while_nothing_comes_and_not_for_its_own_backlog),
         WORLD_TEST(devices_that_began_together_are_not_written_down_or_compared_together),
         WORLD_TEST(a_log_that_is_needed_is_waited_for_as_long_as_any_read),
+        WORLD_TEST(the_rest_of_a_backlog_is_not_passed_after_a_long_pause),
+        WORLD_TEST(nothing_more_is_read_for_an_answer_that_is_full),
+        WORLD_TEST(a_device_is_told_of_a_want_of_memory_as_that_once_its_question_is_taken),
+        WORLD_TEST(what_happened_in_a_channel_between_leaving_and_return_is_no_news),
+        WORLD_TEST(a_new_device_that_was_placed_by_another_node_is_not_placed_anew_by_the_first),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

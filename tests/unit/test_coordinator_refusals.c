@@ -265,6 +265,122 @@ static void nodes_that_do_the_same_differ_in_their_pauses_and_in_the_keys_of_the
     assert_int_not_equal(digest_keys[N1], digest_keys[N2]);
 }
 
+static void a_name_of_one_letter_is_somebodys(void **state)
+{
+    (void)state;
+    const struct id a = user("a");
+    struct device own = {.user = "a", .node = N2};
+    world_begin();
+    device_listen(&own);
+    done(N1, creating("club", "a", "b"));
+    assert_int_equal(role_of("a", "club"), MEMBER_OWNER);
+    assert_true(id_equal(&world.notes[0].actor, &a));
+    assert_true(device_step(&own) && own.heard[0].event.is_own);
+    assert_answered(ERR_NOT_A_MEMBER, N1, acting(ACT_ADD, "club", "c", "a"));
+    assert_answered(ERR_NOT_ALLOWED, N1, acting(ACT_REMOVE, "club", "b", "a"));
+    done(N1, ruling(CONTACT_BLOCKED, "c", "a"));
+    assert_answered(ERR_NOT_ALLOWED, N1, acting(ACT_ADD, "club", "a", "c"));
+    assert_done(N1, acting(ACT_ADD, "club", "b", "c"));
+    const struct message wrong[] = {
+        creating("club", "\n", ""),
+        creating("club", "a", crowd(997)),
+        acting(ACT_ADD, "club", "\n", "d"),
+        setting("club", "\n", (struct message_conversation_set){.title = KEY}),
+        SET(.title = TEXT("\n")),
+        ruling(CONTACT_ASKS, "a", "\n"),
+        REQUEST(REGISTER_CHANGE, .register_change = {CLUB, a, .value = KEY, .is_removal = true}),
+        REQUEST(REGISTER_CHANGE, .register_change = {CLUB, a, .value = KEY, .takes = true})};
+    for (size_t i = 0; i < COUNT_OF(wrong); i++) {
+        assert_answered(ERR_INVALID, N1, wrong[i]);
+    }
+    done(N1, acting(ACT_REMOVE, "club", "a", "a"));
+    done(N1, SET(.title = KEY));
+    stage_user(world.stage, &a);
+    assert_text(conversation_get("club", true)->title, "");
+}
+
+static void a_plain_member_sets_a_title(void)
+{
+    world_begin();
+    done(N1, creating("club", "", "ann ben"));
+    trouble_begin();
+    assert_int_not_equal(
+        error_of(ask(N1, setting("club", "ben", (struct message_conversation_set){.title = KEY}))),
+        COLUMBA_OK);
+}
+
+static void who_has_left_asks_for_previews(void)
+{
+    world_begin();
+    done(N1, creating("club", "", "ann ben"));
+    const struct message hello = done(N1, sending("club", "ben", "hello"));
+    done(N1, acting(ACT_REMOVE, "club", "", "ann"));
+    done(N1, changing(CHANGE_EDIT, &hello, "ben"));
+    assert_int_equal(
+        told_despite_trouble(N1, REQUEST(INBOX_READ, .inbox_read = {ANN, .with_previews = true}))
+            ->inbox.previews->edited.size,
+        0);
+}
+
+static void nobody_may_more_for_that_something_goes_wrong(void **state)
+{
+    (void)state;
+    trouble_sweep(a_plain_member_sets_a_title);
+    trouble_sweep(who_has_left_asks_for_previews);
+}
+
+static void a_change_of_a_row_that_is_decided_and_not_written_has_an_unknown_outcome(void **state)
+{
+    (void)state;
+    world_begin();
+    world.meddle = refuses_writes;
+    assert_answered(ERR_OUTCOME_UNKNOWN, N1, CHANGE(KEY, .removal = WIDE_REMOVES_ROW));
+}
+
+static void a_part_that_may_have_been_written_is_not_forgotten_for_one_that_is_refused_later(
+    void **state)
+{
+    (void)state;
+    struct message_delivered_mark marks[9];
+    world_begin();
+    done(N1, creating("club", "", "ann"));
+    const struct id hello = done(N1, sending("club", "ann", "hello")).send.message;
+    for (size_t i = 0; i < COUNT_OF(marks); i++) { /* the last one waits for its turn */
+        marks[i] = (struct message_delivered_mark){conversation(i < 8 ? "club" : "none"), hello};
+    }
+    world.meddle = refuses_writes;
+    const struct message_status *status =
+        &ask(N1,
+             REQUEST(MARK_DELIVERED, .mark_delivered = {ANN, marks, .mark_count = COUNT_OF(marks)}))
+             ->status;
+    assert_true(status->error == ERR_UNKNOWN_CONVERSATION && status->outcome_unknown);
+}
+
+static void a_conversation_is_not_unknown_on_the_word_of_one_replica(void **state)
+{
+    (void)state;
+    settings.hint_window_ms = 0;
+    world_begin();
+    isolate(N1, true);
+    done(N2, creating("club", "", "ann"));
+    isolate(N1, false);
+    assert_done(N1, at_level(CONSISTENCY_ONE, history_of("club")));
+}
+
+static void a_change_of_what_is_undecided_says_how_many_replicas_are_there(void **state)
+{
+    (void)state;
+    settings.hint_window_ms = 0;
+    world_begin();
+    done(N1, creating("club", "", "ann"));
+    struct message send = done_alone(N1, sending("club", "ann", "one"));
+    send.send.content = sending("club", "ann", "another").send.content;
+    done_alone(N2, send);
+    stage_node_dies(world.stage, N3);
+    const struct message_status *status = &ask(N1, changing(CHANGE_PIN, &send, "ann"))->status;
+    assert_true(status->error == ERR_UNAVAILABLE && status->received == 2);
+}
+
 int test_coordinator_refusals(void)
 {
     const struct CMUnitTest tests[] = {
@@ -275,6 +391,13 @@ int test_coordinator_refusals(void)
         WORLD_TEST(rows_with_the_longest_keys_and_many_small_columns_are_written_and_cleared),
         WORLD_TEST(what_changes_nothing_fails_for_sure_at_whichever_ballot),
         WORLD_TEST(nodes_that_do_the_same_differ_in_their_pauses_and_in_the_keys_of_their_digests),
+        WORLD_TEST(a_name_of_one_letter_is_somebodys),
+        WORLD_TEST(nobody_may_more_for_that_something_goes_wrong),
+        WORLD_TEST(a_change_of_a_row_that_is_decided_and_not_written_has_an_unknown_outcome),
+        WORLD_TEST(
+            a_part_that_may_have_been_written_is_not_forgotten_for_one_that_is_refused_later),
+        WORLD_TEST(a_conversation_is_not_unknown_on_the_word_of_one_replica),
+        WORLD_TEST(a_change_of_what_is_undecided_says_how_many_replicas_are_there),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

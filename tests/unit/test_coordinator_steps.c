@@ -268,6 +268,8 @@ static struct way of_acts(unsigned number)
          "INBOX/k+"},
         {setting("club", "ann", (struct message_conversation_set){.retention_s = 60}),
          "conversation/w member/w CONVERSATION/a conversation/k+"},
+        {giving(MEMBER_ADMIN, "news", "ben"),
+         "conversation/w member/w CONVERSATION/a conversation/k+"},
         {ruling(CONTACT_BLOCKED, "ben", "ann"),
          "contact/w CONTACT/a MEMBER/a? conversation/w? CONVERSATION/a?"},
         {.steps = NULL}};

@@ -549,6 +549,47 @@ static void the_first_and_the_last_node_are_missed_like_any_other(void **state)
     }
 }
 
+static void who_was_away_when_the_version_came_has_no_turn(void **state)
+{
+    (void)state;
+    struct member_view views[NODES] = {
+        [1].is_there = true, [2].is_there = true, [3].is_there = true};
+    keeper_make(1, NODES);
+    struct topology newer = *topology;
+    newer.version++;
+    keeper_learn(&keeper, &(struct keeper_news){&newer, false}, views, SECOND);
+    assert_int_equal(look(0, 0, SECOND), KEEPER_REST);
+    assert_int_equal(look(0, 0, 2 * SECOND), KEEPER_TAKE_UP);
+    keeper_clear(NULL);
+}
+
+/* Older versions are refused without it at once; the end waits a moment. */
+static void who_leaves_and_is_away_may_come_back_before_the_change_ends(void **state)
+{
+    (void)state;
+    const struct ring_change leave = {.kind = RING_LEAVE, .name = slice_of_text("n3")};
+    struct arena arena;
+    arena_init(&arena, memory_system(), MIB);
+    keeper_make(0, NODES);
+    struct topology *leaving = ring_cluster_next(topology, &leave, &arena);
+    const struct core_config config = core->config;
+    keeper_clear(NULL);
+    topology = leaving;
+    core = core_create(memory_system(), &config, topology);
+    for (uint64_t done = 2; done <= 3; done++) {
+        keeper_init(&keeper, core, topology, 0, done, done);
+        const struct member_view view = keeper_view(&keeper);
+        struct member_view views[NODES] = {view, view, view, {.is_there = false}};
+        assert_int_equal(keeper_look(&keeper, views, 100 * SECOND),
+                         done == 2 ? KEEPER_KEEP : KEEPER_REST);
+        assert_true(done == 2 || keeper_look(&keeper, views, 110 * SECOND) == KEEPER_PROPOSE);
+    }
+    keeper.given_up = 0;
+    assert_int_equal(keeper_change(&keeper, KEEPER_PROPOSE).name.size, 0);
+    keeper_clear(NULL);
+    arena_clear(&arena);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -589,6 +630,8 @@ int main(void)
         cmocka_unit_test(who_parts_is_not_waited_for_if_it_is_gone_or_goes_on),
         cmocka_unit_test(each_absence_goes_to_the_next_keeper_as_far_as_its_clock_reaches_back),
         cmocka_unit_test(the_first_and_the_last_node_are_missed_like_any_other),
+        cmocka_unit_test(who_was_away_when_the_version_came_has_no_turn),
+        cmocka_unit_test(who_leaves_and_is_away_may_come_back_before_the_change_ends),
         cmocka_unit_test(among_many_nodes_just_those_that_are_out_are_not_waited_for),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

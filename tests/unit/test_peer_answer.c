@@ -6,6 +6,7 @@
 
 #include "base/memory.h"
 #include "node/core/coordinator/peer_answer.h"
+#include "node/store/key.h"
 #include "node/store/activity.h"
 
 static uint8_t packed[4096];
@@ -387,6 +388,31 @@ static void tables_come_in_their_order_whatever_their_keys(void **state)
     assert_int_equal(checked(), ERR_BAD_ANSWER);
 }
 
+static void a_page_is_of_the_list_that_was_asked_for_and_has_nothing_besides(void **state)
+{
+    (void)state;
+    row_add(9, 1);
+    query.list = ACTIVITY_ARCHIVED;
+    assert_int_equal(checked(), ERR_BAD_ANSWER);
+    query.list = ACTIVITY_ALL;
+    answer.rows.digest = slice_of(packed, 16);
+    assert_int_equal(checked(), ERR_BAD_ANSWER);
+    answer.rows.digest.size = 0;
+    assert_int_equal(checked(), COLUMBA_OK);
+    answer.rows.packed.size++;
+    assert_int_equal(checked(), ERR_BAD_ANSWER);
+}
+
+static void a_page_passes_its_bytes_by_one_row_at_most(void **state)
+{
+    (void)state;
+    static uint8_t bytes[INBOX_ROW_MAX_BYTES + 4 * KIB];
+    answer.rows.packed = slice_of(bytes, query.limit_bytes + INBOX_ROW_MAX_BYTES + KEY_MAX_BYTES);
+    assert_int_equal(peer_rows_check(&answer, &query, true), COLUMBA_OK);
+    answer.rows.packed.size = sizeof bytes;
+    assert_int_equal(peer_rows_check(&answer, &query, true), ERR_BAD_ANSWER);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -408,6 +434,9 @@ int main(void)
         cmocka_unit_test_setup(a_log_is_one_and_its_rows_are_whole, fresh),
         cmocka_unit_test_setup(a_page_that_passes_over_rows_says_where_it_ends, fresh),
         cmocka_unit_test_setup(tables_come_in_their_order_whatever_their_keys, fresh),
+        cmocka_unit_test_setup(a_page_is_of_the_list_that_was_asked_for_and_has_nothing_besides,
+                               fresh),
+        cmocka_unit_test_setup(a_page_passes_its_bytes_by_one_row_at_most, fresh),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -497,6 +497,28 @@ static void a_device_has_everything_with_the_logs_of_a_quorum_of_its_nodes_data_
     end();
 }
 
+static void a_write_is_handed_on_to_a_single_other_one_too(void **state)
+{
+    (void)state;
+    unsigned handed_on = 0;
+    make(3);
+    const struct message message = {.type = MESSAGE_WRITE,
+                                    .write = {topology->version,
+                                              PARTITION_CONVERSATION,
+                                              {{1}},
+                                              slice_of_text("a row"),
+                                              .relay = &host_ids[5],
+                                              .relay_count = 1}};
+    core_step(core, &(struct event){
+                        .type = EVENT_REQUEST,
+                        .request = {.connection = 1, .request_id = ASKED, .message = &message}});
+    for (struct effect effect; core_effect_next(core, &effect);) {
+        handed_on += effect.type == EFFECT_SEND && effect.send.node == 5;
+    }
+    assert_int_equal(handed_on, 1);
+    end();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -517,6 +539,7 @@ int main(void)
         cmocka_unit_test(a_read_goes_to_another_data_centre_rather_than_wait_for_a_connection),
         cmocka_unit_test(
             a_device_has_everything_with_the_logs_of_a_quorum_of_its_nodes_data_centre),
+        cmocka_unit_test(a_write_is_handed_on_to_a_single_other_one_too),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

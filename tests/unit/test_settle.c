@@ -302,6 +302,17 @@ static void without_memory_there_is_no_row(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, make_arena, clear_arena)
 
+static void a_body_that_was_settled_leads_though_only_a_replica_without_a_vote_has_it(void **state)
+{
+    (void)state;
+    const struct vote votes[] = {vote_for("a", 1), vote_none(), vote_none(),
+                                 vote_for("b", CONTENT_SETTLED)};
+    const struct votes all = {.votes = votes, .count = 4, .voters = 3, .quorum = QUORUM};
+    unsigned leader = 99;
+    assert_int_equal(settle_votes(&all, &leader), SETTLE_SETTLED);
+    assert_int_equal(leader, 3);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -325,6 +336,7 @@ int main(void)
         TEST(the_body_that_stays_is_stamped_and_the_rest_kept),
         TEST(of_the_others_only_the_body_goes),
         TEST(without_memory_there_is_no_row),
+        TEST(a_body_that_was_settled_leads_though_only_a_replica_without_a_vote_has_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

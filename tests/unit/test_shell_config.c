@@ -11,6 +11,7 @@
 
 #include <cmocka.h>
 
+#include "node/core/core.h"
 #include "node/shell/config.h"
 #include "node/shell/units.h"
 
@@ -37,6 +38,34 @@ static void refused(const char *yaml, const char *first, const char *second)
     if (strstr(problem.text, first) != problem.text || strstr(problem.text, second) == NULL) {
         fail_msg("expected \"%s … %s\", got \"%s\"", first, second, problem.text);
     }
+}
+
+/* Else what is tried on bare cores and in the simulator is not what an operator gets. */
+static void a_bare_core_has_the_times_and_paces_of_a_node(void **state)
+{
+    (void)state;
+    const uint64_t day_ms = UINT64_C(24) * 3600 * 1000;
+    struct config config = parsed(SMALLEST);
+    struct core_config core;
+    core_config_defaults(&core);
+#define SAME(name) assert_int_equal(core.name, config.name)
+    SAME(write_timeout_ms);
+    SAME(read_timeout_ms);
+    SAME(speculative_read_ms);
+    SAME(fanout_members_max);
+    SAME(takeover_delay_ms);
+    SAME(hint_window_ms);
+    SAME(hint_bytes_max);
+    SAME(hints_bytes_max);
+    SAME(hint_bytes_per_s);
+    SAME(log_retention_ms);
+    SAME(repair_bytes_per_s);
+    SAME(repair_pause_ms);
+#undef SAME
+    /* A hint or a backup of a month ago brings nothing back. */
+    assert_true(core.hint_life_ms == 30 * day_ms && core.remains_kept_ms == 30 * day_ms);
+    assert_true(core.records_kept_ms == 60 * day_ms && core.garbage_round_ms == 7 * day_ms);
+    config_clear(&config);
 }
 
 static void two_lines_are_a_node_with_the_documented_defaults(void **state)
@@ -573,6 +602,7 @@ static void what_is_printed_has_defaults_places_and_replicas(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_bare_core_has_the_times_and_paces_of_a_node),
         cmocka_unit_test(two_lines_are_a_node_with_the_documented_defaults),
         cmocka_unit_test(quantities_have_units),
         cmocka_unit_test(units_are_told_in_the_largest_that_loses_nothing),
