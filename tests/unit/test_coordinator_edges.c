@@ -6,6 +6,7 @@
 #include "node/core/coordinator/read.h"
 #include "node/core/coordinator/pins.h"
 #include "node/core/state.h"
+#include "node/store/key.h"
 
 #define CLUB conversation("club")
 #define BEN user("ben")
@@ -653,6 +654,38 @@ static void a_start_reads_back_what_was_before_it_and_nothing_of_since(void **st
     assert_int_equal(told(N3, at_level(CONSISTENCY_ONE, inbox_of("ben")))->inbox.rows->unread, 2);
 }
 
+static unsigned reads_left;
+
+static bool keeps_a_hint_during_a_read(uint16_t node, struct effect *effect)
+{
+    if (node == N1 && effect->type == EFFECT_READ && effect->read.query.space == SPACE_LOCAL &&
+        effect->read.query.begin.data[0] == LOCAL_HINT && --reads_left == 0) {
+        const struct cell name = {.column = COLUMN_CONTACT_NAME, .timestamp = 2};
+        hints_keep(stage_core(world.stage, N1), N3,
+                   &REQUEST(WRITE, .write = {1, PARTITION_USER, BEN,
+                                             packed_of(TABLE_CONTACT, filler(ID_BYTES), name),
+                                             .is_repair = true}));
+        world.meddle = NULL;
+    }
+    return true;
+}
+
+static void a_hint_that_is_stored_while_the_others_are_read_is_delivered_too(void **state)
+{
+    (void)state;
+    for (unsigned nth = 1; nth <= 2; nth++) {
+        world_begin();
+        stage_node_dies(world.stage, N3);
+        done(N1, ruling(CONTACT_ASKS, "ben", ""));
+        reads_left = nth;
+        world.meddle = keeps_a_hint_during_a_read;
+        stage_node_returns(world.stage, N3);
+        stage_wait(world.stage, CALM_MS);
+        assert_int_equal(counted(N1).hints_delivered, 2);
+        world_renew();
+    }
+}
+
 int test_coordinator_edges(void)
 {
     const struct CMUnitTest tests[] = {
@@ -690,6 +723,7 @@ int test_coordinator_edges(void)
         WORLD_TEST(a_mention_in_a_channel_goes_with_its_message_whatever_goes_wrong),
         WORLD_TEST(a_count_of_hints_in_another_format_is_none),
         WORLD_TEST(a_start_reads_back_what_was_before_it_and_nothing_of_since),
+        WORLD_TEST(a_hint_that_is_stored_while_the_others_are_read_is_delivered_too),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

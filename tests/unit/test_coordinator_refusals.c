@@ -365,6 +365,7 @@ static void a_conversation_is_not_unknown_on_the_word_of_one_replica(void **stat
     done(N2, creating("club", "", "ann"));
     isolate(N1, false);
     assert_done(N1, at_level(CONSISTENCY_ONE, history_of("club")));
+    assert_answered(ERR_UNKNOWN_CONVERSATION, N1, at_level(CONSISTENCY_ONE, history_of("none")));
 }
 
 static void a_change_of_what_is_undecided_says_how_many_replicas_are_there(void **state)
