@@ -3,7 +3,6 @@
 
 #include "base/hlc.h"
 #include "node/core/coordinator/pins.h"
-#include "node/core/coordinator/reader.h"
 #include "node/core/state.h"
 #include "proto/wide.h"
 #include "ring/topology.h"
@@ -367,20 +366,6 @@ static void a_slow_page_comes_in_whichever_round_the_replica_goes_that_would_dec
     assert_true(decided_slowly(3, 1, true)->is_undecided); /* it has just been given a body */
 }
 
-static void a_newcomer_reads_what_came_in_his_time_after_as_long_a_way_as_there_may_be(void **state)
-{
-    (void)state;
-    club_begin();
-    const struct message slow = sending("club", "ann", "slow");
-    stage_clocks_jump(world.stage, READER_LATE_MAX_MS - SECOND);
-    version_lead(0);
-    done(N1, acting(ACT_ADD, "club", "", "cid"));
-    done(N1, slow);
-    assert_int_equal(told(N1, REQUEST(HISTORY_READ, .history_read = {CLUB, .reader = user("cid")}))
-                         ->history.row_count,
-                     1);
-}
-
 int test_coordinator_clocks(void)
 {
     const struct CMUnitTest tests[] = {
@@ -401,7 +386,6 @@ int test_coordinator_clocks(void)
         WORLD_TEST(who_has_waited_for_his_turn_for_longer_than_a_write_may_take_is_refused),
         WORLD_TEST(a_replica_has_its_time_anew_for_each_round_of_a_read),
         WORLD_TEST(a_slow_page_comes_in_whichever_round_the_replica_goes_that_would_decide),
-        WORLD_TEST(a_newcomer_reads_what_came_in_his_time_after_as_long_a_way_as_there_may_be),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

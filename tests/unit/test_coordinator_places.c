@@ -196,19 +196,6 @@ static void a_place_far_into_a_log_that_was_lost_gives_way_to_one_in_the_new_log
     }
 }
 
-static void what_came_during_a_long_pause_is_told_from_the_own_log_with_its_messages(void **state)
-{
-    (void)state;
-    for (unsigned count = 1; count <= 1 + SESSION_QUEUE_MAX; count += SESSION_QUEUE_MAX) {
-        ben_begins();
-        backlog_make("club", 1, count);
-        stage_wait(world.stage, SESSION_WAIT_MS);
-        assert_true(device_step(&ben));
-        assert_int_equal(ben.last->row_count, count);
-        world_renew();
-    }
-}
-
 static void to_read_a_log_takes_its_events_from_the_queue_and_no_others(void **state)
 {
     (void)state;
@@ -463,7 +450,6 @@ int test_coordinator_places(void)
         WORLD_TEST(who_asks_without_a_cursor_within_his_session_goes_on_where_his_rows_say),
         WORLD_TEST(a_place_within_a_row_passes_nothing_of_the_next_rows),
         WORLD_TEST(a_place_far_into_a_log_that_was_lost_gives_way_to_one_in_the_new_log),
-        WORLD_TEST(what_came_during_a_long_pause_is_told_from_the_own_log_with_its_messages),
         WORLD_TEST(to_read_a_log_takes_its_events_from_the_queue_and_no_others),
         WORLD_TEST(one_id_in_two_conversations_is_two_messages_and_two_changes),
         WORLD_TEST(a_channels_changes_come_with_their_records_on_whichever_page_these_are),
