@@ -423,6 +423,7 @@ static void a_strangers_invitation_is_a_request_whatever_goes_wrong(void **state
 /* Its coordinator is gone before it has told anybody. */
 static void the_owners_leaving_is_taken_over(void)
 {
+    settings.takeover_lost_ms = UINT32_MAX; /* else both do it at once, and one gets through */
     world_begin();
     done(N1, creating("club", "ann", "ann ben"));
     done(N1, sending("club", "ben", "hello"));
@@ -570,9 +571,10 @@ int main(void)
         WORLD_TEST(members_are_found_behind_pages_of_such_as_have_left),
     };
     return cmocka_run_group_tests(tests, NULL, NULL) + test_coordinator_acts() +
-           test_coordinator_excess() + test_coordinator_channels() + test_coordinator_devices() +
-           test_coordinator_node() + test_coordinator_reads() + test_coordinator_rows() +
-           test_coordinator_sessions() + test_coordinator_following() + test_coordinator_steps() +
-           test_coordinator_owners() + test_coordinator_messages() + test_coordinator_replicas() +
-           test_coordinator_races();
+           test_coordinator_channels() + test_coordinator_devices() + test_coordinator_node() +
+           test_coordinator_reads() + test_coordinator_rows() + test_coordinator_sessions() +
+           test_coordinator_following() + test_coordinator_steps() + test_coordinator_owners() +
+           test_coordinator_messages() + test_coordinator_replicas() + test_coordinator_races() +
+           test_coordinator_refusals() + test_coordinator_places() + test_coordinator_edges() +
+           test_coordinator_clocks() + test_coordinator_rings() + test_coordinator_excess();
 }
