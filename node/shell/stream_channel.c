@@ -127,7 +127,7 @@ static bool rest_keep(struct stream *stream, const uint8_t *bytes, size_t size)
     }
     if (!stream_input_grow(stream, &stream->sealed, (uint32_t)size)) {
         stream_counters(stream)->input_refused++;
-        stream_close(stream);
+        stream_fail(stream, UV_ENOBUFS);
         return false;
     }
     memcpy(stream->sealed.bytes, bytes, size);

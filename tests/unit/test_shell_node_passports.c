@@ -558,6 +558,24 @@ static void a_call_that_is_answered_with_another_nodes_certificate_ends_at_once(
     assert_false(node->is_wiped);
 }
 
+static void a_call_for_whose_half_record_there_is_no_room_ends_and_is_made_again(void **state)
+{
+    (void)state;
+    node_begin("");
+    struct peer *peer = &node->peers[!node->self];
+    UNTIL(peer->state == PEER_WAITING);
+    const int listening = shell_socket_bound(INADDR_LOOPBACK, cluster.nodes[1].port);
+    assert_int_equal(listen(listening, 1), 0);
+    peer_greeted(node, peer->index);
+    shell_client_adopt(&client, accept(listening, NULL, NULL));
+    close(listening);
+    UNTIL(peer->state == PEER_GREETING);
+    node->streams.options.input_max_bytes = 0; /* as when others have taken it all */
+    shell_client_write(&client, "", 1);
+    UNTIL(peer->state == PEER_WAITING);
+    assert_int_equal(node->counters.input_refused, 1);
+}
+
 int test_shell_node_passports(void);
 int test_shell_node_passports(void)
 {
@@ -583,6 +601,7 @@ int test_shell_node_passports(void)
         TEST(without_memory_for_a_channel_no_connection_is_plain_instead),
         TEST(no_key_of_a_node_stays_in_memory_that_is_freed),
         TEST(a_call_that_is_answered_with_another_nodes_certificate_ends_at_once),
+        TEST(a_call_for_whose_half_record_there_is_no_room_ends_and_is_made_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -617,7 +617,7 @@ static void a_stream_that_cannot_get_through_its_handshake_ends(void **state)
     sealed_open();
     shared.options.input_max_bytes = 9;
     give(0, take_from(&ends[1]) - 1);
-    assert_string_equal(end->told, "closed ");
+    assert_string_equal(end->told, "ENOBUFS closed ");
     assert_int_equal(counters.input_refused, 1);
     fault_set("malloc", 1, ENOMEM);
     assert_false(stream_start(stream, NULL));
