@@ -102,29 +102,34 @@ static bool factor_bears(const struct backup_set *set, json_int_t factor)
     return factor <= 0 || json_array_size(set->lacks) <= (size_t)(factor - 1) / 2;
 }
 
-/* The name of one whose own replicas do not bear it; NULL: there is none. */
-static json_t *short_keyspace_find(const struct backup_set *set, const json_t *record)
+/* One whose own replicas do not bear it. A ring that is damaged is refused by who restores it. */
+static void short_keyspace_find(struct backup_set *set, const json_t *record)
 {
-    struct ring_record ring;
+    struct ring_record ring = {0};
     struct topology_spec spec;
     struct arena arena;
-    json_t *name = NULL;
-    if (json_array_size(set->lacks) == 0 || !ring_record_take(record, &ring)) {
-        return NULL;
+    if (json_array_size(set->lacks) == 0) {
+        return;
     }
     arena_init(&arena, memory_system(), CLUSTER_DOCUMENT_ARENA_BYTES);
-    const bool is_read = document_decode(ring.document, &arena, &spec) == COLUMBA_OK;
-    for (uint32_t i = 0; is_read && i < spec.other_count; i++) {
+    enum columba_error error = ring_record_take(record, &ring);
+    if (error == COLUMBA_OK) {
+        error =
+            ring.document.size == 0 ? ERR_NOT_FOUND : document_decode(ring.document, &arena, &spec);
+    }
+    for (uint32_t i = 0; error == COLUMBA_OK && i < spec.other_count; i++) {
         const struct topology_keyspace *keyspace = &spec.others[i];
-        for (uint32_t j = 0; name == NULL && j < keyspace->factor_count; j++) {
+        for (uint32_t j = 0; set->short_keyspace == NULL && j < keyspace->factor_count; j++) {
             if (!factor_bears(set, keyspace->factors[j].factor)) {
-                name = json_stringn_nocheck((const char *)keyspace->name.data, keyspace->name.size);
+                set->short_keyspace =
+                    json_stringn_nocheck((const char *)keyspace->name.data, keyspace->name.size);
+                error = set->short_keyspace == NULL ? ERR_NO_MEMORY : error;
             }
         }
     }
+    set->lacked_memory = error == ERR_NO_MEMORY;
     arena_clear(&arena);
     ring_record_clear(&ring);
-    return name;
 }
 
 static bool has_node(const json_t *members, const json_t *name)
@@ -175,7 +180,7 @@ static struct backup_set set_of(const json_t *members, const json_t *one)
         }
     }
     lacks_add(&set, json_array_get(set.members, 0));
-    set.short_keyspace = short_keyspace_find(&set, record_of(json_array_get(set.members, 0)));
+    short_keyspace_find(&set, record_of(json_array_get(set.members, 0)));
     return set;
 }
 
@@ -242,6 +247,18 @@ static struct backup_set newest_set(const json_t *members, const char *label)
     return best;
 }
 
+static enum columba_error set_give(struct backup_set set, struct backup_set *out_set,
+                                   char *out_text)
+{
+    if (set.lacked_memory) {
+        backup_set_clear(&set);
+        snprintf(out_text, MANIFEST_TEXT_BYTES, "out of memory");
+        return ERR_NO_MEMORY;
+    }
+    *out_set = set;
+    return COLUMBA_OK;
+}
+
 static void nothing_say(const char *root, const char *label, bool is_there, char *out_text)
 {
     if (is_there) {
@@ -269,8 +286,7 @@ enum columba_error backup_set_find(const char *root, const char *label, struct b
     const bool is_there = label != NULL && has_label(members, label);
     json_decref(members);
     if (set_is_enough(&set)) {
-        *out_set = set;
-        return COLUMBA_OK;
+        return set_give(set, out_set, out_text);
     }
     if (!said.is_wrong) {
         nothing_say(root, label, is_there, out_text);
@@ -327,7 +343,7 @@ static struct backup_set moment_set(const json_t *members, uint64_t until_ms)
     }
     lacks_add(&set, json_array_get(set.members, 0));
     lacks_add(&set, behind);
-    set.short_keyspace = short_keyspace_find(&set, record_of(behind));
+    short_keyspace_find(&set, record_of(behind));
     return set;
 }
 
@@ -363,8 +379,7 @@ enum columba_error backup_set_until(const char *root, uint64_t until_ms, struct 
     const char *problem = moment_problem(members, until_ms);
     json_decref(members);
     if (set_is_enough(&set)) {
-        *out_set = set;
-        return COLUMBA_OK;
+        return set_give(set, out_set, out_text);
     }
     if (!said.is_wrong) {
         snprintf(out_text, MANIFEST_TEXT_BYTES, "that moment cannot be restored from %.300s: %s",

@@ -18,11 +18,12 @@ struct backup_set {
     /* A keyspace with fewer replicas, for which it does lack too many; NULL: none. Only of one that
      * was asked for by its label or time. */
     json_t *short_keyspace;
+    bool lacked_memory; /* to find that out: such a set is not given out */
 };
 
-/* `label` NULL: the newest that can be restored. ERR_NOT_FOUND, ERR_CORRUPT, ERR_IO: out_text
- * (MANIFEST_TEXT_BYTES) says why. Where there is one all the same it says which manifest could not
- * be read, or nothing. */
+/* `label` NULL: the newest that can be restored. ERR_NOT_FOUND, ERR_CORRUPT, ERR_IO, ERR_NO_MEMORY:
+ * out_text (MANIFEST_TEXT_BYTES) says why. Where there is one all the same it says which manifest
+ * could not be read, or nothing. */
 enum columba_error backup_set_find(const char *root, const char *label, struct backup_set *out_set,
                                    char *out_text);
 /* Of each node the newest backup from before that moment; a member has "journals" too, the entries

@@ -430,25 +430,26 @@ static enum columba_error store_fill(struct restore *restore)
 /* ---- keyspaces ---- */
 
 /* What the nodes had agreed on about the ring; empty: it was still the configuration's. */
-static void ring_find(const struct restore *restore, struct ring_record *out_newest)
+static enum columba_error ring_find(const struct restore *restore, struct ring_record *newest)
 {
     size_t i;
     const json_t *member;
-    *out_newest = (struct ring_record){0};
     json_array_foreach(restore->set.members, i, member)
     {
         struct ring_record record;
         const json_t *file = json_object_get(json_object_get(member, "manifest"), "record");
-        if (!ring_record_take(file, &record)) {
-            continue;
+        const enum columba_error error = ring_record_take(file, &record);
+        if (error != COLUMBA_OK) {
+            return error;
         }
-        if (document_version(record.document) > document_version(out_newest->document)) {
-            ring_record_clear(out_newest);
-            *out_newest = record;
+        if (document_version(record.document) > document_version(newest->document)) {
+            ring_record_clear(newest);
+            *newest = record;
         } else {
             ring_record_clear(&record);
         }
     }
+    return COLUMBA_OK;
 }
 
 /* Factors of its own a keyspace keeps where the new cluster has the nodes for them. NULL: no
@@ -542,9 +543,11 @@ static enum columba_error keyspaces_restore(struct restore *restore)
 {
     struct newest_ring newest = {.error = COLUMBA_OK};
     struct arena arena;
-    ring_find(restore, &newest.record);
     arena_init(&arena, memory_system(), CLUSTER_DOCUMENT_ARENA_BYTES);
-    enum columba_error error = register_read(restore, &newest);
+    enum columba_error error = ring_find(restore, &newest.record);
+    if (error == COLUMBA_OK) {
+        error = register_read(restore, &newest);
+    }
     if (error == COLUMBA_OK && newest.record.document.size > 0) {
         error = ring_write(restore, newest.record.document, &arena);
     }

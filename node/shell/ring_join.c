@@ -241,7 +241,7 @@ static enum columba_error document_take(struct talk *talk, struct ring_record *o
                        ? NULL
                        : json_loadb((const char *)text.data, text.size, 0, NULL);
     const char *hex = json_string_value(json_object_get(json, "document"));
-    bool is_read = ring_record_of_text(hex, out_record);
+    bool is_read = ring_record_of_text(hex, out_record) == COLUMBA_OK;
     uint64_t version = (uint64_t)json_integer_value(json_object_get(json, "version"));
     json_decref(json);
     if (!is_read) {

@@ -1,6 +1,5 @@
 #include "node/shell/ring_record.h"
 
-#include <errno.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -51,31 +50,42 @@ json_t *ring_record_tell(uint64_t version, struct slice document)
                      document_text(document));
 }
 
-bool ring_record_of_text(const char *hex, struct ring_record *out_record)
+enum columba_error ring_record_of_text(const char *hex, struct ring_record *out_record)
 {
     const size_t digits = hex == NULL ? 0 : strlen(hex);
-    uint8_t *bytes = digits == 0 || digits > 2 * DOCUMENT_MAX_BYTES ? NULL : malloc(digits / 2 + 1);
+    if (digits == 0 || digits > 2 * DOCUMENT_MAX_BYTES) {
+        return ERR_CORRUPT;
+    }
+    uint8_t *bytes = malloc(digits / 2 + 1);
     size_t size;
-    if (bytes == NULL || sodium_hex2bin(bytes, digits / 2, hex, digits, NULL, &size, NULL) != 0) {
+    if (bytes == NULL) {
+        return ERR_NO_MEMORY;
+    }
+    if (sodium_hex2bin(bytes, digits / 2, hex, digits, NULL, &size, NULL) != 0) {
         free(bytes);
-        return false;
+        return ERR_CORRUPT;
     }
     *out_record = (struct ring_record){.document = slice_of(bytes, size)};
-    return true;
+    return COLUMBA_OK;
 }
 
-bool ring_record_take(const json_t *file, struct ring_record *out_record)
+enum columba_error ring_record_take(const json_t *file, struct ring_record *out_record)
 {
     const json_t *ring = json_object_get(file, "ring");
     const char *text = json_string_value(json_object_get(ring, "document"));
     json_int_t refuses = json_integer_value(json_object_get(ring, "refuses"));
     json_int_t settled = json_integer_value(json_object_get(ring, "settled"));
-    if (refuses < 0 || settled < 0 || !ring_record_of_text(text, out_record)) {
-        return false;
+    if (ring == NULL) {
+        *out_record = (struct ring_record){0};
+        return COLUMBA_OK;
     }
-    out_record->refuses = (uint64_t)refuses;
-    out_record->settled = (uint64_t)settled;
-    return true;
+    enum columba_error error =
+        refuses < 0 || settled < 0 ? ERR_CORRUPT : ring_record_of_text(text, out_record);
+    if (error == COLUMBA_OK) {
+        out_record->refuses = (uint64_t)refuses;
+        out_record->settled = (uint64_t)settled;
+    }
+    return error;
 }
 
 enum columba_error ring_record_read(const char *directory, struct ring_record *out_record,
@@ -84,10 +94,11 @@ enum columba_error ring_record_read(const char *directory, struct ring_record *o
     json_t *file = NULL;
     *out_record = (struct ring_record){0};
     enum columba_error error = node_file_read(directory, &file, out_text);
-    errno = 0;
-    if (error == COLUMBA_OK && json_object_get(file, "ring") != NULL &&
-        !ring_record_take(file, out_record)) {
-        error = errno == ENOMEM ? ERR_NO_MEMORY : ERR_CORRUPT;
+    if (error != COLUMBA_OK) {
+        return error;
+    }
+    error = ring_record_take(file, out_record);
+    if (error != COLUMBA_OK) {
         snprintf(out_text, NODE_FILE_TEXT_BYTES, "%s",
                  error == ERR_NO_MEMORY ? "out of memory"
                                         : "node.json is damaged (ring); bring back a copy of it");

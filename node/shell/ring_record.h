@@ -29,10 +29,10 @@ enum columba_error ring_record_make(struct slice document, struct ring_record *o
  * why. */
 enum columba_error ring_record_read(const char *directory, struct ring_record *out_record,
                                     char out_text[NODE_FILE_TEXT_BYTES]);
-/* That in what a node.json says. False: there is none, or no memory (errno is ENOMEM). */
-bool ring_record_take(const json_t *file, struct ring_record *out_record);
-/* Of a document as hex digits. False: `hex` is NULL or something else, or there is no memory. */
-bool ring_record_of_text(const char *hex, struct ring_record *out_record);
+/* That in what a node.json says, which may have none. ERR_CORRUPT, ERR_NO_MEMORY. */
+enum columba_error ring_record_take(const json_t *file, struct ring_record *out_record);
+/* Of a document as hex digits. ERR_CORRUPT: `hex` is NULL or something else; ERR_NO_MEMORY. */
+enum columba_error ring_record_of_text(const char *hex, struct ring_record *out_record);
 void ring_record_clear(struct ring_record *record);
 /* A new object, or NULL for want of memory. */
 json_t *ring_record_describe(const struct ring_record *record);

@@ -457,6 +457,22 @@ static void a_check_that_cannot_read_a_file_or_lacks_memory_does_not_call_it_who
     assert_string_equal(seen.wrong, "out of memory;");
 }
 
+static void without_memory_no_backup_passes_for_enough_for_a_keyspace(void **state)
+{
+    (void)state;
+    own_factor = 2;
+    put("abc", "whole", 200, 100);
+    put("ab", "part", 300, 200);
+    for (unsigned by_time = 0; by_time < 2; by_time++) {
+        for (unsigned k = 1; fault_is_due("malloc", k, ENOMEM); k++) {
+            const char *said = by_time ? found_until(250) : found(NULL);
+            if (fault_end() == NULL || strcmp(said, "NO_MEMORY: out of memory") != 0) {
+                assert_like(said, by_time ? "* short thin" : "* newer part");
+            }
+        }
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int test_backup_sets(void);
@@ -479,6 +495,7 @@ int test_backup_sets(void)
         TEST(a_path_that_is_too_long_names_nothing_rather_than_something_else),
         TEST(a_check_without_memory_forgets_neither_damage_nor_who_lacks),
         TEST(a_check_that_cannot_read_a_file_or_lacks_memory_does_not_call_it_whole),
+        TEST(without_memory_no_backup_passes_for_enough_for_a_keyspace),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

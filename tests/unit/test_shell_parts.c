@@ -168,7 +168,7 @@ static void a_record_of_the_ring_is_taken_as_it_was_written_or_not_at_all(void *
         .document = slice_of("\0\xfe", 2), .refuses = 5000000000, .settled = 4999999999};
     struct ring_record record;
     json_t *file = json_pack("{s:o}", "ring", ring_record_describe(&written));
-    assert_true(ring_record_take(file, &record));
+    assert_int_equal(ring_record_take(file, &record), COLUMBA_OK);
     assert_true(slice_equal(record.document, written.document) && !record.is_of_lost);
     assert_true(record.refuses == written.refuses && record.settled == written.settled);
     ring_record_clear(&record);
@@ -178,7 +178,7 @@ static void a_record_of_the_ring_is_taken_as_it_was_written_or_not_at_all(void *
         file = json_pack("{s:{s:O, s:O, s:O}, s:o}", "ring", "document", json_array_get(parts, 0),
                          "refuses", json_array_get(parts, 1), "settled", json_array_get(parts, 2),
                          "beside", parts);
-        assert_false(ring_record_take(file, &record));
+        assert_int_equal(ring_record_take(file, &record), ERR_CORRUPT);
         json_decref(file);
     }
 }

@@ -494,11 +494,11 @@ static void a_document_is_as_long_as_it_may_be_and_not_empty(void **state)
     (void)state;
     struct ring_record record;
     char *hex = calloc(2 * DOCUMENT_MAX_BYTES + 3, 1);
-    assert_false(ring_record_of_text(NULL, &record));
-    assert_false(ring_record_of_text(hex, &record));
+    assert_int_equal(ring_record_of_text(NULL, &record), ERR_CORRUPT);
+    assert_int_equal(ring_record_of_text(hex, &record), ERR_CORRUPT);
     memset(hex, 'a', 2 * DOCUMENT_MAX_BYTES + 2);
-    assert_false(ring_record_of_text(hex, &record));
-    assert_true(ring_record_of_text(hex + 2, &record));
+    assert_int_equal(ring_record_of_text(hex, &record), ERR_CORRUPT);
+    assert_int_equal(ring_record_of_text(hex + 2, &record), COLUMBA_OK);
     assert_int_equal(record.document.size, DOCUMENT_MAX_BYTES);
     ring_record_clear(&record);
     free(hex);
