@@ -5,10 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/utf8.h"
 #include "node/shell/backup.h"
 #include "node/shell/job.h"
 #include "node/shell/node.h"
+#include "node/shell/report.h"
 
 /* Of what is wrong with backups, so much is told. */
 #define PROBLEMS_MAX 100u
@@ -115,6 +115,7 @@ struct paced {
     struct job *job;
     uint64_t bytes; /* that were read or written */
     json_t *problems;
+    bool lacks_problems; /* for want of memory */
 };
 
 static bool progress_take(void *context, uint64_t done, uint64_t total, uint64_t bytes)
@@ -224,10 +225,8 @@ static void problem_take(void *context, const char *text)
     struct paced *paced = context;
     atomic_fetch_add(&paced->job->found, 1);
     if (json_array_size(paced->problems) < PROBLEMS_MAX) {
-        char shown[ENGINE_TEXT_MAX_BYTES];
-        snprintf(shown, sizeof shown, "%s", text);
-        utf8_hide(shown); /* JSON takes no other bytes */
-        json_array_append_new(paced->problems, json_string(shown));
+        paced->lacks_problems |=
+            json_array_append_new(paced->problems, report_text(slice_of_text(text))) != 0;
     }
 }
 
@@ -243,12 +242,13 @@ static enum columba_error check_work(struct job *job)
         .context = &paced, .progress = progress_take, .wrong = problem_take};
     order_remember(job, NULL);
     enum columba_error error = backup_check(copying->root, &watch, &result, &backups, said);
-    /* What it has not come to would pass for whole. */
-    job->context = error != COLUMBA_OK
+    /* What it has not come to, or could not keep, would pass for whole. */
+    job->context = error != COLUMBA_OK || paced.lacks_problems
                        ? NULL
                        : json_pack("{s:s, s:I, s:I, s:O, s:O}", "directory", copying->root, "files",
                                    (json_int_t)result.files, "bytes", (json_int_t)result.bytes,
                                    "backups", backups, "problems", paced.problems);
+    error = error == COLUMBA_OK && job->context == NULL ? ERR_NO_MEMORY : error;
     json_decref(backups);
     json_decref(paced.problems);
     free(copying);

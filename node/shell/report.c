@@ -4,17 +4,28 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/utf8.h"
 #include "node/shell/node.h"
 #include "ring/placement.h"
 
-/* Of a version no more is shown. */
-#define VERSION_TEXT_BYTES 61u
-
 json_t *report_text(struct slice text)
 {
-    return json_stringn((const char *)text.data, text.size);
+    if (text.size == 0) {
+        return json_string("");
+    }
+    if (utf8_is_valid(text) && memchr(text.data, '\0', text.size) == NULL) {
+        return json_stringn_nocheck((const char *)text.data, text.size);
+    }
+    char *shown = strndup((const char *)text.data, text.size);
+    if (shown == NULL) {
+        return NULL;
+    }
+    utf8_hide(shown);
+    json_t *made = json_string(shown);
+    free(shown);
+    return made;
 }
 
 static json_t *token_text(uint64_t token)
@@ -31,22 +42,11 @@ static json_t *load_of(const struct node *node, uint16_t index)
     return gossiper_load(node, index, &bytes) ? json_integer((json_int_t)bytes) : json_null();
 }
 
-/* False: not heard yet. A peer may say any bytes, and JSON takes only UTF-8. */
-static bool version_text(const struct node *node, uint16_t index, char out_text[VERSION_TEXT_BYTES])
-{
-    struct slice heard = gossiper_version(node, index);
-    if (heard.size == 0) {
-        return false;
-    }
-    snprintf(out_text, VERSION_TEXT_BYTES, "%.*s", (int)heard.size, (const char *)heard.data);
-    utf8_hide(out_text);
-    return true;
-}
-
+/* Likewise. */
 static json_t *version_of(const struct node *node, uint16_t index)
 {
-    char version[VERSION_TEXT_BYTES];
-    return version_text(node, index, version) ? json_string(version) : json_null();
+    const struct slice heard = gossiper_version(node, index);
+    return heard.size == 0 ? json_null() : report_text(heard);
 }
 
 /* Signed: ahead of the others. null where gossip has not brought it yet. */
@@ -198,8 +198,9 @@ static json_t *versions_report(const struct node *node)
 {
     json_t *versions = json_object();
     for (uint16_t i = 0; i < node->topology->node_count; i++) {
-        char version[VERSION_TEXT_BYTES];
-        if (!version_text(node, i, version)) {
+        json_t *heard = version_of(node, i);
+        const char *version = json_string_value(heard);
+        if (version == NULL) {
             continue;
         }
         if (json_object_get(versions, version) == NULL) {
@@ -207,6 +208,7 @@ static json_t *versions_report(const struct node *node)
         }
         json_array_append_new(json_object_get(versions, version),
                               report_text(node->topology->nodes[i].name));
+        json_decref(heard);
     }
     return versions;
 }

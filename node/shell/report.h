@@ -29,6 +29,7 @@ json_t *report_info(struct node *node);
 json_t *report_netstats(const struct node *node);
 json_t *report_version(const struct node *node);
 
+/* Of any bytes: where JSON would not take them, they end at a zero and go through utf8_hide. */
 json_t *report_text(struct slice text);
 
 #endif

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "base/utf8.h"
+#include "node/shell/report.h"
 
 #define NUMBER_MASK ((UINT64_C(1) << SEQUENCE_COUNT_BITS) - 1)
 
@@ -73,10 +73,7 @@ static json_t *awaited_report(const struct task *task)
 /* It may name a file in any bytes, and be cut within a character. */
 static json_t *text_report(const struct task *task)
 {
-    char text[TASK_TEXT_BYTES];
-    snprintf(text, sizeof text, "%s", task->text);
-    utf8_hide(text);
-    return *text == '\0' ? json_null() : json_string(text);
+    return *task->text == '\0' ? json_null() : report_text(slice_of_text(task->text));
 }
 
 json_t *task_report(const struct task *task, uint64_t unix_ms)

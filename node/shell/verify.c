@@ -7,6 +7,7 @@
 
 #include "node/shell/job.h"
 #include "node/shell/node.h"
+#include "node/shell/report.h"
 #include "node/shell/storage.h"
 #include "node/shell/snapshots.h"
 
@@ -159,7 +160,7 @@ json_t *verify_report(const struct node *node)
     }
     json_t *places = json_array();
     for (unsigned i = 0; i < verified->place_count; i++) {
-        json_array_append_new(places, json_string(verified->places[i]));
+        json_array_append_new(places, report_text(slice_of_text(verified->places[i])));
     }
     return json_pack("{s:I, s:I, s:I, s:I, s:o}", "ended_ms", (json_int_t)verified->unix_ms, "rows",
                      (json_int_t)verified->result.rows, "bytes", (json_int_t)verified->result.bytes,

@@ -544,6 +544,48 @@ static void a_check_of_the_store_that_is_aborted_has_no_result(void **state)
     assert_string_equal(names_in("node0"), "lock node.json store ");
 }
 
+static void damage_is_told_in_whichever_bytes_it_is_said(void **state)
+{
+    (void)state;
+    static struct verified verified = {
+        .unix_ms = 5000000001,
+        .result = {.rows = 5000000002, .bytes = 5000000003, .damaged = 5000000004},
+        .places = {"gr\xc3\xbc\xc3", "two"},
+        .place_count = 2};
+    static struct node node = {.verified = &verified};
+    report = verify_report(&node);
+    assert_string_equal(
+        shown_at(report, ""),
+        "{bytes:5000000003,damaged:5000000004,ended_ms:5000000001,places:(gr\xc3\xbc?,two),"
+        "rows:5000000002}");
+}
+
+static size_t lacking_bytes;
+
+static void *allocate_but_one_size(size_t size)
+{
+    return size == lacking_bytes ? NULL : malloc(size);
+}
+
+static void a_check_of_backups_that_cannot_keep_what_is_wrong_fails(void **state)
+{
+    (void)state;
+    json_malloc_t allocate;
+    json_free_t release;
+    const char *name = strdupa(printed("backups/node0/%0150d.json", 1));
+    node_begin("");
+    file_put(name, "{}");
+    lacking_bytes =
+        strlen(at(name)) + sizeof " was altered after it was written, or is no manifest";
+    json_get_alloc_funcs(&allocate, &release);
+    json_set_alloc_funcs(allocate_but_one_size, release);
+    task_give(printed("backup verify %s", at("backups")));
+    UNTIL(list_is_empty(&held.nodes[0]->jobs));
+    json_set_alloc_funcs(allocate, release);
+    assert_string_equal(task_says("error"), "NO_MEMORY");
+    assert_int_equal(shell_client_command(&client, "backup result").status.error, ERR_NOT_FOUND);
+}
+
 int test_shell_node_tasks(void);
 int test_shell_node_tasks(void)
 {
@@ -568,6 +610,8 @@ int test_shell_node_tasks(void)
         TEST(a_backup_to_where_none_may_lie_any_more_fails_and_leaves_nothing),
         TEST(without_memory_no_task_begins_or_goes_on),
         TEST(a_check_of_the_store_that_is_aborted_has_no_result),
+        TEST(damage_is_told_in_whichever_bytes_it_is_said),
+        TEST(a_check_of_backups_that_cannot_keep_what_is_wrong_fails),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -14,6 +14,7 @@
 #include "node/shell/log_stderr.h"
 #include "node/shell/node.h"
 #include "node/shell/ownership.h"
+#include "node/shell/report.h"
 #include "node/shell/ring_history.h"
 #include "node/shell/snapshots.h"
 #include "node/shell/task_report.h"
@@ -375,6 +376,15 @@ static void a_load_is_not_measured_over_no_time(void **state)
     assert_int_equal(pace.load_permille, 700);
 }
 
+static void text_is_reported_as_it_is_unless_json_cannot_hold_it(void **state)
+{
+    (void)state;
+    json_is(report_text(slice_of(NULL, 0)), "''");
+    json_is(report_text(slice_of("\xc3\xa4\tb", 3)), "'\xc3\xa4\\t'");
+    json_is(report_text(slice_of("a\xc3\xa4", 2)), "'a?'");
+    json_is(report_text(slice_of("ab\0", 3)), "'ab'");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -392,6 +402,7 @@ int main(void)
         cmocka_unit_test(a_store_is_written_anew_only_where_others_have_its_rows),
         cmocka_unit_test(only_the_large_tables_of_a_core_lie_on_huge_pages),
         cmocka_unit_test(a_load_is_not_measured_over_no_time),
+        cmocka_unit_test(text_is_reported_as_it_is_unless_json_cannot_hold_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
