@@ -566,10 +566,14 @@ static enum columba_error directory_begin(struct restore *restore)
 {
     const struct config *config = restore->options->config;
     /* With data it would not join, but be a cluster of its own. */
-    if (*config->join != '\0' && !config->has_nodes && !restore->options->rebuilds) {
-        return restore_fail(restore, ERR_CONFIGURATION,
-                            "the nodes of a cluster that is restored do not join one: give each "
-                            "the same list of them (nodes) in place of `join`");
+    if (*config->join != '\0' && !config->has_nodes) {
+        return restore_fail(
+            restore, ERR_CONFIGURATION, "%s",
+            restore->options->rebuilds
+                ? "a node that has joined its cluster would begin alone "
+                  "with a backup, and take that for all: start it with --rebuild alone"
+                : "the nodes of a cluster that is restored do not join one: give each "
+                  "the same list of them (nodes) in place of `join`");
     }
     if (config->engine == ENGINE_MEMORY) {
         return restore_fail(restore, ERR_CONFIGURATION,

@@ -328,7 +328,8 @@ static void what_does_not_fit_is_refused_and_leaves_nothing(void **state)
     manifest_change("a", "1", "taken_ms", wall_clock_ms() - 30 * CONFIG_DAY_MS - 60000);
     assert_refused(ONE, ERR_INVALID, "this backup is more than 30 days old*");
     manifest_change("a", "1", "taken_ms", wall_clock_ms() - 30 * CONFIG_DAY_MS + 600000);
-    assert_int_equal(restored("a", "join: 127.0.0.2\n"), COLUMBA_OK); /* as it once did */
+    assert_refused("join: 127.0.0.2\n", ERR_CONFIGURATION, "* has joined * --rebuild alone");
+    assert_int_equal(restored("a", ONE), COLUMBA_OK);
     assert_int_equal(restored("a", ONE), ERR_INVALID);
     assert_like(text, "data directory */new: was in use; *");
     assert_true(tree_remove(at("new/store")));
