@@ -87,7 +87,7 @@ unsigned __wrap_sleep(unsigned seconds)
 void held_begin(void)
 {
     memset(&held, 0, sizeof held);
-    now_ns = real_ns(CLOCK_MONOTONIC) / NS_PER_MS * NS_PER_MS;
+    now_ns = UINT64_C(5000000000) * NS_PER_MS; /* milliseconds that 32 bits do not hold */
     unix_ahead_ns = real_ns(CLOCK_REALTIME) - now_ns;
     is_holder = true;
     turning = NULL;

@@ -11,7 +11,8 @@
 #include "tests/unit/shell_sealed.h"
 
 #define NS_A_MS UINT64_C(1000000)
-#define START_MS 1000000u
+/* A machine that has been up for more milliseconds than 32 bits hold. */
+#define START_MS UINT64_C(5000000000)
 
 struct stepped stepped;
 

@@ -169,7 +169,7 @@ static int begin(void **state)
     const struct intake_side_limits side = {.unsent_bytes = 4 * MIB};
     intake_init(&intake, &(struct intake_limits){.sides = {side, side, side}});
     counters = (struct shell_counters){0};
-    now_ns = 1000000000;
+    now_ns = UINT64_C(5000000000000000);
     begun = 0;
     randombytes_buf_deterministic(payload, sizeof payload, (const uint8_t[32]){0});
     uv_loop_init(&loop);
