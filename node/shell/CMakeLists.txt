@@ -69,7 +69,8 @@ if(COLUMBA_ROCKSDB)
     set(held_sources call_faults.c held_nodes.c shell_cluster.c shell_sealed.c
         test_shell_node_audit.c test_shell_node_connections.c test_shell_node_passports.c
         test_shell_node_peers.c test_shell_node_pushes.c test_shell_node_streams.c
-        test_shell_node_tasks.c test_shell_node_turns.c test_shell_node_disk.c)
+        test_shell_node_tasks.c test_shell_node_turns.c test_shell_node_disk.c
+        test_shell_node_crowd.c)
     list(TRANSFORM held_sources PREPEND ${CMAKE_SOURCE_DIR}/tests/unit/)
     columba_unit_test(shell_node LIBS columba_shell ${COLUMBA_FAULTY_CALLS} ${held_calls}
         -Wl,--wrap=curl_easy_setopt

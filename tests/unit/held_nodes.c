@@ -107,6 +107,11 @@ static void assert_turn_is_over(const struct node *node)
     assert_int_equal(node->decode_arena.used_bytes, 0);
     assert_int_equal(node->turn.scratch_used, 0);
     assert_int_equal(node->turn.outcome_count, 0);
+    if (node->mode != NODE_STOPPING) {
+        assert_true(node->turn.tick_due_ms == UINT64_MAX ||
+                    uv_is_active((const uv_handle_t *)&node->turn.tick));
+        assert_true(uv_is_active((const uv_handle_t *)&node->gossiper.timer));
+    }
 }
 
 void held_turn(void)
@@ -246,6 +251,7 @@ static enum columba_error commit(struct engine *engine, struct engine_batch *bat
     }
     const enum columba_error error = fault_comes("commit") ? ERR_IO : held.commit_error;
     held.was_synced = sync;
+    held.rows += real_of(engine)->batch_count(batch);
     return error != COLUMBA_OK ? error : real_of(engine)->commit(engine, batch, sync);
 }
 

@@ -38,6 +38,7 @@ extern struct held {
     _Atomic bool is_on_disk; /* nothing is in memory */
     _Atomic bool was_synced; /* the last commit */
 
+    _Atomic uint64_t rows; /* of all commits */
     bool is_full;
     bool fills_up;         /* once, and then the disk has nothing free */
     uint64_t forget_ms;    /* as it was told last */

@@ -26,7 +26,7 @@
 
 #define LENGTH_OF(array) (sizeof(array) / sizeof((array)[0]))
 
-static char *place;
+static char *place, *place_made;
 static char started_in[PATH_MAX];
 static char text[CONFIG_PROBLEM_BYTES];
 
@@ -119,6 +119,27 @@ static inline const char *names_in(const char *folder)
             fail_msg("\"%s\" is not like \"%s\"", said_ == NULL ? "(nothing)" : said_, pattern_);  \
         }                                                                                          \
     } while (0)
+
+/* Each failure of a sweep once, a line each: without the place, with # for numbers and hashes. */
+static char failures[8192];
+
+static inline void failure_keep(enum columba_error error)
+{
+    char *line = printed("%s: ", error_name(error));
+    for (const char *from = text; error != COLUMBA_OK && *from != '\0';) {
+        const size_t digits = strspn(from, "0123456789abcdef");
+        if (strncmp(from, place, strlen(place)) == 0) {
+            from += strlen(place);
+        } else {
+            sprintf(line + strlen(line), "%c", digits >= 6 ? '#' : *from);
+            from += digits >= 6 ? digits : 1;
+        }
+    }
+    if (error != COLUMBA_OK && strstr(failures, strcat(line, "\n")) == NULL) {
+        assert_true(strlen(failures) + strlen(line) < sizeof failures);
+        strcat(failures, line);
+    }
+}
 
 /* By keys and indices, with slashes between them. */
 static inline json_t *member_at(const json_t *whole, const char *way)
@@ -260,12 +281,24 @@ static inline const char *key_named(uint32_t number)
 static inline int place_make(void **state)
 {
     (void)state;
-    place = directory_create();
+    place = place_made = directory_create();
     assert_non_null(getcwd(started_in, sizeof started_in));
     umask(0); /* the place itself is closed */
-    text[0] = '\0';
+    text[0] = failures[0] = '\0';
     log_forget();
     return sodium_init() < 0;
+}
+
+/* From now on its path is nearly as long as a configuration allows. */
+static inline void place_deepen(void)
+{
+    static char deep[1000];
+    char failed[PATH_MAX];
+    for (size_t i = (size_t)sprintf(deep, "%s/", place); i < sizeof deep - 1; i++) {
+        deep[i] = i % 200 == 0 ? '/' : 'p';
+    }
+    place = deep;
+    assert_true(path_make(place, failed));
 }
 
 static inline int place_remove(void **state)
@@ -274,7 +307,7 @@ static inline int place_remove(void **state)
     fault_set(NULL, 0, 0);
     fault_free_bytes = -1;
     assert_int_equal(chdir(started_in), 0); /* the test may have gone to the place */
-    directory_destroy(place);
+    directory_destroy(place_made);
     return 0;
 }
 

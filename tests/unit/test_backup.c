@@ -3,6 +3,7 @@
  * earlier ones as they were, and nothing is copied twice. The store is a few short files here;
  * test_backup_restore.c has real ones.
  */
+#include "node/store/data_format.h"
 #include "tests/unit/backup_world.h"
 
 static void a_backup_has_every_file_under_its_hash_and_says_whose_and_of_when(void **state)
@@ -29,6 +30,8 @@ static void a_backup_has_every_file_under_its_hash_and_says_whose_and_of_when(vo
     assert_whole("a", 0);
     assert_like(manifest_says("a", ""), "{*,format:3,hash:*,keys:{plain:23},label:a,log_end:7,"
                                         "record:{cluster:c,node:n1,*},*,store:0123-abcd,*}");
+    assert_string_equal(manifest_says("a", "software"), "columba " COLUMBA_VERSION);
+    assert_int_equal(atoi(manifest_says("a", "data_format")), DATA_FORMAT);
     assert_in_range(atoll(manifest_says("a", "taken_ms")), before_ms, store.snapshot_ms - 1);
     assert_in_range(atoll(manifest_says("a", "closed_ms")), store.snapshot_ms, wall_clock_ms());
 }
@@ -101,7 +104,7 @@ static void what_cannot_be_made_is_refused_with_its_reason(void **state)
     assert_string_equal(text, "cannot read node.json: Permission denied");
     file_put("data/node.json", "{");
     assert_int_equal(made("d"), ERR_CORRUPT);
-    assert_like(text, "node.json is damaged*");
+    assert_like(text, "node.json is damaged (* end of file); bring back a copy of it");
     unlink(at("data/node.json"));
     assert_int_equal(made("d"), ERR_IO);
     assert_string_equal(text, "there is no node.json");
@@ -266,6 +269,7 @@ static void one_that_is_stopped_anywhere_goes_on_and_is_of_its_own_moment(void *
         assert_int_equal(gone_on("b"), ERR_CANCELLED);
         assert_int_equal(gone_on("b"), COLUMBA_OK);
         assert_int_equal(result.copied_files, 3 - copied);
+        assert_false(result.has_gap);
         assert_int_equal(result.files, 4);
         assert_int_equal(result.bytes, STORE_BYTES + 2 * JOURNALED_BYTES);
         assert_int_equal(atoll(manifest_says("b", "taken_ms")), taken_ms);
@@ -296,6 +300,7 @@ static void no_link_in_the_folder_is_written_through(void **state)
     assert_true(tree_remove(at("root/n1/files")));
     assert_int_equal(symlink(at("own"), at("root/n1/files")), 0);
     assert_int_equal(made("c"), ERR_IO);
+    assert_string_equal(text, printed("%s is a link: it has to be a folder", at("root/n1/files")));
     assert_string_equal(names_in("own"), "file ");
 }
 
@@ -364,6 +369,7 @@ static void second_sweep(const char *calls, int fault, bool may_fail)
     for (unsigned k = 1; fault_is_due(calls, k, fault); k++) {
         const enum columba_error error = made("b");
         const char *call = fault_end();
+        failure_keep(error);
         if (call == NULL || !may_fail) {
             assert_int_equal(error, COLUMBA_OK);
         } else if (fault == ENOMEM) {
@@ -384,6 +390,18 @@ static void whichever_call_fails_it_is_told_and_no_half_backup_has_a_name(void *
 {
     (void)state;
     second_sweep(DISK_CALLS " snapshot", EIO, true);
+    assert_like(failures, "IO: cannot make /root: Input/output error\n"
+                          "IO: cannot make /root/n1: Input/output error\n"
+                          "IO: cannot make /root/n1/files: Input/output error\n"
+                          "IO: cannot open /root/n1/lock: Input/output error\n"
+                          "IO: cannot link: Input/output error\n"
+                          "IO: cannot make /root/n1/files/.copy: Input/output error\n"
+                          "IO: cannot write /root/n1/files/.copy: Input/output error\n"
+                          "IO: cannot make /root/n1/files/#: Input/output error\n"
+                          "IO: cannot copy /data/backup/#.sst: Input/output error\n"
+                          "IO: cannot copy /data/backup/CURRENT: Input/output error\n"
+                          "IO: cannot sync /root/n1/files: Input/output error\n"
+                          "IO: /root/n1: cannot write b.json: Input/output error\n");
     second_sweep("write", FAULT_NOTHING, true);
     second_sweep("malloc fdopen", ENOMEM, true);
     file_put("data/store/000003.sst", "third");
@@ -594,6 +612,34 @@ static void all_files_that_no_backup_names_go(void **state)
     assert_like(text, "cannot read */data/backup: Input/output error");
 }
 
+static void a_journal_that_was_copied_is_not_asked_of_the_store_again(void **state)
+{
+    (void)state;
+    second_prepare();
+    seen.stop_at = 6;
+    assert_int_equal(made("b"), ERR_CANCELLED);
+    store.log_lost = 4;
+    assert_int_equal(gone_on("b"), COLUMBA_OK);
+    assert_false(result.has_gap);
+    assert_result(4, STORE_BYTES + 2 * JOURNALED_BYTES, 2, strlen("second table") + strlen("now"));
+}
+
+static void the_log_of_an_old_store_and_many_backups_are_counted_in_full(void **state)
+{
+    (void)state;
+    char last[SNAPSHOT_NAME_MAX_BYTES + 1];
+    order.has_journal = true;
+    order.keep = 65536 + 2;
+    for (unsigned i = 0; i < 3; i++) {
+        store.log_end = 5000000000 + 2 * i;
+        snprintf(last, sizeof last, "%064u", i);
+        make(last);
+    }
+    assert_like(manifest_says(last, ""), "*,journal_after:5000000002,*,log_end:5000000004,*");
+    assert_whole(last, 2);
+    assert_true(is_there(printed("root/n1/%064u.json", 0)));
+}
+
 int test_backup_restore(void);
 int test_backup_sets(void);
 int test_backup_snapshots(void);
@@ -626,6 +672,8 @@ int main(void)
         TEST(a_store_without_a_log_or_a_name_is_copied_whole_each_time),
         TEST(a_table_of_another_size_is_another_table),
         TEST(all_files_that_no_backup_names_go),
+        TEST(a_journal_that_was_copied_is_not_asked_of_the_store_again),
+        TEST(the_log_of_an_old_store_and_many_backups_are_counted_in_full),
     };
     const int failed = cmocka_run_group_tests(tests, NULL, NULL);
     return failed + test_backup_snapshots() + test_backup_sets() + test_backup_restore();

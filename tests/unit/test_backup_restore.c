@@ -114,7 +114,7 @@ static void logs_and_what_was_under_way_are_as_of_earlier_starts_and_hints_are_g
             write_one(SPACE_LOCAL, local_log_key(token_at(other), &user, i), value);
             write_one(SPACE_LOCAL, local_hint_key(&user, i), value);
         }
-        ids_bound_write(**name == 'a' ? 9000 : 5000);
+        ids_bound_write(**name == 'a' ? 9000000000 : 5000000000);
         back_up("monday");
     }
     restore("a", TWO ONE_COPY);
@@ -125,7 +125,9 @@ static void logs_and_what_was_under_way_are_as_of_earlier_starts_and_hints_are_g
     assert_string_equal(locals_shown(0), "");
     uint64_t bound_ms = 0;
     assert_int_equal(id_bound_get(data.engine, memory_system(), &bound_ms), COLUMBA_OK);
-    assert_int_equal(bound_ms, 9000);
+    assert_int_equal(bound_ms, 9000000000);
+    assert_int_equal(data.directory.start_count,
+                     2 + 1 + 1); /* the old nodes, the restore, this one */
 }
 
 static const char *first_file_of(const char *label)
@@ -328,7 +330,8 @@ static void what_does_not_fit_is_refused_and_leaves_nothing(void **state)
     manifest_change("a", "1", "taken_ms", wall_clock_ms() - 30 * CONFIG_DAY_MS - 60000);
     assert_refused(ONE, ERR_INVALID, "this backup is more than 30 days old*");
     manifest_change("a", "1", "taken_ms", wall_clock_ms() - 30 * CONFIG_DAY_MS + 600000);
-    assert_refused("join: 127.0.0.2\n", ERR_CONFIGURATION, "* has joined * --rebuild alone");
+    assert_refused("join: 127.0.0.2\n" ONE_COPY, ERR_CONFIGURATION,
+                   "* has joined * --rebuild alone");
     assert_int_equal(restored("a", ONE), COLUMBA_OK);
     assert_int_equal(restored("a", ONE), ERR_INVALID);
     assert_like(text, "data directory */new: was in use; *");
@@ -440,7 +443,7 @@ static void restore_sweep(const char *calls)
             data_close();
         } else {
             assert_non_null(call);
-            assert_like(text, "?*");
+            failure_keep(error);
 
             assert_true(!is_there("new/node.json") || is_there("new/" DIRECTORY_RESTORING));
         }
@@ -452,6 +455,26 @@ static void whichever_write_fails_all_is_there_or_no_node_starts(void **state)
 {
     (void)state;
     restore_sweep("symlink mkdir rename commit flush store scan batch calloc");
+    assert_like(
+        failures,
+        "NO_MEMORY: out of memory\n"
+        "*" /* the folders above */
+        "IO: data directory /new: cannot make /new: Input/output error\n"
+        "IO: data directory /new: cannot make /new/restoring: Input/output error\n"
+        "IO: data directory /new: cannot write node.json: Input/output error\n"
+        "IO: data directory /new: cannot make /new/store: Input/output error\n"
+        "IO: cannot make /new/restoring/0: Input/output error\n"
+        "IO: cannot make /new/restoring/0/#.sst: Input/output error\n"
+        "NO_MEMORY: the backup in /root/a cannot be opened: out of memory\n"
+        "IO: the keyspaces of the backup cannot be taken over: an input or output operation "
+        "failed\n"
+        "IO: the store in /new/store cannot be opened: no\n"
+        "*" /* the engine's own */
+        "NO_MEMORY: the data could not be made: out of memory\n"
+        "IO: the data could not be made: an input or output operation failed\n"
+        "NO_MEMORY: data directory /new: cannot write to the store: out of memory\n"
+        "IO: data directory /new: cannot write to the store: an input or output operation "
+        "failed\n");
     fault_set("ring_record_make", 1, ENOMEM);
     assert_refused(ONE, ERR_NO_MEMORY, "the keyspaces of the backup cannot be taken over: *");
     fault_set("remove", 1, EIO);
@@ -555,6 +578,30 @@ static void a_ring_that_only_a_manifest_knows_is_not_passed_over(void **state)
     assert_refused(ONE, ERR_CORRUPT, "the keyspaces of the backup cannot be taken over: *");
 }
 
+static void the_longest_paths_and_names_are_restored_from_and_only_what_is_needed_is_read(
+    void **state)
+{
+    (void)state;
+    const char *name = strdupa(printed("%064d", 1)), *label = strdupa(printed("%064d", 2));
+    place_deepen();
+    data_open("a", name, "");
+    message_write(0, 1, "before");
+    assert_int_equal(data.engine->table->flush(data.engine), COLUMBA_OK);
+    back_up("1");
+    message_write(1, 1, "in time");
+    asked.until_ms = moment_pass();
+    back_up(label);
+    restore(name, "");
+    assert_string_equal(message_read(1), "in time");
+    json_t *manifest = json_load_file(at(printed("root/%s/%s.json", name, label)), 0, NULL);
+    const char *journal = shown_at(manifest_file(manifest, "JOURNAL"), "hash");
+    json_decref(manifest);
+    assert_int_equal(unlink(at(printed("root/%s/files/%s", name, journal))), 0);
+    asked = (struct restore_options){.label = label};
+    restore(name, "");
+    assert_string_equal(message_read(0), "before");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int test_backup_restore(void);
@@ -576,6 +623,7 @@ int test_backup_restore(void)
         TEST(the_newest_ring_counts_whichever_node_knew_it_and_each_that_lacks_is_named),
         TEST(a_row_goes_to_the_replicas_of_its_own_keyspace),
         TEST(a_ring_that_only_a_manifest_knows_is_not_passed_over),
+        TEST(the_longest_paths_and_names_are_restored_from_and_only_what_is_needed_is_read),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

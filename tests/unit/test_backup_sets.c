@@ -13,6 +13,7 @@
 static const char *ring;
 static int factor, far_factor;
 static const char *store;
+static unsigned thin_at;    /* its place among the keyspaces, and that of its factor */
 static uint32_t own_factor; /* of the second of two further keyspaces; 0: there are none */
 
 static struct backup_set set;
@@ -23,6 +24,7 @@ static int begin(void **state)
     factor = 3;
     far_factor = 0;
     own_factor = 0;
+    thin_at = 1;
     store = "0123";
     return place_make(state);
 }
@@ -38,11 +40,14 @@ static json_t *ring_described(void)
     static uint8_t bytes[1024];
     const struct topology_factor_spec three[] = {{slice_of_text("dc1"), 3, 0},
                                                  {slice_of_text("dc2"), 1, 0}};
-    const struct topology_factor_spec own[] = {three[0], {slice_of_text("dc2"), own_factor, 0}};
+    struct topology_factor_spec own[] = {three[0], {slice_of_text("dc2"), 3, 0}};
     const enum consistency level = CONSISTENCY_QUORUM;
-    const struct topology_keyspace others[] = {
-        {slice_of_text("thick"), 1, level, level, 0, three, 1},
-        {slice_of_text("thin"), 2, level, level, 0, own, 2}};
+    struct topology_keyspace others[] = {{slice_of_text("thick"), 1, level, level, 0, three, 1},
+                                         {slice_of_text("thick"), 2, level, level, 0, three, 1}};
+    own[thin_at].factor = own_factor;
+    others[thin_at].name = slice_of_text("thin");
+    others[thin_at].factors = own;
+    others[thin_at].factor_count = 2;
     const struct topology_spec spec = {.cluster_name = slice_of_text("test"),
                                        .version = 2,
                                        .keyspace = {.name = slice_of_text("chat"),
@@ -177,6 +182,9 @@ static void one_that_is_too_little_for_a_keyspace_is_taken_only_if_it_is_asked_f
     assert_string_equal(found(NULL), "a:whole b:whole c:whole lacks() newer part");
     assert_string_equal(found("part"), "a:part b:part lacks(c) short thin");
     assert_string_equal(found_until(250), "a:whole b:whole lacks(c) short thin");
+    thin_at = 0;
+    put("ab", "part", 300, 200);
+    assert_string_equal(found("part"), "a:part b:part lacks(c) short thin");
 }
 
 static void a_moment_is_reached_from_the_last_backup_that_has_nothing_later(void **state)
@@ -193,6 +201,8 @@ static void a_moment_is_reached_from_the_last_backup_that_has_nothing_later(void
     assert_string_equal(found_until(204), "a:1 b:1 lacks(c)");
     assert_like(shown_at(set.members, "1/journals"),
                 printed("({*%s*},{*%s*})", hash_of("2"), hash_of("3")));
+    assert_string_equal(found_until(199), "a:1 b:1 c:1 lacks()");
+    assert_string_equal(found_until(200), "a:1 b:1 lacks(c)");
     assert_string_equal(found_until(205), "a:2 b:2 lacks(c)");
     assert_like(found_until(399), "NOT_FOUND: *: too few nodes have a journal of that time*");
     assert_like(found_until(400), "NOT_FOUND: *: no backup was made after it*");
@@ -473,6 +483,55 @@ static void without_memory_no_backup_passes_for_enough_for_a_keyspace(void **sta
     }
 }
 
+static void what_is_not_there_is_told_by_its_label_and_folder(void **state)
+{
+    (void)state;
+    put("a", "monday", 5000000000, 0);
+    assert_string_equal(found("monday"),
+                        printed("NOT_FOUND: the backup monday in %s lacks too many nodes: what a "
+                                "quorum had acknowledged may not be in it",
+                                place));
+    assert_string_equal(
+        found("mon"),
+        printed("NOT_FOUND: there is no backup mon in %s that enough nodes have", place));
+    assert_like(found_until(5000000004), printed("* from %s: no backup is that old", place));
+    assert_like(found_until(5000000005), "*: no backup was made after it; *");
+    file_put("a/monday.json", "{");
+    assert_like(found(NULL), "CORRUPT: */a/monday.json cannot be read: * end of file");
+    for (unsigned format = 2; format <= 4; format += 2) {
+        file_put("a/monday.json", printed("{\"format\": %u}", format));
+        assert_string_equal(
+            found(NULL),
+            printed("CORRUPT: %s was written by %s version (format %u, this one knows 3)",
+                    at("a/monday.json"), format == 2 ? "an older" : "a newer", format));
+    }
+}
+
+static void manifests_belong_together_up_to_their_spread_whichever_is_first(void **state)
+{
+    (void)state;
+    for (unsigned beyond = 0; beyond < 2; beyond++) {
+        json_t *one = json_pack("{s:s, s:i}", "label", "a", "taken_ms", 7), *other = json_copy(one);
+        json_object_set_new(other, "taken_ms", json_integer(7 + BACKUP_SPREAD_MAX_MS + beyond));
+        assert_int_equal(manifests_belong_together(one, other), !beyond);
+        assert_int_equal(manifests_belong_together(other, one), !beyond);
+        json_decref(json_pack("[o, o]", one, other));
+    }
+}
+
+static void a_root_ends_where_its_argument_does(void **state)
+{
+    (void)state;
+    const struct config config = {.backup_directory = "/b"};
+    char root[PATH_MAX];
+    assert_true(copying_root(&config, slice_of("xy", 1), root, text));
+    assert_string_equal(root, "/b/x");
+    assert_true(copying_root(&config, slice_of("/b/yz", 4), root, text));
+    assert_string_equal(root, "/b/y");
+    assert_true(copying_root(&config, slice_of("/c", 0), root, text));
+    assert_string_equal(root, "/b");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int test_backup_sets(void);
@@ -496,6 +555,9 @@ int test_backup_sets(void)
         TEST(a_check_without_memory_forgets_neither_damage_nor_who_lacks),
         TEST(a_check_that_cannot_read_a_file_or_lacks_memory_does_not_call_it_whole),
         TEST(without_memory_no_backup_passes_for_enough_for_a_keyspace),
+        TEST(what_is_not_there_is_told_by_its_label_and_folder),
+        TEST(manifests_belong_together_up_to_their_spread_whichever_is_first),
+        TEST(a_root_ends_where_its_argument_does),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

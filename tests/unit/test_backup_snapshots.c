@@ -49,6 +49,7 @@ static void a_snapshot_that_has_a_name_is_whole_whichever_call_fails(void **stat
         const enum columba_error error = snapshot("one");
         assert_int_equal(error, fault_end() == NULL ? COLUMBA_OK : ERR_IO);
         assert_like(text, error == COLUMBA_OK ? "" : "cannot *: Input/output error");
+        failure_keep(error);
         assert_true(is_there("data/snapshots/one/node.json") ||
                     *names_in("data/snapshots") == '\0');
         assert_true(tree_remove(at("data/snapshots")));
@@ -67,12 +68,19 @@ static void a_snapshot_that_has_a_name_is_whole_whichever_call_fails(void **stat
     unlink(at("data/node.json"));
     assert_int_equal(snapshot("one"), ERR_IO);
     assert_string_equal(text, "there is no node.json");
+    assert_like(failures, "IO: cannot make /data/snapshots: Input/output error\n"
+                          "IO: cannot make /data/snapshots/.unfinished: Input/output error\n"
+                          "IO: cannot link: Input/output error\n"
+                          "IO: cannot read node.json: Input/output error\n"
+                          "IO: cannot write node.json: Input/output error\n"
+                          "IO: cannot make /data/snapshots/one: Input/output error\n"
+                          "IO: cannot sync /data/snapshots: Input/output error\n");
 }
 
 static void a_snapshots_name_is_one_that_a_folder_can_have(void **state)
 {
     (void)state;
-    static const char *const wrong[] = {"", ".a", "a/b", "a b", "ä"};
+    static const char *const wrong[] = {"", ".a", "/a", "a/", "a/b", "a b", "ä"};
     for (size_t i = 0; i < LENGTH_OF(wrong); i++) {
         assert_false(snapshot_name_is_valid(slice_of_text(wrong[i])));
     }
@@ -104,7 +112,7 @@ static void a_backup_of_a_snapshot_is_of_then(void **state)
     assert_int_equal(made("a"), ERR_NOT_FOUND);
     assert_string_equal(text, "there is no snapshot a");
     assert_int_equal(snapshot("a"), COLUMBA_OK);
-    const struct timespec then[2] = {{1000, 234000000}, {1000, 234000000}};
+    const struct timespec then[2] = {{5000000, 234000000}, {5000000, 234000000}};
     assert_int_equal(utimensat(AT_FDCWD, at("data/snapshots/a/node.json"), then, 0), 0);
     file_put("data/node.json", "{\"cluster\": \"c\", \"node\": \"later\"}");
     file_put("data/store/CURRENT", "later");
@@ -113,13 +121,19 @@ static void a_backup_of_a_snapshot_is_of_then(void **state)
     assert_int_equal(gone_on("a"), COLUMBA_OK);
     assert_int_equal(result.copied_files, 2);
     assert_whole("a", 0);
-    assert_like(manifest_says("a", ""), "{closed_ms:1000234,*,node:n1,*,taken_ms:1000234}");
+    assert_like(manifest_says("a", ""), "{closed_ms:5000000234,*,node:n1,*,taken_ms:5000000234}");
 
     unlink(at("root/n1/a.json")); /* the draft is of another snapshot of that name */
     assert_int_equal(utimensat(AT_FDCWD, at("data/snapshots/a/node.json"), NULL, 0), 0);
     file_put("data/snapshots/a/store/000001.sst", "other table");
     assert_int_equal(gone_on("a"), COLUMBA_OK);
     assert_string_equal(manifest_says("a", "files/0"), entry_of("000001.sst", "other table"));
+    assert_int_equal(truncate(at("data/snapshots/a/store/000001.sst"), 5000000000), 0);
+    json_t *report = snapshots_report(at("data"));
+    assert_int_equal(number_at(report, "0/made_ms"), snapshot_made_ms(at("data/snapshots/a")));
+    assert_in_range(number_at(report, "0/bytes"), 5000000001, 5000001000);
+    json_decref(report);
+    assert_int_equal(snapshot_made_ms(at("data/snapshots/b")), 0);
 }
 
 /* ---- which keys are needed ---- */

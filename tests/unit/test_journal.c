@@ -182,7 +182,7 @@ static void commits_without_a_date_make_no_journal(void **state)
 
 /* ---- its bytes, without a store ---- */
 
-static uint8_t long_bytes[3 * 4096 + 1];
+static uint8_t long_bytes[19 * 4096 + 1];
 static unsigned applied;
 
 static enum columba_error long_apply(struct engine *engine, const struct engine_commit *commit)
@@ -195,7 +195,7 @@ static enum columba_error long_apply(struct engine *engine, const struct engine_
 
 static void long_commits_come_back_as_they_were_until_one_fails(void **state)
 {
-    static const uint8_t head[] = {1, 2, 3, 4, 5, 6, 7, 8, 0, 0, 1, 0, 0, 0, 0, 9, 0, 0, 0x30, 1};
+    static const uint8_t head[] = {1, 2, 3, 4, 5, 6, 7, 8, 0, 0, 1, 0, 0, 0, 0, 9, 0, 1, 0x30, 1};
     static uint8_t written[4 * sizeof long_bytes];
     const struct engine_log_table log = {.apply = long_apply};
     struct engine engine = {.table = &(const struct engine_table){.log = &log}};

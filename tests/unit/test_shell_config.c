@@ -12,6 +12,7 @@
 #include <cmocka.h>
 
 #include "node/shell/config.h"
+#include "node/shell/option.h"
 #include "node/shell/units.h"
 
 #define SMALLEST "node_name: node1\ndata_directory: /tmp/d\n"
@@ -94,6 +95,8 @@ static void units_are_told_in_the_largest_that_loses_nothing(void **state)
     uint64_t value;
     assert_false(units_parse_bytes("18446744073709551616B", &value));
     assert_false(units_parse_bytes("16777216TiB", &value));
+    assert_false(units_parse_number("18446744073709551616", &value));
+    assert_false(units_parse_bytes("B", &value));
     assert_true(units_parse_bytes("18446744073709551615B", &value));
     assert_true(value == UINT64_MAX);
     assert_true(units_parse_duration("2h", &value));
@@ -159,6 +162,8 @@ static const struct mistake {
     const char *text;
 } mistakes[] = {
     {"data_directory: d\n", "c.yaml: node_name", "must be given"},
+    {SMALLEST FIRST_NODE "keyspace:\n  replication: {dc1: 1}\n  replication_factor: 1\n",
+     "c.yaml:7: keyspace.replication_factor: replication in line 6 says it already", ""},
     {"", "c.yaml: node_name", "must be given"},
     {SMALLEST "listne: 127.0.0.1\n", "c.yaml:3: listne: unknown key", "listen, "},
     {SMALLEST "limits:\n  conections_max: 3\n", "c.yaml:4: conections_max: unknown key in limits",
@@ -251,7 +256,8 @@ static const struct mistake {
     {SMALLEST "nodes: [{name: [a]}]\n", "c.yaml:3: name: must be text", "1 to 64 bytes"},
     {SMALLEST "nodes: [{name: \"a\\x1fb\"}]\n", "c.yaml:3: name", "control characters"},
     {SMALLEST "nodes: [{address: [a]}]\n", "c.yaml:3: address: must be an IP address", ""},
-    {SMALLEST "nodes: [{address: here}]\n", "c.yaml:3: address: must be an IP address", ""},
+    {SMALLEST "nodes: [{address: here}]\n", "c.yaml:3: address: must be an IP address",
+     "127.0.0.1:7411"},
     {SMALLEST FIRST_NODE "  - {address: 127.0.0.2}\n", "c.yaml:5: a node needs a name", ""},
     {SMALLEST FIRST_NODE "  - {name: b}\n", "c.yaml:5: a node needs a name", ""},
     {SMALLEST FIRST_NODE "  - {name: b, address: 127.0.0.2}\n  - {name: b, address: 127.0.0.3}\n",
@@ -570,6 +576,39 @@ static void what_is_printed_has_defaults_places_and_replicas(void **state)
     config_clear(&config);
 }
 
+static void every_option_is_printed_with_what_it_is_for_and_every_section_once(void **state)
+{
+    (void)state;
+    struct config config = parsed(SMALLEST);
+    char *text = printed(&config);
+    const char *rest = text;
+    for (unsigned i = 0; i < CONFIG_OPTION_COUNT; i++) {
+        rest = i == CONFIG_replication_factor ? rest : strstr(rest, options[i].text);
+        assert_non_null(rest);
+    }
+    assert_null(strstr(strstr(text, "\nlimits:\n") + 1, "\nlimits:\n"));
+    assert_non_null(strstr(
+        rest, "- {name: node3, address: \"10.0.0.3:7411\", datacenter: dc1, rack: rack3}\n"));
+    free(text);
+    config_clear(&config);
+    refused("node_name: a\n",
+            "c.yaml: data_directory: must be given: ", options[CONFIG_data_directory].text);
+    refused("a: *b\n", "", "");
+    assert_string_equal(problem.text, "c.yaml:1: not valid YAML: found undefined alias");
+}
+
+static void mistakes_far_down_and_the_last_of_many_nodes_are_found(void **state)
+{
+    (void)state;
+    refused(repeated("", "\n", 70000, "rack: a\nrack: b\n"), "c.yaml:70004: rack: given twice",
+            "first in line 70003");
+    struct config config = parsed(repeated("nodes:\n", "  - {name: n#, address: '127.0.0.1:#'}\n",
+                                           300, "  - {name: node1, address: '127.0.0.2:65535'}\n"));
+    assert_true(config.self == 300 && config.node_count == 301 &&
+                config.listen_address.port == 65535);
+    config_clear(&config);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -591,6 +630,8 @@ int main(void)
         cmocka_unit_test(the_example_with_its_nodes_keeps_three_replicas),
         cmocka_unit_test(units_of_a_thousand_and_of_1024_are_not_the_same),
         cmocka_unit_test(a_moment_is_read_with_its_zone_or_not_at_all),
+        cmocka_unit_test(every_option_is_printed_with_what_it_is_for_and_every_section_once),
+        cmocka_unit_test(mistakes_far_down_and_the_last_of_many_nodes_are_found),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -210,7 +210,7 @@ static void a_newer_format_is_left_alone(void **state)
     open_as("node_name: a\n" NODES, COLUMBA_OK, NULL);
     identity_write("{\"format\": 4}");
     open_as("node_name: a\n" NODES, ERR_NEWER_FORMAT, NULL);
-    assert_non_null(strstr(text, "written by a newer version"));
+    assert_non_null(strstr(text, "a newer version (format 4, this one knows 3)"));
 }
 
 static void a_damaged_identity_is_told(void **state)
@@ -279,7 +279,7 @@ static void an_older_format_is_left_alone(void **state)
     open_as(A, COLUMBA_OK, NULL);
     identity_write("{\"format\": 1}");
     open_as(A, ERR_OLDER_FORMAT, NULL);
-    assert_non_null(strstr(text, "written by an older version"));
+    assert_non_null(strstr(text, "an older version (format 1, this one reads 2 only)"));
 }
 
 /* A counter that cannot be right would give numbers out twice. */
@@ -428,7 +428,7 @@ static void an_older_store_is_noticed(void **state)
     assert_int_equal(mark.start_count, 2);
     mark.start_count = older.start_count;
     assert_int_equal(store_mark_set(store, &mark), COLUMBA_OK);
-    refused("its store is older than node.json");
+    refused("its store is older than node.json (of start 1, it was opened in start 2)");
 }
 
 /* The directory that is remembered is there. */
@@ -501,11 +501,13 @@ static void with_an_agreed_ring_it_is_kept_and_only_its_nodes_are_remembered(voi
 {
     (void)state;
     const struct id host = id_of_name(ID_HOST, slice_of_text("b"));
+    const struct id own = id_of_name(ID_HOST, slice_of_text("a"));
     const struct id gone = id_of_name(ID_HOST, slice_of_text("c"));
     struct directory directory;
     open_as(A, COLUMBA_OK, &directory);
     meet(&directory, &host, 1000, false);
     meet(&directory, &gone, 1000, false);
+    meet(&directory, &own, 1000, false);
     directory_close(&directory);
     open_as(A, COLUMBA_OK, &directory);
     assert_non_null(known_of(&directory, &gone));
@@ -516,7 +518,7 @@ static void with_an_agreed_ring_it_is_kept_and_only_its_nodes_are_remembered(voi
     open_as(A, ERR_NO_MEMORY, NULL);
     failing_key[0] = '\0';
     open_as(A, COLUMBA_OK, &directory);
-    assert_non_null(known_of(&directory, &host));
+    assert_true(known_of(&directory, &host) != NULL && known_of(&directory, &own) != NULL);
     assert_null(known_of(&directory, &gone));
     assert_int_equal(ring_record_read(directory.path, &ring, text), COLUMBA_OK);
     assert_int_equal(ring.settled, 4);
@@ -591,7 +593,7 @@ static void loss_is_accepted_by_a_directory_nobody_has_met(void **state)
     directory_close(&directory);
     accepts_loss = false;
     open_as(A, COLUMBA_OK, &directory);
-    assert_true(directory.is_admitted);
+    assert_true(directory.is_admitted && noted("is_admitted"));
     assert_true(directory.identity.accepts_loss); /* for nodes that were down meanwhile */
     directory_close(&directory);
 }
@@ -628,7 +630,9 @@ static void the_store_has_its_mark_for_good_before_node_json_says_so(void **stat
     json_t *record = record_load();
     json_object_set_new(record, "start_count", json_integer(16777214));
     record_save(record);
-    assert_int_equal(open_as(A, COLUMBA_OK, NULL), 16777215); /* the last one */
+    assert_int_equal(open_as(A, COLUMBA_OK, NULL), 16777215);
+    assert_true(noted("start_count") == 16777215 &&
+                noted("store_start") == 16777215); /* the last one */
 }
 
 static void one_that_keeps_nothing_is_another_one_at_each_start_and_says_so(void **state)

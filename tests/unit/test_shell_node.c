@@ -82,7 +82,7 @@ static void start_sweep(const char *calls, int fault)
         } else if (error == COLUMBA_OK) {
             fail_msg("%s failed (%u), and nobody was told", call, k);
         } else {
-            assert_like(text, fault == EIO ? "*node0*: *" : "?*");
+            failure_keep(error);
         }
         assert_int_equal(files_open(), open_before);
         assert_true(tree_remove(at("node0")));
@@ -99,6 +99,18 @@ static void a_start_that_fails_anywhere_says_why_and_leaves_nothing_open(void **
     start_sweep("open pwrite ftruncate rename get", EIO);
     start_sweep("mkdir", EROFS);
     start_sweep("pthread_create batch_create", ENOMEM);
+    assert_like(
+        failures,
+        "CONFIGURATION: audit_log /node0.audit: Input/output error\n"
+        "IO: data directory /node0: cannot open /node0/lock: Input/output error\n"
+        "IO: data directory /node0: cannot write /node0/lock: Input/output error\n"
+        "IO: data directory /node0: cannot write node.json: Input/output error\n"
+        "IO: /node0: cannot read from the store which message ids it holds: an input or output "
+        "operation failed. What is missing*\n"
+        "*" /* the folders above */
+        "IO: data directory /node0: cannot make /node0: Read-only file system\n"
+        "IO: data directory /node0: cannot make /node0/store: Read-only file system\n"
+        "NO_MEMORY: out of memory\n");
     for (unsigned k = 1; k <= 2; k++) { /* the audit log, and the lock */
         fault_set("open", k, FAULT_DESCRIPTOR_0);
         start(0);
@@ -143,9 +155,18 @@ static void a_port_that_cannot_be_had_is_named(void **state)
     const int other = shell_socket_bound(INADDR_LOOPBACK, cluster.nodes[0].port);
     assert_int_equal(listen(other, 1), 0);
     assert_int_equal(created(0, plainly), ERR_IN_USE);
-    assert_like(text, printed("cannot listen on 127.0.0.1:%u: *: is another node running there?",
-                              cluster.nodes[0].port));
+    assert_like(text,
+                printed("cannot listen on 127.0.0.1:%u: * in use: is another node running there?",
+                        cluster.nodes[0].port));
     close(other);
+    union address_socket own;
+    const int udp = socket(AF_INET, SOCK_DGRAM, 0);
+    address_to_socket(&config_of(0)->listen_address, &own);
+    assert_int_equal(bind(udp, &own.any, sizeof own.ipv4), 0);
+    assert_int_equal(created(0, plainly), ERR_IN_USE);
+    assert_string_equal(text, printed("cannot listen on 127.0.0.1:%u (UDP): address already in use",
+                                      cluster.nodes[0].port));
+    close(udp);
     assert_true(address_parse("[fe80::1]:7411", &config_of(0)->listen_address)); /* on no link */
     assert_int_equal(created(0, plainly), ERR_IO);
     assert_like(text, "cannot listen on ?fe80::1?:7411: *[a-z]");
@@ -160,6 +181,7 @@ static void open_files_that_are_too_few_are_told_with_what_would_do(void **state
     *of_engine = limit;
     assert_int_equal(created(0, plainly), ERR_CONFIGURATION);
     assert_like(text, "the limit of open files is *, and * are needed before the first client *");
+    assert_like(text, "* for 100 connections *");
     const uint64_t others = strtoull(strstr(text, ", and ") + 6, NULL, 10) - limit;
     /* To and from the one node, of administrators, and of who has not greeted yet. */
     assert_int_equal(others, OPEN_FILES_OTHER + 1 + INTAKE_CONNECTIONS_OF_NODE +
@@ -430,10 +452,10 @@ static void damage_is_told_at_once_and_then_once_a_minute(void **state)
     assert_int_equal(logged("all before it (3 files)*"), 1);
     assert_int_equal(logged("all before it (1 files)*"), 1);
     assert_int_equal(number_at(command("info"), "shell/damage"), 5); /* nobody else has its data */
-    fault_free_bytes = 7 * MIB;
+    fault_free_bytes = 7000LL * MIB;
     held.is_full = true;
     held_leap(DISK_LOOK_MS);
-    assert_int_equal(logged("disk_full: the disk of */node0 has 7 MiB left*"), 1);
+    assert_int_equal(logged("disk_full: the disk of */node0 has 7000 MiB left*"), 1);
 }
 
 static void only_a_commit_that_fails_for_damage_is_mended_and_only_beside_others(void **state)
@@ -560,8 +582,43 @@ static void what_a_start_needs_is_made_anew_if_it_has_rotted(void **state)
     assert_like(text, "*its store has been emptied*");
 }
 
+static void a_long_configuration_is_read_whole_or_says_that_memory_was_lacking(void **state)
+{
+    (void)state;
+    static char yaml[64 * KIB];
+    struct config_problem problem;
+    struct config config;
+    int used = sprintf(yaml, "node_name: %064d\ndata_directory: d\nnodes:\n", 1);
+    for (int i = 1; i <= 200; i++) {
+        used +=
+            sprintf(yaml + used, "- {name: %064d, rack: %064d, address: 127.0.0.%d}\n", i, i, i);
+    }
+    for (unsigned i = 0; i < 2; i++) {
+        used +=
+            sprintf(yaml + used, "%s: %04096d\n", i == 0 ? "push_command" : "data_key_command", 1);
+    }
+    for (unsigned k = 1; fault_is_due(MEMORY_CALLS, k, ENOMEM); k++) {
+        const enum columba_error error = config_parse(&config, "c", slice_of_text(yaml), &problem);
+        assert_int_equal(error, fault_end() == NULL ? COLUMBA_OK : ERR_NO_MEMORY);
+    }
+    config_clear(&config);
+}
+
+static void a_node_is_refused_once_however_many_refuse_it(void **state)
+{
+    (void)state;
+    configure(2, ENGINE_MEMORY, "");
+    struct node *node = start(0);
+    admission_refused(node, !node->self);
+    admission_refused(node, node->self);
+    assert_true(logged("ERROR wiped: node1 *") == 1 && node->wiped_says == !node->self);
+    drain_stop(node); /* it has ended already */
+    UNTIL(has_ended(0));
+}
+
 int test_shell_node_audit(void);
 int test_shell_node_connections(void);
+int test_shell_node_crowd(void);
 int test_shell_node_passports(void);
 int test_shell_node_peers(void);
 int test_shell_node_disk(void);
@@ -593,10 +650,13 @@ int main(void)
         TEST(a_damaged_node_stops_in_its_turn_when_there_is_room_and_the_others_are_up),
         TEST(a_store_is_written_anew_with_all_that_can_be_read),
         TEST(what_a_start_needs_is_made_anew_if_it_has_rotted),
+        TEST(a_long_configuration_is_read_whole_or_says_that_memory_was_lacking),
+        TEST(a_node_is_refused_once_however_many_refuse_it),
     };
     setenv("no_proxy", "*", 1);
     const int failed = cmocka_run_group_tests(tests, NULL, NULL) + test_shell_node_disk();
     return failed + test_shell_node_audit() + test_shell_node_connections() +
            test_shell_node_pushes() + test_shell_node_streams() + test_shell_node_tasks() +
-           test_shell_node_passports() + test_shell_node_peers() + test_shell_node_turns();
+           test_shell_node_passports() + test_shell_node_peers() + test_shell_node_turns() +
+           test_shell_node_crowd();
 }

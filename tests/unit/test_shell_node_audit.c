@@ -90,6 +90,7 @@ static void commands_and_refusals_say_from_where_and_what(void **state)
     assert_string_equal(
         last_line(),
         printed("{act:hints,arguments:(pause),from:127.0.0.1:%u,who:null}", ntohs(own.sin_port)));
+    assert_like(file_text("audit"), "*,\"previous\":null}\n");
     shell_client_command(&client, "snapshot create ../x");
     assert_like(last_line(),
                 "{act:snapshot,error:INVALID,from:*,text:a name has up to *,who:null}");
@@ -273,6 +274,57 @@ static void a_log_that_cannot_be_written_does_not_fill_the_other_one(void **stat
     assert_int_equal(logged("ERROR audit: /dev/full cannot be written: *"), LOG_LIMIT_LINES);
 }
 
+static void refusals_and_failures_to_write_do_not_use_up_each_others_lines(void **state)
+{
+    (void)state;
+    node_begin("");
+    held.is_still = true;
+    for (unsigned i = 0; i < LOG_LIMIT_LINES; i++) {
+        refusal_cause();
+    }
+    fault_set("write", 1, EIO);
+    command("hints pause");
+    assert_int_equal(logged("/audit cannot be written: Input/output error; *"), 1);
+}
+
+static void *allocate_none(size_t size)
+{
+    (void)size;
+    return NULL;
+}
+
+static void a_line_for_which_there_is_no_memory_is_told_as_lost_and_breaks_no_chain(void **state)
+{
+    (void)state;
+    json_malloc_t allocate;
+    json_free_t release;
+    node_begin("");
+    command("hints pause");
+    json_get_alloc_funcs(&allocate, &release);
+    json_set_alloc_funcs(allocate_none, release);
+    refusal_cause();
+    const enum columba_error error = directory_ring_set(
+        &node->directory, &(struct ring_record){.document = slice_of_text("a")}, text);
+    json_set_alloc_funcs(allocate, release);
+    assert_int_equal(error, ERR_NO_MEMORY);
+    assert_int_equal(logged("/audit cannot be written: Cannot allocate memory; *"), 1);
+    command("hints resume");
+    assert_like(chain_checked(file_text("audit")), "yes 2 lines*");
+}
+
+static void an_act_of_many_members_names_them_all_and_its_whole_version(void **state)
+{
+    (void)state;
+    static struct id users[300] = {[299] = {{0xe0, [15] = 1}}};
+    node_begin("audit_members: true");
+    audit_act(node, &(struct act_note){.version = UINT64_C(0xfedcba9876543210),
+                                       .record = {.kind = ACT_REMOVE,
+                                                  .users = (const uint8_t *)users,
+                                                  .user_count = 300}});
+    assert_like(last_line(),
+                "*,null,e0000000-0000-0000-0000-000000000001),version:fedcba9876543210}");
+}
+
 int test_shell_node_audit(void);
 int test_shell_node_audit(void)
 {
@@ -285,6 +337,9 @@ int test_shell_node_audit(void)
         TEST(a_log_behind_a_link_is_one_like_any_other),
         TEST(the_chain_goes_on_over_starts_rotations_and_a_full_disk),
         TEST(a_log_that_cannot_be_written_does_not_fill_the_other_one),
+        TEST(refusals_and_failures_to_write_do_not_use_up_each_others_lines),
+        TEST(a_line_for_which_there_is_no_memory_is_told_as_lost_and_breaks_no_chain),
+        TEST(an_act_of_many_members_names_them_all_and_its_whole_version),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -82,6 +82,7 @@ static void a_connection_has_its_options_and_from_its_coming_its_time_to_greet(v
     UNTIL(node->counters.connections_accepted == 2);
     assert_int_equal(newest_connection()->stream.deadline_ms, uv_hrtime() / 1000000 + 10000);
     assert_int_equal(node->intake.greetings, 1);
+    assert_int_equal(newest_connection()->stream.side, INTAKE_CLIENTS);
     held_pass(10000 + 2 * NODE_SWEEP_MAX_MS);
     assert_int_equal(node->counters.handshakes_timed_out, 1); /* not he who has greeted */
     shell_client_close(&silent);
@@ -176,7 +177,10 @@ static void what_is_no_request_is_counted_by_its_kind(void **state)
         node->counters.frames_malformed = *cases[i].counter = 0;
         shell_frame_header(frame, cases[i].type, cases[i].payload);
         shell_client_write(&client, frame, FRAME_HEADER_BYTES + cases[i].payload.size);
-        assert_int_equal(answer_take().status.error, cases[i].error);
+        struct message answer;
+        uint64_t id;
+        assert_true(shell_client_receive(&client, &answer, &id) && id == 7);
+        assert_int_equal(answer.status.error, cases[i].error);
         assert_int_equal(*cases[i].counter, 1);
         assert_int_equal(node->counters.frames_malformed, cases[i].error == ERR_MALFORMED);
         assert_int_equal(newest_connection()->stream.state == STREAM_OPEN, i == 0);
@@ -266,12 +270,18 @@ static void an_answer_that_cannot_leave_becomes_one_that_says_why(void **state)
     answer_make(100);
     assert_int_equal(node->counters.output_overruns, 1);
     assert_false(shell_client_receive(&client, &(struct message){0}, NULL));
+    limits->asker_unsent_max_bytes = MIB;
+    client_leave();
+    assert_int_equal(number_at(command("info"), "shell/output_overruns"), 1);
 }
 
 static void one_who_is_slow_to_take_is_read_from_again_when_he_has(void **state)
 {
     (void)state;
     node_begin("limits: {connection_output: 64KiB}");
+    held.stops_commits = held.is_still = true;
+    message_give("its answer is not waited for");
+    UNTIL(node->requests.count == 1);
     for (unsigned i = 0; i < 8; i++) {
         answer_make(MIB - KIB);
     }
@@ -537,6 +547,7 @@ static void what_waits_for_the_disk_is_counted_until_it_is_there(void **state)
     answer_take();
     answer_take();
     quiet_wait();
+    assert_int_equal(node->counters.commit_rows, held.rows);
     assert_int_equal(number_at(command("info"), "shell/batch_bytes"), 0);
     assert_in_range(number_at(report, "latencies/commit/max_us"), DISK_LOOK_MS * 900, 30000000);
     assert_true(number_at(report, "shell/turns") > 0);

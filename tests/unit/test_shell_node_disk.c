@@ -117,6 +117,7 @@ static void a_drain_waits_for_a_commit_that_no_request_waits_for(void **state)
     (void)state;
     configure(1, ENGINE_MEMORY, "");
     struct node *node = start(0);
+    connected();
     threads_wait();
     held.stops_commits = true;
     turn_begin(node);
@@ -125,6 +126,7 @@ static void a_drain_waits_for_a_commit_that_no_request_waits_for(void **state)
     node_stop(node);
     held_pass(10 * DRAIN_POLL_MS);
     assert_true(node->mode == NODE_DRAINING && !node->drain.is_flushing);
+    assert_int_equal(shell_client_command(&client, "drain").status.error, ERR_INVALID);
 }
 
 /* ---- mending ---- */
@@ -158,6 +160,7 @@ static void what_a_check_has_found_is_mended_in_the_nodes_turn_and_not_beside_a_
     command("verify");
     UNTIL(node->verified != NULL);
     held_pass(NODE_SWEEP_MAX_MS); /* it has found nothing: no time counts yet */
+    assert_int_equal(node->mending.found_ms, 0);
     node->verified->result.damaged = 1;
     assert_false(stops_now(node));
     held_pass(turn_ms - 1);
@@ -243,6 +246,7 @@ static void mending_waits_for_room_for_a_second_store_and_its_logs_beside_the_re
     config_of(0)->disk_reserve_bytes = 32 * MIB;
     held.slept = room_make_by_steps;
     const long long much = 4 * CONFIG_GIB + 10 * MIB;
+    config_of(0)->block_cache_bytes = 8 * CONFIG_GIB;      /* it takes no room */
     for (long long more = 0; more <= much; more += much) { /* less than a memtable, and more */
         file_put("node0/store/more", "");
         assert_int_equal(truncate(at("node0/store/more"), more), 0);
@@ -367,9 +371,16 @@ static void a_new_store_that_could_not_be_finished_takes_no_place(void **state)
         text[0] = '\0';
         const enum columba_error error = mending_run(&bare, text);
         assert_int_equal(error == COLUMBA_OK, fault_end() == NULL);
+        failure_keep(error);
     }
     assert_int_equal(logged("mended: * new store, [1-9]* damaged places *"), 1);
     bare_close();
+    assert_like(
+        failures,
+        "NO_MEMORY: /node0/store is damaged, and writing it anew failed: out of memory. Make "
+        "room*\n"
+        "IO: /node0/store is damaged, and writing it anew failed: an input or output operation "
+        "failed. Make room*\n");
 }
 
 static void a_store_whose_rows_nobody_else_has_is_left_as_it_is(void **state)
@@ -399,6 +410,21 @@ static void a_drain_without_memory_for_its_flush_ends_all_the_same(void **state)
     assert_int_equal(logged("drained: *"), 1);
 }
 
+static void a_store_is_written_anew_at_the_longest_path_and_never_into_what_was_left(void **state)
+{
+    (void)state;
+    place_deepen();
+    bare_open(NULL);
+    file_put("node0/mended/left", "");
+    fault_set("remove", 1, EIO);
+    assert_int_equal(mending_run(&bare, text), ERR_IO);
+    file_put("node0/mended/left", "");
+    assert_int_equal(mending_run(&bare, text), COLUMBA_OK);
+    assert_string_equal(names_in("node0"), "lock node.json store ");
+    assert_false(is_there("node0/store/left"));
+    bare_close();
+}
+
 int test_shell_node_disk(void);
 int test_shell_node_disk(void)
 {
@@ -417,6 +443,7 @@ int test_shell_node_disk(void)
         TEST(a_new_store_that_could_not_be_finished_takes_no_place),
         TEST(a_store_whose_rows_nobody_else_has_is_left_as_it_is),
         TEST(a_drain_without_memory_for_its_flush_ends_all_the_same),
+        TEST(a_store_is_written_anew_at_the_longest_path_and_never_into_what_was_left),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -445,6 +445,8 @@ static void strangers_do_not_crowd_the_refusals_of_users_out_of_the_audit_log(vo
                     printed("*\"who\":\"%s\",*\"act\":\"INBOX_READ\",\"error\":\"FORBIDDEN\"*",
                             is_token ? "token" : "user"));
         assert_int_equal(node->counters.requests_forbidden, is_token + 1);
+        assert_non_null(
+            strstr(file_text("audit"), is_token ? "a token gives" : error_text(ERR_FORBIDDEN)));
         assert_int_equal(ping_error(&client), COLUMBA_OK);
         assert_int_equal(node->requests.count + node->latencies.of[LATENCY_READ].count,
                          1); /* the user's */
@@ -576,6 +578,64 @@ static void a_call_for_whose_half_record_there_is_no_room_ends_and_is_made_again
     assert_int_equal(node->counters.input_refused, 1);
 }
 
+static void assert_is_told(struct message answer, const char *why)
+{
+    assert_int_equal(answer.status.error, ERR_UNTRUSTED);
+    assert_string_equal(printed("%.*s", (int)answer.status.text.size, answer.status.text.data),
+                        why);
+}
+
+static void a_certificate_that_has_ended_is_said_to_have_whoever_shows_it_and_when(void **state)
+{
+    (void)state;
+    const char *why = certificate_flaw_text(CERTIFICATE_EXPIRED);
+    const struct message hello = shell_hello(ROLE_CLIENT, 0);
+    node_begin("");
+    const struct identity ada =
+        trust_somebody(&signer, CERTIFICATE_USER, "ada", wall_clock_ms() + 1);
+    const struct identity own =
+        trust_somebody(&signer, CERTIFICATE_NODE, "node0", wall_clock_ms() + 1);
+    come_as(&client, &ada, ROLE_CLIENT);
+    identity_put(&own);
+    held_leap(NODE_SWEEP_MAX_MS);
+    assert_int_equal(logged(printed("/identity: %s; the node goes on with the one it had", why)),
+                     1);
+    assert_is_told(shell_client_ask(&client, &hello), why);
+    client_leave();
+    UNTIL(list_is_empty(&node->connections.all));
+    come_as(&client, &ada, 0);
+    assert_is_told(shell_client_ask(&client, &hello), why);
+    assert_int_equal(node->intake.sides[INTAKE_CLIENTS].connections, 0);
+}
+
+static void a_list_that_is_too_long_is_told_once_and_one_that_cannot_be_read_each_time(void **state)
+{
+    (void)state;
+    node_begin("");
+    assert_int_equal(truncate(at("revoked"), PASSPORT_REVOKED_BYTES + 1), 0);
+    assert_false(passport_look(node) || passport_look(node));
+    assert_int_equal(logged("ERROR revoked: *"), 1);
+    assert_true(unlink(at("revoked")) == 0 && mkdir(at("revoked"), 0700) == 0);
+    assert_false(passport_look(node) || passport_look(node));
+    assert_int_equal(logged("ERROR revoked: *"), 3);
+}
+
+static void clients_are_welcomed_early_while_there_is_a_place_for_them(void **state)
+{
+    (void)state;
+    const struct message hello = shell_hello(ROLE_CLIENT, 0);
+    node_begin("");
+    come(&client, CERTIFICATE_USER, "ada", 0);
+    struct connection *connection =
+        container_of(node->connections.all.next, struct connection, link);
+    UNTIL(connection->stream.channel->is_open);
+    for (uint32_t places = 0; places < 3; places++) {
+        node->intake.limits.sides[INTAKE_CLIENTS].connections = places;
+        node->connections.foretold(connection, 1, &hello.hello);
+        assert_int_equal(node->counters.welcomes_early, places);
+    }
+}
+
 int test_shell_node_passports(void);
 int test_shell_node_passports(void)
 {
@@ -602,6 +662,9 @@ int test_shell_node_passports(void)
         TEST(no_key_of_a_node_stays_in_memory_that_is_freed),
         TEST(a_call_that_is_answered_with_another_nodes_certificate_ends_at_once),
         TEST(a_call_for_whose_half_record_there_is_no_room_ends_and_is_made_again),
+        TEST(a_certificate_that_has_ended_is_said_to_have_whoever_shows_it_and_when),
+        TEST(a_list_that_is_too_long_is_told_once_and_one_that_cannot_be_read_each_time),
+        TEST(clients_are_welcomed_early_while_there_is_a_place_for_them),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

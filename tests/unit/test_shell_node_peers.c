@@ -17,8 +17,10 @@ static void event_hear(const struct event *event)
                (event->answer.request_id == OWN_ID || event->answer.request_id == 0)) {
         const struct message_status *status = &event->answer.message->status;
         assert_int_equal(event->answer.node, peer->index);
-        strcat(told, printed("at %u %s: %.*s. ", (unsigned)event->clock, error_name(status->error),
-                             (int)status->text.size, (const char *)status->text.data));
+        assert_int_equal(event->answer.message->type, MESSAGE_STATUS);
+        strcat(told, printed("at %llu %s: %.*s. ", (unsigned long long)event->clock,
+                             error_name(status->error), (int)status->text.size,
+                             (const char *)status->text.data));
     }
 }
 
@@ -206,6 +208,7 @@ static void a_call_that_nothing_answers_is_given_up_and_made_again(void **state)
     assert_int_equal(listen(listening, 0), 0); /* one fills its queue: others hear nothing */
     shell_client_open_plainly(&first, cluster.nodes[1].port);
     peer_greeted(node, peer->index);
+    assert_int_equal(peer->stream.deadline_ms, node_now_ms(node) + 2000);
     held_leap(1999);
     assert_int_equal(peer->state, PEER_CONNECTING);
     held_leap(NODE_SWEEP_MAX_MS);
@@ -288,10 +291,10 @@ static void a_request_is_answered_by_its_node_or_at_once_in_its_place(void **sta
     message = (struct message){.type = MESSAGE_STATUS,
                                .status = {.error = ERR_IO, .text = slice_of_text("so")}};
     assert_int_equal(codec_prepare(&message, &encoding), COLUMBA_OK);
-    codec_encode(&encoding, id, 99, client.bytes);
+    codec_encode(&encoding, id, 5000000099, client.bytes);
     shell_client_write(&client, client.bytes, FRAME_HEADER_BYTES + encoding.payload_bytes);
     UNTIL(told[0] != '\0');
-    assert_string_equal(told, "at 99 IO: so. ");
+    assert_string_equal(told, "at 5000000099 IO: so. ");
 
     node->intake.limits.sides[INTAKE_NODES].asker_unsent_max_bytes = 0;
     assert_int_equal(peer_send(node, peer->index, 0, &message), COLUMBA_OK);

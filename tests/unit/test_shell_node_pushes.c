@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <poll.h>
 
+#include "base/bytes.h"
 #include "tests/unit/held_world.h"
 
 /* The letter of messages that come and go beside those that are looked at. */
@@ -376,7 +377,7 @@ static void a_runner_that_has_gone_is_told(void **state)
     held_leap(1000);
     UNTIL(node->counters.pushes_failed == 2);
     assert_true(files_open() <= open_before);
-    assert_like(node->pusher.call.problem, "it cannot be started: *");
+    assert_like(node->pusher.call.problem, "it cannot be started: Broken pipe");
 }
 
 static void a_program_does_not_keep_the_node_from_ending(void **state)
@@ -454,6 +455,48 @@ static void a_program_that_has_ended_is_not_waited_for_by_what_keeps_its_input_o
     UNTIL(strcmp(ends, "a+") == 0);
 }
 
+static unsigned undone;
+
+static void undone_count(const struct event *event)
+{
+    undone += event->type == EVENT_PUSHED && !event->pushed.is_done;
+}
+
+static void as_many_messages_as_can_be_remembered_as_cut_are_and_then_the_newest(void **state)
+{
+    (void)state;
+    service_begin();
+    held.stepped = undone_count;
+    for (unsigned more = 0; more <= 2; more += 2) {
+        const char *const tokens[] = {"first", "second", ""};
+        undone = 0;
+        for (unsigned line = more / 2; line < 3; line++) {
+            for (unsigned i = line == 2 ? more : 0; i < PUSHER_CUT_MAX + more; i++) {
+                struct push_target target = target_of('a', tokens[line]);
+                bytes_put_u32_be(target.message.bytes + 12, line == 0 ? PUSHER_CUT_MAX - 1 - i : i);
+                id_keyspace_set(&target.conversation, 9); /* no line is made for it */
+                pusher_add(node, &target);
+            }
+        }
+        UNTIL(list_is_empty(&node->pusher.lines));
+        assert_int_equal(undone, PUSHER_CUT_MAX);
+    }
+}
+
+static void after_half_an_hour_of_failures_the_wait_is_still_a_minute(void **state)
+{
+    (void)state;
+    service_begin();
+    held.is_still = true;
+    node->pusher.failures = 29;
+    lines_add('a', 1);
+    assert_hands_after(PUSHER_GATHER_MS);
+    assert_int_equal(serve(500), 1);
+    UNTIL(!is_handing());
+    assert_hands_after(PUSHER_WAIT_MAX_MS);
+    assert_int_equal(serve(200), 1);
+}
+
 #define PUSH_TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int test_shell_node_pushes(void);
@@ -475,6 +518,8 @@ int test_shell_node_pushes(void)
         PUSH_TEST(a_message_for_whose_line_there_is_no_memory_is_not_done),
         PUSH_TEST(a_line_that_comes_meanwhile_does_not_shorten_the_wait_and_goes_with_the_others),
         PUSH_TEST(a_program_that_has_ended_is_not_waited_for_by_what_keeps_its_input_open),
+        PUSH_TEST(as_many_messages_as_can_be_remembered_as_cut_are_and_then_the_newest),
+        PUSH_TEST(after_half_an_hour_of_failures_the_wait_is_still_a_minute),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -572,13 +572,17 @@ static void sealed_frames_wait_for_the_handshake_and_arrive_wherever_they_are_cu
         assert_int_equal(counters.bytes_queued + counters.input_bytes, 0);
     }
     send_from(&ends[1], 100);
-    give(0, take_from(&ends[1]) - 1);
-    assert_is_told_after(FRAME_MS, "TIMEOUT ");
+    take_from(&ends[1]);
+    give(0, 10);
+    sweep_after(100);
+    give(10, 20);
+    assert_is_told_after(FRAME_MS - 100, "TIMEOUT ");
     send_from(&ends[1], LARGE_BYTES);
     fault_set("malloc realloc", 1, ENOMEM);
     stream_flush(&ends[1].stream);
     assert_non_null(fault_end());
     assert_like(ends[1].told, "*ENOMEM ");
+    assert_int_equal(take_from(&ends[1]), 0); /* least of all in the plain */
 }
 
 static void no_two_handshakes_begin_alike_and_only_a_plain_caller_is_advised(void **state)
@@ -697,6 +701,10 @@ static void without_memory_for_a_part_of_a_frame_it_is_refused(void **state)
     give(0, frame_put(0, 40) - 1);
     assert_string_equal(end->told, "OVERLOADED ");
     assert_true(counters.input_refused == 1 && counters.input_bytes == 0);
+    reopen();
+    fault_set("malloc", 1, ENOMEM);
+    assert_int_equal(stream_send(stream, &(struct message){.type = MESSAGE_PING}, 1),
+                     ERR_NO_MEMORY);
 }
 
 static void no_key_of_a_stream_stays_in_memory_that_is_freed(void **state)
@@ -710,6 +718,28 @@ static void no_key_of_a_stream_stays_in_memory_that_is_freed(void **state)
     ends_close();
     stream_shared_clear(&shared);
     assert_int_equal(leftovers_secrets_found(), 0);
+}
+
+static void a_second_call_is_by_known_keys_and_nothing_of_a_read_that_fails_is_heard(void **state)
+{
+    (void)state;
+    static const char *const told[] = {"UNTRUSTED ", "UNTRUSTED ", "ENOBUFS closed "};
+    const struct id host = id_of_name(ID_HOST, slice_of_text("node0"));
+    sealed_open();
+    for (unsigned harm = 0; harm < LENGTH_OF(told); harm++) {
+        carry(KIB);
+        assert_int_equal(counters.channels_by_known_keys, 2 * harm);
+        send_from(&ends[1], 100);
+        const size_t size = take_from(&ends[1]);
+        memcpy(wire + size, wire, size); /* said twice, too long, or without room */
+        memset(wire + size, 0xff, harm == 1 ? size : 0);
+        shared.options.input_max_bytes = 0;
+        give(0, 2 * size - (harm == 2));
+        assert_string_equal(end->told, told[harm]);
+        assert_true(harm == 2 || stream->channel != NULL);
+        reopen();
+        end_open(&ends[1], &host);
+    }
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, finish)
@@ -739,6 +769,7 @@ int test_shell_node_streams(void)
         TEST(one_that_is_ending_is_neither_read_from_again_nor_given_more_time),
         TEST(without_memory_for_a_part_of_a_frame_it_is_refused),
         TEST(no_key_of_a_stream_stays_in_memory_that_is_freed),
+        TEST(a_second_call_is_by_known_keys_and_nothing_of_a_read_that_fails_is_heard),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -9,6 +9,7 @@
 #include "node/shell/check_data.h"
 #include "node/shell/copying.h"
 #include "node/shell/key_source.h"
+#include "node/shell/ring_history.h"
 #include "node/shell/storage.h"
 #include "node/shell/task_report.h"
 #include "node/shell/verify.h"
@@ -76,6 +77,7 @@ static void a_snapshots_task_says_what_came_of_it(void **state)
                 "failed: cannot *");
     assert_like(outcome_of(printed("backup snapshot %s one", at("backups"))), "done: one: *");
     assert_like(shown_at(command("datakeys"), "keys"), "{plain:{backups:(one),*snapshots:(one),*");
+    assert_like(shown_at(command("snapshot list"), ""), "{snapshots:({bytes:*,name:one})}");
     assert_string_equal(outcome_of("snapshot delete one"), "done: null");
     assert_string_equal(shown_at(report, "kind"), "snapshot");
     assert_string_equal(outcome_of("snapshot delete one"),
@@ -127,9 +129,14 @@ static void a_backup_goes_on_after_the_nodes_end_but_not_after_an_abort(void **s
     task_give_and_stop(backup("a"));
     stop(0);
     assert_false(is_there("backups/node0/a.json"));
+    assert_true(is_there("node0/" DIRECTORY_BACKUP));
+    json_t *note = json_load_file(at("node0/backup.task"), 0, NULL);
+    const uint64_t taken_ms = number_at(note, "state/draft/taken_ms");
+    json_decref(note);
     start(0);
     assert_like(task_end_wait(), "done: a: *");
-    assert_true(is_there("backups/node0/a.json"));
+    assert_like(file_text("backups/node0/a.json"),
+                printed("*\"taken_ms\": %" PRIu64 ",*", taken_ms));
     assert_int_equal(logged("backup_failed*"), 0);
 
     task_give_and_stop(backup("b"));
@@ -218,6 +225,7 @@ static void a_check_of_the_store_goes_on_after_the_nodes_end(void **state)
     const uint64_t before_ms = wall_clock_ms();
     task_give_and_stop("verify");
     assert_string_equal(shown_at(command("verify"), "task"), task);
+    assert_ptr_equal(held.nodes[0]->jobs.next, held.nodes[0]->jobs.previous);
     stop(0);
     start(0);
     assert_like(task_end_wait(), "done: [1-9]* rows, 0 damaged places");
@@ -258,16 +266,16 @@ static void a_check_goes_on_from_its_note_if_that_can_be_right(void **state)
         assert_int_equal(number_at(note, "state/permille"), 500); /* all rows are read */
         assert_in_range(number_at(note, "state/rows"), 1, number_at(note, "state/bytes") / 20);
         json_object_set_new(note, "state",
-                            json_pack("{s:i, s:i, s:i}", "permille", permilles[i], "rows", 7000000,
-                                      "bytes", 9000000));
+                            json_pack("{s:i, s:I, s:I}", "permille", permilles[i], "rows",
+                                      7000000000LL, "bytes", 9000000000LL));
         start_by(note);
         assert_like(task_end_wait(), "done: *");
         assert_like(shown_at(report, ""), "*done:1000,*kind:verify,*total:1000*");
         assert_int_equal(
             task_find(core_tasks(held.nodes[0]->core), task_id_read(slice_of_text(task)))->passed,
             i == 0 ? 500 : 0);
-        assert_int_equal(number_at(command("verify result"), "rows") / 1000000, i == 0 ? 7 : 0);
-        assert_int_equal(number_at(report, "bytes") / 1000000, i == 0 ? 9 : 0);
+        assert_int_equal(number_at(command("verify result"), "rows") / 1000000, i == 0 ? 7000 : 0);
+        assert_int_equal(number_at(report, "bytes") / 1000000, i == 0 ? 9000 : 0);
         assert_in_range(held.job_pause_ms, 1, 1000000); /* a millisecond for each byte of now */
     }
     json_t *note = check_interrupted();
@@ -461,7 +469,7 @@ static void a_check_of_backups_that_is_aborted_calls_none_of_them_whole(void **s
     command(printed("tasks abort %s", task));
     held_leap(NODE_SWEEP_MAX_MS);
     held.stops_jobs = false;
-    assert_like(task_end_wait(), "aborted: *");
+    assert_string_equal(task_end_wait(), printed("aborted: %s", error_text(ERR_CANCELLED)));
     assert_int_equal(shell_client_command(connected(), "backup result").type, MESSAGE_STATUS);
 }
 
@@ -539,7 +547,9 @@ static void a_check_of_the_store_that_is_aborted_has_no_result(void **state)
     command(printed("tasks abort %s", task));
     held_leap(NODE_SWEEP_MAX_MS);
     held.stops_jobs = false;
-    assert_like(task_end_wait(), "aborted: * could not be read to its end: *");
+    assert_like(task_end_wait(),
+                printed("aborted: */node0/verified could not be read to its end: %s",
+                        error_text(ERR_CANCELLED)));
     assert_int_equal(shell_client_command(connected(), "verify result").type, MESSAGE_STATUS);
     assert_string_equal(names_in("node0"), "lock node.json store ");
 }
@@ -586,6 +596,57 @@ static void a_check_of_backups_that_cannot_keep_what_is_wrong_fails(void **state
     assert_int_equal(shell_client_command(&client, "backup result").status.error, ERR_NOT_FOUND);
 }
 
+static bool check_goes_on(void *context, uint32_t permille, const struct check_result *so_far)
+{
+    (void)context;
+    (void)so_far;
+    return permille <= 1000;
+}
+
+static void every_task_works_at_the_longest_paths_and_with_the_longest_name(void **state)
+{
+    (void)state;
+    const char *name = strdupa(printed("%064d", 7));
+    unsigned long files, bytes;
+    place_deepen();
+    node_begin(printed("audit_log: %s", at("audit")));
+    assert_string_equal(outcome_of(printed("snapshot create %s", name)), printed("done: %s", name));
+    assert_string_equal(names_in(printed("node0/snapshots/%s", name)), "node.json store ");
+    folder_put("backups");
+    assert_int_equal(
+        sscanf(outcome_of("backup make b first 0"), "done: first: %lu files, %lu", &files, &bytes),
+        2);
+    assert_like(shown_at(report, "text"),
+                printed("*; %lu of them, %lu bytes, were new", files, bytes));
+    task_give_and_stop(printed("backup make b %s 65537", name));
+    stop(0);
+    assert_like(file_text("node0/backup.task"), "*\"keep\": 65537,*");
+    start(0);
+    assert_like(task_end_wait(), "done: * were new"); /* no journal is missed where none is kept */
+    assert_null(strstr(file_text(printed("backups/b/node0/%s.json", name)), "JOURNAL"));
+    assert_like(outcome_of("backup verify b"), "done: *");
+    assert_like(shown_at(command("backup result"), ""),
+                printed("*label:first,*label:%s,*,problems:()}", name));
+    assert_like(shown_at(command("datakeys"), "keys/plain"),
+                printed("{backups:(first,%s),*snapshots:(%s),*", name, name));
+    const char *said = strdupa(outcome_of("verify"));
+    assert_string_equal(said, printed("done: %" PRIu64 " rows, 0 damaged places",
+                                      number_at(command("verify result"), "rows")));
+    assert_string_equal(outcome_of(printed("snapshot delete %s", name)), "done: null");
+    assert_true(ring_history_add(at("node0"), 2, 3, "so"));
+    assert_int_equal(checked("node0", -1), ERR_IN_USE);
+    stop(0);
+    assert_string_equal(names_in("node0"), "lock node.json " RING_HISTORY_FILE " snapshots store ");
+    struct check_result result;
+    assert_int_equal(storage_check(at("node0/store"), NULL,
+                                   &(struct check_watch){.progress = check_goes_on}, &result, text),
+                     COLUMBA_OK);
+    assert_int_equal(checked("node0", -1), COLUMBA_OK);
+    assert_string_equal(file_text("out"),
+                        printed("%" PRIu64 " rows, %" PRIu64 " bytes, 0 damaged places\n",
+                                result.rows, result.bytes));
+}
+
 int test_shell_node_tasks(void);
 int test_shell_node_tasks(void)
 {
@@ -612,6 +673,7 @@ int test_shell_node_tasks(void)
         TEST(a_check_of_the_store_that_is_aborted_has_no_result),
         TEST(damage_is_told_in_whichever_bytes_it_is_said),
         TEST(a_check_of_backups_that_cannot_keep_what_is_wrong_fails),
+        TEST(every_task_works_at_the_longest_paths_and_with_the_longest_name),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -16,12 +16,9 @@ static struct node *node;
 
 /* ---- the configuration ---- */
 
-static void every_option_reaches_the_part_that_it_is_for(void **state)
+static void options_tell_apart(struct config *config)
 {
-    (void)state;
-    configure(2, ENGINE_MEMORY, "push_url: http://127.0.0.1:9/\ncommit_sync: periodic");
-    struct config *config = config_of(0);
-    uint64_t next = 100; /* no two are alike, nor as by default */
+    uint64_t next = 300; /* no two are alike, nor as by default */
 #define SET_NUMBER(member) config->member = next++;
 #define SET_DURATION(member) config->member = 100000 + next++;
 #define SET_BYTES(member) config->member = 4 * CONFIG_GIB + next++;
@@ -30,11 +27,30 @@ static void every_option_reaches_the_part_that_it_is_for(void **state)
 #define X(kind, member, ...) SET_##kind(member)
     CONFIG_TABLE(X)
 #undef X
+    uint64_t *const great[] = {&config->outbox_entries_max,
+                               &config->conversations_cached_max,
+                               &config->requests_max,
+                               &config->peer_requests_max,
+                               &config->connection_requests_max,
+                               &config->reads_queued_max,
+                               &config->sessions_max,
+                               &config->operations_max};
+    for (size_t i = 0; i < LENGTH_OF(great); i++) {
+        *great[i] += 65536;
+    }
     config->num_tokens = 1;
     config->replication_factor = 2;
     config->reader_threads = 3;
     config->probe_interval_ms = 1000;
     config->log_retention_ms += 100 * CONFIG_DAY_MS;
+}
+
+static void every_option_reaches_the_part_that_it_is_for(void **state)
+{
+    (void)state;
+    configure(2, ENGINE_MEMORY, "push_url: http://127.0.0.1:9/\ncommit_sync: periodic");
+    struct config *config = config_of(0);
+    options_tell_apart(config);
     node = start(0);
     const struct core_config *core = core_config_of(node->core);
     const struct intake_limits *intake = &node->intake.limits;
@@ -147,7 +163,7 @@ static void request_hear(const struct event *event)
 static enum columba_error refusal_of(const struct message *message, uint64_t id, uint64_t clock)
 {
     static uint8_t bytes[64 * KIB];
-    const struct message ping = {.type = MESSAGE_PING};
+    const struct message ping = {.type = MESSAGE_PING, .ping.token = 5000000000};
     struct codec_encoding encoding;
     struct message answer;
     enum columba_error error = COLUMBA_OK;
@@ -163,6 +179,7 @@ static enum columba_error refusal_of(const struct message *message, uint64_t id,
         assert_true(answered != id || message->type != MESSAGE_PING); /* it is an answer itself */
         error = answered == id && answer.type == MESSAGE_STATUS ? answer.status.error : error;
     }
+    assert_true(answer.ping.answer && answer.ping.token == ping.ping.token);
     return error;
 }
 
@@ -204,12 +221,13 @@ static void each_message_reaches_the_core_from_those_who_may_send_it_and_no_othe
         for (size_t i = 0; i < SAMPLE_COUNT; i++) {
             const enum message_type type = sample_messages[i].type;
             given_count = 0;
-            const enum columba_error error = refusal_of(&sample_messages[i], 100 + i, 1000 + i);
+            const enum columba_error error =
+                refusal_of(&sample_messages[i], UINT64_MAX - i, 5000000000 + i);
             assert_string_equal(
                 printed("%s %u", message_type_name(type), given_count),
                 printed("%s %d", message_type_name(type), is_for_core(type, roles[k])));
             if (given_count == 1) {
-                assert_int_equal(given.clock, 1000 + i);
+                assert_int_equal(given.clock, 5000000000 + i);
                 assert_int_equal(given.request.node,
                                  roles[k] == ROLE_NODE ? !node->self : NODE_NONE);
                 assert_int_equal(given.request.request_id == 0, message_is_told(type));
@@ -385,6 +403,8 @@ static void a_request_is_answered_once_and_only_to_one_who_is_there(void **state
     shell_client_send(&client, &send, 1);
     client_leave();
     UNTIL(list_is_empty(&node->connections.all));
+    assert_int_equal(requests_find(&node->requests, given.request.request_id)->asker_kind,
+                     CERTIFICATE_NONE);
     for (unsigned i = 1; i <= 2; i++) {
         connection_reply(node, given.request.request_id, &forbidden);
         assert_int_equal(node->counters.replies_dropped, i);
@@ -516,6 +536,59 @@ static void gossip_is_not_starved_by_turns_between_which_no_timer_fires(void **s
     held.nodes[0] = node;
     carried_out(NULL, 0);
     assert_true(node->counters.gossip_sent > sent);
+    assert_int_equal(node_now_ms(node) + uv_timer_get_due_in(&node->gossiper.timer),
+                     gossip_next_deadline(node->gossiper.gossip));
+    held.nodes[0] = NULL;
+    held_leap(5000);
+    held.nodes[0] = node;
+    turn_begin(node);
+    gossiper_hurry(node); /* what is overdue is due at once */
+    assert_int_equal(uv_timer_get_due_in(&node->gossiper.timer), 0);
+}
+
+static void a_commit_that_fails_is_no_commit_to_the_core(void **state)
+{
+    (void)state;
+    rows_begin();
+    commits_told = 0;
+    held.stepped = commit_hear;
+    held.commit_error = ERR_IO;
+    turn_begin(node);
+    assert_non_null(task_begin(core_tasks(node->core), TASK_SNAPSHOT, node->turn.unix_ms));
+    UNTIL(has_ended(0));
+    assert_int_equal(commits_told, 0);
+}
+
+static void all_writes_of_an_event_count_and_only_once(void **state)
+{
+    (void)state;
+    static const uint8_t value[70000];
+    rows_begin();
+    const struct effect write = {EFFECT_PUT, .write = {key_of(0), slice_of(value, sizeof value)}};
+    const struct event nothing = {.type = EVENT_DISK};
+    turn_event(node, &nothing);
+    node->disk.taken_bytes = 0;
+    held.effects = (const struct effect[]){write, write};
+    held.effect_count = 2;
+    turn_event(node, &nothing);
+    turn_event(node, &nothing);
+    assert_int_equal(node->disk.taken_bytes, 2 * (key_of(0).size + sizeof value));
+}
+
+static void who_is_no_user_is_none_in_any_keyspace(void **state)
+{
+    (void)state;
+    struct message hello = shell_hello(ROLE_CLIENT, 0);
+    hello.hello.keyspace = slice_of_text("other");
+    configure(1, ENGINE_MEMORY, "");
+    start(0);
+    keyspace_add();
+    held.stepped = request_hear;
+    shell_client_open(&client, cluster.nodes[0].port);
+    shell_client_ask(&client, &hello);
+    chat_begin();
+    assert_true(given.request.keyspace == 1 && id_is_zero(&given.request.user));
+    assert_string_equal(shown_at(command("version"), "engine"), "memory");
 }
 
 int test_shell_node_turns(void);
@@ -536,6 +609,9 @@ int test_shell_node_turns(void)
         TEST(a_row_is_merged_and_dropped_and_its_key_counts_as_written),
         TEST(a_periodic_sync_that_fails_stops_the_node_and_is_no_commit),
         TEST(gossip_is_not_starved_by_turns_between_which_no_timer_fires),
+        TEST(a_commit_that_fails_is_no_commit_to_the_core),
+        TEST(all_writes_of_an_event_count_and_only_once),
+        TEST(who_is_no_user_is_none_in_any_keyspace),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

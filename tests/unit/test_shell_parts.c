@@ -385,6 +385,54 @@ static void text_is_reported_as_it_is_unless_json_cannot_hold_it(void **state)
     json_is(report_text(slice_of("ab\0", 3)), "'ab'");
 }
 
+static void the_numbers_of_a_long_task_are_told_in_full(void **state)
+{
+    (void)state;
+    const uint64_t much = 5000000000;
+    struct task task = {.id = 1,
+                        .kind = TASK_BACKUP,
+                        .state = TASK_RUNNING,
+                        .begun_ms = much,
+                        .resumed_ms = much,
+                        .ended_ms = much + 1000 * much,
+                        .done = much + 1,
+                        .passed = 1,
+                        .total = 3 * much + 1,
+                        .found = much + 2,
+                        .mended = much + 3};
+    member_is(&task, task.ended_ms, "left_s", "10000000000");
+    task.state = TASK_DONE;
+    json_is(task_report(&task, 0),
+            "{'begun_ms': 5000000000, 'done': 5000000001, 'ended_ms': 5005000000000, 'error': null,"
+            " 'found': 5000000002, 'id': '0.1', 'kind': 'backup', 'left_s': null,"
+            " 'mended': 5000000003, 'per_s': 1.0, 'state': 'done', 'text': null,"
+            " 'total': 15000000001, 'unit': 'bytes', 'waits_for': null}");
+}
+
+static void the_last_of_very_many_requests_is_found_and_its_place_used_very_often(void **state)
+{
+    (void)state;
+    struct requests requests;
+    struct list of_connection;
+    struct request *last = NULL;
+    uint32_t cursor = 0;
+    list_init(&of_connection);
+    assert_int_equal(requests_init(&requests, 70000), COLUMBA_OK);
+    for (unsigned i = 0; i < 70000; i++) {
+        last = requests_take(&requests, NULL, &of_connection, i, MESSAGE_SEND, 10);
+    }
+    const uint64_t first_id = requests_id(&requests, last);
+    for (unsigned i = 0; i < 70000; i++) {
+        requests_release(&requests, last);
+        assert_ptr_equal(requests_take(&requests, NULL, &of_connection, i, MESSAGE_SEND, 1), last);
+        assert_null(requests_find(&requests, first_id));
+    }
+    assert_ptr_equal(requests_find(&requests, requests_id(&requests, last)), last);
+    assert_ptr_equal(requests_stale(&requests, &cursor, 2), last);
+    assert_null(requests_stale(&requests, &cursor, 2));
+    requests_clear(&requests);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -403,6 +451,8 @@ int main(void)
         cmocka_unit_test(only_the_large_tables_of_a_core_lie_on_huge_pages),
         cmocka_unit_test(a_load_is_not_measured_over_no_time),
         cmocka_unit_test(text_is_reported_as_it_is_unless_json_cannot_hold_it),
+        cmocka_unit_test(the_numbers_of_a_long_task_are_told_in_full),
+        cmocka_unit_test(the_last_of_very_many_requests_is_found_and_its_place_used_very_often),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

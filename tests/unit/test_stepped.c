@@ -177,6 +177,9 @@ static void what_cannot_be_done_is_refused_for_its_reason(void **state)
         {"keyspace create a retention 316224001s", "INVALID: a retention is"},
         {"keyspace create a retention 1100ms", "INVALID: a retention is"},
         {"keyspace create a replication 3", "INVALID: a keyspace's replication is how many"},
+        {"move node0 65541", "INVALID: node \"node0\" can have 1 to 256 tokens"},
+        {"topology join a 127.0.0.1 65545 dc1 r1 4", "INVALID: ~port"},
+        {"versio", "INVALID: unknown command; there are: status ring ~ version"},
         {"move node0 999999999", "INVALID: node \"node0\" can have 1 to 256 tokens"},
         {"decommission node8 node9", "INVALID: node \"node8\" is not part of the cluster"},
         {"repair progress", "NOT_SUPPORTED: repair_rate is 0 in this node's configuration"},
@@ -508,7 +511,10 @@ static void without_memory_a_command_is_refused_and_not_forgotten(void **state)
             stepped_pass(0);
             stepped.failing_allocation = k;
             stepped_command_send(&client, commands[i]);
-            shell_client_receive(&client, &(struct message){0}, NULL); /* or it is closed */
+            struct message answer = {0};
+            shell_client_receive(&client, &answer, NULL);
+            assert_int_equal(answer_fits(&answer, "~the report could not be made"),
+                             answer_fits(&answer, "NO_MEMORY: the report")); /* or it is closed */
             shell_client_close(&client);
         }
     }
@@ -529,16 +535,19 @@ static void without_memory_a_node_starts_or_says_why_not(void **state)
         stepped_wipe(0);
         const size_t open_before = files_open();
         stepped.failing_allocation = k;
-        if (stepped_start(0) != COLUMBA_OK) {
+        const enum columba_error error = stepped_start(0);
+        if (error != COLUMBA_OK) {
             assert_int_equal(files_open(), open_before);
             const char *problem = stepped.nodes[0].problem;
             assert_non_null(strstr(problem, error_text(ERR_NO_MEMORY)));
+            assert_int_equal(error, strstr(problem, "revoked ") == problem ? ERR_CONFIGURATION
+                                                                           : ERR_NO_MEMORY);
             of_gossip += strstr(problem, "gossip cannot start: ") == problem;
             of_revoked +=
                 strcmp(problem, text_of("revoked %s: %s", path, error_text(ERR_NO_MEMORY))) == 0;
         } else if (stepped.nodes[0].node != NULL) { /* then it lacks nothing */
             const struct node *node = stepped.nodes[0].node;
-            assert_non_null(node->gossiper.datagrams);
+            assert_true(node->gossiper.datagrams != NULL && node->turn.scratch != NULL);
             assert_true(node->requests.places != NULL && node->streams.read_buffer != NULL);
         }
     }
@@ -670,7 +679,7 @@ static void without_memory_a_node_starts_by_the_agreed_ring_or_not_at_all(void *
     /* Up to the store, which takes nothing more once a commit has failed. */
     for (unsigned k = 1; strstr(stepped.nodes[0].problem, "cannot read its store") == NULL; k++) {
         stepped.failing_allocation = k;
-        assert_int_not_equal(stepped_start(0), COLUMBA_OK);
+        assert_int_equal(stepped_start(0), ERR_NO_MEMORY);
         assert_int_equal(stepped.failing_allocation, 0);
     }
     assert_int_equal(stepped_start(0), COLUMBA_OK);

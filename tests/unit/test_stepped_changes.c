@@ -55,7 +55,8 @@ static void a_node_leaves_step_by_step_and_for_good(void **state)
     waits_for("node1", unsettled, "has not got everything yet");
     waits_for("node1", away, "`columbactl topology abort`, and have another node take its place");
     expect(0, "topology",
-           "{'changing': true, 'nodes': ['among', {'name': 'node3', 'state': 'leaving'},"
+           "{'changing': true, 'becomes': null,"
+           " 'nodes': ['among', {'name': 'node3', 'state': 'leaving'},"
            " {'name': 'node0', 'state': 'normal', 'there': true, 'version': 2}]}");
     expect(0, "status", "{'nodes': [{'leaving': false}, {}, {}, {'leaving': true}]}");
     expect(0, "move node1 5", "UNAVAILABLE: ~is leaving: one change at a time");
@@ -105,6 +106,11 @@ static void a_node_that_was_taken_out_hears_of_it_and_ends(void **state)
     stepped_pass(KEEPER_GONE_MS);
     const uint64_t begun_ms = stepped_now_ms();
     expect(0, "removenode node3", "{'version': 2}");
+    await_version(0, 3);
+    const struct node *node = stepped.nodes[0].node;
+    struct member_view views[] = {AS_DONE, AS_DONE, AS_DONE, AS_DONE};
+    views[topology_node_by_name(node->topology, slice_of_text("node3"))] = away;
+    assert_false(ring_awaits(node, views, stepped.nodes[0].problem, CONFIG_PROBLEM_BYTES));
     await(0, "topology", "{'left': ['node3'], 'changing': false, 'waits_for': null}");
     assert_in_range(stepped_now_ms() - begun_ms, 0, KEEPER_GONE_MS); /* it is not waited for anew */
 
@@ -684,6 +690,26 @@ static void a_keyspace_is_given_other_factors(void **state)
     expect(0, "status", "{'topology_version': 4, 'keyspace': 'chat'}");
 }
 
+static void whichever_node_parts_it_is_given_its_minute(void **state)
+{
+    (void)state;
+    char text[NODE_FILE_TEXT_BYTES];
+    for (unsigned stays = 0; stays < 2; stays++) {
+        struct member_view views[] = {away, away};
+        stepped_cluster(2, 1, "");
+        expect(stays, text_of("decommission node%u", !stays), "{'version': 2}");
+        await_version(stays, 3);
+        views[stepped.nodes[stays].node->self] = (struct member_view)AS_DONE;
+        assert_true(ring_awaits(stepped.nodes[stays].node, views, text, sizeof text));
+        assert_ptr_equal(
+            strstr(text, text_of("node%u cannot be reached: start it again, so", !stays)), text);
+        for (unsigned i = 0; i < 2; i++) {
+            stepped_kill(i);
+            stepped_wipe(i);
+        }
+    }
+}
+
 int test_stepped_changes(void)
 {
     const struct CMUnitTest tests[] = {
@@ -717,6 +743,7 @@ int test_stepped_changes(void)
         STEPPED_TEST(several_that_are_gone_are_taken_out_at_once_and_data_given_up_on_purpose),
         STEPPED_TEST(nodes_are_given_what_the_plan_has_said),
         STEPPED_TEST(a_keyspace_is_given_other_factors),
+        STEPPED_TEST(whichever_node_parts_it_is_given_its_minute),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -22,7 +22,11 @@ static struct message answer_to(unsigned index, struct message hello)
         shell_client_close(&caller);
     }
     shell_client_open(&caller, stepped.nodes[index].port);
-    return shell_client_ask(&caller, &hello);
+    uint64_t id;
+    shell_client_send(&caller, &hello, UINT64_MAX - 1);
+    assert_true(shell_client_receive(&caller, &hello, &id));
+    assert_int_equal(id, UINT64_MAX - 1);
+    return hello;
 }
 
 /* ---- greetings ---- */
@@ -308,6 +312,8 @@ static void a_clock_is_away_beyond_half_a_second_and_near_again_at_a_quarter(voi
                                "other nodes' (2 compared): at 5 s it would take no more"),
                      1);
     assert_int_equal(logged(2, "INFO  clock_near"), 1);
+    stepped.nodes[2].ahead_ms = -600; /* what was told last is 0, whatever it was then */
+    await(0, "status", "{'nodes': [{}, {}, {'clock_offset_ms': -600}]}");
 }
 
 static void a_node_whose_clock_is_wrong_tells_clients_the_others_time(void **state)
@@ -342,7 +348,7 @@ static void a_node_whose_clock_is_behind_judges_a_new_directory_by_the_others_ti
     stepped.has_errors = true;
     stepped_stop(3);
     stepped.nodes[0].ahead_ms = -3600000;
-    expect(0, "info", "{'clock': {'wrong': true}}");
+    expect(0, "info", "{'clock': {'offset_ms': -3600000, 'wrong': true}}");
     struct node *node = stepped.nodes[0].node;
     const struct id host = shell_hello(ROLE_NODE, 3).hello.host_id;
     const struct data_identity told = {message_id_make(wall_clock_ms(), 7, &host), true};
@@ -372,6 +378,37 @@ static void a_quiet_node_probes_in_time_and_tells_its_core_nothing_of_clocks(voi
     assert_int_equal(judgements, 0);
 }
 
+static void a_greeting_that_is_refused_is_told_what_it_had_said(void **state)
+{
+    (void)state;
+    struct message hello = shell_hello(ROLE_NODE, 0);
+    stepped_cluster(1, 1, "");
+    struct message said = answer_to(0, hello);
+    assert_true(answer_fits(&said, "WRONG_CLUSTER: the receiver has this node's own name"));
+    hello.hello.topology_version = UINT64_C(1) << 32;
+    hello.hello.host_id.bytes[ID_BYTES - 1] ^= 1;
+    assert_int_equal(answer_to(0, hello).status.error, ERR_STALE_TOPOLOGY);
+    hello.hello.protocol_min = 70000;
+    hello.hello.protocol_max = 80000;
+    said = answer_to(0, hello);
+    assert_true(answer_fits(&said, text_of("~versions %u to %u, the greeting offers 70000 to 80000",
+                                           PROTOCOL_VERSION_MIN, PROTOCOL_VERSION_MAX)));
+}
+
+static void while_the_factors_change_those_from_before_are_the_ones_that_count(void **state)
+{
+    (void)state;
+    stepped_cluster(2, 1, "");
+    expect(0, "alter replication dc1=2", "{'version': 2}");
+    await_version(0, 2);
+    const struct message_welcome said = welcome_into("");
+    assert_true(said.factor_count == 1 && said.factors[0].factor == 1);
+    const json_t *noted = json_object_get(stepped.nodes[0].node->directory.record, "replication");
+    assert_int_equal(json_integer_value(json_object_get(noted, "dc1")), 1);
+    assert_int_equal(logged(0, "each message is kept by one of the 2 nodes only"), 2);
+    assert_int_equal(logged(0, "do not count any more"), 0);
+}
+
 #define GREETING_TEST(test) cmocka_unit_test_setup_teardown(test, stepped_open, end)
 
 int test_stepped_greetings(void)
@@ -390,6 +427,8 @@ int test_stepped_greetings(void)
         GREETING_TEST(clients_are_not_told_that_a_node_moves),
         GREETING_TEST(a_node_whose_clock_is_behind_judges_a_new_directory_by_the_others_time),
         GREETING_TEST(a_quiet_node_probes_in_time_and_tells_its_core_nothing_of_clocks),
+        GREETING_TEST(a_greeting_that_is_refused_is_told_what_it_had_said),
+        GREETING_TEST(while_the_factors_change_those_from_before_are_the_ones_that_count),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

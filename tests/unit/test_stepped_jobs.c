@@ -1,6 +1,7 @@
 /* Long work of a node: as operators see and stop it, across the node's end; and that end itself. */
 #include <sys/stat.h>
 
+#include "base/wall_clock.h"
 #include "node/shell/job.h"
 #include "tests/unit/stepped_cluster.h"
 
@@ -64,6 +65,7 @@ static void a_task_shows_how_far_it_is_and_how_it_ended(void **state)
            "{'state': 'running', 'done': 1000, 'total': 4000, 'left_s': null}");
     stepped_pass(2000);
     expect(0, "compact", "{'task': '1.1'}");
+    assert_ptr_equal(stepped.nodes[0].node->jobs.next, stepped.nodes[0].node->jobs.previous);
     expect(0, "tasks show 1.1",
            "{'kind': 'compact', 'per_s': 500.0, 'left_s': 6, 'ended_ms': null,"
            " 'waits_for': null, 'text': null}");
@@ -209,7 +211,9 @@ static void a_task_goes_on_after_the_nodes_end_unless_it_was_aborted(void **stat
     assert_int_equal(stepped_start(0), COLUMBA_OK);
     expect(0, "tasks show 1.1",
            "{'error': 'CANCELLED', 'text': '~it cannot go on: give it again'}");
-    assert_false(has_file(DIRECTORY_BACKUP)); /* of a backup that is not under way */
+    assert_false(has_file(DIRECTORY_BACKUP));
+    assert_int_equal(number_in(0, "tasks show 1.1", "ended_ms"),
+                     wall_clock_ms()); /* of a backup that is not under way */
 }
 
 static json_int_t noted(void)
@@ -250,9 +254,10 @@ static void a_note_is_written_once_a_second_and_given_up_after_five_crashes(void
     assert_false(job_note_read(&note));
     note = fresh;
     job_note_set(&note, json_integer(7), 5);
+    job_note_set(&note, json_integer(8), 6);
     job_note_set(&note, NULL, 2000); /* there was no memory for it */
     job_note_close(&note, true);
-    assert_int_equal(noted(), 7);
+    assert_int_equal(noted(), 8);
 }
 
 static enum columba_error noting_work(struct job *job)
@@ -496,7 +501,8 @@ static void who_has_ordered_a_drain_is_answered_though_the_node_is_stopped_meanw
 
 static enum columba_error passing_work(struct job *job)
 {
-    job->passed = 7;
+    job->passed = 7000000000;
+    (void)job_advance(job, 5000000000, 9000000000);
     stepped_stand();
     return COLUMBA_OK;
 }
@@ -509,7 +515,7 @@ static void work_that_has_passed_over_more_than_it_has_told_of_has_no_pace_yet(v
     assert_non_null(
         job_start(stepped.nodes[0].node, TASK_SNAPSHOT, passing_work, NULL, NULL, NULL));
     stepped_pass(1000);
-    expect(0, "tasks show 1.1", "{'done': 0, 'per_s': 0.0}");
+    expect(0, "tasks show 1.1", "{'done': 5000000000, 'total': 9000000000, 'per_s': 0.0}");
 }
 
 static enum columba_error heeding_work(struct job *job)

@@ -144,7 +144,9 @@ static void a_node_takes_the_place_of_one_that_is_gone(void **state)
     await_down(2);
     expect(0, text_of("topology join node2 127.0.0.1 %u dc1 r2 4 node2", stepped.nodes[2].port),
            "INVALID: the ring is still the one of the configuration");
-    expect(0, "topology join node2 127.0.0.1 9 dc1 r2 4 node2", "INVALID: ~it has to listen there");
+    expect(0, "topology join node2 127.0.0.1 9 dc1 r2 4 node2",
+           text_of("INVALID: node node2 is at 127.0.0.1, port %u, in the ring: it has to listen",
+                   stepped.nodes[2].port));
     expect(0, "topology join node3 127.0.0.1 9 dc1 r2 4 node2 --dry-run",
            "{'moves': [{'node': 'node3', 'share': 1.0}]}");
     assert_int_equal(stepped_start(3), COLUMBA_OK);
@@ -542,6 +544,45 @@ static void no_place_is_taken_of_a_node_that_is_only_suspected(void **state)
     expect(0, "topology", "{'nodes': ['among', {'name': 'node2', 'there': false}]}");
 }
 
+static void a_node_that_has_joined_and_lost_its_data_asks_for_its_own_place(void **state)
+{
+    (void)state;
+    stepped_cluster(2, 2, "");
+    stepped_configure_joining(2, 0, "");
+    assert_int_equal(stepped_start(2), COLUMBA_OK);
+    await_rest(0, 3);
+    stepped_stop(2);
+    stepped_wipe(2);
+    stepped.nodes[2].rebuilds = true;
+    assert_int_equal(stepped_start(2), COLUMBA_OK);
+    expect(2, "topology", "{'version': 3}");
+}
+
+static void the_last_contact_of_the_longest_list_is_asked_for_the_most_tokens(void **state)
+{
+    (void)state;
+    stepped_cluster(1, 1, "");
+    stepped_configure(1, text_of("num_tokens: 256\njoin: \"%1024s\"",
+                                 text_of("127.0.0.1:%u", stepped.nodes[0].port)));
+    assert_int_equal(stepped_start(1), COLUMBA_OK);
+    expect(1, "status", "{'nodes': [{}, {'tokens': 256}]}");
+}
+
+static void a_long_refusal_is_told_whole_and_a_great_plan_too(void **state)
+{
+    (void)state;
+    static const char great[] =
+        "{\"moves\": [{\"share\": 1, \"bytes\": 6442450944}], \"seconds\": 70000}";
+    const char *why = strdupa(text_of("%0400d", 1));
+    stepped_configure_joining(0, 1, "");
+    other_says((struct message){MESSAGE_STATUS,
+                                .status = {.error = ERR_INVALID, .text = slice_of_text(why)}});
+    other_makes(ERR_INVALID, why);
+    other_says(welcome);
+    other_says((struct message){MESSAGE_ADMIN_REPLY, .admin_reply.json = slice_of_text(great)});
+    other_makes(COLUMBA_OK, "100.0% of all data, 6144.0 MiB, in about 70000 s");
+}
+
 int test_stepped_joins(void)
 {
     const struct CMUnitTest tests[] = {
@@ -565,6 +606,9 @@ int test_stepped_joins(void)
         STEPPED_TEST(without_memory_a_node_asks_nobody_and_says_so),
         STEPPED_TEST(a_refusal_for_good_is_told_though_an_earlier_contact_said_to_wait),
         STEPPED_TEST(no_place_is_taken_of_a_node_that_is_only_suspected),
+        STEPPED_TEST(a_node_that_has_joined_and_lost_its_data_asks_for_its_own_place),
+        STEPPED_TEST(the_last_contact_of_the_longest_list_is_asked_for_the_most_tokens),
+        STEPPED_TEST(a_long_refusal_is_told_whole_and_a_great_plan_too),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

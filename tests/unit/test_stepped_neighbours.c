@@ -391,7 +391,7 @@ static void a_node_does_not_start_without_knowing_who_is_revoked(void **state)
     stepped_kill(0);
     assert_int_equal(unlink(stepped.nodes[0].config.identity), 0);
     assert_int_equal(unlink(path), 0); /* the first thing that is wrong is told */
-    start_fails(text_of("identity %s", stepped.nodes[0].config.identity));
+    start_fails(text_of("identity %s: No such file", stepped.nodes[0].config.identity));
 }
 
 static void a_node_that_is_revoked_is_left_at_once(void **state)
@@ -575,6 +575,25 @@ static void comings_and_goings_that_were_not_logged_are_counted_there(void **sta
     assert_int_equal(logged(0, "WARN  member: 1 changes like the next were not logged"), 1);
 }
 
+static void whichever_node_is_damaged_it_waits_for_the_other(void **state)
+{
+    (void)state;
+    stepped_cluster(2, 2, "memtable_size: 1MiB\ndisk_reserve: 1MiB");
+    for (unsigned i = 0; i < 2; i++) {
+        struct node *node = stepped.nodes[i].node;
+        stepped_stop(!i);
+        node->counters.damage = node->mending.found_ms = 1;
+        mending_look(node);
+        assert_false(node_needs_mending(node));
+        node->counters.damage = 0;
+        stepped_pass(PEER_BACKOFF_MAX_MS);
+        assert_int_equal(logged(i, "DEBUG peer_lost"), 1); /* that it would stop, it had said */
+        assert_int_equal(logged(i, "DEBUG peer_unreachable"), 1);
+        assert_int_equal(stepped_start(!i), COLUMBA_OK);
+        stepped_pass(5 * STEPPED_PROBE_MS);
+    }
+}
+
 int test_stepped_neighbours(void)
 {
     const struct CMUnitTest tests[] = {
@@ -604,6 +623,7 @@ int test_stepped_neighbours(void)
         STEPPED_TEST(all_nodes_that_are_revoked_are_left_and_no_others),
         STEPPED_TEST(a_damaged_node_waits_for_each_other_one_and_for_its_own_rebuild),
         STEPPED_TEST(comings_and_goings_that_were_not_logged_are_counted_there),
+        STEPPED_TEST(whichever_node_is_damaged_it_waits_for_the_other),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

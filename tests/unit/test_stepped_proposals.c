@@ -509,6 +509,30 @@ static void a_node_that_is_drained_does_not_start_again_for_a_newer_version(void
     expect(0, "info", "{'mode': 'drained', 'start_count': 1}");
 }
 
+static void a_version_beyond_32_bits_is_taken_up_kept_and_told(void **state)
+{
+    (void)state;
+    stepped_cluster(1, 1, "");
+    assert_true(learns(0, version_of(UINT64_C(1) << 32)));
+    await(0, "topology",
+          "{'version': 4294967296, 'waits_for': null,"
+          " 'nodes': [{'version': 4294967296, 'refuses': 4294967296, 'settled': 4294967296}]}");
+    assert_has_come_to(UINT64_C(1) << 32, UINT64_C(1) << 32);
+    expect(0, "topology history", "{'history': [{'version': 4294967296}]}");
+    expect(0, "status", "{'topology_version': 4294967296}");
+    expect(0, "describecluster", "{'topology_version': 4294967296}");
+    expect(0, "gossipinfo", "{'nodes': [{'values': {'topology_version': '4294967296'}}]}");
+    struct shell_client client;
+    questions_take();
+    stepped_order(&client, 0, "keyspace create a");
+    answer(MESSAGE_REGISTER_READ,
+           holding((struct message_register_state){.revision = 5000000000,
+                                                   .value = version_of(UINT64_C(1) << 32)}));
+    assert_int_equal(asked.change.revision, 5000000000);
+    answer(MESSAGE_REGISTER_CHANGE, made);
+    stepped_answer_is(&client, "{'version': 4294967297}");
+}
+
 int test_stepped_proposals(void)
 {
     const struct CMUnitTest tests[] = {
@@ -532,6 +556,7 @@ int test_stepped_proposals(void)
         STEPPED_TEST(all_names_and_factors_of_a_wish_outlast_its_message),
         STEPPED_TEST(a_node_that_is_half_through_a_version_is_so_after_a_start_and_in_the_next),
         STEPPED_TEST(a_node_that_is_drained_does_not_start_again_for_a_newer_version),
+        STEPPED_TEST(a_version_beyond_32_bits_is_taken_up_kept_and_told),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

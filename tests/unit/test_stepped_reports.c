@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <sys/resource.h>
 
+#include "base/wall_clock.h"
 #include "node/core/machine/tasks.h"
 #include "node/shell/hints.h"
 #include "node/shell/report.h"
@@ -135,13 +136,13 @@ static void stats_told_apart(struct engine *engine, struct engine_stats *out_sta
 {
     (void)engine;
     *out_stats = (struct engine_stats){.bytes_on_disk = UINT64_C(5000000001),
-                                       .bytes_in_memory = 2,
-                                       .keys_estimate = 3,
-                                       .commits = 4,
-                                       .rows_written = 5,
+                                       .bytes_in_memory = 5000000002,
+                                       .keys_estimate = 5000000003,
+                                       .commits = 5000000004,
+                                       .rows_written = 5000000005,
                                        .rows_flattened = 6,
-                                       .compaction_pending_bytes = 7,
-                                       .block_cache_bytes = 8,
+                                       .compaction_pending_bytes = 5000000007,
+                                       .block_cache_bytes = 5000000008,
                                        .disk_free_bytes = UINT64_C(9000000000000)};
 }
 
@@ -167,16 +168,20 @@ static void what_store_and_core_have_counted_is_told_under_its_name(void **state
 #define X(name, text) assert_true(json_is_integer(TOLD("shell", name)) && TOLD("texts", name));
     SHELL_COUNTERS(X)
 #undef X
-    assert_fits(info, "{'node': {'load_bytes': 5000000003}, 'engine': {'bytes_on_disk': 5000000001,"
-                      " 'bytes_in_memory': 2, 'keys_estimate': 3, 'commits': 4, 'rows_written': 5,"
-                      " 'compaction_pending_bytes': 7, 'block_cache_bytes': 8,"
-                      " 'disk_free_bytes': 9000000000000}}");
+    assert_fits(info,
+                "{'node': {'load_bytes': 10000000003}, 'engine': {'bytes_on_disk': 5000000001,"
+                " 'bytes_in_memory': 5000000002, 'keys_estimate': 5000000003,"
+                " 'commits': 5000000004, 'rows_written': 5000000005,"
+                " 'compaction_pending_bytes': 5000000007, 'block_cache_bytes': 5000000008,"
+                " 'disk_free_bytes': 9000000000000}}");
     expect(0, "repair progress",
            text_of("{'left': %" PRIu64 ", 'held_up': %" PRIu64 ", 'differences': %" PRIu64
                    ", 'repairs': %" PRIu64 "}",
                    counters.comparisons_left, counters.comparisons_held_up,
                    counters.comparison_differences, counters.comparison_repairs));
     struct node *node = stepped.nodes[0].node;
+    node->counters.bytes_received += count;
+    node->counters.bytes_sent += count;
     assert_fits(
         report_netstats(node),
         text_of("{'node': 'node0', 'peers': [], 'comparisons_left': %" PRIu64
@@ -269,14 +274,14 @@ static void latencies_are_told_by_their_kinds_and_in_microseconds(void **state)
     for (size_t i = 0; i < sizeof types / sizeof *types; i++) {
         latencies_add_request(latencies, types[i], 1000 * (i + 1));
     }
-    latencies_add(latencies, LATENCY_COMMIT, UINT64_C(7000000000));
+    latencies_add(latencies, LATENCY_COMMIT, UINT64_C(7000000000000));
     for (uint64_t ms = 1; ms <= 6000; ms++) {
         latencies_add_request(latencies, MESSAGE_SEND,
                               ms < 6000 ? ms * 1000000 - 400000 : 9000000000);
     }
     expect(0, "info",
            "{'latencies': {'read': {'count': 2, 'sum_us': 3}, 'write': {'count': 3, 'sum_us': 12},"
-           " 'commit': {'count': 1, 'max_us': 7000000}, 'send': {'count': 6000,"
+           " 'commit': {'count': 1, 'max_us': 7000000000}, 'send': {'count': 6000,"
            " 'sum_us': 18003600400, 'mean_us': 3000600, 'max_us': 9000000}}}");
     /* Up to a step of the histogram. */
     assert_in_range(number_in(0, "info", "latencies.send.p50_us"), 2999600, 3024000);
@@ -430,8 +435,8 @@ uint64_t __wrap_core_repaired_through_ms(const struct core *core, uint64_t first
 uint64_t __wrap_core_repaired_through_ms(const struct core *core, uint64_t first, uint64_t last)
 {
     return behind == NULL ? __real_core_repaired_through_ms(core, first, last)
-           : first <= *behind && *behind <= last ? 5
-                                                 : 9;
+           : first <= *behind && *behind <= last ? 5000000005
+                                                 : 5000000009;
 }
 
 static void only_its_range_is_behind(uint64_t token)
@@ -440,7 +445,7 @@ static void only_its_range_is_behind(uint64_t token)
     const char *ranges = "";
     for (uint64_t first = 0; first < TOKEN_STRETCHES_BEGIN;) {
         const uint64_t last = placement_range_at(node->topology, first).up_to;
-        ranges = text_of("%s%s{'through_ms': %d}", ranges, first == 0 ? "" : ", ",
+        ranges = text_of("%s%s{'through_ms': 500000000%d}", ranges, first == 0 ? "" : ", ",
                          first <= token && token <= last ? 5 : 9);
         first = last + 1;
     }
@@ -483,6 +488,93 @@ static void hints_are_told_for_each_node_and_given_up_without_a_pause(void **sta
     expect(0, "repair status", "{'ranges': [{'through_ms': null}, '...']}");
 }
 
+static void as_many_tasks_as_a_node_can_have_are_all_told_with_their_pace(void **state)
+{
+    (void)state;
+    stepped_cluster(1, 1, "");
+    struct tasks *tasks = core_tasks(stepped.nodes[0].node->core);
+    char all[1024] = "";
+    for (unsigned i = 0; i < TASKS_MAX; i++) {
+        task_advance(task_begin(tasks, TASK_CLEAN, wall_clock_ms() - 2000), 10, 0);
+        strcat(all, i == 0 ? "{'per_s': 5.0}" : ", {'per_s': 5.0}");
+    }
+    expect(0, "tasks list", text_of("{'tasks': [%s]}", all));
+    expect(0, "netstats", text_of("{'tasks': [%s]}", all));
+}
+
+/* 4, 8 and 16 GiB. */
+static void stats_by_node(struct engine *engine, struct engine_stats *out_stats)
+{
+    unsigned i = 0;
+    while (stepped.nodes[i].engine != engine) {
+        i++;
+    }
+    *out_stats = (struct engine_stats){.bytes_on_disk = 4 * CONFIG_GIB << i};
+}
+
+static void a_plan_goes_by_the_loads_of_all_and_lasts_as_long_as_its_greatest_move(void **state)
+{
+    (void)state;
+    stepped.engines.stats = stats_by_node;
+    stepped_cluster(3, 2, "");
+    for (unsigned i = 0; i < 3; i++) {
+        json_t *plan = report_of(i, "decommission --dry-run");
+        json_int_t bytes[2], all, seconds;
+        double share;
+        assert_int_equal(json_unpack(plan, "{s:[{s:I, s:F}, {s:I}], s:I, s:I}", "moves", "bytes",
+                                     &bytes[0], "share", &share, "bytes", &bytes[1], "bytes", &all,
+                                     "seconds", &seconds),
+                         0);
+        json_decref(plan);
+        assert_in_range((double)bytes[0] / share / MIB, 14 * 1024 - 1, 14 * 1024);
+        assert_in_range(all - bytes[0] - bytes[1], 0, 1);
+        assert_in_range(seconds - bytes[bytes[1] > bytes[0]] / (20 * MIB), 5, 6);
+    }
+}
+
+static void whichever_node_is_rebuilt_it_is_no_copy_of_one_that_is_replaced(void **state)
+{
+    (void)state;
+    stepped_cluster(3, 3, "");
+    for (unsigned asked = 0; asked < 3; asked++) {
+        const unsigned rebuilt = (asked + 1) % 3, gone = (asked + 2) % 3;
+        const char *replace =
+            strdupa(text_of("topology join a 127.0.0.1 9 dc1 r%u 4 node%u --dry-run", gone, gone));
+        stepped_stop(gone);
+        says(rebuilt, GOSSIP_STATUS, "REBUILDING");
+        await(asked, replace, "INVALID: ~may be alone with the newest");
+        says(rebuilt, GOSSIP_STATUS, "NORMAL");
+        await(asked, replace, "{}");
+        assert_int_equal(stepped_start(gone), COLUMBA_OK);
+    }
+}
+
+static void other_tokens_are_told_also_of_a_node_that_was_up_before(void **state)
+{
+    (void)state;
+    stepped_cluster(2, 2, "");
+    stepped.has_errors = true;
+    says(1, GOSSIP_TOPOLOGY_REFUSES, "whatever");
+    says(1, GOSSIP_TOKENS_HASH, "12345678");
+    STEPPED_UNTIL(logged(0, "ERROR other_tokens: node1 computes") == 1)
+}
+
+static void the_ring_is_watched_closely_only_while_some_node_has_not_done_its_part(void **state)
+{
+    (void)state;
+    static const uint8_t zero[8];
+    stepped_cluster(2, 2, "");
+    for (unsigned i = 0; i < 2; i++) {
+        struct node *other = stepped.nodes[!i].node;
+        const uv_handle_t *timer = (uv_handle_t *)&stepped.nodes[i].node->ring.timer;
+        assert_false(uv_is_active(timer));
+        (void)gossip_state_set(other->gossiper.gossip, GOSSIP_TOPOLOGY_SETTLED, slice_of(zero, 8));
+        STEPPED_UNTIL(uv_is_active(timer))
+        gossiper_ring_set(other);
+        STEPPED_UNTIL(!uv_is_active(timer))
+    }
+}
+
 int test_stepped_reports(void)
 {
     const struct CMUnitTest tests[] = {
@@ -498,6 +590,11 @@ int test_stepped_reports(void)
         STEPPED_TEST(a_repair_is_ordered_for_exactly_what_was_named),
         STEPPED_TEST(a_range_is_repaired_no_further_than_any_of_its_tokens),
         STEPPED_TEST(hints_are_told_for_each_node_and_given_up_without_a_pause),
+        STEPPED_TEST(as_many_tasks_as_a_node_can_have_are_all_told_with_their_pace),
+        STEPPED_TEST(a_plan_goes_by_the_loads_of_all_and_lasts_as_long_as_its_greatest_move),
+        STEPPED_TEST(whichever_node_is_rebuilt_it_is_no_copy_of_one_that_is_replaced),
+        STEPPED_TEST(other_tokens_are_told_also_of_a_node_that_was_up_before),
+        STEPPED_TEST(the_ring_is_watched_closely_only_while_some_node_has_not_done_its_part),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
