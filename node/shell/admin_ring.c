@@ -205,6 +205,16 @@ static void replace(const struct call *call, const struct topology_node_spec *jo
     }
 }
 
+/* No node would start by a ring with an address that it cannot read. */
+static bool can_be_called(struct slice host)
+{
+    char text[ADDRESS_TEXT_BYTES];
+    struct address address;
+    snprintf(text, sizeof text, "%.*s", (int)host.size, (const char *)host.data);
+    return address_parse(text, &address) && slice_equal(host, slice_of_text(address.host)) &&
+           !address_is_wildcard(&address);
+}
+
 /* join NAME HOST PORT DATACENTER RACK TOKENS [GONE [--accept-data-loss]]: in the place of one that
  * is gone for good, or in its own, if it has lost its data. */
 static void join_run(const struct call *call)
@@ -225,7 +235,11 @@ static void join_run(const struct call *call)
                                                .datacenter = given[4],
                                                .rack = given[5],
                                                .token_count = token_count};
-    if (count > 7) {
+    if (!can_be_called(joining.address)) {
+        request_refuse(
+            call->node, call->request, ERR_INVALID,
+            "a node joins at an IP address that the others can reach: give it one in `listen`");
+    } else if (count > 7) {
         replace(call, &joining, given[7], accepts_loss);
     } else {
         join(call, &joining);

@@ -583,6 +583,19 @@ static void a_long_refusal_is_told_whole_and_a_great_plan_too(void **state)
     other_makes(COLUMBA_OK, "100.0% of all data, 6144.0 MiB, in about 70000 s");
 }
 
+static void no_node_is_taken_in_at_an_address_at_which_nobody_can_call_it(void **state)
+{
+    (void)state;
+    static const char *const hosts[] = {"0.0.0.0",     "::",    "node1.example",
+                                        "127.0.0.1:9", "[::1]", "1.2.3"};
+    stepped_cluster(1, 1, "");
+    for (size_t i = 0; i < sizeof hosts / sizeof *hosts; i++) {
+        expect(0, text_of("topology join node1 %s 9 dc1 r1 4", hosts[i]),
+               "INVALID: a node joins at an IP address that the others can reach");
+    }
+    expect(0, "topology", "{'version': 1, 'waits_for': null}");
+}
+
 int test_stepped_joins(void)
 {
     const struct CMUnitTest tests[] = {
@@ -609,6 +622,7 @@ int test_stepped_joins(void)
         STEPPED_TEST(a_node_that_has_joined_and_lost_its_data_asks_for_its_own_place),
         STEPPED_TEST(the_last_contact_of_the_longest_list_is_asked_for_the_most_tokens),
         STEPPED_TEST(a_long_refusal_is_told_whole_and_a_great_plan_too),
+        STEPPED_TEST(no_node_is_taken_in_at_an_address_at_which_nobody_can_call_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
