@@ -98,13 +98,22 @@ static bool refused_beside(const struct call *call, enum task_kind kind)
     return task != NULL;
 }
 
+static void snapshots_answer(const struct call *call)
+{
+    json_t *snapshots = snapshots_report(call->node->directory.path);
+    if (snapshots == NULL) {
+        request_refuse(call->node, call->request, ERR_IO, "the snapshots' folder cannot be read");
+    } else {
+        answer_json(call->node, call->request, json_pack("{s:o}", "snapshots", snapshots));
+    }
+}
+
 void snapshot_run(const struct call *call)
 {
     struct node *node = call->node;
     struct copying copying = {0};
     if (call->argument_count == 1 && call_says(call, 0, "list")) {
-        answer_json(node, call->request,
-                    json_pack("{s:o}", "snapshots", snapshots_report(node->directory.path)));
+        snapshots_answer(call);
         return;
     }
     bool deletes = call_says(call, 0, "delete");

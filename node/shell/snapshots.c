@@ -167,6 +167,10 @@ json_t *snapshots_report(const char *directory)
     json_t *list = json_array();
     path_print(folder, "%s/" SNAPSHOTS_FOLDER, directory);
     int count = scandir(folder, &entries, is_snapshot, alphasort);
+    if (count < 0 && errno != ENOENT) {
+        json_decref(list);
+        return NULL;
+    }
     for (int i = 0; i < count; i++) {
         json_array_append_new(list, snapshot_report(folder, entries[i]->d_name));
         free(entries[i]);

@@ -32,7 +32,7 @@ enum columba_error snapshot_delete(const char *directory, const char *name);
 /* Unix time, of the one in that folder; 0: there is none. */
 uint64_t snapshot_made_ms(const char *snapshot);
 /* [{"name", "made_ms", "bytes"}], by name; bytes: what its files hold, shared with the store or
- * not. */
+ * not. NULL: their folder cannot be read. */
 json_t *snapshots_report(const char *directory);
 
 /* Removes the snapshot that a task has for itself in the data directory (DIRECTORY_VERIFIED,

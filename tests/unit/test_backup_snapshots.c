@@ -239,6 +239,12 @@ static void keys_are_told_of_all_snapshots_and_all_nodes_backups_or_not_at_all(v
                     fault_end() != NULL ? "" : "{backups:(?,?,?,?),*,snapshots:(one,two),*");
         json_decref(report);
     }
+    for (unsigned k = 1; fault_is_due("scandir", k, EIO); k++) {
+        json_t *report = key_use_report(&config, at("data/store"));
+        assert_like(shown_at(report, "keys/plain"),
+                    fault_end() != NULL && report == NULL ? "" : "*,snapshots:(one,two),*");
+        json_decref(report);
+    }
 }
 
 int test_backup_snapshots(void);

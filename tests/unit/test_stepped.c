@@ -486,6 +486,10 @@ static void data_keys_are_told_if_the_files_can_be_read(void **state)
     assert_int_equal(symlink("nowhere", text_of("%s/000001.sst", store)), 0);
     assert_int_equal(mkdir(text_of("%s/000002.sst", store), 0700), 0);
     expect(0, "datakeys", "IO: not all files of the store");
+    char path[STEPPED_PATH_BYTES];
+    expect(0, "snapshot list", "{'snapshots': []}");
+    stepped_file_write(stepped_path(0, "snapshots", path), "");
+    expect(0, "snapshot list", "IO: the snapshots' folder cannot be read");
 }
 
 /* Each allocation fails in turn. */
