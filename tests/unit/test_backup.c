@@ -229,6 +229,9 @@ static void a_commit_of_any_size_is_journaled_whole(void **state)
         assert_int_equal(journal_replay(&journal, &engine, UINT64_MAX), COLUMBA_OK); /* none yet */
         assert_true(journal_append(&journal, &(struct engine_commit){1, 1, slice_of(bytes, size)}));
         assert_int_equal(ftell(journal.file), JOURNALED_BYTES - COMMIT_BYTES + size);
+        journal.cipher.header.kind = FILE_PLAIN;
+        fault_set("malloc", 1, ENOMEM);
+        assert_int_equal(journal_replay(&journal, &engine, UINT64_MAX), ERR_NO_MEMORY);
         fclose(journal.file);
     }
 }
@@ -486,6 +489,9 @@ static void want_of_memory_is_no_damage_of_node_json(void **state)
     const enum columba_error error = ring_record_read(at("data"), &ring, text);
     json_set_alloc_funcs(allocate, release);
     assert_int_equal(error, ERR_NO_MEMORY);
+    json_t *manifest = NULL;
+    fault_set("json", 1, ENOMEM);
+    assert_int_equal(manifest_read(at("data"), "node.json", &manifest, text), ERR_NO_MEMORY);
 }
 
 static void a_file_that_cannot_be_closed_does_not_get_its_name(void **state)

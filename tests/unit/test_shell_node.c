@@ -235,9 +235,12 @@ static void want_of_memory_is_named(void **state)
     const char *lack = printed("*%s", error_text(ERR_NO_MEMORY));
     struct config config = {.engine = ENGINE_MEMORY};
     struct engine *engine = NULL;
-    fault_set(MEMORY_CALLS, 1, ENOMEM);
-    assert_int_equal(storage_open(&config, "", &engine, text), ERR_NO_MEMORY);
-    assert_like(text, lack);
+    for (unsigned k = 1; fault_is_due(MEMORY_CALLS, k, ENOMEM); k++) {
+        const enum columba_error error = storage_open(&config, "", &engine, text);
+        assert_int_equal(error, fault_end() == NULL ? COLUMBA_OK : ERR_NO_MEMORY);
+        assert_like(text, lack);
+    }
+    engine->table->close(engine);
     static const char *const firsts[] = {"num_tokens: 1", "nodes: [a]",
                                          "keyspace: {replication: {a: 1}}"};
     for (size_t i = 0; i < LENGTH_OF(firsts); i++) {

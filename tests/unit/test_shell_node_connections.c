@@ -598,6 +598,10 @@ static void only_a_busy_node_rests_between_turns_and_lets_small_batches_grow(voi
     held.rested_ns = 0;
     held_turn();
     assert_int_equal(held.rested_ns, PACE_TURN_MAX_NS);
+    held.rested_ns = 0;
+    node->turn.rested_ns -= 1000; /* what the turn itself has taken is rest enough */
+    held_turn();
+    assert_int_equal(held.rested_ns, PACE_TURN_MAX_NS - 1000);
     assert_true(commit_waits(0));
     assert_false(commit_waits(PACE_BATCH_BYTES));
 
@@ -719,6 +723,25 @@ static void a_message_for_which_there_is_no_memory_is_too_large_and_not_malforme
     assert_int_equal(shell_client_command(&client, "hints list").status.error, ERR_TOO_LARGE);
 }
 
+static void one_that_is_closed_as_it_is_to_be_read_from_again_is_forgotten(void **state)
+{
+    (void)state;
+    node_begin("");
+    quiet_wait();
+    held.is_still = true;
+    turn_end(node);
+    const uint64_t turns = node->counters.turns;
+    turn_end(node); /* nothing has happened */
+    assert_int_equal(node->counters.turns, turns);
+    struct stream *stream = &newest_connection()->stream;
+    stream_pause(stream);
+    stream->table->drained(stream);
+    assert_false(list_is_empty(&node->connections.resumable));
+    stream_close(stream);
+    UNTIL(list_is_empty(&node->connections.all));
+    assert_true(list_is_empty(&node->connections.resumable));
+}
+
 int test_shell_node_connections(void);
 int test_shell_node_connections(void)
 {
@@ -748,6 +771,7 @@ int test_shell_node_connections(void)
         TEST(a_request_counts_from_its_coming_to_its_answer_and_a_commit_from_its_handing),
         TEST(a_busy_node_that_is_drained_neither_rests_nor_lets_batches_grow),
         TEST(a_message_for_which_there_is_no_memory_is_too_large_and_not_malformed),
+        TEST(one_that_is_closed_as_it_is_to_be_read_from_again_is_forgotten),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

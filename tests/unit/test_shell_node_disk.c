@@ -370,7 +370,10 @@ static void a_new_store_that_could_not_be_finished_takes_no_place(void **state)
         assert_true(logged("mended: *") == 0 && !bare.directory.is_rebuilding);
         text[0] = '\0';
         const enum columba_error error = mending_run(&bare, text);
-        assert_int_equal(error == COLUMBA_OK, fault_end() == NULL);
+        const char *call = fault_end();
+        assert_int_equal(error, call == NULL                        ? COLUMBA_OK
+                                : strcmp(call, "batch_create") == 0 ? ERR_NO_MEMORY
+                                                                    : ERR_IO);
         failure_keep(error);
     }
     assert_int_equal(logged("mended: * new store, [1-9]* damaged places *"), 1);
@@ -425,6 +428,16 @@ static void a_store_is_written_anew_at_the_longest_path_and_never_into_what_was_
     bare_close();
 }
 
+static void a_store_that_cannot_be_opened_as_usual_is_written_anew_all_the_same(void **state)
+{
+    (void)state;
+    bare_open(NULL);
+    rot("node0/store/*.sst", -1);
+    assert_int_equal(mending_run(&bare, text), COLUMBA_OK);
+    assert_int_equal(logged("mended: *"), 1);
+    bare_close();
+}
+
 int test_shell_node_disk(void);
 int test_shell_node_disk(void)
 {
@@ -444,6 +457,7 @@ int test_shell_node_disk(void)
         TEST(a_store_whose_rows_nobody_else_has_is_left_as_it_is),
         TEST(a_drain_without_memory_for_its_flush_ends_all_the_same),
         TEST(a_store_is_written_anew_at_the_longest_path_and_never_into_what_was_left),
+        TEST(a_store_that_cannot_be_opened_as_usual_is_written_anew_all_the_same),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -729,6 +729,8 @@ static void a_second_call_is_by_known_keys_and_nothing_of_a_read_that_fails_is_h
     for (unsigned harm = 0; harm < LENGTH_OF(told); harm++) {
         carry(KIB);
         assert_int_equal(counters.channels_by_known_keys, 2 * harm);
+        assert_false(
+            sodium_is_zero((uint8_t *)shared.met.rows, shared.met.count * sizeof *shared.met.rows));
         send_from(&ends[1], 100);
         const size_t size = take_from(&ends[1]);
         memcpy(wire + size, wire, size); /* said twice, too long, or without room */

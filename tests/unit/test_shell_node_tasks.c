@@ -316,19 +316,6 @@ static void a_check_counts_all_damage_keeps_a_hundred_and_never_goes_on_behind_a
     assert_int_equal(json_array_size(member_at(command("verify result"), "places")), 100);
 }
 
-static void rot_is_named_by_the_stores_own_files(void **state)
-{
-    (void)state;
-    node_begin("");
-    rot("node0/store/*.sst", 10);
-    assert_like(outcome_of("verify"), "done: * rows, [1-9]* damaged places");
-    const uint64_t found = number_at(report, "found");
-    assert_int_equal(number_at(command("verify result"), "damaged"), found);
-    assert_int_equal(json_array_size(member_at(report, "places")), found);
-    assert_like(shown_at(report, "places/0"), "*/node0/store/0*.sst*");
-    assert_int_equal(logged("damaged_data: found by a check: */node0/store/0*.sst*"), found);
-}
-
 /* ---- without a node ---- */
 
 /* Standard output goes to the file "out", standard error to `errors`. */
@@ -349,6 +336,23 @@ static enum columba_error checked(const char *name, int errors)
     close(saved[1]);
     close(out);
     return error;
+}
+
+static void rot_is_named_by_the_stores_own_files(void **state)
+{
+    (void)state;
+    node_begin("");
+    rot("node0/store/*.sst", 10);
+    assert_like(outcome_of("verify"), "done: * rows, [1-9]* damaged places");
+    const uint64_t found = number_at(report, "found");
+    assert_int_equal(number_at(command("verify result"), "damaged"), found);
+    assert_int_equal(json_array_size(member_at(report, "places")), found);
+    assert_like(shown_at(report, "places/0"), "*/node0/store/0*.sst*");
+    const char *first = strdupa(shown_at(report, "places/0"));
+    assert_int_equal(logged("damaged_data: found by a check: */node0/store/0*.sst*"), found);
+    stop(0);
+    assert_int_equal(checked("node0", -1), ERR_CORRUPT);
+    assert_non_null(strstr(file_text("out"), printed("damaged: %s\n", first)));
 }
 
 static void data_that_no_node_uses_are_checked_from_outside(void **state)

@@ -550,6 +550,39 @@ static void work_that_gets_done_as_the_node_ends_is_not_told_as_failed_afterward
     expect(0, "tasks show 1.1", "{'state': 'done'}");
 }
 
+static void two_flushes_at_once_are_two_tasks_and_each_is_answered(void **state)
+{
+    (void)state;
+    struct shell_client clients[2];
+    node_begin("");
+    stepped.engines.flush = flush_held;
+    for (unsigned i = 0; i < 2; i++) {
+        stepped_order(&clients[i], 0, "flush");
+        stepped_pass(300);
+    }
+    expect(0, "tasks list", "{'tasks': [{'state': 'running'}, {'state': 'running'}]}");
+    stepped_release();
+    stepped_answer_is(&clients[0], "{'elapsed_ms': 600}");
+    stepped_answer_is(&clients[1], "{'elapsed_ms': 300}");
+}
+
+static void the_note_of_one_task_makes_no_other_go_on(void **state)
+{
+    (void)state;
+    char path[STEPPED_PATH_BYTES], aside[STEPPED_PATH_BYTES];
+    node_begin("");
+    expect(0, "compact", "{'task': '1.1'}");
+    stepped_pass(0);
+    assert_int_equal(link(stepped_path(0, "compact.task", path), stepped_path(0, "aside", aside)),
+                     0);
+    stepped_release();
+    expect(0, "compact", "{'task': '1.2'}");
+    stop_while_it_stands();
+    assert_int_equal(rename(aside, path), 0);
+    assert_int_equal(stepped_start(0), COLUMBA_OK);
+    expect(0, "tasks show 1.2", "{'error': 'CANCELLED'}");
+}
+
 int test_stepped_jobs(void)
 {
     const struct CMUnitTest tests[] = {
@@ -576,6 +609,8 @@ int test_stepped_jobs(void)
         STEPPED_TEST(work_that_has_passed_over_more_than_it_has_told_of_has_no_pace_yet),
         STEPPED_TEST(the_end_of_one_task_does_not_make_a_node_wait_for_ever_for_another),
         STEPPED_TEST(work_that_gets_done_as_the_node_ends_is_not_told_as_failed_afterwards),
+        STEPPED_TEST(two_flushes_at_once_are_two_tasks_and_each_is_answered),
+        STEPPED_TEST(the_note_of_one_task_makes_no_other_go_on),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

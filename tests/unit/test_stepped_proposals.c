@@ -313,8 +313,9 @@ static void the_end_of_a_change_is_proposed_once_a_second_until_it_is_made(void 
     asked.lets_read = true;
     answer(MESSAGE_REGISTER_CHANGE, nothing);
     for (unsigned i = 0; i < 3; i++) {
+        stepped_pass(400);
         expect(0, "topology agreed", "{'version': 2}"); /* which shortens no pause */
-        assert_in_range(answer(MESSAGE_REGISTER_CHANGE, nothing), 1000, 1000 + KEEPER_LOOK_MS);
+        assert_in_range(answer(MESSAGE_REGISTER_CHANGE, nothing), 600, 600 + KEEPER_LOOK_MS);
     }
     stepped.takes = NULL;
     await_rest(0, 3);
@@ -533,6 +534,22 @@ static void a_version_beyond_32_bits_is_taken_up_kept_and_told(void **state)
     stepped_answer_is(&client, "{'version': 4294967297}");
 }
 
+static void a_wish_that_cannot_be_kept_is_refused_and_the_one_before_goes_on(void **state)
+{
+    (void)state;
+    struct shell_client client;
+    stepped_cluster(1, 1, "");
+    struct ring_proposal *proposal = &stepped.nodes[0].node->proposal;
+    questions_take();
+    stepped_order(&client, 0, "topology agreed");
+    stepped_pass(0);
+    proposal->arena.cap_bytes = 0;
+    expect(0, "topology join node1 127.0.0.1 9 dc1 r1 4", "NO_MEMORY: ");
+    assert_true(proposal->is_read_only && proposal->wish_count == 1);
+    answer(MESSAGE_REGISTER_READ, holding((struct message_register_state){.value = version_of(2)}));
+    stepped_answer_is(&client, "NO_MEMORY: ");
+}
+
 int test_stepped_proposals(void)
 {
     const struct CMUnitTest tests[] = {
@@ -557,6 +574,7 @@ int test_stepped_proposals(void)
         STEPPED_TEST(a_node_that_is_half_through_a_version_is_so_after_a_start_and_in_the_next),
         STEPPED_TEST(a_node_that_is_drained_does_not_start_again_for_a_newer_version),
         STEPPED_TEST(a_version_beyond_32_bits_is_taken_up_kept_and_told),
+        STEPPED_TEST(a_wish_that_cannot_be_kept_is_refused_and_the_one_before_goes_on),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -257,6 +257,8 @@ static void a_node_tells_of_its_process_and_its_connections(void **state)
     FILE *memory = fopen("/proc/self/statm", "r");
     assert_true(fscanf(memory, "%*d %ld", &pages) == 1 && fclose(memory) == 0);
     assert_in_range(resident / getpagesize(), pages / 2, 2 * pages);
+    stepped.nodes[0].node->started_ns = 0; /* with its machine */
+    assert_int_equal(number_in(0, "info", "uptime_ms"), stepped_now_ms());
 }
 
 static void latencies_are_told_by_their_kinds_and_in_microseconds(void **state)
@@ -365,7 +367,8 @@ static void hints_that_are_lost_are_in_the_log_once_each(void **state)
     } minutes[] = {{{.hints_unreadable = 2}, 0, 2},
                    {{.hints_unreadable = 2, .hints_dropped = 7}, 7, 0},
                    {{.hints_unreadable = 2, .hints_dropped = 7}, 0, 0},
-                   {{.hints_unreadable = 3, .hints_refused = 4, .hints_dropped = 16}, 9, 5}};
+                   {{.hints_unreadable = 3, .hints_refused = 4, .hints_dropped = 16}, 9, 5},
+                   {{.hints_unreadable = 3, .hints_refused = 10, .hints_dropped = 16}, 0, 6}};
     unsigned lines = 0;
     stepped.probe_ms = 60000;
     stepped_cluster(1, 1, "");
@@ -375,8 +378,8 @@ static void hints_that_are_lost_are_in_the_log_once_each(void **state)
         lines += logged(0, text_of("WARN  hints_dropped: %u messages", minutes[i].dropped));
         lines += logged(0, text_of("WARN  hints_spoilt: %u messages", minutes[i].spoilt));
     }
-    assert_int_equal(lines, 4);
-    assert_int_equal(logged(0, "WARN  hints_"), 4);
+    assert_int_equal(lines, 5);
+    assert_int_equal(logged(0, "WARN  hints_"), 5);
 }
 
 /* ---- repairs ---- */
@@ -515,9 +518,13 @@ static void stats_by_node(struct engine *engine, struct engine_stats *out_stats)
 static void a_plan_goes_by_the_loads_of_all_and_lasts_as_long_as_its_greatest_move(void **state)
 {
     (void)state;
+    unsigned first_is_greater = 0;
     stepped.engines.stats = stats_by_node;
     stepped_cluster(3, 2, "");
+    const struct slice middle = stepped.nodes[0].node->topology->nodes[1].name;
+    expect(0, text_of("move %s 5", (const char *)middle.data), "{}"); /* their shares differ */
     for (unsigned i = 0; i < 3; i++) {
+        await_rest(i, 3);
         json_t *plan = report_of(i, "decommission --dry-run");
         json_int_t bytes[2], all, seconds;
         double share;
@@ -529,7 +536,9 @@ static void a_plan_goes_by_the_loads_of_all_and_lasts_as_long_as_its_greatest_mo
         assert_in_range((double)bytes[0] / share / MIB, 14 * 1024 - 1, 14 * 1024);
         assert_in_range(all - bytes[0] - bytes[1], 0, 1);
         assert_in_range(seconds - bytes[bytes[1] > bytes[0]] / (20 * MIB), 5, 6);
+        first_is_greater += bytes[0] > bytes[1] + 50 * MIB;
     }
+    assert_true(first_is_greater > 0);
 }
 
 static void whichever_node_is_rebuilt_it_is_no_copy_of_one_that_is_replaced(void **state)
