@@ -319,6 +319,10 @@ static void reads_from_memory_are_answered_within_the_turn_in_their_order(void *
     }
     assert_string_equal(carried_out(reads, READS), expected);
     assert_string_equal(carried_out(reads, READS), expected);
+    for (unsigned i = 0; i < 3; i++) {
+        reads[i] = read_of(i, i, 1);
+    }
+    assert_string_equal(carried_out(reads, 3), "0:1+a 1:1+b 2:1c ");
 }
 
 static void await_outcomes(const char *expected)

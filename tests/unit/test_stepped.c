@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 
 #include "base/bytes.h"
+#include "base/wall_clock.h"
 #include "node/shell/admin.h"
 #include "ring/token.h"
 #include "tests/unit/directory.h"
@@ -226,7 +227,8 @@ static void nodes_are_told_with_their_addresses_and_ids(void **state)
                    " 'address': '127.0.0.1:%u', 'topology_version': '1', 'topology_refuses': '1',"
                    " 'topology_settled': '1', 'tokens_hash': '%016" PRIx64 "'}}]}",
                    port, port, bytes_get_u64_be(stepped.nodes[0].node->cluster.tokens_id.bytes)));
-    assert_true(number_in(0, "gossipinfo", "nodes.0.incarnation") > INT64_C(1700000000000));
+    assert_in_range(number_in(0, "gossipinfo", "nodes.0.incarnation"), wall_clock_ms() - 60000,
+                    wall_clock_ms());
     expect(0, "getendpoints user alice",
            text_of("{'kind': 'user', 'id': '%s', 'token': '%" PRIu64 "'}", user,
                    token_of_partition(PARTITION_USER, &user_id)));
