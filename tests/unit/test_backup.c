@@ -55,7 +55,7 @@ static void a_table_is_copied_again_only_if_the_folder_cannot_be_known_to_have_i
     make("c2");
     assert_whole("c2", 0);
 
-    file_put("data/store/IDENTITY", "0123-abce\n");
+    file_put("data/store/IDENTITY", "0123-abc\n");
     file_put("data/store/000001.sst", "other table");
     make("d");
     assert_int_equal(result.copied_files, 3);
@@ -484,14 +484,18 @@ static void want_of_memory_is_no_damage_of_node_json(void **state)
     json_malloc_t allocate;
     json_free_t release;
     json_get_alloc_funcs(&allocate, &release);
+    text[0] = '\0';
     json_set_alloc_funcs(malloc, free); /* this program's */
     fault_set("malloc", 1, ENOMEM);
     const enum columba_error error = ring_record_read(at("data"), &ring, text);
     json_set_alloc_funcs(allocate, release);
     assert_int_equal(error, ERR_NO_MEMORY);
+    assert_string_equal(text, "out of memory");
+    text[0] = '\0';
     json_t *manifest = NULL;
     fault_set("json", 1, ENOMEM);
     assert_int_equal(manifest_read(at("data"), "node.json", &manifest, text), ERR_NO_MEMORY);
+    assert_string_equal(text, "out of memory");
 }
 
 static void a_file_that_cannot_be_closed_does_not_get_its_name(void **state)

@@ -320,6 +320,8 @@ static void what_does_not_fit_is_refused_and_leaves_nothing(void **state)
                    "*/root is a backup of the cluster columba, this node is of columba2 *");
     assert_refused(TWO "keyspace: {name: cha}\n", ERR_CONFIGURATION,
                    "*/root is a backup of the keyspace chat, the configuration says cha *");
+    assert_refused(ONE "cluster_name: columb\n", ERR_WRONG_CLUSTER, "*");
+    assert_refused(TWO "keyspace: {name: chats}\n", ERR_CONFIGURATION, "* says chats *");
     assert_refused(ONE "engine: memory\n", ERR_CONFIGURATION, "engine: memory keeps nothing *");
     assert_refused("join: 127.0.0.2:7411\nlisten: 127.0.0.1:7411\n", ERR_CONFIGURATION,
                    "the nodes of a cluster that is restored do not join one*");

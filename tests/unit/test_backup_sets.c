@@ -197,6 +197,7 @@ static void a_moment_is_reached_from_the_last_backup_that_has_nothing_later(void
     put("a", "4", 400, 300);
     assert_like(found_until(104), "NOT_FOUND: that moment cannot be * no backup is that old");
     assert_string_equal(found_until(105), "a:1 b:1 c:1 lacks()");
+    assert_string_equal(text, ""); /* it would be shown as a warning */
     assert_like(shown_at(set.members, "0/journals"), printed("({*%s,name:JOURNAL})", hash_of("2")));
     assert_string_equal(found_until(204), "a:1 b:1 lacks(c)");
     assert_like(shown_at(set.members, "1/journals"),
@@ -215,6 +216,7 @@ static void the_newest_is_the_same_whichever_node_lacks_it(void **state)
     put("ab", "new", 200, 100);
     assert_string_equal(found(NULL), "a:new b:new lacks(c)");
     put("c", "newest", 300, 0);
+    assert_like(found("ol"), "NOT_FOUND: there is no backup ol in *");
     file_put("notes", "beside the nodes' folders");
     file_put(".hidden/a.json", "");
     assert_string_equal(found(NULL), "a:new b:new lacks(c) newer newest");
@@ -360,6 +362,7 @@ static void manifests_are_the_folders_json_files_by_their_time(void **state)
     json_t *manifest = json_array_get(all, 0);
     assert_string_equal(shown_at(manifest_file(manifest, "JOURNAL"), "hash"), hash_of("q"));
     assert_null(manifest_file(manifest, "CURRENT"));
+    assert_null(manifest_file(manifest, "JOURNA"));
 
     static const struct {
         int format, name_bytes;
@@ -385,12 +388,12 @@ static void backups_lie_in_the_configured_folder_or_below_it(void **state)
     static const struct {
         const char *folder, *asked, *root; /* NULL: refused */
     } cases[] = {
-        {"/b", "", "/b"},       {"/b", "x", "/b/x"},     {"/b", "/b", "/b"},
-        {"/b", "/b/x", "/b/x"}, {"/b//", "/b", "/b"},    {"/b/", "/b/x", "/b/x"},
-        {"/", "/x", "/x"},      {"/", "/", "/"},         {"/b", "..x", "/b/..x"},
-        {"/b", "/bx", NULL},    {"/bb", "/bc/x", NULL},  {"/b", "/", NULL},
-        {"/b", "..", NULL},     {"/b", "/b/../c", NULL}, {"/", "/..", NULL},
-        {"/", "x", "//x"},
+        {"/b", "", "/b"},       {"/b", "x", "/b/x"},  {"/b", "/b", "/b"},
+        {"/b", "/b/x", "/b/x"}, {"/b//", "/b", "/b"}, {"/b/", "/b/x", "/b/x"},
+        {"/", "/x", "/x"},      {"/", "/", "/"},      {"/b", "..x", "/b/..x"},
+        {"/b", "/bx", NULL},    {"/b", "/a/x", NULL}, {"/bb", "/bc/x", NULL},
+        {"/b", "/", NULL},      {"/b", "..", NULL},   {"/b", "/b/../c", NULL},
+        {"/", "/..", NULL},     {"/", "x", "//x"},
     };
     char root[PATH_MAX];
     struct config config = {.backup_directory = ""};

@@ -40,6 +40,10 @@ static void a_snapshot_is_like_a_data_directory_until_it_is_deleted(void **state
     fault_set("rename", 1, ENOSPC); /* a full disk is when it is needed */
     assert_int_equal(snapshot_delete(at("data"), "two"), COLUMBA_OK);
     assert_string_equal(names_in("data/snapshots"), "");
+    errno = EIO;
+    report = snapshots_report(at("data"));
+    assert_string_equal(shown_at(report, ""), "()");
+    json_decref(report);
 }
 
 static void a_snapshot_that_has_a_name_is_whole_whichever_call_fails(void **state)
@@ -121,6 +125,7 @@ static void a_backup_of_a_snapshot_is_of_then(void **state)
     assert_int_equal(gone_on("a"), COLUMBA_OK);
     assert_int_equal(result.copied_files, 2);
     assert_whole("a", 0);
+    assert_string_equal(manifest_says("a", "log_end"), "0");
     assert_like(manifest_says("a", ""), "{closed_ms:5000000234,*,node:n1,*,taken_ms:5000000234}");
 
     unlink(at("root/n1/a.json")); /* the draft is of another snapshot of that name */

@@ -83,6 +83,8 @@ static void a_number_of_replicas_that_counts_no_more_is_told(void **state)
     assert_true(cluster_overrules(&other, &config, text));
     assert_non_null(strstr(text, "dc1 keeps 1 replicas, as the nodes have agreed; the "
                                  "configuration's 2 do not count any more"));
+    silent.has_replication = true; /* fewer than they keep */
+    assert_true(cluster_overrules(&cluster, &silent, text));
     struct config more = config;
     more.factors = (struct config_factor[]){{"dc1", 2}, {"gone", 1}};
     more.factor_count = 2;
@@ -227,6 +229,31 @@ static void an_agreed_ring_is_the_cluster_or_is_refused_for_its_reason(void **st
     config_clear(&config);
 }
 
+static void tokens_depend_on_who_shares_a_place_and_not_on_what_that_is_called(void **state)
+{
+    (void)state;
+    static const char *const names[][4] = {
+        {"p", "q", "x", "y"}, {"d10", "d1", "r10", "r1"}, {"d1", "d10", "r1", "r10"}};
+    struct id first = {{0}};
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        char yaml[1024];
+        struct cluster cluster;
+        int used =
+            sprintf(yaml, SELF "num_tokens: 3\nkeyspace: {replication: {%s: 2, %s: 1}}\nnodes:\n",
+                    names[i][0], names[i][1]);
+        for (int k = 0; k < 8; k++) {
+            used += sprintf(yaml + used,
+                            "- {name: %c, address: 127.0.0.%d, datacenter: %s, rack: %s}\n",
+                            'a' + k, k + 1, names[i][k / 5], names[i][2 + k % 2]);
+        }
+        struct config config = configured(yaml, &cluster);
+        first = i == 0 ? cluster.tokens_id : first;
+        assert_true(id_equal(&cluster.tokens_id, &first));
+        cluster_clear(&cluster);
+        config_clear(&config);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -238,6 +265,7 @@ int main(void)
         cmocka_unit_test(racks_give_the_tokens_that_they_always_gave_and_are_written_down_as_ever),
         cmocka_unit_test(an_agreed_ring_is_the_cluster_or_is_refused_for_its_reason),
         cmocka_unit_test(a_number_of_replicas_that_counts_no_more_is_told),
+        cmocka_unit_test(tokens_depend_on_who_shares_a_place_and_not_on_what_that_is_called),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -260,6 +260,20 @@ static const struct mistake {
     {SMALLEST "rack: \"\\ta\"\n", "c.yaml:3: rack", "control characters"},
     {SMALLEST "rack: \"a\\t\"\n", "c.yaml:3: rack", "control characters"},
     {SMALLEST "write_timeout: 9ms\n", "c.yaml:3: write_timeout: \"9ms\"", "from 10ms to 10m,"},
+    {SMALLEST "keyspace: {replication: {dc: 1}}\n", "c.yaml:3: replication: no node", "centre dc"},
+    {SMALLEST "keyspace: {replication: {dc10: 1}}\n", "c.yaml:3: replication: no node", "dc10"},
+    {SMALLEST "keyspace: {replication: {dc1: 1x}}\n", "c.yaml:3: dc1: the replicas", ""},
+    {SMALLEST "limits: {replication: {dc1: 1}}\n", "c.yaml:3: replication: unknown key in", ""},
+    {SMALLEST "keyspace: {replications: {dc1: 1}}\n", "c.yaml:3: replications: unknown key", ""},
+    {SMALLEST "keyspaces: {}\n", "c.yaml:3: keyspaces: unknown key;", ""},
+    {SMALLEST "limitss: {}\n", "c.yaml:3: limitss: unknown key;", ""},
+    {SMALLEST "nodess: []\n", "c.yaml:3: nodess: unknown key;", ""},
+    {SMALLEST "nodes: [{names: a}]\n", "c.yaml:3: names: unknown key", ""},
+    {SMALLEST "nodes: [{addresses: a}]\n", "c.yaml:3: addresses: unknown key", ""},
+    {SMALLEST "nodes: [{datacenters: a}]\n", "c.yaml:3: datacenters: unknown key", ""},
+    {SMALLEST "nodes: [{racks: a}]\n", "c.yaml:3: racks: unknown key", ""},
+    {SMALLEST "rack: rack10\n" FIRST_NODE, "c.yaml:3: rack: \"rack10\"", "says rack1 "},
+    {SMALLEST "---\na\n---\nbb\n", "c.yaml:4: a configuration is one document", ""},
     {SMALLEST "nodes: [{address: [a]}]\n", "c.yaml:3: address: must be an IP address", ""},
     {SMALLEST "nodes: [{address: here}]\n", "c.yaml:3: address: must be an IP address",
      "127.0.0.1:7411"},
@@ -404,6 +418,8 @@ static void a_moment_is_read_with_its_zone_or_not_at_all(void **state)
         {"2001-09-09T01:46:40.Z", 0},
         {"2001-09-09T01:46:40Z ago", 0},
         {"2001-09-09_01:46:40Z", 0},
+        {"2001-09-09-01:46:40Z", 0},
+        {"2001-09-09T01:46:40:5Z", 0},
         {"2001-02-29T01:46:40Z", 0},
         {"2001-09-09", 0},
         {"", 0},
@@ -498,6 +514,7 @@ static void an_unknown_key_is_told_those_of_its_own_section(void **state)
     (void)state;
     static const char *const cases[][2] = {
         {SMALLEST "x: 1\n", "log_level, log_format, keyspace, limits, hints, nodes"},
+        {SMALLEST "limits: {x: 1}\n", "conversations_cached, engine_open_files"},
         {SMALLEST "hints: {x: 1}\n", "allowed are: window, node_max, max, rate"},
         {SMALLEST "keyspace: {x: 1}\n", "allowed are: name, replication_factor, read_consistency, "
                                         "write_consistency, replication"}};
@@ -536,7 +553,7 @@ static void a_file_is_read_up_to_its_limit(void **state)
     assert_string_equal(config.node_name, "node1");
     config_clear(&config);
     assert_int_equal(beyond, ERR_CONFIGURATION);
-    assert_non_null(strstr(problem.text, "larger than 1048576 bytes"));
+    assert_string_equal(problem.text + strlen(path), ": larger than 1048576 bytes");
 }
 
 #define IN_THE_EAST                                                                                \
@@ -554,6 +571,10 @@ static void what_is_printed_has_defaults_places_and_replicas(void **state)
         {SMALLEST, "control characters\nrack: \"\"\n"},
         {SMALLEST "datacenter: east\n", "\ndatacenter: east\n"},
         {SMALLEST "rack: top\n", "\nrack: top\n"},
+        {SMALLEST "rack: rack10\n", "\nrack: \"rack10\"\n"},
+        {SMALLEST "datacenter: dc10\n", "\ndatacenter: \"dc10\"\n"},
+        {SMALLEST "rack: a b!\n", "\nrack: \"a b!\"\n"},
+        {SMALLEST, "\n# The nodes that a new cluster begins with"},
         {SMALLEST "rack: 'a\\b'\n", "\nrack: \"a\\\\b\"\n"},
         {SMALLEST "keyspace: {replication_factor: 2}\nnodes:\n" EAST
                   "  - {name: node1, address: 127.0.0.1}\n",
@@ -615,6 +636,23 @@ static void mistakes_far_down_and_the_last_of_many_nodes_are_found(void **state)
     config_clear(&config);
 }
 
+#define ALIKE                                                                                      \
+    SMALLEST "nodes:\n  - {name: node10, address: 127.0.0.2, datacenter: dc10}\n"                  \
+             "  - {name: node1, address: 127.0.0.1}\n"                                             \
+             "  - {name: node100, address: 127.0.0.3, datacenter: dc100}\n"
+
+static void names_that_begin_alike_are_not_the_same(void **state)
+{
+    (void)state;
+    struct config config = parsed(ALIKE "keyspace: {replication_factor: 1}\n");
+    assert_true(config.self == 1 && config.factor_count == 3);
+    config_clear(&config);
+    refused(ALIKE "keyspace: {replication: {dc10: 2, dc1: 2, dc100: 2}}\n", "c.yaml:7",
+            "the nodes can keep 3:");
+    taken(SMALLEST "join: 127.0.0.2\nreplace: node10\n");
+    taken(SMALLEST "join: 127.0.0.2\nreplace: node\n");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -638,6 +676,7 @@ int main(void)
         cmocka_unit_test(a_moment_is_read_with_its_zone_or_not_at_all),
         cmocka_unit_test(every_option_is_printed_with_what_it_is_for_and_every_section_once),
         cmocka_unit_test(mistakes_far_down_and_the_last_of_many_nodes_are_found),
+        cmocka_unit_test(names_that_begin_alike_are_not_the_same),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -292,6 +292,7 @@ static void what_cannot_be_right_in_node_json_is_refused(void **state)
     } wrong[] = {
         {"start_count", NULL},
         {"start_count", "0"},
+        {"start_count", "4294967297"},
         {"start_count", "-1"},
         {"start_count", "\"7\""},
         {"start_count", "3.5"},

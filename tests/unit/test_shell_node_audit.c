@@ -61,6 +61,9 @@ static void a_chain_breaks_at_every_line_that_does_not_follow(void **state)
     assert_like(chain_checked(printed("%s\n{\"previous\":\"%.63s\"}", one, hash_of(one))),
                 "no line 2: *");
     assert_like(chain_checked(printed("%s\n{\"previous\":null,%s", one, two + 1)), "no line 2: *");
+    assert_like(chain_checked(printed("%s\n{\"previous\":\"%s0\"}", one, hash_of(one))),
+                "no line 2: *");
+    assert_like(chain_checked(printed("%s\n\n%s", one, two)), "no line 2: *\n3 lines, *");
     FILE *folder = fopen(place, "r"), *out = fmemopen(text, sizeof text, "w");
     assert_false(audit_chain_check(folder, out));
     fclose(folder);
@@ -100,14 +103,14 @@ static void commands_and_refusals_say_from_where_and_what(void **state)
     assert_int_equal(strlen(file_text("audit")), size_before);
 
     held_leap(LOG_LIMIT_WINDOW_MS);
-    for (unsigned i = 0; i < LOG_LIMIT_LINES + 5; i++) {
+    for (unsigned i = 0; i < LOG_LIMIT_LINES + 1; i++) {
         refusal_cause();
     }
     assert_like(last_line(), "{act:STATUS,error:NOT_SUPPORTED,from:*[0-9],text:this is not a *}");
     assert_null(strstr(file_text("audit"), "left_out"));
     held_leap(LOG_LIMIT_WINDOW_MS);
     refusal_cause();
-    assert_like(last_line(), "{*,left_out:5,*}");
+    assert_like(last_line(), "{*,left_out:1,*}");
     assert_int_equal(node->counters.requests_forbidden, 0);
     assert_like(chain_checked(file_text("audit")),
                 printed("yes %u lines*", 3 + LOG_LIMIT_LINES + 1));
@@ -218,6 +221,7 @@ static void changes_of_members_say_who_gave_whom_what(void **state)
     assert_like(last_line(), "{act:remove,*,id:d0000000" ZERO_ID ",*,who:operator}");
     shell_conversation_create(connected(), "chat", "alice", "bob");
     assert_like(last_line(), "{act:create,*,from:127.0.0.1:*,who:null}");
+    assert_true(list_is_empty(&node->pusher.lines));
 }
 
 static void a_log_behind_a_link_is_one_like_any_other(void **state)

@@ -32,6 +32,16 @@ static struct message answer_take(void)
     return answer;
 }
 
+static void assert_is_sent_away(struct shell_client *user, enum columba_error error)
+{
+    struct message answer;
+    uint64_t id;
+    assert_true(shell_client_receive(user, &answer, &id) && id == 0); /* it answers no request */
+    assert_int_equal(answer.status.error, error);
+    assert_false(shell_client_receive(user, &answer, NULL));
+    shell_client_close(user);
+}
+
 static const char *long_text(size_t size)
 {
     static char body[BODY_MAX_BYTES];
@@ -85,7 +95,7 @@ static void a_connection_has_its_options_and_from_its_coming_its_time_to_greet(v
     assert_int_equal(newest_connection()->stream.side, INTAKE_CLIENTS);
     held_pass(10000 + 2 * NODE_SWEEP_MAX_MS);
     assert_int_equal(node->counters.handshakes_timed_out, 1); /* not he who has greeted */
-    shell_client_close(&silent);
+    assert_is_sent_away(&silent, ERR_TIMEOUT);
     UNTIL(node->intake.greetings == 0);
 }
 
@@ -337,15 +347,6 @@ static void user_connect(struct shell_client *user, const char *name, const char
     shell_client_open_plainly(user, cluster.nodes[0].port);
     user->sealed = sealed_begin(user->socket, &identity);
     assert_int_equal(shell_client_ask(user, &hello).type, MESSAGE_WELCOME);
-}
-
-static void assert_is_sent_away(struct shell_client *user, enum columba_error error)
-{
-    struct message answer;
-    assert_true(shell_client_receive(user, &answer, NULL));
-    assert_int_equal(answer.status.error, error);
-    assert_false(shell_client_receive(user, &answer, NULL));
-    shell_client_close(user);
 }
 
 static void a_users_connection_is_in_its_keyspace_until_it_gives_way_or_has_had_its_time(

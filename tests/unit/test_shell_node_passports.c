@@ -87,6 +87,7 @@ static void a_file_is_read_once_after_each_kind_of_change(void **state)
     assert_true(list_is_read("another", "user dan 1001\n", 2, 500000000));
     assert_true(list_is_read("revoked", "user dan 1001\nuser eve 1001\n", 2, 500000000));
     assert_int_equal(logged(printed("INFO  revoked: %s: read anew, 2 lines", at("revoked"))), 1);
+    assert_true(list_is_read("revoked", "user dan 1001\n", 2, 500000000));
     assert_false(list_is_read("revoked", "nonsense\n", 3, 0));
     assert_int_equal(
         logged("ERROR revoked: */revoked: ?*; those whom it named before stay revoked"), 1);
@@ -247,7 +248,11 @@ static void come(struct shell_client *caller, enum certificate_kind kind, const 
 /* What it is told first, after a ping. */
 static enum columba_error ping_error(struct shell_client *caller)
 {
-    const struct message answer = shell_client_ask(caller, &(struct message){.type = MESSAGE_PING});
+    struct message answer;
+    uint64_t id;
+    shell_client_send(caller, &(struct message){.type = MESSAGE_PING}, 7);
+    assert_true(shell_client_receive(caller, &answer, &id));
+    assert_int_equal(id, answer.type == MESSAGE_PING ? 7 : 0);
     return answer.type == MESSAGE_PING ? COLUMBA_OK : answer.status.error;
 }
 

@@ -369,7 +369,7 @@ static void a_write_that_fails_is_news_to_the_core_within_its_turn(void **state)
     assert_int_equal(shutdown(own, SHUT_WR), 0);
     const uint64_t dropped = node->counters.peer_dropped;
     assert_string_equal(told_of_sending(OWN_ID), "alive ");
-    assert_false(node->turn.has_work);
+    assert_false(node->turn.has_work || peer_is_ready(node, peer->index));
     assert_int_equal(node->counters.peer_dropped, dropped);
     assert_int_equal(logged("the connection to node1 is lost: broken pipe"), 1);
     node->end(node); /* while that connection is being closed */

@@ -54,6 +54,7 @@ static void node_begin(const char *options)
     const bool runs = *config_of(0)->push_command != '\0';
     assert_true(!runs || runner_start(&runner, config_of(0)->push_command));
     node = start_with(0, (struct node_options){.runner = runs ? &runner : NULL});
+    assert_true(core_config_of(node->core)->wakes_devices);
     held.stepped = end_hear;
 }
 
@@ -497,6 +498,17 @@ static void after_half_an_hour_of_failures_the_wait_is_still_a_minute(void **sta
     assert_int_equal(serve(200), 1);
 }
 
+static void a_program_that_does_not_read_its_many_lines_does_not_keep_the_node_either(void **state)
+{
+    (void)state;
+    command_begin("exec 8<&0 9<gate; setsid sh -c 'touch waits; read line <&9' & wait");
+    assert_int_equal(mkfifo(at("gate"), 0600), 0);
+    service = open(at("gate"), O_RDWR | O_CLOEXEC);
+    lines_add('a', PUSHER_BATCH_LINES);
+    UNTIL(is_there("waits"));
+    stop(0);
+}
+
 #define PUSH_TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int test_shell_node_pushes(void);
@@ -520,6 +532,7 @@ int test_shell_node_pushes(void)
         PUSH_TEST(a_program_that_has_ended_is_not_waited_for_by_what_keeps_its_input_open),
         PUSH_TEST(as_many_messages_as_can_be_remembered_as_cut_are_and_then_the_newest),
         PUSH_TEST(after_half_an_hour_of_failures_the_wait_is_still_a_minute),
+        PUSH_TEST(a_program_that_does_not_read_its_many_lines_does_not_keep_the_node_either),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -653,6 +653,7 @@ static void what_a_full_socket_takes_nothing_of_waits_whole_and_no_longer_than_i
     assert_int_equal(intake.sides[INTAKE_CLIENTS].unsent_bytes, size); /* and no spare room */
     assert_int_equal(counters.writes_to_sockets, 2);
     assert_int_equal(take_from(end), before + size);
+    assert_int_equal(intake.sides[INTAKE_CLIENTS].unsent_bytes, 0);
     assert_memory_equal(wire + before + size - 100, payload, 100);
     send_from(end, LARGE_BYTES);
     run();

@@ -12,6 +12,10 @@
 #include "tests/unit/stepped_cluster.h"
 
 static const char *const nonsense[] = {"ring chat chat",
+                                       "getendpoints",
+                                       "move",
+                                       "keyspace",
+                                       "backup",
                                        "getendpoints user",
                                        "getendpoints user a chat x",
                                        "getendpoints x a",

@@ -3,6 +3,7 @@
 #include <poll.h>
 
 #include "base/wall_clock.h"
+#include "tests/unit/shell_sealed.h"
 #include "tests/unit/stepped_cluster.h"
 
 static struct shell_client caller; /* its last answer is valid until the test ends */
@@ -148,6 +149,8 @@ static void strangers_of_one_kind_fill_neither_the_log_nor_the_lines_of_another(
     const struct message said = answer_to(0, shell_hello(ROLE_NODE, 1));
     assert_true(answer_fits(&said, "WRONG_CLUSTER: a node's greeting comes from another address"));
     assert_int_equal(logged(0, "refused: a node's greeting comes from another address"), 1);
+    expect(0, "info", "{'connections': {'nodes': 0}}");
+    expect(0, "directories", "{'directories': []}");
     stepped_pass(LOG_LIMIT_WINDOW_MS);
     answer_to(0, shell_hello(ROLE_NODE, 7));
     assert_int_equal(logged(0, "(2 more like it were not logged)"), 1);
@@ -385,6 +388,8 @@ static void a_greeting_that_is_refused_is_told_what_it_had_said(void **state)
     stepped_cluster(1, 1, "");
     struct message said = answer_to(0, hello);
     assert_true(answer_fits(&said, "WRONG_CLUSTER: the receiver has this node's own name"));
+    expect(0, "info", "{'connections': {'nodes': 0}}");
+    expect(0, "directories", "{'directories': []}");
     hello.hello.topology_version = UINT64_C(1) << 32;
     hello.hello.host_id.bytes[ID_BYTES - 1] ^= 1;
     assert_int_equal(answer_to(0, hello).status.error, ERR_STALE_TOPOLOGY);
@@ -409,6 +414,21 @@ static void while_the_factors_change_those_from_before_are_the_ones_that_count(v
     assert_int_equal(logged(0, "do not count any more"), 0);
 }
 
+static void a_node_with_its_certificate_may_call_from_any_address(void **state)
+{
+    (void)state;
+    const struct identity other = sealed_node("node1");
+    const struct message hello = shell_hello(ROLE_NODE, 1);
+    setenv("COLUMBA_TEST_SEALED", "1", 1);
+    stepped.nodes[1].host = "127.0.0.11";
+    stepped.listed = 2;
+    stepped_configure(0, "");
+    assert_int_equal(stepped_start(0), COLUMBA_OK);
+    shell_client_open_plainly(&caller, stepped.nodes[0].port);
+    caller.sealed = sealed_begin(caller.socket, &other);
+    assert_int_equal(shell_client_ask(&caller, &hello).type, MESSAGE_WELCOME);
+}
+
 #define GREETING_TEST(test) cmocka_unit_test_setup_teardown(test, stepped_open, end)
 
 int test_stepped_greetings(void)
@@ -429,6 +449,7 @@ int test_stepped_greetings(void)
         GREETING_TEST(a_quiet_node_probes_in_time_and_tells_its_core_nothing_of_clocks),
         GREETING_TEST(a_greeting_that_is_refused_is_told_what_it_had_said),
         GREETING_TEST(while_the_factors_change_those_from_before_are_the_ones_that_count),
+        GREETING_TEST(a_node_with_its_certificate_may_call_from_any_address),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -367,7 +367,8 @@ static void a_node_believes_only_a_node_of_its_cluster_and_only_what_that_has_sa
 {
     (void)state;
     const struct identity cluster = trust_cluster(1), another = trust_cluster(2);
-    const struct identity node = sealed_node("node1");
+    const struct identity node =
+        trust_somebody(&cluster, CERTIFICATE_NODE, "node1", (uint64_t)time(NULL) * 1000 + 3600000);
     const struct {
         struct identity identity;
         unsigned harm;
@@ -396,6 +397,7 @@ static void a_node_believes_only_a_node_of_its_cluster_and_only_what_that_has_sa
         other_says(plan);
         other_makes(cases[i].error, cases[i].words);
     }
+    plan_is(0, ERR_NO_NODE, "Connection refused");
     assert_int_equal(unlink(stepped.nodes[0].config.identity), 0);
     plan_is(0, ERR_CONFIGURATION, "node0.identity");
     start_fails(0, ERR_CONFIGURATION, "node0.identity");
@@ -425,6 +427,7 @@ static void a_node_does_not_start_by_an_answer_without_a_ring(void **state)
     close(other.connected);
     other.size = other.said = 0;
     assert_int_equal(logged(0, "it does not say what the ring is; trying again for a minute"), 1);
+    assert_int_equal(logged(0, "Connection refused; trying again"), 1);
 }
 
 static void a_refusal_for_good_is_not_taken_to_the_next_contact(void **state)

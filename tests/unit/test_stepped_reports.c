@@ -114,6 +114,7 @@ static void ranges_and_partitions_are_told_with_the_nodes_that_hold_them(void **
                                    (const char *)own->nodes[range.owner].name.data,
                                    names_of(range.replicas, "", "")));
         }
+        expect(0, text_of("ring %s", keyspace), "{'nodes': [{'name': 'node0'}, {}, {}]}");
         expect(0, text_of("ring %s", keyspace),
                text_of("{'cluster': 'test', 'keyspace': '%s', 'ranges': [%s]}", keyspace, ranges));
         for (unsigned i = 0; i < 2; i++) {
