@@ -13,6 +13,7 @@
 
 #include "node/core/core.h"
 #include "node/shell/config.h"
+#include "node/shell/option.h"
 #include "node/shell/units.h"
 
 #define SMALLEST "node_name: node1\ndata_directory: /tmp/d\n"
@@ -123,6 +124,8 @@ static void units_are_told_in_the_largest_that_loses_nothing(void **state)
     uint64_t value;
     assert_false(units_parse_bytes("18446744073709551616B", &value));
     assert_false(units_parse_bytes("16777216TiB", &value));
+    assert_false(units_parse_number("18446744073709551616", &value));
+    assert_false(units_parse_bytes("B", &value));
     assert_true(units_parse_bytes("18446744073709551615B", &value));
     assert_true(value == UINT64_MAX);
     assert_true(units_parse_duration("2h", &value));
@@ -188,6 +191,8 @@ static const struct mistake {
     const char *text;
 } mistakes[] = {
     {"data_directory: d\n", "c.yaml: node_name", "must be given"},
+    {SMALLEST FIRST_NODE "keyspace:\n  replication: {dc1: 1}\n  replication_factor: 1\n",
+     "c.yaml:7: keyspace.replication_factor: replication in line 6 says it already", ""},
     {"", "c.yaml: node_name", "must be given"},
     {SMALLEST "listne: 127.0.0.1\n", "c.yaml:3: listne: unknown key", "listen, "},
     {SMALLEST "limits:\n  conections_max: 3\n", "c.yaml:4: conections_max: unknown key in limits",
@@ -279,8 +284,28 @@ static const struct mistake {
     {SMALLEST "nodes: [{address: 127.0.0.1, address: 127.0.0.1}]\n", "c.yaml:3: address", "twice"},
     {SMALLEST "nodes: [{name: [a]}]\n", "c.yaml:3: name: must be text", "1 to 64 bytes"},
     {SMALLEST "nodes: [{name: \"a\\x1fb\"}]\n", "c.yaml:3: name", "control characters"},
+    {SMALLEST "nodes: [{name: \"\\ta\"}]\n", "c.yaml:3: name", "control characters"},
+    {SMALLEST "nodes: [{name: \"a\\t\"}]\n", "c.yaml:3: name", "control characters"},
+    {SMALLEST "rack: \"\\ta\"\n", "c.yaml:3: rack", "control characters"},
+    {SMALLEST "rack: \"a\\t\"\n", "c.yaml:3: rack", "control characters"},
+    {SMALLEST "write_timeout: 9ms\n", "c.yaml:3: write_timeout: \"9ms\"", "from 10ms to 10m,"},
+    {SMALLEST "keyspace: {replication: {dc: 1}}\n", "c.yaml:3: replication: no node", "centre dc"},
+    {SMALLEST "keyspace: {replication: {dc10: 1}}\n", "c.yaml:3: replication: no node", "dc10"},
+    {SMALLEST "keyspace: {replication: {dc1: 1x}}\n", "c.yaml:3: dc1: the replicas", ""},
+    {SMALLEST "limits: {replication: {dc1: 1}}\n", "c.yaml:3: replication: unknown key in", ""},
+    {SMALLEST "keyspace: {replications: {dc1: 1}}\n", "c.yaml:3: replications: unknown key", ""},
+    {SMALLEST "keyspaces: {}\n", "c.yaml:3: keyspaces: unknown key;", ""},
+    {SMALLEST "limitss: {}\n", "c.yaml:3: limitss: unknown key;", ""},
+    {SMALLEST "nodess: []\n", "c.yaml:3: nodess: unknown key;", ""},
+    {SMALLEST "nodes: [{names: a}]\n", "c.yaml:3: names: unknown key", ""},
+    {SMALLEST "nodes: [{addresses: a}]\n", "c.yaml:3: addresses: unknown key", ""},
+    {SMALLEST "nodes: [{datacenters: a}]\n", "c.yaml:3: datacenters: unknown key", ""},
+    {SMALLEST "nodes: [{racks: a}]\n", "c.yaml:3: racks: unknown key", ""},
+    {SMALLEST "rack: rack10\n" FIRST_NODE, "c.yaml:3: rack: \"rack10\"", "says rack1 "},
+    {SMALLEST "---\na\n---\nbb\n", "c.yaml:4: a configuration is one document", ""},
     {SMALLEST "nodes: [{address: [a]}]\n", "c.yaml:3: address: must be an IP address", ""},
-    {SMALLEST "nodes: [{address: here}]\n", "c.yaml:3: address: must be an IP address", ""},
+    {SMALLEST "nodes: [{address: here}]\n", "c.yaml:3: address: must be an IP address",
+     "127.0.0.1:7411"},
     {SMALLEST FIRST_NODE "  - {address: 127.0.0.2}\n", "c.yaml:5: a node needs a name", ""},
     {SMALLEST FIRST_NODE "  - {name: b}\n", "c.yaml:5: a node needs a name", ""},
     {SMALLEST FIRST_NODE "  - {name: b, address: 127.0.0.2}\n  - {name: b, address: 127.0.0.3}\n",
@@ -416,11 +441,14 @@ static void a_moment_is_read_with_its_zone_or_not_at_all(void **state)
         {"2001-09-09T01:46:40.012Z", 1000000000012},
         {"2001-09-09T01:46:40.123999Z", 1000000000123},
         {"1970-01-01T00:00:01Z", 1000},
+        {"2128-06-11T08:53:20Z", 5000000000000},
         {"1970-01-01T00:00:00.5Z", 0},
         {"2001-09-09T01:46:40", 0},
         {"2001-09-09T01:46:40.Z", 0},
         {"2001-09-09T01:46:40Z ago", 0},
         {"2001-09-09_01:46:40Z", 0},
+        {"2001-09-09-01:46:40Z", 0},
+        {"2001-09-09T01:46:40:5Z", 0},
         {"2001-02-29T01:46:40Z", 0},
         {"2001-09-09", 0},
         {"", 0},
@@ -515,6 +543,7 @@ static void an_unknown_key_is_told_those_of_its_own_section(void **state)
     (void)state;
     static const char *const cases[][2] = {
         {SMALLEST "x: 1\n", "log_level, log_format, keyspace, limits, hints, nodes"},
+        {SMALLEST "limits: {x: 1}\n", "conversations_cached, engine_open_files"},
         {SMALLEST "hints: {x: 1}\n", "allowed are: window, node_max, max, rate"},
         {SMALLEST "keyspace: {x: 1}\n", "allowed are: name, replication_factor, read_consistency, "
                                         "write_consistency, replication"}};
@@ -553,7 +582,7 @@ static void a_file_is_read_up_to_its_limit(void **state)
     assert_string_equal(config.node_name, "node1");
     config_clear(&config);
     assert_int_equal(beyond, ERR_CONFIGURATION);
-    assert_non_null(strstr(problem.text, "larger than 1048576 bytes"));
+    assert_string_equal(problem.text + strlen(path), ": larger than 1048576 bytes");
 }
 
 #define IN_THE_EAST                                                                                \
@@ -571,6 +600,10 @@ static void what_is_printed_has_defaults_places_and_replicas(void **state)
         {SMALLEST, "control characters\nrack: \"\"\n"},
         {SMALLEST "datacenter: east\n", "\ndatacenter: east\n"},
         {SMALLEST "rack: top\n", "\nrack: top\n"},
+        {SMALLEST "rack: rack10\n", "\nrack: \"rack10\"\n"},
+        {SMALLEST "datacenter: dc10\n", "\ndatacenter: \"dc10\"\n"},
+        {SMALLEST "rack: a b!\n", "\nrack: \"a b!\"\n"},
+        {SMALLEST, "\n# The nodes that a new cluster begins with"},
         {SMALLEST "rack: 'a\\b'\n", "\nrack: \"a\\\\b\"\n"},
         {SMALLEST "keyspace: {replication_factor: 2}\nnodes:\n" EAST
                   "  - {name: node1, address: 127.0.0.1}\n",
@@ -599,6 +632,56 @@ static void what_is_printed_has_defaults_places_and_replicas(void **state)
     config_clear(&config);
 }
 
+static void every_option_is_printed_with_what_it_is_for_and_every_section_once(void **state)
+{
+    (void)state;
+    struct config config = parsed(SMALLEST);
+    char *text = printed(&config);
+    const char *rest = text;
+    for (unsigned i = 0; i < CONFIG_OPTION_COUNT; i++) {
+        rest = i == CONFIG_replication_factor ? rest : strstr(rest, options[i].text);
+        assert_non_null(rest);
+    }
+    assert_null(strstr(strstr(text, "\nlimits:\n") + 1, "\nlimits:\n"));
+    assert_non_null(strstr(
+        rest, "- {name: node3, address: \"10.0.0.3:7411\", datacenter: dc1, rack: rack3}\n"));
+    free(text);
+    config_clear(&config);
+    refused("node_name: a\n",
+            "c.yaml: data_directory: must be given: ", options[CONFIG_data_directory].text);
+    refused("a: *b\n", "", "");
+    assert_string_equal(problem.text, "c.yaml:1: not valid YAML: found undefined alias");
+}
+
+static void mistakes_far_down_and_the_last_of_many_nodes_are_found(void **state)
+{
+    (void)state;
+    refused(repeated("", "\n", 70000, "rack: a\nrack: b\n"), "c.yaml:70004: rack: given twice",
+            "first in line 70003");
+    struct config config = parsed(repeated("nodes:\n", "  - {name: n#, address: '127.0.0.1:#'}\n",
+                                           300, "  - {name: node1, address: '127.0.0.2:65535'}\n"));
+    assert_true(config.self == 300 && config.node_count == 301 &&
+                config.listen_address.port == 65535);
+    config_clear(&config);
+}
+
+#define ALIKE                                                                                      \
+    SMALLEST "nodes:\n  - {name: node10, address: 127.0.0.2, datacenter: dc10}\n"                  \
+             "  - {name: node1, address: 127.0.0.1}\n"                                             \
+             "  - {name: node100, address: 127.0.0.3, datacenter: dc100}\n"
+
+static void names_that_begin_alike_are_not_the_same(void **state)
+{
+    (void)state;
+    struct config config = parsed(ALIKE "keyspace: {replication_factor: 1}\n");
+    assert_true(config.self == 1 && config.factor_count == 3);
+    config_clear(&config);
+    refused(ALIKE "keyspace: {replication: {dc10: 2, dc1: 2, dc100: 2}}\n", "c.yaml:7",
+            "the nodes can keep 3:");
+    taken(SMALLEST "join: 127.0.0.2\nreplace: node10\n");
+    taken(SMALLEST "join: 127.0.0.2\nreplace: node\n");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -621,6 +704,9 @@ int main(void)
         cmocka_unit_test(the_example_with_its_nodes_keeps_three_replicas),
         cmocka_unit_test(units_of_a_thousand_and_of_1024_are_not_the_same),
         cmocka_unit_test(a_moment_is_read_with_its_zone_or_not_at_all),
+        cmocka_unit_test(every_option_is_printed_with_what_it_is_for_and_every_section_once),
+        cmocka_unit_test(mistakes_far_down_and_the_last_of_many_nodes_are_found),
+        cmocka_unit_test(names_that_begin_alike_are_not_the_same),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

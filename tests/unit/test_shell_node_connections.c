@@ -32,6 +32,16 @@ static struct message answer_take(void)
     return answer;
 }
 
+static void assert_is_sent_away(struct shell_client *user, enum columba_error error)
+{
+    struct message answer;
+    uint64_t id;
+    assert_true(shell_client_receive(user, &answer, &id) && id == 0); /* it answers no request */
+    assert_int_equal(answer.status.error, error);
+    assert_false(shell_client_receive(user, &answer, NULL));
+    shell_client_close(user);
+}
+
 static const char *long_text(size_t size)
 {
     static char body[BODY_MAX_BYTES];
@@ -82,9 +92,10 @@ static void a_connection_has_its_options_and_from_its_coming_its_time_to_greet(v
     UNTIL(node->counters.connections_accepted == 2);
     assert_int_equal(newest_connection()->stream.deadline_ms, uv_hrtime() / 1000000 + 10000);
     assert_int_equal(node->intake.greetings, 1);
+    assert_int_equal(newest_connection()->stream.side, INTAKE_CLIENTS);
     held_pass(10000 + 2 * NODE_SWEEP_MAX_MS);
     assert_int_equal(node->counters.handshakes_timed_out, 1); /* not he who has greeted */
-    shell_client_close(&silent);
+    assert_is_sent_away(&silent, ERR_TIMEOUT);
     UNTIL(node->intake.greetings == 0);
 }
 
@@ -176,7 +187,10 @@ static void what_is_no_request_is_counted_by_its_kind(void **state)
         node->counters.frames_malformed = *cases[i].counter = 0;
         shell_frame_header(frame, cases[i].type, cases[i].payload);
         shell_client_write(&client, frame, FRAME_HEADER_BYTES + cases[i].payload.size);
-        assert_int_equal(answer_take().status.error, cases[i].error);
+        struct message answer;
+        uint64_t id;
+        assert_true(shell_client_receive(&client, &answer, &id) && id == 7);
+        assert_int_equal(answer.status.error, cases[i].error);
         assert_int_equal(*cases[i].counter, 1);
         assert_int_equal(node->counters.frames_malformed, cases[i].error == ERR_MALFORMED);
         assert_int_equal(newest_connection()->stream.state == STREAM_OPEN, i == 0);
@@ -266,12 +280,18 @@ static void an_answer_that_cannot_leave_becomes_one_that_says_why(void **state)
     answer_make(100);
     assert_int_equal(node->counters.output_overruns, 1);
     assert_false(shell_client_receive(&client, &(struct message){0}, NULL));
+    limits->asker_unsent_max_bytes = MIB;
+    client_leave();
+    assert_int_equal(number_at(command("info"), "shell/output_overruns"), 1);
 }
 
 static void one_who_is_slow_to_take_is_read_from_again_when_he_has(void **state)
 {
     (void)state;
     node_begin("limits: {connection_output: 64KiB}");
+    held.stops_commits = held.is_still = true;
+    message_give("its answer is not waited for");
+    UNTIL(node->requests.count == 1);
     for (unsigned i = 0; i < 8; i++) {
         answer_make(MIB - KIB);
     }
@@ -327,15 +347,6 @@ static void user_connect(struct shell_client *user, const char *name, const char
     shell_client_open_plainly(user, cluster.nodes[0].port);
     user->sealed = sealed_begin(user->socket, &identity);
     assert_int_equal(shell_client_ask(user, &hello).type, MESSAGE_WELCOME);
-}
-
-static void assert_is_sent_away(struct shell_client *user, enum columba_error error)
-{
-    struct message answer;
-    assert_true(shell_client_receive(user, &answer, NULL));
-    assert_int_equal(answer.status.error, error);
-    assert_false(shell_client_receive(user, &answer, NULL));
-    shell_client_close(user);
 }
 
 static void a_users_connection_is_in_its_keyspace_until_it_gives_way_or_has_had_its_time(
@@ -537,6 +548,7 @@ static void what_waits_for_the_disk_is_counted_until_it_is_there(void **state)
     answer_take();
     answer_take();
     quiet_wait();
+    assert_int_equal(node->counters.commit_rows, held.rows);
     assert_int_equal(number_at(command("info"), "shell/batch_bytes"), 0);
     assert_in_range(number_at(report, "latencies/commit/max_us"), DISK_LOOK_MS * 900, 30000000);
     assert_true(number_at(report, "shell/turns") > 0);
@@ -587,6 +599,10 @@ static void only_a_busy_node_rests_between_turns_and_lets_small_batches_grow(voi
     held.rested_ns = 0;
     held_turn();
     assert_int_equal(held.rested_ns, PACE_TURN_MAX_NS);
+    held.rested_ns = 0;
+    node->turn.rested_ns -= 1000; /* what the turn itself has taken is rest enough */
+    held_turn();
+    assert_int_equal(held.rested_ns, PACE_TURN_MAX_NS - 1000);
     assert_true(commit_waits(0));
     assert_false(commit_waits(PACE_BATCH_BYTES));
 
@@ -708,6 +724,25 @@ static void a_message_for_which_there_is_no_memory_is_too_large_and_not_malforme
     assert_int_equal(shell_client_command(&client, "hints list").status.error, ERR_TOO_LARGE);
 }
 
+static void one_that_is_closed_as_it_is_to_be_read_from_again_is_forgotten(void **state)
+{
+    (void)state;
+    node_begin("");
+    quiet_wait();
+    held.is_still = true;
+    turn_end(node);
+    const uint64_t turns = node->counters.turns;
+    turn_end(node); /* nothing has happened */
+    assert_int_equal(node->counters.turns, turns);
+    struct stream *stream = &newest_connection()->stream;
+    stream_pause(stream);
+    stream->table->drained(stream);
+    assert_false(list_is_empty(&node->connections.resumable));
+    stream_close(stream);
+    UNTIL(list_is_empty(&node->connections.all));
+    assert_true(list_is_empty(&node->connections.resumable));
+}
+
 int test_shell_node_connections(void);
 int test_shell_node_connections(void)
 {
@@ -737,6 +772,7 @@ int test_shell_node_connections(void)
         TEST(a_request_counts_from_its_coming_to_its_answer_and_a_commit_from_its_handing),
         TEST(a_busy_node_that_is_drained_neither_rests_nor_lets_batches_grow),
         TEST(a_message_for_which_there_is_no_memory_is_too_large_and_not_malformed),
+        TEST(one_that_is_closed_as_it_is_to_be_read_from_again_is_forgotten),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -5,12 +5,17 @@
 #include <sys/stat.h>
 
 #include "base/bytes.h"
+#include "base/wall_clock.h"
 #include "node/shell/admin.h"
 #include "ring/token.h"
 #include "tests/unit/directory.h"
 #include "tests/unit/stepped_cluster.h"
 
 static const char *const nonsense[] = {"ring chat chat",
+                                       "getendpoints",
+                                       "move",
+                                       "keyspace",
+                                       "backup",
                                        "getendpoints user",
                                        "getendpoints user a chat x",
                                        "getendpoints x a",
@@ -177,6 +182,9 @@ static void what_cannot_be_done_is_refused_for_its_reason(void **state)
         {"keyspace create a retention 316224001s", "INVALID: a retention is"},
         {"keyspace create a retention 1100ms", "INVALID: a retention is"},
         {"keyspace create a replication 3", "INVALID: a keyspace's replication is how many"},
+        {"move node0 65541", "INVALID: node \"node0\" can have 1 to 256 tokens"},
+        {"topology join a 127.0.0.1 65545 dc1 r1 4", "INVALID: ~port"},
+        {"versio", "INVALID: unknown command; there are: status ring ~ version"},
         {"move node0 999999999", "INVALID: node \"node0\" can have 1 to 256 tokens"},
         {"decommission node8 node9", "INVALID: node \"node8\" is not part of the cluster"},
         {"repair progress", "NOT_SUPPORTED: repair_rate is 0 in this node's configuration"},
@@ -223,7 +231,8 @@ static void nodes_are_told_with_their_addresses_and_ids(void **state)
                    " 'address': '127.0.0.1:%u', 'topology_version': '1', 'topology_refuses': '1',"
                    " 'topology_settled': '1', 'tokens_hash': '%016" PRIx64 "'}}]}",
                    port, port, bytes_get_u64_be(stepped.nodes[0].node->cluster.tokens_id.bytes)));
-    assert_true(number_in(0, "gossipinfo", "nodes.0.incarnation") > INT64_C(1700000000000));
+    assert_in_range(number_in(0, "gossipinfo", "nodes.0.incarnation"), wall_clock_ms() - 60000,
+                    wall_clock_ms());
     expect(0, "getendpoints user alice",
            text_of("{'kind': 'user', 'id': '%s', 'token': '%" PRIu64 "'}", user,
                    token_of_partition(PARTITION_USER, &user_id)));
@@ -483,6 +492,10 @@ static void data_keys_are_told_if_the_files_can_be_read(void **state)
     assert_int_equal(symlink("nowhere", text_of("%s/000001.sst", store)), 0);
     assert_int_equal(mkdir(text_of("%s/000002.sst", store), 0700), 0);
     expect(0, "datakeys", "IO: not all files of the store");
+    char path[STEPPED_PATH_BYTES];
+    expect(0, "snapshot list", "{'snapshots': []}");
+    stepped_file_write(stepped_path(0, "snapshots", path), "");
+    expect(0, "snapshot list", "IO: the snapshots' folder cannot be read");
 }
 
 /* Each allocation fails in turn. */
@@ -508,7 +521,10 @@ static void without_memory_a_command_is_refused_and_not_forgotten(void **state)
             stepped_pass(0);
             stepped.failing_allocation = k;
             stepped_command_send(&client, commands[i]);
-            shell_client_receive(&client, &(struct message){0}, NULL); /* or it is closed */
+            struct message answer = {0};
+            shell_client_receive(&client, &answer, NULL);
+            assert_int_equal(answer_fits(&answer, "~the report could not be made"),
+                             answer_fits(&answer, "NO_MEMORY: the report")); /* or it is closed */
             shell_client_close(&client);
         }
     }
@@ -529,16 +545,19 @@ static void without_memory_a_node_starts_or_says_why_not(void **state)
         stepped_wipe(0);
         const size_t open_before = files_open();
         stepped.failing_allocation = k;
-        if (stepped_start(0) != COLUMBA_OK) {
+        const enum columba_error error = stepped_start(0);
+        if (error != COLUMBA_OK) {
             assert_int_equal(files_open(), open_before);
             const char *problem = stepped.nodes[0].problem;
             assert_non_null(strstr(problem, error_text(ERR_NO_MEMORY)));
+            assert_int_equal(error, strstr(problem, "revoked ") == problem ? ERR_CONFIGURATION
+                                                                           : ERR_NO_MEMORY);
             of_gossip += strstr(problem, "gossip cannot start: ") == problem;
             of_revoked +=
                 strcmp(problem, text_of("revoked %s: %s", path, error_text(ERR_NO_MEMORY))) == 0;
         } else if (stepped.nodes[0].node != NULL) { /* then it lacks nothing */
             const struct node *node = stepped.nodes[0].node;
-            assert_non_null(node->gossiper.datagrams);
+            assert_true(node->gossiper.datagrams != NULL && node->turn.scratch != NULL);
             assert_true(node->requests.places != NULL && node->streams.read_buffer != NULL);
         }
     }
@@ -670,7 +689,7 @@ static void without_memory_a_node_starts_by_the_agreed_ring_or_not_at_all(void *
     /* Up to the store, which takes nothing more once a commit has failed. */
     for (unsigned k = 1; strstr(stepped.nodes[0].problem, "cannot read its store") == NULL; k++) {
         stepped.failing_allocation = k;
-        assert_int_not_equal(stepped_start(0), COLUMBA_OK);
+        assert_int_equal(stepped_start(0), ERR_NO_MEMORY);
         assert_int_equal(stepped.failing_allocation, 0);
     }
     assert_int_equal(stepped_start(0), COLUMBA_OK);
