@@ -58,6 +58,7 @@ int main(int argc, char **argv)
         const struct columba_message_send send = {
             .to = argv[3], .body = text, .body_bytes = strlen(text)};
         columba_store_send(store, &send, NULL);
+        fprintf(stderr, "%s", columba_store_error(store));
     }
     while (garden != NULL && !is_over(store, text)) {
         show(garden);

@@ -340,7 +340,7 @@ struct columba_list_change {
 /* Brings the list up to date; *out_changes (which may be NULL) leads from what it was to what it
  * is. Returns their number; a list is empty at first. Both, and all that the list's rows refer to,
  * live until its next update. Without memory, or if the file cannot be read, nothing changes, and
- * 0. */
+ * 0: then columba_store_error says why, and else it is empty. */
 COLUMBA_API size_t columba_list_update(struct columba_list *list,
                                        const struct columba_list_change **out_changes);
 COLUMBA_API size_t columba_list_count(const struct columba_list *list);

@@ -325,14 +325,18 @@ size_t columba_list_update(struct columba_list *list,
     if (out_changes != NULL) {
         *out_changes = NULL;
     }
-    if (list == NULL || !library_is_own(list->store->client) ||
-        list->seen == list->store->changes) {
+    if (list == NULL || !library_is_own(list->store->client)) {
+        return 0;
+    }
+    list->store->error[0] = '\0';
+    if (list->seen == list->store->changes) {
         return 0;
     }
     uint64_t seen = list->store->changes;
     view_read(list, &now, &want);
     if (database_end(&list->store->database) != COLUMBA_OK ||
         !changes_make(list->view.rows, list->view.count, now.rows, now.count, &changes, &count)) {
+        fail_memory(list->store); /* unless the file has said something else */
         snprintf(list->store->error, sizeof(list->store->error), "%s", list->store->database.text);
         view_clear(&now);
         return 0;
@@ -431,7 +435,7 @@ static bool is_space(char character)
 }
 
 /* Each word in quotes, so that none is taken for one of SQLite's operators; the last one may be the
- * beginning of a longer one. NULL: no memory, or no words. */
+ * beginning of a longer one. NULL: no memory. */
 static char *words_of(const char *text)
 {
     size_t size = text == NULL ? 0 : strnlen(text, SEARCH_MAX_BYTES);
@@ -451,8 +455,7 @@ static char *words_of(const char *text)
         *at++ = text[i];
         is_in_word = !is_gap;
     }
-    if (words == NULL || at == words) {
-        free(words);
+    if (words == NULL) {
         return NULL;
     }
     if (is_in_word) {
@@ -470,13 +473,16 @@ struct columba_list *columba_store_search(struct columba_store *store, const cha
     if (list == NULL) {
         return NULL;
     }
-    list->words = store->is_searchable ? words_of(text) : NULL;
-    if (list->words == NULL) {
-        snprintf(store->error, sizeof(store->error), "%s",
-                 store->is_searchable ? "there is no word to search for"
-                                      : "the store keeps no words: it was made unsearchable");
+    list->words = words_of(text);
+    const char *problem = !store->is_searchable
+                              ? "the store keeps no words: it was made unsearchable"
+                          : list->words == NULL    ? error_text(ERR_NO_MEMORY)
+                          : list->words[0] == '\0' ? "there is no word to search for"
+                                                   : NULL;
+    if (problem != NULL) {
+        snprintf(store->error, sizeof(store->error), "%s", problem);
     }
-    if (list->words == NULL || (conversation != NULL && !list_conversation(list, conversation))) {
+    if (problem != NULL || (conversation != NULL && !list_conversation(list, conversation))) {
         columba_list_destroy(list);
         return NULL;
     }

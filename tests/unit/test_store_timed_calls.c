@@ -729,12 +729,14 @@ static void a_list_is_whole_or_as_it_was(void **state)
     for (unsigned kind = 0; kind < 3; kind++) {
         WITH_EACH_FAILING(ground.allocations_left)
         {
-            store->error[0] = '\0';
+            strcpy(store->error, "of a call before");
             struct columba_list *list = kind == 0   ? columba_store_conversations(store, 0)
                                         : kind == 1 ? columba_store_messages(store, "garden", 0)
                                                     : columba_store_search(store, "hello", NULL, 0);
             const bool has_failed = list == NULL || columba_list_update(list, NULL) == 0;
-            assert_true(list != NULL || store->error[0] != '\0');
+            assert_int_equal(columba_store_error(store)[0] != '\0', has_failed);
+            assert_true(!has_failed ||
+                        strstr(columba_store_error(store), error_text(ERR_NO_MEMORY)) != NULL);
             assert_true(!has_failed || ground.allocations_left == 0);
             if (has_failed && list != NULL) {
                 columba_list_update(list, NULL);
