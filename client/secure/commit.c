@@ -131,10 +131,9 @@ void commit_offer(struct device *device, uint64_t epoch, struct mls_commit_bundl
 
 /* ---- taking turns ---- */
 
-/* Not so far that what has still to be read has lost its keys. */
 static void catch_up(struct device *device)
 {
-    group_follow(device, file_read_epoch(device) + MLS_PAST_EPOCHS_MAX, commit_stage);
+    group_catch_up(device, commit_stage);
 }
 
 /* False: it was one too many, and the task has failed. */

@@ -511,6 +511,8 @@ bool places_take(struct device *device, const struct columba_row_page *page, siz
 /* Takes the commits that there are, up to an epoch. device->group may be another one then, or one
  * that has removed us. */
 void group_follow(struct device *device, uint64_t until, task_step followed);
+/* The same, not so far that what has still to be read has lost its keys. */
+void group_catch_up(struct device *device, task_step followed);
 /* A task: finds the group and follows it to its end, but neither makes one nor comes back. */
 void group_look(struct device *device);
 /* When that is done: the same on all devices that have taken the same commits, and on no others. */

@@ -293,11 +293,10 @@ static void followed_or_lost(struct device *device)
     setback_check(device, checked_or_astray);
 }
 
-/* Not so far that what has still to be read has lost its keys. */
 static void group_go_on(struct device *device)
 {
     if (group_is_ours(device)) {
-        group_follow(device, file_read_epoch(device) + MLS_PAST_EPOCHS_MAX, followed_or_lost);
+        group_catch_up(device, followed_or_lost);
     } else {
         followed_or_lost(device);
     }

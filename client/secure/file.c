@@ -536,20 +536,17 @@ bool file_group(struct device *device)
     return true;
 }
 
-uint64_t file_read_epoch(struct device *device)
+bool file_read_epoch(struct device *device, uint64_t *out_epoch)
 {
     struct database *database = &device->database;
-    uint64_t epoch = mls_group_epoch(device->group->mls);
     database_begin(database, DATABASE_READ);
-    sqlite3_stmt *statement = database_ask(
+    sqlite3_stmt *row = database_ask(
         database, "SELECT read_epoch FROM groups WHERE number = ?1 AND read_epoch IS NOT NULL",
         VALUES(of_number((uint64_t)device->group->number)));
-    if (database_row(database, statement)) {
-        epoch = column_number(statement, 0);
-    }
-    database_enough(statement);
-    database_end(database);
-    return epoch;
+    *out_epoch =
+        database_row(database, row) ? column_number(row, 0) : mls_group_epoch(device->group->mls);
+    database_enough(row);
+    return task_file_end(device);
 }
 
 uint64_t file_members_version(struct device *device)

@@ -19,8 +19,9 @@ int64_t file_group_number(struct device *device, const struct id *conversation);
 bool file_group_adopt(struct device *device, struct mls_group **mls);
 /* `number` 0: it is not in the file. NULL: the task has failed. */
 struct member_group *member_group_new(struct device *device, int64_t number);
-/* The epoch that device->group was in when all that had come was read last. */
-uint64_t file_read_epoch(struct device *device);
+/* The epoch that device->group was in when all that had come was read last. False: the task has
+ * failed. */
+bool file_read_epoch(struct device *device, uint64_t *out_epoch);
 /* device->conversation is one whose group, as far as is known, has not the devices yet that our
  * user's roster has at this length; the next one after device->updated. False: there is none. */
 bool file_group_behind(struct device *device, size_t roster_bytes);

@@ -189,11 +189,12 @@ static void welcomes_look(struct device *device)
  * place: not before that was read. */
 static void invitation_look(struct device *device)
 {
+    uint64_t read;
     bool has_read = device->is_for_reading || device->group == NULL ||
-                    file_read_epoch(device) == mls_group_epoch(device->group->mls);
+                    (file_read_epoch(device, &read) && read == mls_group_epoch(device->group->mls));
     if (has_read) {
         welcomes_look(device);
-    } else {
+    } else if (!device->is_over) {
         task_fail(device, ERR_STALE_MEMBERS, READ_FIRST_TEXT);
     }
 }
@@ -389,6 +390,14 @@ void group_follow(struct device *device, uint64_t until, task_step followed)
     follow_next(device);
 }
 
+void group_catch_up(struct device *device, task_step followed)
+{
+    uint64_t read;
+    if (file_read_epoch(device, &read)) {
+        group_follow(device, read + MLS_PAST_EPOCHS_MAX, followed);
+    }
+}
+
 /* ---- comparing ---- */
 
 static void head_found(struct device *device)
@@ -405,7 +414,7 @@ static void head_found(struct device *device)
 static void found_to_compare(struct device *device)
 {
     if (group_is_ours(device)) {
-        group_follow(device, file_read_epoch(device) + MLS_PAST_EPOCHS_MAX, head_found);
+        group_catch_up(device, head_found);
     } else {
         head_found(device);
     }

@@ -209,9 +209,11 @@ static void news_known(struct device *device)
 
 static bool group_is_at_rest(struct device *device)
 {
+    uint64_t read;
     return setback_is_checked(device) &&
            !mls_group_has_staged(device->group->mls, MLS_STAGED_OWN) &&
-           mls_group_epoch(device->group->mls) < file_read_epoch(device) + MLS_PAST_EPOCHS_MAX;
+           file_read_epoch(device, &read) &&
+           mls_group_epoch(device->group->mls) < read + MLS_PAST_EPOCHS_MAX;
 }
 
 static void message_admitted(struct device *device)
@@ -223,7 +225,7 @@ static void message_admitted(struct device *device)
     if (!is_stale && group_is_at_rest(device)) {
         device->has_news = false;
         device_ask_each(device, 2, news_ask, news_told, news_known);
-    } else {
+    } else if (!device->is_over) {
         group_enter(device, is_stale ? stale_found : message_entered);
     }
 }

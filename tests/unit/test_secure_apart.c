@@ -54,7 +54,8 @@ static void what_is_unread_in_one_conversation_holds_no_other_up(void **state)
         assert_string_equal(change(ann, i % 2 ? members_add : members_remove, "carl"), "");
     }
     hear(bob, say(ann, "read"));
-    assert_int_equal(file_read_epoch(bob), 3);
+    uint64_t read;
+    assert_true(file_read_epoch(bob, &read) && read == 3);
     world_conversation = "pond";
     assert_string_equal(person_do(bob, members_remove, "carl", NULL).said, READ_FIRST_TEXT);
     assert_int_equal(mls_group_epoch(bob->group->mls), ahead);

@@ -100,8 +100,8 @@ static void (*rival)(void);
 static bool is_needless(const char *sql)
 {
     static const char *const parts[] = {
-        "refusals",       "last_sent",      "SELECT members_version", "SELECT read_epoch",
-        "SELECT batches", "roster_bytes <", "SET state = 2",          "REPLACE INTO awaited"};
+        "refusals",       "last_sent",     "SELECT members_version", "SELECT batches",
+        "roster_bytes <", "SET state = 2", "REPLACE INTO awaited"};
     for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
         if (strstr(sql, parts[i]) != NULL) {
             return true;
