@@ -14,6 +14,8 @@
  * night is added to the others by the last resort. */
 #define LEFT_MIN 16u
 #define NAME_BYTES 24u
+/* Its leaf stays in every group info and welcome. */
+#define PACKAGE_MAX_BYTES (PARTS_MAX_BYTES / GROUP_DEVICES_MAX)
 
 /* "mls claims" and the device, by a hash: names of registers are shorter than two names. */
 static const char *claims_register(struct device *device, struct slice credential)
@@ -196,7 +198,7 @@ static bool package_is_good(struct device *device, const struct newcomer *newcom
     if (package.size == 0) {
         return false;
     }
-    if (mls_peek_key_package(package, &details) != MLS_OK ||
+    if (package.size > PACKAGE_MAX_BYTES || mls_peek_key_package(package, &details) != MLS_OK ||
         !slice_equal(details.credential.identity, newcomer->credential) ||
         !slice_equal(details.credential.signature_key, newcomer->key)) {
         refusal_count(device, REFUSED_PACKAGE, newcomer->credential, package);

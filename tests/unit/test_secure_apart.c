@@ -301,6 +301,29 @@ static void true_digits_confirm_no_rubbish_behind_a_roster(void **state)
     assert_string_equal(change(ann, people_tell, "bob"), "");
 }
 
+/* Else the devices of a few users make the group's keys more than can be stored. */
+static void a_package_takes_no_more_than_its_share_of_a_full_group(void **state)
+{
+    (void)state;
+    static const uint8_t filling[2 * KIB];
+    struct entry *row = newest_row("mls devices");
+    struct mls_key_package_options options = {.application_id = slice_of(filling, sizeof(filling))};
+    claims_of(carl)->revision = 1000;
+    for (unsigned turn = 0; turn < 3; turn++) {
+        struct mls_key_package *package;
+        assert_int_equal(mls_key_package_create(carl->identity, &options, &package), MLS_OK);
+        const struct slice bytes = mls_key_package_message(package);
+        free(row->columns[1].value);
+        row->columns[1].value = copy_of(bytes.data, bytes.size);
+        row->columns[1].size = bytes.size;
+        options.application_id.size -= bytes.size - 2 * KIB - (turn == 0);
+        mls_key_package_destroy(package);
+        assert_string_equal(change(ann, members_add, "carl"), "");
+        assert_int_equal(mls_group_member_count(ann->group->mls), turn < 2 ? 2 : 3);
+    }
+    assert_string_equal(refusals_of(ann), "02000000");
+}
+
 int test_secure_apart(void)
 {
     const struct CMUnitTest tests[] = {
@@ -318,6 +341,7 @@ int test_secure_apart(void)
         TEST(a_message_that_is_there_already_is_sent_and_a_change_is_not),
         TEST(each_start_and_each_text_is_counted),
         TEST(true_digits_confirm_no_rubbish_behind_a_roster),
+        TEST(a_package_takes_no_more_than_its_share_of_a_full_group),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
