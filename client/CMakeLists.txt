@@ -13,7 +13,7 @@ set(secure_sources secure/attachment.c secure/change.c secure/commit.c secure/de
     secure/known.c secure/members.c secure/message.c secure/packages.c secure/people.c secure/person.c secure/roster.c secure/secure.c
     secure/endpoint.c secure/parts.c secure/question.c secure/task.c secure/transfer.c)
 list(APPEND secure_sources secure/alert.c secure/handover.c secure/own_text.c secure/refusal.c secure/rollback.c secure/setback.c secure/trail.c)
-list(APPEND secure_sources secure/notice.c secure/store_session.c secure/upload.c secure/withheld.c)
+list(APPEND secure_sources secure/backlog.c secure/notice.c secure/store_session.c secure/upload.c secure/withheld.c)
 # The device's store (columba_store.h).
 set(store_sources store/blocked.c store/change.c store/changes.c store/choices.c store/conversation.c store/database.c store/direct.c store/follower.c
     store/inbox.c store/list.c store/loader.c store/markers.c store/post.c store/queue.c

@@ -44,6 +44,7 @@
  *   known.c      in the same file: what is known of users
  *   refusal.c    in the same file: how much was refused
  *   withheld.c   in the same file: messages that were sent, and have not come
+ *   backlog.c    in the same file: from which epoch on messages may be unread
  *   file.c       the device's file: identity, groups, texts
  *   upload.c     in the same file: files on their way
  *   device.c     open and close
@@ -295,6 +296,7 @@ struct device {
 
     /* message.c: */
     struct slice sealed;
+    uint64_t read_epoch;  /* file_read_epoch, before the group was followed for the message */
     uint32_t retention_s; /* of the conversation, which is asked for before each text */
     bool has_news;        /* the group may have to change before a text is sealed */
 
@@ -513,6 +515,8 @@ bool places_take(struct device *device, const struct columba_row_page *page, siz
 void group_follow(struct device *device, uint64_t until, task_step followed);
 /* The same, not so far that what has still to be read has lost its keys. */
 void group_catch_up(struct device *device, task_step followed);
+/* The same as group_follow, but not at all if the task's message does not open in that epoch. */
+void group_follow_warily(struct device *device, uint64_t until, task_step followed);
 /* A task: finds the group and follows it to its end, but neither makes one nor comes back. */
 void group_look(struct device *device);
 /* When that is done: the same on all devices that have taken the same commits, and on no others. */

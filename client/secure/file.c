@@ -332,18 +332,6 @@ static void package_used(struct device *device)
                 VALUES(of_bytes(device->joined_by)));
 }
 
-/* An epoch is left, though messages of it may have still to be read. */
-static void epoch_left(struct member_group *group, uint64_t epoch)
-{
-    struct device *device = group->device;
-    if (!device->is_for_reading) {
-        device->is_behind = true;
-        database_do(&device->database,
-                    "UPDATE groups SET read_epoch = ?2 WHERE number = ?1 AND read_epoch IS NULL",
-                    VALUES(of_number((uint64_t)group->number), of_number(epoch)));
-    }
-}
-
 static bool records_attend(struct mls_storage *storage, const struct mls_outcome *outcome)
 {
     struct member_group *group = container_of(storage, struct member_group, storage);
@@ -353,7 +341,9 @@ static bool records_attend(struct mls_storage *storage, const struct mls_outcome
         package_used(device);
     }
     if (outcome->call == MLS_CALL_MERGE_OWN || outcome->call == MLS_CALL_MERGE_RECEIVED) {
-        epoch_left(group, outcome->epoch - 1);
+        if (!device->is_for_reading) {
+            file_epoch_left(group, outcome->epoch - 1);
+        }
         trail_keep(group);
     }
     if (outcome->call == MLS_CALL_LOAD) {
@@ -536,19 +526,6 @@ bool file_group(struct device *device)
     return true;
 }
 
-bool file_read_epoch(struct device *device, uint64_t *out_epoch)
-{
-    struct database *database = &device->database;
-    database_begin(database, DATABASE_READ);
-    sqlite3_stmt *row = database_ask(
-        database, "SELECT read_epoch FROM groups WHERE number = ?1 AND read_epoch IS NOT NULL",
-        VALUES(of_number((uint64_t)device->group->number)));
-    *out_epoch =
-        database_row(database, row) ? column_number(row, 0) : mls_group_epoch(device->group->mls);
-    database_enough(row);
-    return task_file_end(device);
-}
-
 uint64_t file_members_version(struct device *device)
 {
     database_begin(&device->database, DATABASE_READ);
@@ -593,18 +570,6 @@ enum columba_error file_group_updated(struct device *device, size_t roster_bytes
     database_do(&device->database, "UPDATE groups SET roster_bytes = ?2 WHERE conversation = ?1",
                 VALUES(of_id(&device->conversation), of_number(roster_bytes)));
     return database_end(&device->database);
-}
-
-enum columba_error file_all_read(struct device *device)
-{
-    if (!device->is_behind) {
-        return COLUMBA_OK;
-    }
-    database_begin(&device->database, DATABASE_MAKE_SURE);
-    database_do(&device->database, "UPDATE groups SET read_epoch = NULL", NO_VALUES);
-    enum columba_error error = database_end(&device->database);
-    device->is_behind = error != COLUMBA_OK;
-    return error;
 }
 
 /* ---- texts ---- */

@@ -19,6 +19,8 @@ int64_t file_group_number(struct device *device, const struct id *conversation);
 bool file_group_adopt(struct device *device, struct mls_group **mls);
 /* `number` 0: it is not in the file. NULL: the task has failed. */
 struct member_group *member_group_new(struct device *device, int64_t number);
+/* Inside a transaction: messages of that epoch may have still to be read. */
+void file_epoch_left(struct member_group *group, uint64_t epoch);
 /* The epoch that device->group was in when all that had come was read last. False: the task has
  * failed. */
 bool file_read_epoch(struct device *device, uint64_t *out_epoch);

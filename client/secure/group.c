@@ -349,10 +349,15 @@ static void alert_heed(struct device *device, struct slice ids)
     }
 }
 
+static struct slice value_of(const struct answer *answer)
+{
+    return slice_of(answer->value->value,
+                    answer->value->value == NULL ? 0 : answer->value->value_bytes);
+}
+
 static void commit_told(struct device *device, const struct answer *answer)
 {
-    struct slice value = slice_of(answer->value->value,
-                                  answer->value->value == NULL ? 0 : answer->value->value_bytes);
+    struct slice value = value_of(answer);
     device->revision = answer->value->revision;
     device->is_announced = slice_equal(value, slice_of_text(ANNOUNCEMENT));
     device->is_alerted = alert_users(answer->value).size > 0;
@@ -395,6 +400,86 @@ void group_catch_up(struct device *device, task_step followed)
     uint64_t read;
     if (file_read_epoch(device, &read)) {
         group_follow(device, read + MLS_PAST_EPOCHS_MAX, followed);
+    }
+}
+
+/* ---- following on trial: a copy goes ahead, as the draft ---- */
+
+static void trial_next(struct device *device);
+
+static void trial_end(struct device *device, enum mls_error error)
+{
+    draft_drop(device);
+    if (error == MLS_OK) {
+        follow_next(device);
+    } else if (error == MLS_ERR_NO_MEMORY) {
+        task_is_well(device, error, "reading a message");
+    } else {
+        device->followed(device);
+    }
+}
+
+/* Of what lies behind a commit that shuts us out the copy can tell nothing. */
+static void trial_read(struct device *device, struct slice commit)
+{
+    struct mls_group *copy = device->draft->mls;
+    struct mls_event event;
+    if (!sealed_is(commit, MLS_IS_COMMIT)) {
+        trial_end(device, MLS_ERR_FUTURE_EPOCH);
+        return;
+    }
+    mls_group_keep_plain(copy);
+    enum mls_error error = mls_group_process(copy, commit, &event);
+    const bool is_own = event.type == MLS_EVENT_OWN_COMMIT;
+    mls_event_clear(&event);
+    if (error == MLS_OK) {
+        error = mls_group_merge(copy, is_own ? MLS_STAGED_OWN : MLS_STAGED_RECEIVED);
+    }
+    if (error == MLS_OK && mls_group_is_active(copy)) {
+        trial_next(device);
+    } else {
+        trial_end(device, is_lost(error, commit) ? MLS_OK : error);
+    }
+}
+
+static void trial_told(struct device *device, const struct answer *answer)
+{
+    parts_read(device, PARTS_COMMIT, mls_group_epoch(device->draft->mls), value_of(answer),
+               trial_read);
+}
+
+static void trial_next(struct device *device)
+{
+    struct mls_group *copy = device->draft->mls;
+    if (mls_group_epoch(copy) == device->until) {
+        struct mls_event event;
+        const enum mls_error error = mls_group_process(copy, device_task(device)->body, &event);
+        mls_event_clear(&event);
+        trial_end(device, error);
+        return;
+    }
+    const char *name = group_register(device, mls_group_epoch(copy));
+    if (name != NULL) {
+        device_ask(device, &(struct ask){.type = ASK_REGISTER, .of.name = name}, trial_told);
+    }
+}
+
+void group_follow_warily(struct device *device, uint64_t until, task_step followed)
+{
+    struct mls_buffer blob;
+    device->until = until;
+    device->followed = followed;
+    device->draft = member_group_new(device, 0);
+    if (device->draft == NULL) {
+        return;
+    }
+    enum mls_error error = mls_group_save(device->group->mls, &blob);
+    if (error == MLS_OK) {
+        error = mls_group_load(device->identity, mls_buffer_done(&blob), NULL, &device->draft->mls);
+    }
+    mls_buffer_clear(&blob);
+    if (task_is_well(device, error, "reading a message")) {
+        trial_next(device);
     }
 }
 

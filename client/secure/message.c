@@ -394,15 +394,25 @@ static void message_tried(struct device *device, enum mls_error error)
 
 static void message_followed(struct device *device)
 {
-    if (group_is_ours(device) && !device->is_lost) {
-        message_tried(device, message_open(device));
-    } else {
+    if (!group_is_ours(device) || device->is_lost) {
         setback_check(device, message_located);
+        return;
     }
+    const enum mls_error error = message_open(device);
+    /* Its epoch may be made up, and does not show that the earlier ones are read. */
+    if (error != MLS_OK && error != MLS_ERR_STORAGE) {
+        database_begin(&device->database, DATABASE_WRITE);
+        file_epoch_left(device->group, device->read_epoch);
+        if (!task_file_end(device)) {
+            return;
+        }
+    }
+    message_tried(device, error);
 }
 
 /* No further than the message's epoch: others behind it may be of epochs in between, and only the
- * keys of a few past ones are kept. */
+ * keys of a few past ones are kept. Anybody can name an epoch, so none of these goes on its word.
+ */
 static void message_found(struct device *device)
 {
     struct mls_message_view view;
@@ -411,10 +421,12 @@ static void message_found(struct device *device)
         return;
     }
     enum mls_error error = message_open(device);
-    if (error == MLS_ERR_FUTURE_EPOCH && mls_peek(device_task(device)->body, &view) == MLS_OK) {
-        group_follow(device, view.epoch, message_followed);
-    } else {
+    if (error != MLS_ERR_FUTURE_EPOCH || mls_peek(device_task(device)->body, &view) != MLS_OK) {
         message_tried(device, error);
+    } else if (file_read_epoch(device, &device->read_epoch)) {
+        const bool costs_keys =
+            group_is_ours(device) && view.epoch > device->read_epoch + MLS_PAST_EPOCHS_MAX;
+        (costs_keys ? group_follow_warily : group_follow)(device, view.epoch, message_followed);
     }
 }
 

@@ -234,6 +234,18 @@ static void who_gets_a_wrong_path_secret_comes_back(void **state)
     the_two_go_on();
 }
 
+static void a_message_far_ahead_brings_a_stranded_device_back(void **state)
+{
+    (void)state;
+    all_three_talk();
+    carl_strands(bob, NULL);
+    for (unsigned i = 0; i < MLS_PAST_EPOCHS_MAX; i++) {
+        assert_string_equal(change(ann, i % 2 ? members_add : members_remove, "carl"), "");
+    }
+    hear(bob, say(ann, "lost on bob"));
+    assert_string_equal(hear(bob, say(ann, "bob is back")), "bob is back");
+}
+
 static void who_finds_no_way_back_does_with_the_next_commit(void **state)
 {
     (void)state;
@@ -698,6 +710,7 @@ int test_secure_commits(void)
         TEST(no_commit_closes_a_group),
         TEST(who_is_put_out_by_a_member_can_be_added_again),
         TEST(who_gets_a_wrong_path_secret_comes_back),
+        TEST(a_message_far_ahead_brings_a_stranded_device_back),
         TEST(who_finds_no_way_back_does_with_the_next_commit),
         TEST(a_wrong_confirmation_strands_nobody),
         TEST(a_commit_of_a_proposal_that_nobody_has_strands_nobody),

@@ -1,6 +1,7 @@
 /* Of test_secure: nodes that show what cannot be, and members who sign what they should not. */
 #include "secure_trio.h"
 
+#include "base/bytes.h"
 #include "client/mls/group.h"
 
 static void a_row_with_a_key_of_another_length_names_no_commit(void **state)
@@ -196,6 +197,61 @@ static void a_group_that_is_damaged_in_the_file_is_not_made_anew(void **state)
     }
 }
 
+static void group_changes(unsigned times)
+{
+    for (unsigned i = 0; i < times; i++) {
+        assert_string_equal(change(ann, i % 2 ? members_remove : members_add, "carl"), "");
+    }
+}
+
+/* The first one again, as if it was of that epoch: any member can send such. */
+static size_t made_up(uint64_t epoch)
+{
+    const struct columba_id id = next_id("ann");
+    text_store(TEXT_MESSAGE, &id, "ann", slice_of(sents[0].body, sents[0].size));
+    bytes_put_u64_be(sents[sent_count - 1].body + 5 + 2 * ID_BYTES, epoch);
+    return sent_count - 1;
+}
+
+/* Neither in one leap, nor step by step. */
+static void a_made_up_epoch_costs_no_key_of_what_is_unread(void **state)
+{
+    (void)state;
+    static const uint64_t epochs[][2] = {{UINT64_MAX, 1}, {10, 1}, {5, 5}, {9, 9}, {10, 9}};
+    hear(bob, say(ann, "first"));
+    const size_t unread = say(ann, "unread");
+    group_changes(10);
+    all_read(bob);
+    for (size_t i = 0; i < sizeof(epochs) / sizeof(epochs[0]); i++) {
+        assert_int_equal(hear(bob, made_up(epochs[i][0]))[0], '[');
+        assert_int_equal(mls_group_epoch(bob->group->mls), epochs[i][1]);
+    }
+    assert_string_equal(refusals_of(bob), "00005000");
+    assert_string_equal(person_do(bob, group_look, "", NULL).said, READ_FIRST_TEXT);
+    assert_string_equal(hear(bob, unread), "unread");
+    assert_string_equal(hear(bob, say(ann, "true")), "true");
+    assert_string_equal(hear(ann, say(bob, "read")), "read");
+}
+
+/* Of the commits before it the first is his own, or removes him. */
+static void a_message_far_ahead_is_read_whatever_lies_between(void **state)
+{
+    (void)state;
+    struct doing doing;
+    hear(bob, say(ann, "first"));
+    change_begin(bob, &doing, members_add, "carl");
+    go_to_the_register(bob);
+    world_step_but(bob, ERR_TIMEOUT);
+    group_changes(10);
+    hear(bob, made_up(12));
+    assert_int_equal(mls_group_epoch(bob->group->mls), 1);
+    assert_string_equal(hear(bob, say(ann, "far")), "far");
+    assert_string_equal(change(ann, members_remove, "bob"), "");
+    group_changes(8);
+    assert_string_equal(change(ann, members_add, "bob"), "");
+    assert_string_equal(hear(bob, say(ann, "further")), "further");
+}
+
 int test_secure_lies(void)
 {
     const struct CMUnitTest tests[] = {
@@ -210,6 +266,8 @@ int test_secure_lies(void)
         TEST(who_was_misled_by_a_group_info_is_followed_by_the_others),
         TEST(there_are_no_digits_before_ones_own_user_has_a_device),
         TEST(a_group_that_is_damaged_in_the_file_is_not_made_anew),
+        TEST(a_made_up_epoch_costs_no_key_of_what_is_unread),
+        TEST(a_message_far_ahead_is_read_whatever_lies_between),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -358,6 +358,23 @@ static void the_nodes_lie_about_a_message(void)
     assert_int_equal(insist(ann, hiding_read, told).task.problem, ERR_WRONG_KEY);
 }
 
+/* It is altered the first time. */
+static void a_message_comes_far_ahead(void)
+{
+    hear(bob, say(ann, "first"));
+    database_begin(&bob->database, DATABASE_WRITE);
+    file_epoch_left(bob->group, (uint64_t)-MLS_PAST_EPOCHS_MAX); /* saves as many commits */
+    assert_int_equal(database_end(&bob->database), COLUMBA_OK);
+    member_set("carl", true);
+    const struct sent *sent = &sents[say(ann, "far")];
+    const struct task told = {
+        .message = sent->id, .from = "ann", .body = slice_of(sent->body, sent->size)};
+    sent->body[sent->size - 1] ^= 1;
+    assert_int_equal(insist(bob, message_read, told).task.problem, ERR_WRONG_KEY);
+    sent->body[sent->size - 1] ^= 1;
+    assert_string_equal(insist(bob, message_read, told).text, "far");
+}
+
 /* A task that is repeated takes another way. So the whole day is, until nothing fails any more. */
 static void rare_days_go_by(void)
 {
@@ -366,7 +383,7 @@ static void rare_days_go_by(void)
         an_announcement_is_waited_for, a_removal_is_lost_and_given_back,
         a_commit_has_won_unheard,      a_commit_was_never_offered,
         carl_is_named_twice,           the_nodes_lie_about_a_message,
-        the_file_is_an_old_copy};
+        a_message_comes_far_ahead,     the_file_is_an_old_copy};
     static char name[32];
     world_conversation = name;
     for (unsigned day = 0, round = 0; day < sizeof(days) / sizeof(days[0]); round++) {
