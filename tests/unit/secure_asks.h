@@ -10,6 +10,7 @@
 
 #include <cmocka.h>
 
+#include "base/bytes.h"
 #include "client/secure/device.h"
 
 /* Where a row lies, and how: as device.h has it. Nodes go by the partition in who may write. */
@@ -93,10 +94,18 @@ static inline void ask_check(const struct device *device, const struct ask *ask)
         assert_true(ask->of.range.column_count == 1 && ask->of.range.backwards);
         assert_string_equal(ask->of.range.columns[0], "by");
         assert_in_range(ask->of.range.limit, 1, task->begin == alerts_write ? 1 : 64);
+    } else if (ask->type == ASK_SCAN && strcmp(ask->of.range.table, "mls welcomes") == 0) {
+        const struct columba_row_range *range = &ask->of.range;
+        assert_true(range->from_bytes == ID_BYTES + 8 && range->to_bytes == ID_BYTES + 8 &&
+                    range->limit == 64);
+        assert_memory_equal(range->to, &device->conversation, ID_BYTES);
+        assert_int_equal(bytes_get_u64_be((const uint8_t *)range->to + ID_BYTES), UINT64_MAX);
+        assert_int_equal(range->cursor != NULL, range->cursor_bytes > 0);
     } else if (ask->type == ASK_CONVERSATION) {
         assert_string_equal(ask->of.name, task->conversation);
     } else if (ask->type == ASK_INBOX) {
         assert_string_equal(ask->of.inbox.user, device->user);
+        assert_int_equal(ask->of.inbox.limit, COLUMBA_INBOX_MAX_ROWS);
     } else if (ask->type == ASK_MEMBERS) {
         assert_is_for(device, ask->of.members.reader, ask->of.members.conversation);
     } else if (ask->type == ASK_ADD || ask->type == ASK_REMOVE) {

@@ -212,7 +212,8 @@ static inline bool register_change(const struct columba_cas_change *change)
         return false;
     }
     free(entry->value);
-    entry->revision++;
+    /* Only of claims does a device know what the next one is. */
+    entry->revision += strncmp(change->name, "mls epoch", 9) == 0 ? (UINT64_C(1) << 33) + 1 : 1;
     entry->value = copy_of(change->value, change->value_bytes);
     entry->size = change->value_bytes;
     return true;

@@ -21,9 +21,41 @@ static inline int begin(void **state)
     return 0;
 }
 
+static inline uint64_t file_number(struct device *device, const char *sql)
+{
+    database_begin(&device->database, DATABASE_READ);
+    sqlite3_stmt *row = database_ask(&device->database, sql, NO_VALUES);
+    assert_true(database_row(&device->database, row));
+    const uint64_t number = column_number(row, 0);
+    database_enough(row);
+    assert_int_equal(database_end(&device->database), COLUMBA_OK);
+    return number;
+}
+
+/* No key outlasts its group, in the file or in memory. */
+static inline void assert_nothing_is_left_of_former_groups(struct device *device)
+{
+    assert_int_equal(
+        file_number(device,
+                    "SELECT count(*) FROM (SELECT owner FROM records UNION SELECT owner FROM "
+                    "commits UNION SELECT owner FROM senders EXCEPT SELECT number FROM groups)"),
+        0);
+    list_for_each(link, &device->groups)
+    {
+        const struct member_group *group = container_of(link, struct member_group, link);
+        assert_int_equal(file_group_number(device, &group->conversation), group->number);
+    }
+}
+
 static inline int end(void **state)
 {
     (void)state;
+    struct device *const all[] = {ann, bob, carl};
+    for (size_t i = 0; i < 3; i++) {
+        if (all[i] != NULL) {
+            assert_nothing_is_left_of_former_groups(all[i]);
+        }
+    }
     device_close(ann);
     device_close(bob);
     device_close(carl);
@@ -89,6 +121,7 @@ int test_secure_apart(void);
 int test_secure_commits(void);
 int test_secure_keeping(void);
 int test_secure_lies(void);
+int test_secure_questions(void);
 int test_secure_rosters(void);
 int test_secure_tables(void);
 int test_secure_turns(void);

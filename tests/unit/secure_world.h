@@ -42,6 +42,7 @@ static inline void world_begin(void)
     assert_non_null(mkdtemp(folder));
     world_conversation = "garden";
     member_count = 0;
+    members_version = UINT64_C(1) << 40;
     has_more_members = false;
     clock_looks = 0;
     retention_s = 0;
@@ -216,6 +217,11 @@ static inline struct device *device_of(const char *user, const char *name)
     assert_string_equal(error.text, "");
     assert_non_null(device);
     device->environment.now_s = world_now_s;
+    /* No number of a group is an epoch by chance, or fits into less than it has. */
+    database_begin(&device->database, DATABASE_WRITE);
+    database_do_once(&device->database, "INSERT INTO sqlite_sequence SELECT 'groups', 1 << 36 "
+                                        "WHERE 'groups' NOT IN (SELECT name FROM sqlite_sequence)");
+    assert_int_equal(database_end(&device->database), COLUMBA_OK);
     return device;
 }
 
@@ -240,6 +246,13 @@ static inline void doing_done(struct task *task, const struct columba_error_info
     }
     assert_true(strcmp(error->text, READ_FIRST_TEXT) != 0 ||
                 error->code == COLUMBA_ERROR_STALE_MEMBERS);
+    assert_true(task->problem == COLUMBA_OK || task->problem == ERR_WRONG_KEY);
+    assert_int_equal(task->problem == COLUMBA_OK, task->problem_text[0] == '\0');
+    assert_int_equal(error->code == COLUMBA_ERROR_OK, error->text[0] == '\0');
+    if (strstr(error->text, "an encrypted conversation has") != NULL) {
+        assert_true(error->code == COLUMBA_ERROR_TOO_LARGE &&
+                    strstr(error->text, " 4096 ") != NULL);
+    }
     struct content content = {.body = task->body};
     if (task->begin == message_read && task->problem == COLUMBA_OK &&
         error->code == COLUMBA_ERROR_OK) {
@@ -253,8 +266,40 @@ static inline void doing_done(struct task *task, const struct columba_error_info
     }
 }
 
+/* The worst that the task before may have left, wherever it was broken off. */
+static inline void leftovers_spoil(struct device *device)
+{
+    void *const gone = (void *)(uintptr_t)8;
+    device->races = device->waits = device->claim_rounds = device->quiet_looks = 1000;
+    device->member_pages = 31;
+    device->newcomer_count = device->unclaimed_count = device->owner_count = device->place =
+        device->place_count = 1000;
+    device->revision = device->ending = device->claim = device->members_version =
+        device->read_epoch = 1000;
+    device->doubted = device->retention_s = 1;
+    device->until = device->members_left = 0;
+    device->is_lost = device->is_announced = device->is_offered = device->is_alerted = true;
+    device->has_news = device->has_bad_packages = device->has_barred = device->has_turn = true;
+    device->has_too_many = device->may_be_invited = device->is_for_reading = device->is_refresh =
+        true;
+    device->setback = (struct setback){.is_marked = true, .was_seen = true, .is_astray = true};
+    device->cursor = device->sender = device->shown = device->sealed = slice_of(gone, 1);
+    device->change = device->commit = device->welcome = device->info = slice_of(gone, 38);
+    device->leavers = device->doubtful = device->members = (struct names){gone, 1};
+    device->absent = device->problem = gone;
+    device->alert.pages = gone;
+    device->widen = task_finish;
+    device->found = device->followed = device->own_looked = device->own_offered = device->admitted =
+        NULL;
+    device->claimed = device->committed = device->settled = device->listed = device->entered = NULL;
+    device->returned = device->rollback.next = NULL;
+}
+
 static inline void doing_begin(struct device *device, struct doing *doing, task_step step)
 {
+    if (list_is_empty(&device->tasks)) {
+        leftovers_spoil(device);
+    }
     doing->task.begin = step;
     doing->task.conversation = world_conversation;
     doing->task.conversation_id = id_of_name(ID_CONVERSATION, slice_of_text(world_conversation));
@@ -454,7 +499,6 @@ static inline const char *hear_as(struct device *device, size_t number, const ch
     doing_begin(device, &doing, message_read);
     doing_end(device, &doing);
     assert_string_equal(doing.said, "");
-    assert_true(doing.task.problem == COLUMBA_OK || doing.task.problem == ERR_WRONG_KEY);
     if (sent->kind == TEXT_MESSAGE && doing.task.problem == COLUMBA_OK) { /* as its page would */
         const struct id message = id_in(&sent->id);
         assert_int_equal(withheld_settle(device, &doing.task.conversation_id, &message),

@@ -428,8 +428,11 @@ static void a_member_lets_nobody_in_from_outside(void **state)
                                                  &joined, &commit),
                          MLS_OK);
         const char *name = group_register(carl, mls_group_epoch(mls_of(carl)));
-        assert_true(register_change(&(struct columba_cas_change){
-            .name = name, .revision = replaces, .value = commit.data, .value_bytes = commit.size}));
+        assert_true(register_change(
+            &(struct columba_cas_change){.name = name,
+                                         .revision = register_of(name, true)->revision,
+                                         .value = commit.data,
+                                         .value_bytes = commit.size}));
         assert_string_equal(hear(bob, say(ann, "we three")), "we three");
         assert_int_equal(sents[sent_count - 1].reader_count, 3);
         mls_group_destroy(joined);

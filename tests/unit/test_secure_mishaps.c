@@ -171,6 +171,8 @@ static struct doing insist(struct device *device, task_step what, struct task ta
         assert_string_not_equal(doing.said, mishaps > before ? "" : doing.said);
         if (story != MISHAP_MEMORY) {
             assert_int_equal(doing.code, story == MISHAP_FILE ? ERR_IO : ERR_UNAVAILABLE);
+            assert_true(story != MISHAP_FILE || strstr(doing.said, device->path) == doing.said);
+            assert_true(story != MISHAP_FILE || doing.said[strlen(device->path)] == ':');
         } else if (doing.code != COLUMBA_ERROR_TOO_LARGE) { /* as a full arena is taken */
             assert_int_equal(doing.code, COLUMBA_ERROR_NO_MEMORY);
         }

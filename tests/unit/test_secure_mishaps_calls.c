@@ -113,7 +113,8 @@ static const char *page_after(enum mishap kind, enum columba_error_code code)
         if (ended != COLUMBA_ERROR_OK) {
             assert_int_equal(ended == COLUMBA_ERROR_TOO_LARGE ? COLUMBA_ERROR_NO_MEMORY : ended,
                              code);
-            assert_string_not_equal(columba_future_error(asked)->text, "");
+            assert_non_null(strstr(columba_future_error(asked)->text,
+                                   code == COLUMBA_ERROR_IO ? ".keys: " : " "));
         }
         for (size_t i = 0; ended == COLUMBA_ERROR_OK && i < columba_future_session(asked)->count;
              i++) {
@@ -266,6 +267,8 @@ static struct columba_future *insist(enum mishap kind, unsigned number)
         }
         if (code != COLUMBA_ERROR_TOO_LARGE && (number > 1 || code != COLUMBA_ERROR_OK)) {
             assert_int_equal(code, kind == MISHAP_FILE ? ERR_IO : ERR_NO_MEMORY);
+            assert_non_null(strstr(columba_future_error(future)->text,
+                                   kind == MISHAP_FILE ? ".keys: " : "memory"));
         }
         columba_future_destroy(future);
     }
