@@ -187,9 +187,6 @@ static void conversation_of(struct columba_store *store, struct columba_future *
 
 static bool message_add(struct columba_list *list, struct view *view, const struct post *post)
 {
-    if (post_is_over(list->store, post)) {
-        return true;
-    }
     if (!view_room(view, list->kind) ||
         !post_show(list->store, view->page, post, &view->messages[view->count])) {
         fail_memory(list->store);
@@ -229,11 +226,12 @@ static void messages_read(struct columba_list *list, struct view *view, struct w
     struct columba_store *store = list->store;
     const struct id beginning = {{0}};
     struct id begin = span_begin(&store->database, &list->conversation, &span_end);
-    sqlite3_stmt *next =
-        database_ask(&store->database,
-                     "SELECT" POST_COLUMNS "FROM message WHERE conversation = ?1"
-                     " AND is_hidden = 0 ORDER BY id DESC LIMIT ?2",
-                     VALUES(of_id(&list->conversation), of_number((uint64_t)list->limit + 1)));
+    sqlite3_stmt *next = database_ask(
+        &store->database,
+        "SELECT" POST_COLUMNS "FROM message WHERE conversation = ?1"
+        " AND is_hidden = 0 AND gone_ms NOT BETWEEN 1 AND ?3 ORDER BY id DESC LIMIT ?2",
+        VALUES(of_id(&list->conversation), of_number((uint64_t)list->limit + 1),
+               of_number(client_unix_ms(store->client->core))));
     while (database_row(&store->database, next)) {
         struct post post = post_read(next);
         if (!post_is_waiting(&post.id) && hole_before(list, &begin, &post.id, want)) {
@@ -269,21 +267,20 @@ static void found_read(struct columba_list *list, struct view *view)
         " AND rowid NOT IN (SELECT post FROM change WHERE kind IN (?5, ?6) AND state != 6)"
         " UNION ALL SELECT value FROM json_each(?4)) JOIN message ON message.number = found"
         " WHERE is_hidden = 0 AND (?2 = x'' OR message.conversation = ?2)"
+        " AND gone_ms NOT BETWEEN 1 AND ?7"
         " ORDER BY message.id DESC LIMIT ?3",
         VALUES(of_text(list->words),
                of_bytes(slice_of(list->conversation.bytes, is_any ? 0 : ID_BYTES)),
                of_number((uint64_t)list->limit + 1), of_text(edited), of_number(CHANGE_EDIT),
-               of_number(CHANGE_DELETION)));
+               of_number(CHANGE_DELETION), of_number(client_unix_ms(store->client->core))));
     while (database_row(&store->database, next)) {
         struct post post = post_read(next);
         view->has_more = view_is_full(list, view);
-        size_t count = view->count;
         if (view->has_more || !message_add(list, view, &post)) {
             break;
         }
-        if (view->count > count) {
-            conversation_of(store, view->page, &post.conversation, &view->conversations[count]);
-        }
+        conversation_of(store, view->page, &post.conversation,
+                        &view->conversations[view->count - 1]);
     }
     database_enough(next);
     free(edited);
