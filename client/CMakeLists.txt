@@ -153,6 +153,8 @@ columba_unit_test(store_timed LIBS columba_client PkgConfig::NCURSES ${UNISTRING
         ${CMAKE_SOURCE_DIR}/tests/unit/test_store_timed_news.c
         ${CMAKE_SOURCE_DIR}/tests/unit/test_store_timed_calls.c
         ${CMAKE_SOURCE_DIR}/tests/unit/test_store_timed_lists.c
+        ${CMAKE_SOURCE_DIR}/tests/unit/test_store_timed_limits.c
+        ${CMAKE_SOURCE_DIR}/tests/unit/test_store_timed_secrets.c
         ${CMAKE_SOURCE_DIR}/tests/unit/test_store_timed_disk.c
         ${CMAKE_SOURCE_DIR}/tests/unit/test_store_timed_meanwhile.c
         ${CMAKE_SOURCE_DIR}/tests/unit/test_store_timed_client.c
@@ -163,6 +165,11 @@ if(COLUMBA_TESTS)
     foreach(name clock_gettime connect malloc calloc realloc strdup arena_allocate arena_copy
             future_create sqlite3_step strndup asprintf free sodium_malloc sodium_free
             socket_buffer_take arena_reset arena_allocate_array client_submit socket epoll_ctl)
+        target_link_options(test_store_timed PRIVATE -Wl,--wrap=${name})
+    endforeach()
+    foreach(name sodium_memzero crypto_sign_seed_keypair crypto_sign_ed25519_sk_to_curve25519
+            crypto_kdf_derive_from_key archive_file_key recovery_key_to_text file_block_open
+            file_block_seal) # test_store_timed_secrets.c
         target_link_options(test_store_timed PRIVATE -Wl,--wrap=${name})
     endforeach()
 endif()

@@ -13,6 +13,8 @@ static struct {
     uint8_t pieces[PIECES_MAX][MIB];
     _Atomic size_t sizes[PIECES_MAX];
     _Atomic unsigned puts;
+    _Atomic unsigned requests;
+    char id[33];                /* of the last one: to be read when the server has ended */
     _Atomic unsigned forbidden; /* pieces from this number on */
 } piece_server;
 
@@ -23,7 +25,8 @@ static inline void piece_serve(int connection)
     size_t size = 0;
     FILE *in = fdopen(connection, "r");
     while (fgets(line, sizeof(line), in) != NULL && line[0] != '\r') {
-        if (method[0] == '\0' && sscanf(line, "%7s /%*[^.].%u", method, &number) != 2) {
+        if (method[0] == '\0' &&
+            sscanf(line, "%7s /%32[^.].%u", method, piece_server.id, &number) != 3) {
             abort();
         }
         sscanf(line, "Content-Length: %zu", &size);
@@ -34,6 +37,7 @@ static inline void piece_serve(int connection)
     if (number >= PIECES_MAX || size > MIB) {
         abort();
     }
+    piece_server.requests++;
     size = fread(piece_server.pieces[number], 1, size, in);
     const bool is_put = strcmp(method, "PUT") == 0, may = number < piece_server.forbidden;
     if (is_put && may) {

@@ -290,3 +290,15 @@ IN_PLACE_OF(int, sqlite3_step, sqlite3_stmt *statement)
     }
     return __real_sqlite3_step(statement);
 }
+
+void numbers_begin_high(struct columba_store *store)
+{
+    ground.is_spared = true;
+    database_begin(&store->database, DATABASE_WRITE);
+    database_do_once(&store->database,
+                     "INSERT INTO sqlite_sequence SELECT column1, (column2 << 40) - 3 FROM (VALUES "
+                     "('message', 1), ('change', 2), ('conversation', 3), ('unsaved', 4)) WHERE "
+                     "column1 NOT IN (SELECT name FROM sqlite_sequence)");
+    COLUMBA_ASSERT(database_end(&store->database) == COLUMBA_OK);
+    ground.is_spared = false;
+}

@@ -42,4 +42,9 @@ struct ground {
 
 extern struct ground ground;
 
+struct columba_store;
+/* Of a store's rows: none is another table's by chance, and each soon carries into its highest
+ * byte. */
+void numbers_begin_high(struct columba_store *store);
+
 #endif

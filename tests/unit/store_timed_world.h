@@ -527,6 +527,7 @@ static inline void device_opens_unseen(void)
     struct columba_error_info error;
     store = columba_store_open(client, &world.open, &error);
     assert_string_equal(error.text, "");
+    numbers_begin_high(store);
     columba_store_set_callback(store, displays_update, &world);
     settle();
 }
@@ -650,6 +651,8 @@ int test_store_timed_news(void);
 int test_store_timed_calls(void);
 int test_store_timed_chat(void);
 int test_store_timed_lists(void);
+int test_store_timed_limits(void);
+int test_store_timed_secrets(void);
 int test_store_timed_disk(void);
 int test_store_timed_meanwhile(void);
 int test_store_timed_client(void);

@@ -290,6 +290,127 @@ static void a_device_with_a_key_that_is_none_gets_no_secret_and_is_in_nobodys_wa
     ENDS(handover_take(alice.secure, NULL), OK);
 }
 
+/* The message is in it with its sender, its time and its lifetime alone. */
+static void the_row_of_a_change_that_was_opened_has_that_change_and_no_other(void **state)
+{
+    (void)state;
+    const struct columba_id message = columba_message_id_make(fake_unix_ms() - 4000, 1, "bob");
+    const struct columba_message_send send = {.to = "garden",
+                                              .message = &message,
+                                              .envelope =
+                                                  &(struct columba_envelope){.lifetime_s = 70000}};
+    ENDS(columba_secure_send(bob.secure, &send, NULL), OK);
+    bob_edits(&message, "second");
+    bob_reacts(&message);
+    static const enum columba_session_event_type types[] = {
+        COLUMBA_SESSION_MESSAGE, COLUMBA_SESSION_EDITED, COLUMBA_SESSION_REACTION};
+    for (unsigned kind = 0; kind < 3; kind++) {
+        const struct columba_session_event *event = bob_gets(types[kind]);
+        struct message_history_row row;
+        struct content content;
+        assert_true(session_row(page, event, &row) &&
+                    session_row_origin(page, event) == ROW_OPENED);
+        assert_int_equal(content_decode(row.content, &content), COLUMBA_OK);
+        assert_int_equal(content.type, kind == 0 ? COLUMBA_TYPE_TEXT : COLUMBA_TYPE_SECURE);
+        assert_true(content.body.size == 0 && content.lifetime_s == 70000 &&
+                    slice_equal(content.sender, slice_of_text("bob")));
+        assert_int_equal(content.created_at_ms, columba_message_id_unix_ms(&message));
+        assert_true((row.edited.size > 0) == (kind == 1) && row.edit_number == (kind == 1) &&
+                    (row.marks.size > 0) == (kind == 2));
+    }
+}
+
+static void info_count(enum columba_log_level level, const char *text, void *count)
+{
+    *(unsigned *)count += level == COLUMBA_LOG_INFO && strstr(text, "is not read") != NULL;
+}
+
+/* The message is noise, and a plain edit and a column follow. */
+static void nothing_of_what_is_not_opened_is_shown(void **state)
+{
+    (void)state;
+    static unsigned infos;
+    const struct columba_id id = alice_sends("first");
+    const struct columba_message_edit edit = {
+        .from = "alice", .conversation = "garden", .message = id, .body = "plain", .body_bytes = 5};
+    const struct columba_message_column column = {
+        .from = "alice", .conversation = "garden", .message = id, .name = "seen"};
+    bob.client->log = info_count;
+    bob.client->log_user = &infos;
+    fake_alter(node, 0,
+               &(struct content){.type = COLUMBA_TYPE_SECURE,
+                                 .sender = slice_of_text("alice"),
+                                 .body = slice_of_text("noise")});
+    ENDS(columba_edit(bob.client, &edit, NULL), OK);
+    ENDS(columba_set_column(bob.client, &column, NULL), OK);
+    static const enum columba_session_event_type types[] = {
+        COLUMBA_SESSION_MESSAGE, COLUMBA_SESSION_EDITED, COLUMBA_SESSION_COLUMN};
+    for (unsigned i = 0; i < 3; i++) {
+        const struct columba_session_event *event = bob_gets(types[i]);
+        assert_string_equal(event->message.body, "");
+        assert_true(event->message.body_bytes == 0 &&
+                    event->message.problem == COLUMBA_ERROR_WRONG_KEY &&
+                    !event->message.is_encrypted);
+        assert_int_equal(session_row_origin(page, event), i == 1 ? ROW_REFUSED : ROW_OF_NODES);
+    }
+    assert_int_equal(infos, 1);
+}
+
+static void a_pause_shrinks_with_the_time_that_its_call_has_left(void **state)
+{
+    (void)state;
+    const uint64_t before_ms = library_now(bob.client);
+    struct columba_future *paused =
+        bob_asks((struct ask){.type = ASK_REGISTER, .after_ms = 6000000, .of.name = "r"}, 3000);
+    const uint64_t slack_ms = 1000 * (library_now(bob.client) - before_ms + 1);
+    assert_in_range(bob.secure->pause.due_ms + slack_ms, before_ms + 3000000,
+                    before_ms + 3000000 + 2 * slack_ms);
+    columba_future_destroy(paused);
+}
+
+static void a_message_that_is_opened_by_itself_is_awaited_no_more(void **state)
+{
+    (void)state;
+    const struct id garden = id_of_name(ID_CONVERSATION, slice_of_text("garden"));
+    struct database *file = &bob.secure->device->database;
+    struct slice content;
+    alice_sends("first");
+    pthread_mutex_lock(&node->lock);
+    const struct message_history_row row = fake_history_row(node->rows);
+    pthread_mutex_unlock(&node->lock);
+    for (int opens = 0; opens < 2; opens++) {
+        struct message_history_row told = row;
+        told.content.size *= (size_t)opens;
+        ENDS(secure_open_content(bob.secure, &garden, &told, &content), OK);
+        database_begin(file, DATABASE_WRITE);
+        assert_int_equal(
+            database_do(
+                file,
+                "DELETE FROM awaited WHERE conversation = ?1 AND message = ?2 AND user ISNULL",
+                VALUES(of_id(&garden), of_id(&row.message))),
+            opens);
+        assert_int_equal(database_end(file), COLUMBA_OK);
+    }
+}
+
+static void a_group_that_has_to_be_read_first_keeps_no_other_from_a_linked_device(void **state)
+{
+    (void)state;
+    pthread_mutex_lock(&node->lock);
+    strcpy(node->inbox_names[1], "pond");
+    node->inbox[node->inbox_count++].conversation =
+        id_of_name(ID_CONVERSATION, slice_of_text("pond"));
+    pthread_mutex_unlock(&node->lock);
+    person_close(&alice);
+    alice = person_of("alice"); /* without a store, which would read */
+    alice_sends("first");
+    file_alter(alice.secure->device, "UPDATE groups SET read_epoch = 1 - 8");
+    ENDS(columba_secure_send(alice.secure, &(struct columba_message_send){.to = "pond"}, NULL), OK);
+    laptop_is_linked();
+    ENDS(columba_secure_compare(laptop.secure, "garden", NULL), NOT_ALLOWED);
+    ENDS(columba_secure_compare(laptop.secure, "pond", NULL), OK);
+}
+
 int test_secure_calls_pages(void)
 {
     const struct CMUnitTest tests[] = {
@@ -305,6 +426,11 @@ int test_secure_calls_pages(void)
         TEST(a_question_has_its_calls_time_which_is_renewed_where_it_says_so_or_goes_on_unallowed),
         TEST(each_time_that_publishing_begins_to_fail_is_told_once),
         TEST(a_device_with_a_key_that_is_none_gets_no_secret_and_is_in_nobodys_way),
+        TEST(the_row_of_a_change_that_was_opened_has_that_change_and_no_other),
+        TEST(nothing_of_what_is_not_opened_is_shown),
+        TEST(a_pause_shrinks_with_the_time_that_its_call_has_left),
+        TEST(a_message_that_is_opened_by_itself_is_awaited_no_more),
+        TEST(a_group_that_has_to_be_read_first_keeps_no_other_from_a_linked_device),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -333,6 +333,158 @@ static void a_message_that_opens_to_no_text_is_still_missed(void **state)
     assert_int_equal(refusals.withheld, 1);
 }
 
+static void assert_says(struct columba_future *future, const char *text)
+{
+    columba_future_wait(future);
+    assert_string_equal(columba_future_error(future)->text, text);
+    columba_future_destroy(future);
+}
+
+static void assert_names(struct columba_future *future, const char *what)
+{
+    assert_non_null(strstr(columba_future_error(future)->text, what));
+    refused_as_invalid(future);
+}
+
+/* A message, an edit, a reaction or a deletion. */
+static struct columba_future *bob_does(unsigned kind, const char *from,
+                                       const struct columba_id *message,
+                                       const struct columba_id *id)
+{
+    const struct columba_message_send send = {.from = from, .to = "garden", .message = id};
+    const struct columba_message_edit edit = {
+        .from = from, .conversation = "garden", .message = *message, .change = id};
+    const struct columba_message_react react = {
+        .from = from, .conversation = "garden", .message = *message, .change = id};
+    const struct columba_message_delete deletion = {
+        .from = from, .conversation = "garden", .message = *message, .change = id};
+    const struct columba_call call = {.timeout_ms = 3000000};
+    return kind == 0   ? columba_secure_send(bob.secure, &send, &call)
+           : kind == 1 ? columba_secure_edit(bob.secure, &edit, &call)
+           : kind == 2 ? columba_secure_react(bob.secure, &react, &call)
+                       : columba_secure_delete(bob.secure, &deletion, &call);
+}
+
+static void each_text_is_its_users_and_has_the_id_and_the_time_that_it_was_given(void **state)
+{
+    (void)state;
+    const struct columba_id message = bob_says("first");
+    static const enum columba_session_event_type types[] = {
+        COLUMBA_SESSION_MESSAGE, COLUMBA_SESSION_EDITED, COLUMBA_SESSION_REACTION,
+        COLUMBA_SESSION_DELETED};
+    bob_gets(COLUMBA_SESSION_MESSAGE);
+    for (unsigned kind = 0; kind < 4; kind++) {
+        const uint64_t at_ms = fake_unix_ms() + 5000;
+        const struct columba_id id = columba_message_id_make(at_ms, kind, "bob");
+        assert_says(bob_does(kind, "bobby", &message, &id), "the device is bob's, not bobby's");
+        refused_as_invalid(bob_does(kind, "bo", &message, &id));
+        struct columba_future *future = bob_does(kind, "bob", &message, &id);
+        assert_true(columba_future_wait(future) == COLUMBA_ERROR_OK &&
+                    future->deadline_ms > library_now(bob.client) + 1000000);
+        const struct columba_id told = columba_future_message(future);
+        columba_future_destroy(future);
+        const struct columba_session_event *event = bob_gets(types[kind]);
+        assert_memory_equal(&told, &id, sizeof(id));
+        assert_memory_equal(kind == 0 || kind == 3 ? &event->message.id : &event->change,
+                            kind == 3 ? &message : &id, sizeof(id));
+        assert_true(event->is_own && event->message.is_encrypted);
+        assert_int_equal(event->message.edited_at_ms, kind == 1 ? at_ms : 0);
+        assert_string_equal(event->message.from, "bob");
+        assert_string_equal(event->by, kind == 0 || kind == 3 ? "" : "bob");
+    }
+}
+
+static void every_other_call_has_the_time_that_it_was_given_and_ends_with_its_device(void **state)
+{
+    (void)state;
+    const struct columba_call call = {.timeout_ms = 3000000};
+    const struct columba_members_change change = {
+        .conversation = "garden", .members = (const char *[]){"carl"}, .member_count = 1};
+    struct columba_future *const all[] = {columba_secure_add(bob.secure, &change, &call),
+                                          columba_secure_remove(bob.secure, &change, &call),
+                                          columba_secure_compare(bob.secure, "garden", &call),
+                                          columba_secure_person(bob.secure, NULL, &call),
+                                          columba_secure_verify(bob.secure, "alice", NULL, &call),
+                                          columba_secure_link(bob.secure, "pc", "1", &call),
+                                          columba_secure_unlink(bob.secure, "pc", &call),
+                                          columba_secure_reset(bob.secure, &call),
+                                          handover_generation(bob.secure, &call),
+                                          handover_give(bob.secure, "pc", "", &call),
+                                          handover_take(bob.secure, &call)};
+    columba_secure_close(bob.secure);
+    bob.secure = NULL;
+    for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++) {
+        assert_true(all[i]->deadline_ms > library_now(bob.client) + 1000000 &&
+                    columba_future_is_done(all[i]));
+        ENDS(all[i], CANCELLED);
+    }
+}
+
+static void a_call_that_is_refused_says_what_is_wrong_with_it(void **state)
+{
+    (void)state;
+    static char text[COLUMBA_SECURE_BODY_MAX_BYTES + 5];
+    char due[100];
+    struct columba_error_info error;
+    struct columba_message_send send = {.to = "garden", .body = text, .body_bytes = sizeof(text)};
+    snprintf(due, sizeof(due), "the text has %zu bytes, and may have %zu", sizeof(text),
+             sizeof(text) - 5);
+    assert_says(columba_secure_send(bob.secure, &send, NULL), due);
+    send.to_user = "alice";
+    assert_names(columba_secure_send(bob.secure, &send, NULL), "goes to a conversation");
+    const struct columba_message_react react = {.reaction = memset(text, 'a', 999)};
+    snprintf(due, sizeof(due), "the reaction has 999 bytes, and may have %d",
+             COLUMBA_REACTION_MAX_BYTES);
+    assert_says(columba_secure_react(bob.secure, &react, NULL), due);
+    assert_names(columba_secure_person(bob.secure, "", NULL), "user");
+    assert_names(columba_secure_verify(bob.secure, "", "1", NULL), "user");
+    assert_names(columba_secure_link(bob.secure, "", "1", NULL), "device");
+    assert_names(columba_secure_unlink(bob.secure, "", NULL), "device");
+    assert_names(columba_secure_compare(bob.secure, "", NULL), "conversation");
+    struct columba_members_change change = {.conversation = "garden",
+                                            .members = (const char *[]){"carl", ""}};
+    assert_names(columba_secure_add(bob.secure, &change, NULL), "none are given");
+    change.member_count = 2;
+    assert_names(columba_secure_add(bob.secure, &change, NULL), "member");
+    assert_says(columba_secure_unlink(bob.secure, "pc", NULL), "bob has no device pc");
+    assert_null(columba_secure_open(
+        bob.client, &(struct columba_secure_new){.path = folder, .user = "bob"}, &error));
+    assert_true(error.code == COLUMBA_ERROR_INVALID && strstr(error.text, "device") != NULL);
+}
+
+static void alices_store_begins(void)
+{
+    for (unsigned turn = 0; !alice.secure->has_store; turn++) {
+        assert_true(turn < 1200);
+        columba_dispatch(alice.client, 100);
+    }
+}
+
+static void a_stores_application_gets_the_longest_notice_whole(void **state)
+{
+    (void)state;
+    char name[COLUMBA_NAME_MAX_BYTES + 1] = "", text[COLUMBA_NAME_MAX_BYTES + 200] = "";
+    const struct id garden = {{1}}, pond = {{2}};
+    struct columba_secure_refusals refusals;
+    memset(name, 'n', sizeof(name) - 1);
+    memset(text, 't', sizeof(text) - 1);
+    alices_store_begins();
+    refusal_tell(alice.secure->device, REFUSED_WITHHELD, &garden, &garden, slice_of_text(name),
+                 text);
+    const struct columba_secure_notice *notice = columba_secure_next_notice(alice.secure);
+    assert_string_equal(notice->user, name);
+    assert_string_equal(notice->text, text);
+    for (unsigned i = 0; i < 4; i++) {
+        secure_note_second_text(alice.secure, i % 2 ? &garden : &pond, i / 2 ? &garden : &pond,
+                                slice_of_text("bob"));
+        notice = columba_secure_next_notice(alice.secure);
+        assert_string_equal(notice->user, "bob");
+        assert_string_equal(strrchr(notice->text, '.'), ". The first text stays");
+    }
+    assert_true(columba_secure_refused(alice.secure, &refusals) == COLUMBA_ERROR_OK &&
+                refusals.forgeries == 4);
+}
+
 int test_secure_calls_people(void)
 {
     const struct CMUnitTest tests[] = {
@@ -347,6 +499,10 @@ int test_secure_calls_people(void)
         TEST(any_number_of_notices_comes_each_once_and_in_order),
         TEST(a_reaction_that_is_too_long_is_none_whoever_has_sealed_it),
         TEST(a_message_that_opens_to_no_text_is_still_missed),
+        TEST(each_text_is_its_users_and_has_the_id_and_the_time_that_it_was_given),
+        TEST(every_other_call_has_the_time_that_it_was_given_and_ends_with_its_device),
+        TEST(a_call_that_is_refused_says_what_is_wrong_with_it),
+        TEST(a_stores_application_gets_the_longest_notice_whole),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

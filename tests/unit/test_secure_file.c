@@ -445,9 +445,11 @@ static void a_file_goes_to_an_endpoint_in_pieces_and_each_once(void **state)
     const struct columba_secure_upload file = {.path = plain, .endpoint.url = piece_server.url};
     piece_server.forbidden = 1;
     assert_int_equal(finish(columba_secure_attach(ann, &file, NULL)), COLUMBA_ERROR_FORBIDDEN);
+    assert_int_equal(piece_server.requests, 2);
     piece_server.sizes[0]--; /* as of a request that was broken off */
     assert_int_equal(finish(columba_secure_attach(ann, &file, NULL)), COLUMBA_ERROR_FORBIDDEN);
     assert_int_equal(piece_server.sizes[0], 16 * 65017);
+    assert_int_equal(piece_server.requests, 5); /* behind one that is missing none is looked for */
     piece_server.puts--;
     attach(NULL); /* which is another upload */
     piece_server.forbidden = PIECES_MAX;
@@ -467,11 +469,13 @@ static void a_file_goes_to_an_endpoint_in_pieces_and_each_once(void **state)
     assert_int_equal(finish(columba_secure_save(ann, &download, NULL)), COLUMBA_ERROR_OK);
     assert_true(is_as_it_was());
     assert_int_equal(unlink(saved), 0);
+    assert_int_equal(piece_server.requests, 11);
     piece_server.sizes[1] = 65017;
     assert_int_equal(ended(columba_secure_save(ann, &download, NULL)), COLUMBA_ERROR_WRONG_KEY);
     assert_non_null(strstr(said, "part 18 of 18"));
-    columba_future_destroy(put);
     piece_server_end();
+    assert_memory_equal(piece_server.id, strchr(download.url, '/') + 1, 32);
+    columba_future_destroy(put);
 }
 
 static void a_file_has_one_place_that_can_be_reached(void **state)

@@ -1,4 +1,5 @@
 /* Of test_secure_file: disks and memory that fail, and what is written where. */
+#include "base/bytes.h"
 #include "secure_file_world.h"
 
 #include "client/secure/attachment.h"
@@ -22,6 +23,7 @@ static void whatever_fails_a_file_has_its_name_only_when_it_is_whole(void **stat
         enum columba_error_code code;
     } faults[] = {{FILE_CALLS, ENOSPC, COLUMBA_ERROR_DISK_FULL},
                   {"fsync", EIO, COLUMBA_ERROR_IO},
+                  {"renameat2", EDQUOT, COLUMBA_ERROR_DISK_FULL},
                   {"pwrite", EINTR, COLUMBA_ERROR_OK},
                   {"pwrite", FAULT_SHORT, COLUMBA_ERROR_OK},
                   {"calloc", ENOMEM, COLUMBA_ERROR_NO_MEMORY}};
@@ -226,9 +228,9 @@ static void the_nodes_keep_a_file_for_as_long_as_it_was_said(void **state)
     pthread_mutex_unlock(&node->lock);
     file_make(10);
     struct columba_future *put = columba_secure_attach(
-        ann, &(struct columba_secure_upload){.path = plain, .lifetime_s = 60}, NULL);
+        ann, &(struct columba_secure_upload){.path = plain, .lifetime_s = 70000}, NULL);
     assert_int_equal(columba_future_wait(put), COLUMBA_ERROR_OK);
-    assert_int_equal(chunk_lifetime_ms, 60000);
+    assert_int_equal(chunk_lifetime_ms, 70000000);
     assert_int_equal(columba_attachment_of(columba_future_secure_file(put)->url, &about), 0);
     assert_string_equal(about.type, "application/octet-stream");
     columba_future_destroy(put);
@@ -379,6 +381,164 @@ static void an_upload_whose_key_is_damaged_gets_a_new_one(void **state)
     }
 }
 
+/* The sentence begins with both. */
+static void assert_says(struct columba_future *future, const char *subject, const char *words)
+{
+    char due[200];
+    snprintf(due, sizeof(due), "%s%s", subject, words);
+    assert_int_not_equal(ended(future), COLUMBA_ERROR_OK);
+    said[strlen(due)] = '\0';
+    assert_string_equal(said, due);
+}
+
+#define ATTACHING(...)                                                                             \
+    columba_secure_attach(ann, &(struct columba_secure_upload){__VA_ARGS__}, NULL)
+#define SAVING(...) columba_secure_save(ann, &(struct columba_secure_download){__VA_ARGS__}, NULL)
+
+static void what_is_not_sent_is_named_with_the_reason(void **state)
+{
+    (void)state;
+    char type[300] = "";
+    assert_says(ATTACHING(.path = plain), plain, ": No such file");
+    assert_says(ATTACHING(.path = folder), folder, " is no file");
+    assert_says(ATTACHING(.path = plain, .name = "/b"), "the name '/b'", ": it has a slash");
+    assert_says(ATTACHING(.path = "a/b\\"), "the name 'b", "");
+    assert_says(ATTACHING(.path = ".."), "the name '..'", ": it is no name");
+    assert_says(ATTACHING(.path = plain, .type = memset(type, 't', 299)), "the type 'ttt", "");
+    file_make(0);
+    assert_int_equal(truncate(plain, 20000000), 0);
+    assert_says(ATTACHING(.path = plain), plain,
+                " has 20000000 bytes, and the nodes take 16777216: ");
+    struct columba_future *put = ATTACHING(.path = plain, .endpoint.url = "http://127.0.0.1:1");
+    assert_int_equal(truncate(plain, 10), 0);
+    assert_says(put, plain, " cannot be read");
+}
+
+static void what_is_not_saved_is_named_with_the_reason(void **state)
+{
+    (void)state;
+    struct attachment file = {.owner = "bob",
+                              .about = {.name = "-a/b", .place = COLUMBA_ATTACHMENT_DIRECTORY}};
+    char url[COLUMBA_MEDIA_URL_MAX_BYTES + 1];
+    assert_says(SAVING(.path = saved), "the message's file", ": there is none");
+    assert_says(SAVING(.url = "https://a"), "the message's file", ": it is no file that was sent");
+    assert_says(SAVING(.url = "columba-file:"), "the message's file",
+                ": what it says of the file is not");
+    assert_true(attachment_write(&file, url));
+    assert_says(SAVING(.url = url, .folder = folder), "the file's name '-a/b'", ": it has a slash");
+    assert_says(SAVING(.url = url, .path = saved), "the file lies in a directory", "");
+    assert_says(SAVING(.url = url, .path = saved, .directory = folder), folder,
+                "/00000000000000000000000000000000: No such");
+    file.about.place = COLUMBA_ATTACHMENT_ENDPOINT;
+    assert_true(attachment_write(&file, url));
+    assert_says(SAVING(.url = url, .path = saved), "the file lies at an endpoint", "");
+    assert_null(part_path());
+
+    file_make(10);
+    const char *own = attach(NULL);
+    assert_says(SAVING(.url = own, .path = "/dev/null/x"), "/dev/null/columba-", "");
+    struct columba_future *first = SAVING(.url = own, .path = saved);
+    struct columba_future *second = SAVING(.url = own, .path = saved);
+    assert_int_equal(link(plain, saved), 0);
+    assert_says(second, saved, " is being saved already");
+    assert_says(SAVING(.url = own, .folder = folder), plain, " is there already");
+    assert_says(first, saved, ": File exists");
+}
+
+static void a_file_far_down_has_its_part_beside_it_and_the_hash_of_its_bytes(void **state)
+{
+    (void)state;
+    char far[400], name[PART_NAME_BYTES], part[500];
+    uint8_t hash[32];
+    file_make(3);
+    snprintf(far, sizeof(far), "%s/%0250d", folder, 0);
+    assert_int_equal(mkdir(far, 0700), 0);
+    const char *url = attach(far);
+    struct columba_future *saving = SAVING(.url = url, .folder = far, .directory = far);
+    attachment_part_name(url, "heron.jpg", name);
+    snprintf(part, sizeof(part), "%s/%s", far, name);
+    assert_true(strlen(name) == 8 + 32 + 5 && access(part, F_OK) == 0);
+    assert_int_equal(columba_future_wait(saving), COLUMBA_ERROR_OK);
+    crypto_generichash(hash, sizeof(hash), (const uint8_t[]){0, 7, 14}, 3, NULL, 0);
+    assert_memory_equal(columba_future_secure_file(saving)->about.hash, hash, sizeof(hash));
+    assert_string_equal(columba_future_secure_file(saving)->url, url);
+    columba_future_destroy(saving);
+}
+
+static _Atomic uint32_t last_chunk;
+
+/* Of whichever file; and it takes no more. */
+static bool has_257_chunks(struct fake_node *whose, const struct message *request,
+                           struct message *answer)
+{
+    static uint8_t key[CHUNK_KEY_BYTES];
+    static struct message_wide_row row = {.key = {key, sizeof(key)}};
+    const struct message_wide_read *read = &request->wide_read;
+    if (request->type == MESSAGE_WIDE_READ && read->backwards) {
+        const struct group_value *newest = &group_values[group_value_count - 1];
+        memcpy(key, read->from.data, ID_BYTES);
+        bytes_put_u32_be(key + ID_BYTES, 256);
+        row.columns = slice_of(newest->bytes, newest->size);
+        *answer = (struct message){
+            .type = MESSAGE_WIDE_PAGE,
+            .wide_page = {.rows = &row,
+                          .row_count = read->limit == 1 &&
+                                       bytes_get_u32_be(read->from.data + ID_BYTES) == 0 &&
+                                       slice_compare(row.key, read->to) < 0}};
+        return true;
+    }
+    if (request->type == MESSAGE_WIDE_WRITE && request->wide_write.key.size == CHUNK_KEY_BYTES) {
+        last_chunk = bytes_get_u32_be(request->wide_write.key.data + ID_BYTES);
+        *answer = (struct message){.type = MESSAGE_STATUS, .status = {.error = ERR_FORBIDDEN}};
+        return true;
+    }
+    return group_answer(whose, request, answer);
+}
+
+static void the_largest_file_goes_on_with_its_last_chunks(void **state)
+{
+    (void)state;
+    file_make(0);
+    errands_end();
+    assert_int_equal(truncate(plain, COLUMBA_ATTACHMENT_MAX_BYTES), 0);
+    pthread_mutex_lock(&node->lock);
+    node->script = has_257_chunks;
+    pthread_mutex_unlock(&node->lock);
+    for (unsigned turn = 0; turn < 2; turn++) {
+        assert_int_equal(ended(ATTACHING(.path = plain)), COLUMBA_ERROR_FORBIDDEN);
+        assert_int_equal(last_chunk, 257 * turn);
+    }
+}
+
+static void chunks_lie_where_other_versions_look_and_all_transfers_end_with_the_device(void **state)
+{
+    (void)state;
+    struct attachment file;
+    uint8_t partition[6 + ID_BYTES] = "alice", row[CHUNK_KEY_BYTES] = {0};
+    file_make(10);
+    assert_null(attachment_read(attach(NULL), &file));
+    memcpy(partition + 6, file.id.bytes, ID_BYTES);
+    memcpy(row, file.id.bytes, ID_BYTES);
+    struct columba_future *got =
+        columba_row_get(client,
+                        &(struct columba_row_read){.table = "mls files",
+                                                   .partition = partition,
+                                                   .partition_bytes = sizeof(partition),
+                                                   .row = row,
+                                                   .row_bytes = sizeof(row)},
+                        NULL);
+    assert_true(columba_future_wait(got) == COLUMBA_ERROR_OK &&
+                columba_future_rows(got)->row_count == 1);
+    assert_int_equal(column_of(columba_future_rows(got)->rows, "data").size, 10 + 17);
+    columba_future_destroy(got);
+    struct columba_future *const both[] = {ATTACHING(.path = plain), ATTACHING(.path = plain)};
+    columba_secure_close(ann);
+    ann = NULL;
+    for (size_t i = 0; i < 2; i++) {
+        assert_true(columba_future_is_done(both[i]) && finish(both[i]) == COLUMBA_ERROR_CANCELLED);
+    }
+}
+
 int test_secure_file_faults(void)
 {
     const struct CMUnitTest tests[] = {
@@ -395,6 +555,11 @@ int test_secure_file_faults(void)
         TEST(a_part_that_cannot_be_emptied_or_read_fails_the_call),
         TEST(a_chunk_opens_whole_and_unaltered_or_not_at_all),
         TEST(an_upload_whose_key_is_damaged_gets_a_new_one),
+        TEST(what_is_not_sent_is_named_with_the_reason),
+        TEST(what_is_not_saved_is_named_with_the_reason),
+        TEST(a_file_far_down_has_its_part_beside_it_and_the_hash_of_its_bytes),
+        TEST(the_largest_file_goes_on_with_its_last_chunks),
+        TEST(chunks_lie_where_other_versions_look_and_all_transfers_end_with_the_device),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -252,6 +252,193 @@ static void a_message_far_ahead_is_read_whatever_lies_between(void **state)
     assert_string_equal(hear(bob, say(ann, "further")), "further");
 }
 
+static void an_empty_page_of_members_that_leads_on_ends_the_list(void **state)
+{
+    (void)state;
+    has_more_members = true;
+    world_asked[ASK_MEMBERS] = 0;
+    assert_int_equal(say_try(ann).code, COLUMBA_ERROR_TOO_LARGE);
+    assert_int_equal(world_asked[ASK_MEMBERS], 2);
+}
+
+static void a_commit_is_known_by_all_of_its_hash_and_none_by_no_value(void **state)
+{
+    (void)state;
+    uint8_t key[CHANGE_KEY_BYTES], due[CHANGE_KEY_BYTES] = {1, 2, 3, 4, 5, 6, 7, 8};
+    const struct columba_cas_value value = {.value = ANNOUNCEMENT "!", .value_bytes = 11};
+    crypto_generichash(due + 8, 32, value.value, 11, NULL, 0);
+    change_key(0x0102030405060708, slice_of(value.value, 11), key);
+    assert_memory_equal(key, due, sizeof(due));
+    assert_true(change_is(slice_of(key, sizeof(key)), &value) && !change_is_vacant(&value));
+    key[sizeof(key) - 1] ^= 1;
+    assert_false(change_is(slice_of(key, sizeof(key)), &value));
+    change_key(1, slice_of("", 0), key);
+    assert_false(change_is(slice_of(key, sizeof(key)), &(struct columba_cas_value){0}));
+}
+
+static void a_column_is_found_by_its_whole_name(void **state)
+{
+    (void)state;
+    const struct columba_row_column columns[] = {{.name = "1", .value = "abc", .value_bytes = 1},
+                                                 {.name = "100", .value = "abc", .value_bytes = 3},
+                                                 {.name = "10", .value = "abc", .value_bytes = 2}};
+    assert_int_equal(
+        column_of(&(struct columba_row){.columns = columns, .column_count = 3}, "10").size, 2);
+}
+
+static void each_rubbish_in_an_epochs_register_counts_in_each_conversation(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < 4; i++) {
+        world_conversation = i < 2 ? "garden" : "pond";
+        say(ann, "first");
+        register_set(register_of(group_register(ann, 1), true), i % 2 ? "?" : "!", 1);
+        assert_string_equal(change(ann, group_look, ""), "");
+        assert_int_equal(refusals_of(ann)[REFUSED_COMMIT], '1' + i);
+    }
+}
+
+static void each_false_roster_and_package_counts_for_each_user(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < 4; i++) {
+        register_set(register_of(roster_name(i < 2 ? "dave" : "erin"), true), i % 2 ? "?" : "!", 1);
+        change(ann, people_tell, i < 2 ? "dave" : "erin");
+    }
+    for (size_t i = 0; i < entry_count; i++) {
+        if (strncmp(entries[i].key, "mls packages", 12) == 0) {
+            entries[i].columns[0].size = 1;
+        }
+    }
+    member_set("carl", true);
+    say(ann, "first");
+    assert_string_equal(refusals_of(ann), "42000000");
+}
+
+static void a_count_that_is_too_long_is_rubbish_and_an_equal_one_no_reason_for_new_keys(
+    void **state)
+{
+    (void)state;
+    for (unsigned is_longer = 0; is_longer < 2; is_longer++) {
+        newest_row("mls counts")->columns[0].size += is_longer;
+        publish(carl);
+        assert_int_equal(rollback_is_stale(carl), is_longer);
+    }
+}
+
+static bool is_told_of_a_flaw;
+
+static void flaw_note(struct task *task, const struct columba_error_info *error)
+{
+    is_told_of_a_flaw = task->person->problem != NULL;
+    doing_done(task, error);
+}
+
+/* Her first device has no certificate, and her second keeps her from beginning anew unasked. */
+static void a_user_is_told_that_others_refuse_her_own_roster_and_keeps_her_devices(void **state)
+{
+    (void)state;
+    const struct identity cluster = trust_cluster(1);
+    const struct identity hers = trust_somebody(&cluster, CERTIFICATE_USER, "ann", 0);
+    struct doing doing;
+    device_close(linked(ann, "laptop"));
+    change(ann, people_tell, "bob");
+    device_speak_as(ann, &hers);
+    publish(ann);
+    assert_int_equal(register_of(roster_name("ann"), false)->revision, 2);
+    for (unsigned i = 0; i < 3; i++) {
+        change_begin(ann, &doing, people_tell, (const char *[]){"ann", "bob", "anna"}[i]);
+        doing.task.done = flaw_note;
+        doing_end(ann, &doing);
+        assert_int_equal(is_told_of_a_flaw, i == 0);
+    }
+}
+
+static void a_new_file_under_a_linked_name_is_not_linked(void **state)
+{
+    (void)state;
+    assert_int_equal(unlink(carl->path), 0);
+    restart(&carl, "carl");
+    assert_string_equal(say_try(carl).said, NOT_LISTED_TEXT);
+    assert_string_equal(say_try(carl).said, NOT_LISTED_TEXT);
+}
+
+static void the_digits_of_a_group_are_those_of_its_epochs_authenticator(void **state)
+{
+    (void)state;
+    char digits[2][ROSTER_DIGITS_BYTES];
+    say(ann, "first");
+    group_digits(ann, digits[0]);
+    roster_digits_make(mls_group_authenticator(ann->group->mls).data, digits[1]);
+    assert_string_equal(digits[0], digits[1]);
+}
+
+/* By commits of her own, after which all else is at rest. */
+static void who_has_changed_a_group_eight_times_reads_before_sending(void **state)
+{
+    (void)state;
+    struct doing doing = say_begin(ann, "too early");
+    say(ann, "first");
+    for (unsigned i = 0; i < MLS_PAST_EPOCHS_MAX; i++) {
+        assert_string_equal(person_do(ann, i % 2 ? members_remove : members_add, "carl", NULL).said,
+                            "");
+    }
+    doing_begin(ann, &doing, message_send);
+    doing_end(ann, &doing);
+    assert_string_equal(doing.said, READ_FIRST_TEXT);
+}
+
+static void several_are_removed_and_forgiven_at_once(void **state)
+{
+    (void)state;
+    member_set("carl", true);
+    say(ann, "first");
+    for (unsigned is_add = 0; is_add < 2; is_add++) {
+        struct doing doing = {.names = {"carl", "bob"}, .task.member_count = 2};
+        doing.task.members = doing.names;
+        doing_begin(ann, &doing, is_add ? members_add : members_remove);
+        doing_end(ann, &doing);
+        assert_int_equal(mls_group_member_count(ann->group->mls), is_add ? 3 : 1);
+        assert_true(trail_bar(ann, slice_of_text("a setback")));
+    }
+}
+
+/* Ann has seen two removed, and finds one of them in again behind a setback. */
+static void whichever_barred_device_is_back_nothing_is_sent(void **state)
+{
+    (void)state;
+    struct device *dave = published("dave", "phone");
+    for (unsigned i = 0; i < 2; i++) {
+        world_conversation = i ? "carl" : "dave";
+        member_set("carl", true);
+        member_set("dave", true);
+        say(ann, "first");
+        member_set("carl", false);
+        member_set("dave", false);
+        say(ann, "second");
+        assert_true(trail_bar(ann, slice_of_text("a setback")));
+        assert_string_equal(change(bob, members_add, world_conversation), "");
+        for (unsigned turn = 0; turn < 2; turn++) {
+            const struct doing doing = say_try(ann);
+            assert_int_equal(doing.code, COLUMBA_ERROR_NOT_ALLOWED);
+            assert_non_null(
+                strstr(doing.said, i ? "device of carl would" : "device of dave would"));
+        }
+    }
+    device_close(dave);
+}
+
+static void who_takes_its_own_place_anew_or_sees_itself_removed_is_never_barred(void **state)
+{
+    (void)state;
+    say(ann, "first");
+    newest_row("mls welcomes")->key[0] = '\0';
+    hear(ann, say(bob, "from outside"));
+    change(bob, members_remove, "ann");
+    hear(ann, say(bob, "alone"));
+    assert_int_equal(file_number(ann, "SELECT count(*) FROM removed"), 0);
+}
+
 int test_secure_lies(void)
 {
     const struct CMUnitTest tests[] = {
@@ -268,6 +455,19 @@ int test_secure_lies(void)
         TEST(a_group_that_is_damaged_in_the_file_is_not_made_anew),
         TEST(a_made_up_epoch_costs_no_key_of_what_is_unread),
         TEST(a_message_far_ahead_is_read_whatever_lies_between),
+        TEST(an_empty_page_of_members_that_leads_on_ends_the_list),
+        TEST(a_commit_is_known_by_all_of_its_hash_and_none_by_no_value),
+        TEST(a_column_is_found_by_its_whole_name),
+        TEST(each_rubbish_in_an_epochs_register_counts_in_each_conversation),
+        TEST(each_false_roster_and_package_counts_for_each_user),
+        TEST(a_count_that_is_too_long_is_rubbish_and_an_equal_one_no_reason_for_new_keys),
+        TEST(a_user_is_told_that_others_refuse_her_own_roster_and_keeps_her_devices),
+        TEST(a_new_file_under_a_linked_name_is_not_linked),
+        TEST(the_digits_of_a_group_are_those_of_its_epochs_authenticator),
+        TEST(who_has_changed_a_group_eight_times_reads_before_sending),
+        TEST(several_are_removed_and_forgiven_at_once),
+        TEST(whichever_barred_device_is_back_nothing_is_sent),
+        TEST(who_takes_its_own_place_anew_or_sees_itself_removed_is_never_barred),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

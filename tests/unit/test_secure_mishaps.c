@@ -559,6 +559,54 @@ static void no_text_stays_in_memory_that_is_freed(void **state)
     assert_string_equal(hear(bob, say_doing(ann, long_one)), mishap_secret);
 }
 
+static void a_commit_that_the_file_did_not_take_is_taken_the_next_time(void **state)
+{
+    (void)state;
+    static const char *const steps[] = {"INTO removed", "INTO records", "INTO commits",
+                                        "SET read_epoch"};
+    member_set("carl", true);
+    hear(bob, say(ann, "first"));
+    assert_string_equal(change(ann, members_remove, "carl"), "");
+    for (size_t i = 0; i < sizeof(steps) / sizeof(steps[0]); i++) {
+        failing_sql = steps[i];
+        const struct doing doing = person_do(bob, group_look, "", NULL);
+        failing_sql = NULL;
+        assert_int_equal(doing.code, COLUMBA_ERROR_IO);
+    }
+    assert_string_equal(hear(ann, say(bob, "second")), "second");
+    assert_string_equal(refusals_of(bob), "00000000");
+}
+
+static void a_group_that_has_won_and_is_not_in_the_file_is_entered_from_outside(void **state)
+{
+    (void)state;
+    failing_sql = "INTO groups";
+    const struct doing doing = say_try(ann);
+    failing_sql = NULL;
+    assert_true(doing.code == COLUMBA_ERROR_IO && sent_count == 0);
+    assert_string_equal(hear(bob, say(ann, "first")), "first");
+}
+
+static void what_is_unread_stays_noted_until_the_file_has_taken_that_it_is_read(void **state)
+{
+    (void)state;
+    uint64_t read;
+    hear(bob, say(ann, "first"));
+    member_set("carl", true);
+    const struct sent *sent = &sents[say(ann, "altered")];
+    struct doing doing = {
+        .task = {.message = sent->id, .from = "ann", .body = slice_of(sent->body, sent->size)}};
+    sent->body[sent->size - 1] ^= 1;
+    failing_sql = "SET read_epoch";
+    const enum columba_error error = file_all_read(ann);
+    doing_begin(bob, &doing, message_read);
+    doing_end(bob, &doing);
+    failing_sql = NULL;
+    assert_true(error == ERR_IO && doing.code == COLUMBA_ERROR_IO);
+    all_read(ann);
+    assert_true(file_read_epoch(ann, &read) && read == 2);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -569,6 +617,9 @@ int main(void)
         TEST(the_disk_is_waited_for_once_for_each_text_that_leaves_and_each_commit),
         TEST(the_disk_is_waited_for_where_a_known_roster_changes_and_before_keys_leave),
         TEST(no_text_stays_in_memory_that_is_freed),
+        TEST(a_commit_that_the_file_did_not_take_is_taken_the_next_time),
+        TEST(a_group_that_has_won_and_is_not_in_the_file_is_entered_from_outside),
+        TEST(what_is_unread_stays_noted_until_the_file_has_taken_that_it_is_read),
     };
     return cmocka_run_group_tests(tests, NULL, NULL) + test_secure_mishaps_calls();
 }

@@ -107,7 +107,10 @@ static const char *page_after(enum mishap kind, enum columba_error_code code)
     for (unsigned turn = 0; texts[0] == '\0'; turn++) {
         struct columba_future *asked = columba_session_next(bob.session, NULL);
         assert_true(turn < 1000);
-        mishap_due = kind;
+        while (!columba_future_is_done(asked)) { /* also behind what it can do without */
+            mishap_due = kind;
+            columba_dispatch(bob.client, 100);
+        }
         const enum columba_error_code ended = columba_future_wait(asked);
         mishap_due = MISHAP_NONE;
         if (ended != COLUMBA_ERROR_OK) {

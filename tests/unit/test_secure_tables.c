@@ -2,6 +2,8 @@
  */
 #include "secure_trio.h"
 
+#include <limits.h>
+
 static const char *const both[] = {"garden", "pond"};
 
 /* For tasks, and for the calls that go by the task under way. */
@@ -186,7 +188,7 @@ static void a_device_that_is_known_to_be_out_gets_no_text_in_any_group(void **st
 
 /* ---- users, and what is told of them ---- */
 
-static char told[600];
+static char told[1400];
 
 static bool told_add(void *context, struct slice user, struct slice text, bool is_problem)
 {
@@ -485,6 +487,249 @@ static void each_is_missed_five_minutes_after_it_was_named_though_a_look_has_fai
     assert_int_equal(missed_after(10), 2);
 }
 
+/* ---- sentences ---- */
+
+static void each_refusal_about_people_names_them(void **state)
+{
+    (void)state;
+    static const struct {
+        task_step step;
+        const char *name, *begins;
+    } cases[] = {
+        {people_link, "pad", "ann has no device pad that waits: "},
+        {people_link, "laptop", "the device laptop that the nodes show has other digits: "},
+        {people_verify, "bob", "the digits are not those of ann and bob here: "}};
+    device_close(published("ann", "laptop"));
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        const struct doing doing = person_do(ann, cases[i].step, cases[i].name, "1");
+        assert_memory_equal(doing.said, cases[i].begins, strlen(cases[i].begins));
+    }
+    assert_int_equal(person_do(ann, people_verify, "ann", NULL).code, COLUMBA_ERROR_WRONG_KEY);
+    assert_string_equal(hear(carl, say(ann, "first")), "[" NOT_THEN_TEXT "]");
+}
+
+static struct device *device_by_any_name(const char *user, const char *name)
+{
+    char path[100];
+    struct columba_error_info error;
+    snprintf(path, sizeof(path), "%s/%.3s-%.3s", folder, user, name);
+    struct device *device = device_open(path, user, name, NULL, &error);
+    publish(device);
+    return device;
+}
+
+static const char *longest_name(void)
+{
+    static char name[COLUMBA_NAME_MAX_BYTES + 1];
+    return memset(name, 'n', COLUMBA_NAME_MAX_BYTES);
+}
+
+static void each_act_is_told_with_its_whole_name_and_the_last_with_what_it_means(void **state)
+{
+    (void)state;
+    char due[sizeof(told)];
+    const char *name = longest_name();
+    struct device *other = device_by_any_name("bob", name);
+    say(ann, "first");
+    assert_int_equal(known_verify(ann, slice_of_text("bob"), true), COLUMBA_OK);
+    assert_string_equal(person_do(bob, people_link, name, digits_of(other)).said, "");
+    assert_string_equal(change(bob, people_unlink, name), "");
+    assert_string_equal(change(ann, people_tell, "bob"), "");
+    snprintf(due, sizeof(due),
+             "bob: has a new device: %s|bob: has removed a device: %s; the digits that were "
+             "compared hold no more|",
+             name, name);
+    assert_string_equal(ann_is_shown(), due);
+    device_close(other);
+}
+
+static void a_device_with_the_longest_names_is_let_in_reads_and_hides(void **state)
+{
+    (void)state;
+    struct device *other = device_by_any_name(longest_name(), longest_name());
+    struct doing doing;
+    say(ann, "first");
+    change_begin(ann, &doing, members_add, longest_name());
+    world_pretend(ann, (struct answer){0});
+    doing_end(ann, &doing);
+    assert_string_equal(hear(other, say(ann, "second")), "second");
+    assert_string_equal(change(other, message_hide, ""), "");
+    assert_true(person_do(other, hiding_read, "", NULL).task.is_proven);
+    device_close(other);
+}
+
+static void what_is_missed_is_told_with_whole_names_or_as_of_a_conversation(void **state)
+{
+    (void)state;
+    char due[sizeof(told)];
+    say(ann, "first");
+    clock_stops(ann);
+    ann_opens("phone", TEXT_MESSAGE, 100, 0);
+    for (unsigned i = 0; i < 2; i++) {
+        const struct task task = {.from = longest_name(), .told_name = i ? longest_name() : NULL};
+        database_begin(&ann->database, DATABASE_WRITE);
+        withheld_note_read(ann->group, &task, slice_of_text("phone"),
+                           &(struct label){.previous = of_age(10), .previous_retention_s = 65537});
+        assert_int_equal(database_end(&ann->database), COLUMBA_OK);
+        assert_int_equal(missed_after(WITHHELD_AFTER_S), i + 1);
+        snprintf(due, sizeof(due),
+                 "%s! has written something in %s that has not reached this device, though what "
+                 "followed has: the nodes have lost it, or withhold it. Ask for it again|",
+                 task.from, i ? task.told_name : "a conversation");
+        assert_string_equal(ann_is_shown(), due);
+        known_notices_taken(ann);
+    }
+    assert_true(ann->awaits_nothing);
+}
+
+static void a_lie_about_a_stranger_is_told_whole_and_not_asked_for_again_at_once(void **state)
+{
+    (void)state;
+    static const char *const lies[] = {
+        "its first device has a certificate that does not speak for the user", "it was altered"};
+    char due[sizeof(told)];
+    for (size_t i = 0; i < 4; i++) {
+        const char *user = i % 2 ? "dave" : "erin";
+        assert_int_equal(known_doubt(ann, slice_of_text(user), lies[i / 2]), COLUMBA_OK);
+        assert_true(known_is_fresh(ann, slice_of_text(user)) && !is_verified(user));
+        snprintf(due, sizeof(due),
+                 "%s! what the nodes show as this user's devices is refused: %s. What was known "
+                 "before holds|",
+                 user, lies[i / 2]);
+        assert_string_equal(ann_is_shown(), due);
+        known_notices_taken(ann);
+    }
+}
+
+/* ---- numbers that have grown ---- */
+
+static void a_long_retention_is_sealed_named_and_kept_whole_and_a_change_has_none(void **state)
+{
+    (void)state;
+    struct label label = {.retention_s = 0};
+    uint32_t kept_s = 0;
+    say(ann, "first");
+    say(ann, "second");
+    retention_s = 0x1020304;
+    const struct sent *sent = &sents[say(ann, "third")];
+    const struct id id = id_in(&sent->id);
+    withheld_name_previous(ann, &label);
+    file_own_text(ann, &ann->conversation, &id, TEXT_MESSAGE, slice_of(sent->body, sent->size),
+                  &ann->arena, &kept_s);
+    assert_true(label.previous_retention_s == retention_s && kept_s == retention_s);
+    amend(ann, TEXT_EDIT, 2, "edit");
+    amend(ann, TEXT_REACTION, 2, "+1");
+    for (size_t i = 2; i < sent_count; i++) {
+        struct task task = {.message = sent->id,
+                            .kind = sents[i].kind,
+                            .body = slice_of(sents[i].body, sents[i].size)};
+        hear(bob, i);
+        assert_true(file_text(bob, &task));
+        assert_int_equal(task.retention_s, i == 2 ? retention_s : 0);
+    }
+}
+
+static void epochs_and_counts_go_on_beyond_32_bits(void **state)
+{
+    (void)state;
+    const uint64_t far = UINT64_C(5000000000);
+    uint8_t key[CHANGE_KEY_BYTES];
+    uint64_t read;
+    say(ann, "first");
+    assert_string_equal(strrchr(group_register(ann, UINT64_MAX), ' '), " 18446744073709551615");
+    ann->step.commit = slice_of_text("commit");
+    change_key(far, ann->step.commit, ann->step.key);
+    database_begin(&ann->database, DATABASE_WRITE);
+    trail_keep(ann->group);
+    file_epoch_left(ann->group, far);
+    assert_int_equal(database_end(&ann->database), COLUMBA_OK);
+    assert_true(has_commit(far) && trail_key(ann, far, key) &&
+                change_epoch(slice_of(key, sizeof(key))) == far);
+    assert_true(!trail_key(ann, far - 1, key) && file_read_epoch(ann, &read) && read == far);
+
+    claims_of(carl)->revision = 32 * far;
+    publish(carl);
+    assert_true(bytes_get_u64_be(newest_row("mls packages")->row) == far &&
+                file_batches(carl) == far + 1);
+    member_set("carl", true);
+    world_conversation = "pond";
+    hear(carl, say(bob, "by one of these"));
+    assert_int_equal(file_number(carl, "SELECT count(*) FROM packages"), 2 * 32);
+}
+
+/* ---- the file as a whole ---- */
+
+static void a_devices_file_is_known_by_its_mark_and_lies_at_any_path(void **state)
+{
+    (void)state;
+    char before[PATH_MAX];
+    struct columba_error_info error;
+    uint8_t keys[2][ROSTER_KEY_BYTES];
+    assert_int_equal(file_number(ann, "PRAGMA application_id"), 0x636d6c73);
+    for (unsigned turn = 0; turn < 2; turn++) {
+        assert_true(getcwd(before, sizeof(before)) != NULL && chdir(folder) == 0);
+        struct device *dave = device_open(":memory:", "dave", "phone", NULL, &error);
+        assert_true(chdir(before) == 0 && dave != NULL);
+        memcpy(keys[turn], mls_identity_signature_key(dave->identity).data, ROSTER_KEY_BYTES);
+        device_close(dave);
+    }
+    assert_memory_equal(keys[0], keys[1], ROSTER_KEY_BYTES);
+}
+
+static void a_group_erases_the_records_that_it_names_and_no_other_groups(void **state)
+{
+    (void)state;
+    static const char count[] = "SELECT count(*) FROM records WHERE key >= CAST('y' AS BLOB)";
+    const struct slice one = slice_of_text("y"), other = slice_of_text("z");
+    struct mls_storage *storage = NULL;
+    uint8_t byte = 0;
+    size_t size;
+    both_are_founded();
+    for (size_t i = 0; i < 2; i++) {
+        turn_to(ann, both[i]);
+        storage = &ann->group->storage;
+        assert_true(storage->begin(storage) && storage->put(storage, one, one) &&
+                    storage->put(storage, other, other) && storage->commit(storage));
+    }
+    assert_true(storage->begin(storage) && storage->erase(storage, one) &&
+                storage->commit(storage));
+    assert_true(storage->get(storage, other, &byte, 1, &size) && byte == 'z');
+    assert_int_equal(file_number(ann, count), 3);
+    assert_true(storage->begin(storage) && storage->erase_all(storage) && storage->commit(storage));
+    assert_int_equal(file_number(ann, count), 2);
+    assert_int_equal(file_group_number(ann, &ann->conversation), 0);
+    restart(&ann, "ann");
+}
+
+static void what_one_group_has_to_compare_anew_no_other_has(void **state)
+{
+    (void)state;
+    member_set("carl", true);
+    clock_stops(ann);
+    both_are_founded();
+    change(ann, members_remove, "carl");
+    say(ann, "without carl");
+    turn_to(ann, "garden");
+    assert_true(trail_outdate(ann) && file_members_version(ann) == 0);
+    assert_true(known_is_fresh(ann, slice_of_text("carl")));
+    const uint64_t version = members_version;
+    device_close(linked(bob, "laptop"));
+    hear(ann, say(bob, "with his laptop"));
+    turn_to(ann, "pond");
+    assert_int_equal(file_members_version(ann), version);
+    assert_true(trail_forgive(ann, "carl"));
+    assert_int_equal(file_number(ann, "SELECT count(*) FROM removed"), 1);
+
+    /* Nor does another user's new beginning put our own devices in doubt. */
+    struct known his;
+    update(ann);
+    assert_true(known_read(ann, slice_of_text("bob"), &his));
+    assert_int_equal(known_grow(ann, slice_of_text("bob"), &his, slice_of("", 0), true),
+                     COLUMBA_OK);
+    ann->updated = 0;
+    assert_false(file_group_behind(ann, 1));
+}
+
 int test_secure_tables(void)
 {
     const struct CMUnitTest tests[] = {
@@ -504,6 +749,16 @@ int test_secure_tables(void)
         TEST(the_next_message_names_the_last_that_was_acknowledged_and_no_late_echo),
         TEST(a_message_is_awaited_behind_one_of_its_device_there_and_for_35_days),
         TEST(each_is_missed_five_minutes_after_it_was_named_though_a_look_has_failed),
+        TEST(each_refusal_about_people_names_them),
+        TEST(each_act_is_told_with_its_whole_name_and_the_last_with_what_it_means),
+        TEST(a_device_with_the_longest_names_is_let_in_reads_and_hides),
+        TEST(what_is_missed_is_told_with_whole_names_or_as_of_a_conversation),
+        TEST(a_lie_about_a_stranger_is_told_whole_and_not_asked_for_again_at_once),
+        TEST(a_long_retention_is_sealed_named_and_kept_whole_and_a_change_has_none),
+        TEST(epochs_and_counts_go_on_beyond_32_bits),
+        TEST(a_devices_file_is_known_by_its_mark_and_lies_at_any_path),
+        TEST(a_group_erases_the_records_that_it_names_and_no_other_groups),
+        TEST(what_one_group_has_to_compare_anew_no_other_has),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -37,7 +37,7 @@ static int end(void **state)
 
 /* A version, in short. A text that begins with "*" is sealed for devices; edits are later the
  * further their first letter is. Marks are "kind key value" in three letters: reactions "r", sealed
- * ones "s", columns "c". */
+ * ones "s", columns "c", sealed ones "e". */
 struct version {
     const char *text, *edit;
     uint64_t edit_number;
@@ -53,7 +53,7 @@ static struct slice content_of(const char *text)
     }
     const struct content content = {.type =
                                         text[0] == '*' ? COLUMBA_TYPE_SECURE : CONTENT_TYPE_TEXT,
-                                    .created_at_ms = (uint8_t)text[0],
+                                    .created_at_ms = (uint64_t)(uint8_t)text[0] << 32,
                                     .sender = slice_of_text("bob"),
                                     .body = slice_of_text(text)};
     uint8_t *bytes = arena_allocate(&arena, content_size(&content));
@@ -67,11 +67,12 @@ static struct message_history_row row_of(struct version version)
     for (const char *at = version.marks; at != NULL && *at != '\0'; at += 3) {
         uint8_t key[ID_BYTES];
         memset(key, at[1], sizeof(key));
-        mark_write(&(struct mark){.kind = at[0] == 'c' ? MARK_COLUMN : MARK_REACTION,
-                                  .is_sealed = at[0] == 's',
-                                  .key = slice_of(key, sizeof(key)),
-                                  .value = slice_of(at + 2, 1)},
-                   &marks);
+        mark_write(
+            &(struct mark){.kind = at[0] == 'c' || at[0] == 'e' ? MARK_COLUMN : MARK_REACTION,
+                           .is_sealed = at[0] == 's' || at[0] == 'e',
+                           .key = slice_of(key, sizeof(key)),
+                           .value = slice_of(at + 2, 1)},
+            &marks);
     }
     return (struct message_history_row){.message = {{1}},
                                         .content = content_of(version.text),
@@ -99,6 +100,7 @@ static void of_what_the_nodes_tell_the_furthest_counts_in_either_order(void **st
         {.text = "hi", .edit = "b", .edit_number = 1},
         {.text = "hi", .edit = "c, which raced it", .edit_number = 1},
         {.text = "hi", .edit = "a, by a slow clock", .edit_number = 2},
+        {.text = "hi", .edit = "a", .edit_number = UINT64_C(1) << 32},
         {.is_deleted = true},
     };
     for (size_t i = 0; i < COUNT(ascending); i++) {
@@ -140,6 +142,19 @@ static void what_was_opened_stays_until_something_later_is(void **state)
          {"hi", NULL, 0, "rAxrBycAx", 0, false}},
         {{.text = "hi"}, {.text = "other", .marks = "sAx"}, true, {.text = "hi"}},
         {{.text = "*"}, {.text = "forged", .edit = "forged"}, false, {.text = "*"}},
+        {{"hi", "b", 1, NULL, 0, false},
+         {"*", "b too", 2, NULL, 0, false},
+         true,
+         {"hi", "b", 1, NULL, 0, false}},
+        {{.text = "hi"}, {"*", "*", 1, NULL, 0, false}, true, {.text = "hi"}},
+        {{.text = "hi", .marks = "rAxrBxrCxcDx"},
+         {.text = "*", .marks = "rByrCy"},
+         true,
+         {.text = "hi", .marks = "rAxrByrCycDx"}},
+        {{.text = "hi", .marks = "cAx"},
+         {.text = "*", .marks = "cByeCz"},
+         false,
+         {.text = "hi", .marks = "cByeCz"}},
         {{.text = "*"}, {.text = "* too"}, true, {.text = "*"}},
         {{"hi", "*", 2, NULL, 60, false},
          {"*", "!", 1, NULL, 0, false},
@@ -304,6 +319,39 @@ static void a_recovery_key_is_written_in_eight_groups(void **state)
     assert_int_equal(text[COLUMBA_RECOVERY_KEY_TEXT_BYTES], '\0');
 }
 
+static void marks_and_pins_are_the_newer_versions_whichever_has_the_later_edit(void **state)
+{
+    (void)state;
+    const struct message_history_row older =
+        row_of((struct version){"hi", "b", 2, "rAx", 60, false});
+    struct message_history_row newer = row_of((struct version){"hi", "a", 1, "rBy", 5, false}),
+                               merged;
+    expect_row(row_merge_told(&older, &newer), (struct version){"hi", "b", 2, "rBy", 5, false});
+    newer.pinned_by.bytes[0] = 7;
+    assert_true(row_merge_opened(&older, &newer, false, &arena, &merged));
+    assert_int_equal(merged.pinned_by.bytes[0], 7);
+}
+
+static void an_entry_that_is_cut_or_has_not_one_row_is_none(void **state)
+{
+    (void)state;
+    struct archive_entry entry = {.name = "as it was",
+                                  .row = row_of((struct version){.text = "hi"})};
+    const struct slice row = row_encode(&entry.row, &arena);
+    for (size_t rows = 0; rows <= 2; rows++) {
+        uint8_t plain[1024];
+        struct writer writer = writer_of(plain, sizeof(plain));
+        writer_id(&writer, &entry.conversation);
+        writer_sized(&writer, slice_of_text("name"));
+        writer_varint(&writer, rows * row.size + (rows == 1));
+        for (size_t i = 0; i < rows; i++) {
+            writer_bytes(&writer, row);
+        }
+        assert_int_equal(archive_entry_decode(writer_done(&writer), &arena, &entry), ERR_CORRUPT);
+        assert_string_equal(entry.name, "as it was");
+    }
+}
+
 int test_store_rows(void)
 {
     const struct CMUnitTest tests[] = {
@@ -316,6 +364,8 @@ int test_store_rows(void)
         TEST(an_entry_is_sealed_whole_or_not_at_all),
         TEST(an_entry_with_more_than_a_name_is_none),
         TEST(a_recovery_key_is_written_in_eight_groups),
+        TEST(marks_and_pins_are_the_newer_versions_whichever_has_the_later_edit),
+        TEST(an_entry_that_is_cut_or_has_not_one_row_is_none),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

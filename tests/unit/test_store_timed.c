@@ -434,7 +434,7 @@ int main(void)
     memory_release(mls_guarded_memory(), memory_allocate(mls_guarded_memory(), 1));
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
     failed += test_store_timed_chat();
-    failed += test_store_timed_trouble();
+    failed += test_store_timed_trouble() + test_store_timed_limits() + test_store_timed_secrets();
     failed += test_store_timed_keys();
     failed += test_store_timed_client();
     failed += test_store_timed_meanwhile();

@@ -518,6 +518,121 @@ static void whichever_call_fails_the_file_is_the_old_or_the_new_one(void **state
     }
 }
 
+static unsigned reads_left; /* the one that counts it down to 0 fails */
+
+static ssize_t pread_failing(int file, void *bytes, size_t size, off_t at)
+{
+    errno = ESTALE;
+    return reads_left > 0 && --reads_left == 0 ? -1 : pread(file, bytes, size, at);
+}
+
+static void a_read_that_fails_is_no_damage_and_nothing_is_sealed_anew_without_it(void **state)
+{
+    (void)state;
+    sqlite3_vfs *vfs = sqlite3_vfs_find("unix");
+    file_make(&key);
+    vfs->xSetSystemCall(vfs, "pread", (sqlite3_syscall_ptr)pread_failing);
+    vfs->xSetSystemCall(vfs, "pread64", (sqlite3_syscall_ptr)pread_failing);
+    unsigned nth = 0;
+    while (reads_left == 0) {
+        reads_left = ++nth;
+        const enum columba_error_code code = reseal(one, two);
+        assert_int_equal(code, reads_left == 0 ? COLUMBA_ERROR_IO : COLUMBA_ERROR_OK);
+    }
+    reads_left = 0;
+    assert_true(nth > 5 && reopen(&other_key) == COLUMBA_OK && rows_of(&database) == 2);
+}
+
+static void a_file_of_many_pages_is_sealed_anew_whole_and_shrinks_by_whole_blocks(void **state)
+{
+    (void)state;
+    struct stat about;
+    file_make(NULL);
+    reopen(NULL);
+    run("INSERT INTO owner VALUES (hex(zeroblob(600000)) || ' canary')");
+    database_close(&database);
+    assert_int_equal(reseal(NULL, one), COLUMBA_ERROR_OK);
+    assert_true(reopen(&key) == COLUMBA_OK && rows_of(&database) == 3);
+    database_do_once(&database, "DELETE FROM owner; VACUUM");
+    database_close(&database);
+    assert_int_equal(stat(path, &about), 0);
+    assert_int_equal(about.st_size, FILE_HEADER_BYTES + 2 * BLOCK_BYTES);
+}
+
+static void a_file_with_other_pages_is_not_sealed_and_one_that_is_gone_not_opened(void **state)
+{
+    (void)state;
+    reopen(NULL);
+    database_do_once(&database, "PRAGMA journal_mode = OFF; PRAGMA page_size = 8192; VACUUM");
+    row_add();
+    database_close(&database);
+    assert_int_equal(reseal(NULL, one), COLUMBA_ERROR_WRONG_STORE);
+    assert_int_equal(unlink(path), 0);
+    refused(&key, ERR_IO, strerror(ENOENT));
+    assert_int_equal(access(path, F_OK), -1);
+}
+
+static void a_new_file_that_was_left_half_done_is_in_nobodys_way(void **state)
+{
+    (void)state;
+    char left[96];
+    snprintf(left, sizeof(left), "%s-new", path);
+    close(creat(left, 0644));
+    assert_int_equal(reopen(&key), COLUMBA_OK);
+    database_close(&database);
+    assert_int_equal(truncate(path, FILE_HEADER_BYTES + BLOCK_BYTES - 1), 0);
+    refused(&key, ERR_CORRUPT, "cut short");
+    assert_false(file_is_sealed(slice_of_text("Columba sealeD")) ||
+                 file_is_sealed(slice_of("Columba sealed", 13)));
+}
+
+static void a_block_opens_at_its_own_place_however_far_that_is(void **state)
+{
+    (void)state;
+    const struct file_key its = {.bytes = {1}};
+    uint8_t block[FILE_SEAL_BYTES], nothing[1];
+    file_block_seal(&its, FILE_PAGES, UINT64_C(1) << 32, slice_of("", 0), block);
+    assert_true(file_block_open(&its, FILE_PAGES, UINT64_C(1) << 32, slice_of(block, sizeof(block)),
+                                nothing));
+    assert_false(file_block_open(&its, FILE_PAGES, 0, slice_of(block, sizeof(block)), nothing));
+    assert_false(file_block_open(&its, FILE_PAGES, 0, slice_of(block, 1), nothing));
+}
+
+static void the_first_step_that_fails_is_told_and_none_behind_it_is_taken(void **state)
+{
+    (void)state;
+    static const char all[] = "SELECT text FROM owner";
+    reopen(NULL);
+    row_add();
+    database_begin(&database, DATABASE_WRITE);
+    assert_int_equal(
+        database_do(&database, "INSERT INTO owner VALUES ('canary'), ('') RETURNING 1", NO_VALUES),
+        2);
+    sqlite3_stmt *broken_off = database_ask(&database, all, NO_VALUES);
+    assert_true(database_row(&database, broken_off));
+    assert_null(database_ask(&database, "SELECT ?1", VALUES(of_number(1), of_number(2))));
+    assert_int_equal(database_do(&database, "COMMIT", NO_VALUES), 0);
+    database_do_once(&database, "COMMIT");
+    database_fail(&database, ERR_IO, "later");
+    assert_int_equal(database_end(&database), ERR_INTERNAL);
+    assert_true(strstr(database.text, "out of range") != NULL && !sqlite3_stmt_busy(broken_off));
+    assert_int_equal(rows_of(&database), 1);
+}
+
+static void a_file_stays_its_first_clusters_by_the_whole_key(void **state)
+{
+    (void)state;
+    static const char *const clusters[] = {"", "bb", "", "bb", "ba", "bc", "b"};
+    reopen(&key);
+    run("CREATE TABLE owner (cluster_key); INSERT INTO owner VALUES (NULL)");
+    for (size_t i = 0; i < sizeof(clusters) / sizeof(clusters[0]); i++) {
+        database_begin(&database, DATABASE_WRITE);
+        database_bind(&database, slice_of_text(clusters[i]));
+        assert_int_equal(database_end(&database), i < 4 ? COLUMBA_OK : ERR_WRONG_CLUSTER);
+    }
+    assert_non_null(strstr(database.text, "away, and it begins anew"));
+}
+
 int main(void)
 {
     sqlite3_vfs *files = sqlite3_vfs_find(NULL);
@@ -541,6 +656,13 @@ int main(void)
         TEST(files_that_were_sealed_once_open_for_ever),
         TEST(whichever_call_fails_the_file_is_the_old_or_the_new_one),
 
+        TEST(a_read_that_fails_is_no_damage_and_nothing_is_sealed_anew_without_it),
+        TEST(a_file_of_many_pages_is_sealed_anew_whole_and_shrinks_by_whole_blocks),
+        TEST(a_file_with_other_pages_is_not_sealed_and_one_that_is_gone_not_opened),
+        TEST(a_new_file_that_was_left_half_done_is_in_nobodys_way),
+        TEST(a_block_opens_at_its_own_place_however_far_that_is),
+        TEST(the_first_step_that_fails_is_told_and_none_behind_it_is_taken),
+        TEST(a_file_stays_its_first_clusters_by_the_whole_key),
     };
     return sodium_init() < 0 ? 1 : cmocka_run_group_tests(tests, NULL, NULL);
 }
