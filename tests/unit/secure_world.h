@@ -101,6 +101,7 @@ static inline void assert_is_at_rest(const struct device *device)
         assert_false(sqlite3_stmt_busy(device->database.statements[i].prepared));
     }
     assert_true(!device->can_wait && device->storing == NULL && device->joined_by.size == 0);
+    assert_int_equal(device->ask.type == ASK_NOTHING, list_is_empty(&device->tasks));
     if (device->ask.type == ASK_NOTHING) {
         assert_true(device->draft == NULL && device->gathered == NULL);
         assert_true(device->bundle.commit.data == NULL && device->step.commit.size == 0);
@@ -108,15 +109,16 @@ static inline void assert_is_at_rest(const struct device *device)
     }
 }
 
-/* A step that neither asks nor ends would have its task begin anew, in empty memory. */
+/* A step that neither asks nor ends would have its task begin anew, and take up its conversation.
+ */
 static inline void world_answer(struct device *device, const struct answer *answer)
 {
-    const struct task *task = device_task(device);
-    const size_t before = device->arena.used_bytes;
+    struct task *task = device_task(device);
+    task->conversation_id.bytes[0] ^= 0x80;
     device_answer(device, answer);
+    assert_false(id_equal(&device->conversation, &task->conversation_id));
+    task->conversation_id.bytes[0] ^= 0x80;
     assert_is_at_rest(device);
-    assert_true(device->ask.type == ASK_NOTHING || device_task(device) != task ||
-                device->arena.used_bytes >= before);
 }
 
 /* An answer lives no longer than the call that brings it. */

@@ -253,6 +253,11 @@ static void who_finds_no_way_back_does_with_the_next_commit(void **state)
     carl_mistakes_key_of(bob);
     carl_commits_without_info(NULL);
     assert_int_equal(hear(bob, say(ann, "lost on bob"))[0], '[');
+    assert_string_equal(say_try(bob).said, NOT_IN_TEXT);
+    while (newest_row("mls changes") != NULL) {
+        newest_row("mls changes")->key[0] = '\0';
+    }
+    assert_string_equal(say_try(bob).said, NOT_IN_TEXT);
     assert_string_equal(change(ann, members_remove, "carl"), "");
     assert_string_equal(hear(ann, say(bob, "back")), "back");
 }

@@ -376,6 +376,8 @@ static void what_is_long_is_stored_in_as_few_parts_as_it_takes(void **state)
         change_begin(ann, &doing, whole_write, "");
         while (!doing.is_done) {
             if (ann->ask.type == ASK_PUT) {
+                assert_memory_equal((const uint8_t *)ann->ask.of.write.row + 9,
+                                    ann->parts.reference.data + 6, 32);
                 assert_int_equal(ann->ask.of.write.columns[0].lifetime_s,
                                  whole_kind == PARTS_WELCOME ? WELCOME_LIFETIME_S : 0);
             }

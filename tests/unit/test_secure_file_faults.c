@@ -287,6 +287,7 @@ static void a_url_has_all_its_parts_and_nothing_else(void **state)
     assert_non_null(attachment_read(strcat(written, "&more=1"), &read));
     strcpy(strrchr(written, '&'), "%0");
     assert_non_null(attachment_read(written, &read));
+    assert_non_null(attachment_read(strcat(written, "0"), &read));
 }
 
 static _Atomic enum { CHUNKS_REFUSED, LOOK_REFUSED, LOOK_IS_ODD, ALL_IS_WELL } node_mood;
@@ -364,6 +365,7 @@ static void a_chunk_opens_whole_and_unaltered_or_not_at_all(void **state)
         assert_int_equal(chunk_open(&chunks, slice_of(sealed, size + 17), false, opened),
                          size == CHUNK_BYTES);
     }
+    assert_int_equal(attachment_chunks(0), 1);
     assert_int_equal(attachment_chunks((uint64_t)CHUNK_BYTES << 32), UINT32_MAX);
 }
 

@@ -352,6 +352,11 @@ static void a_user_is_told_that_others_refuse_her_own_roster_and_keeps_her_devic
         doing_end(ann, &doing);
         assert_int_equal(is_told_of_a_flaw, i == 0);
     }
+    register_set(register_of(roster_name("bob"), false), "?", 1);
+    change_begin(bob, &doing, people_tell, "bob");
+    doing.task.done = flaw_note;
+    doing_end(bob, &doing);
+    assert_true(is_told_of_a_flaw);
 }
 
 static void a_new_file_under_a_linked_name_is_not_linked(void **state)
@@ -439,6 +444,65 @@ static void who_takes_its_own_place_anew_or_sees_itself_removed_is_never_barred(
     assert_int_equal(file_number(ann, "SELECT count(*) FROM removed"), 0);
 }
 
+static void a_commit_that_was_never_offered_is_given_up_though_all_else_is_at_rest(void **state)
+{
+    (void)state;
+    struct doing doing;
+    clock_stops(ann);
+    say(ann, "first");
+    change_begin(ann, &doing, members_remove, "bob");
+    world_pretend(ann, (struct answer){0});
+    go_to_the_register(ann);
+    world_refuse(ann, ERR_TIMEOUT);
+    say(ann, "second");
+    assert_false(mls_group_has_staged(ann->group->mls, MLS_STAGED_OWN));
+}
+
+static void who_may_claim_no_more_does_not_repeat_a_claim_that_was_lost(void **state)
+{
+    (void)state;
+    struct doing doing = say_begin(ann, "first");
+    member_set("carl", true);
+    claims_of(bob)->revision = 5;
+    for (doing_begin(ann, &doing, message_send); !changes(ann, "mls claims");) {
+        assert_true(world_step(ann));
+    }
+    world_step(ann);
+    world_refuse(ann, ERR_RATE_LIMITED);
+    doing_end(ann, &doing);
+    assert_true(claims_of(bob)->revision == 5 && sents[0].reader_count == 3);
+}
+
+static bool notice_count(void *count, struct slice user, struct slice text, bool is_problem)
+{
+    (void)user, (void)text;
+    *(unsigned *)count += !is_problem;
+    return true;
+}
+
+/* The nodes lose his roster, and he begins twice; then they add a byte, and take it away. */
+static void a_later_beginning_counts_if_all_behind_it_is_whole_and_is_told_alone(void **state)
+{
+    (void)state;
+    const struct identity cluster = trust_cluster(1);
+    const struct identity his = trust_somebody(&cluster, CERTIFICATE_USER, "bob", 0);
+    struct entry *roster = register_of(roster_name("bob"), false);
+    struct device *laptop = device_of("bob", "laptop");
+    change(ann, people_tell, "bob");
+    device_speak_as(ann, &his);
+    device_speak_as(laptop, &his);
+    register_set(roster, "", 0);
+    change(laptop, people_reset, "");
+    change(laptop, people_reset, "");
+    roster->size++;
+    for (unsigned is_whole = 0; is_whole < 2; is_whole++, roster->size--) {
+        unsigned told = 0;
+        assert_string_equal(change(ann, people_tell, "bob"), "");
+        assert_true(known_notices(ann, notice_count, &told) == COLUMBA_OK && told == is_whole);
+    }
+    device_close(laptop);
+}
+
 int test_secure_lies(void)
 {
     const struct CMUnitTest tests[] = {
@@ -468,6 +532,9 @@ int test_secure_lies(void)
         TEST(several_are_removed_and_forgiven_at_once),
         TEST(whichever_barred_device_is_back_nothing_is_sent),
         TEST(who_takes_its_own_place_anew_or_sees_itself_removed_is_never_barred),
+        TEST(a_commit_that_was_never_offered_is_given_up_though_all_else_is_at_rest),
+        TEST(who_may_claim_no_more_does_not_repeat_a_claim_that_was_lost),
+        TEST(a_later_beginning_counts_if_all_behind_it_is_whole_and_is_told_alone),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

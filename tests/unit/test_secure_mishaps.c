@@ -12,9 +12,13 @@
 static enum mishap trouble; /* is due in each step of a task */
 static unsigned syncs;
 
-/* They are counted, and not waited for. */
+static _Thread_local const struct arena *task_memory;
+
+/* They are counted, and not waited for. Nothing goes on for a task that is over. */
 WRAP(void, database_begin, (struct database * database, enum database_use use))
 {
+    const struct device *device = container_of(database, struct device, database);
+    assert_false(trouble != MISHAP_NONE && &device->arena == task_memory && device->is_over);
     syncs += use == DATABASE_MAKE_SURE;
     __real_database_begin(database, use == DATABASE_MAKE_SURE ? DATABASE_WRITE : use);
 }
@@ -36,7 +40,6 @@ static int end_counting(void **state)
 #undef TEST
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin_counting, end_counting)
 
-static _Thread_local const struct arena *task_memory;
 static _Thread_local unsigned task_clearings;
 
 WRAP(void, arena_clear, (struct arena * arena))

@@ -219,6 +219,16 @@ static void a_page_that_was_not_handed_out_is_not_confirmed_with_the_one_before(
     ENDS(columba_session_next(bob.session, NULL), IO);
     failing_sql = NULL;
     assert_string_equal(page_after(MISHAP_NONE, COLUMBA_ERROR_OK), "*second|");
+
+    /* The one before cannot be confirmed; then this one is not synced, nor taken back. */
+    alice_sends("third");
+    for (unsigned i = 0; i < 3; i++) {
+        failing_sql = i == 0 ? "SET state = 2" : "SET state = 0";
+        mishap_due = i == 1 ? MISHAP_SYNC : MISHAP_NONE;
+        ENDS(columba_session_next(bob.session, NULL), IO);
+    }
+    failing_sql = NULL;
+    assert_string_equal(page_after(MISHAP_NONE, COLUMBA_ERROR_OK), "*third|");
 }
 
 /* ---- whole calls ---- */

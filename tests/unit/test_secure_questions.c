@@ -194,6 +194,7 @@ static void what_is_asked_where_others_are_in_the_way(void **state)
     register_set(epoch_register(4), ANNOUNCEMENT, strlen(ANNOUNCEMENT));
     ASKS(to(ann, members_remove, "carl"),
          "REMOVE 4 3 setbacks 4~+++++++++++++++++++++++ 4 changes! 4!");
+    assert_string_equal(refusals_of(ann), "00100000"); /* the rubbish, and no announcement */
 }
 
 static void what_is_asked_where_the_nodes_have_lost_something(void **state)

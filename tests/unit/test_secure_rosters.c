@@ -437,7 +437,10 @@ static void a_roster_that_a_stolen_device_has_filled_is_begun_anew(void **state)
     hear(ann, say(bob, "all of you"));
     update(ann);
     assert_int_equal(person_do(ann, people_unlink, "laptop", NULL).code, COLUMBA_ERROR_TOO_LARGE);
+    clock_stops(ann);
+    still_s -= 86400; /* it is the later beginning whatever the clock says */
     assert_string_equal(person_do(ann, people_reset, "", NULL).said, "");
+    ann->environment.now_s = world_now_s;
     assert_true(roster->size <= ROSTER_ACT_MAX_BYTES);
     update(ann);
     assert_true(ann->updated > 0);

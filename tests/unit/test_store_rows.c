@@ -317,6 +317,7 @@ static void a_recovery_key_is_written_in_eight_groups(void **state)
     assert_string_equal(text,
                         "abababab-abababab-abababab-abababab-abababab-abababab-abababab-abababab");
     assert_int_equal(text[COLUMBA_RECOVERY_KEY_TEXT_BYTES], '\0');
+    assert_false(recovery_key_from_text(strcat(text, "?"), &key));
 }
 
 static void marks_and_pins_are_the_newer_versions_whichever_has_the_later_edit(void **state)

@@ -283,7 +283,9 @@ static void waits_for_room_on_the_disk(const struct errand *errand)
     ground.is_full = false;
     pass(6 * SECOND);
     EXPECT(errand->is_done());
-    happens(HAPPENED_DELIVERED, "bob", NULL); /* any page */
+    EXPECT(asked(errand->request) > 0 || errand->request == MESSAGE_SEND ||
+           errand->request == MESSAGE_CHANGE); /* these come back */
+    happens(HAPPENED_DELIVERED, "bob", NULL);  /* any page */
     pass(SOON_MS);
     EXPECT(status_now().error.code == COLUMBA_ERROR_OK && status_now().queued == 0);
 }

@@ -572,6 +572,9 @@ static void no_memory_for_an_entry_is_not_taken_for_damage(void **state)
         assert_int_equal(archive_now().refused, 0);
         assert_true(code != COLUMBA_ERROR_OK || archive_now().loaded == 1);
         ground.is_spared = false;
+        while (!client_is_connected(client->core)) {
+            pass(50);
+        }
     }
     ground.allocations_left = 0;
 }

@@ -521,8 +521,9 @@ static void a_deletion_is_repeated_under_its_id_and_done_by_its_answer(void **st
 static void the_users_reaction_stands_among_the_others_by_id(void **state)
 {
     (void)state;
-    const char *names[] = {"alice", "bob", "carol", "dan", "eve", "fay", "gus", "hal"};
+    const char *names[] = {"alice", "bob", "carol", "dan", "eve", "fay", "gus", "hal", "ida"};
     qsort(names, COUNT(names), sizeof(names[0]), by_user_id);
+    assert_string_not_equal(names[0], "alice");
     for (size_t i = 0; i < COUNT(names); i++) {
         fake_mark(&node->rows[0], &(struct message_change){.kind = CHANGE_REACTION,
                                                            .actor = slice_of_text(names[i]),
@@ -602,6 +603,8 @@ static void a_call_that_is_refused_says_why(void **state)
     assert_string_equal(columba_store_error(store), "");
     REFUSED(columba_store_block(store, NULL, true), INVALID, "no other user's name");
     OK(columba_store_block(store, "alice2", true) | columba_store_block(store, "alic", true));
+    REFUSED(columba_store_set_draft(store, "", "x"), INVALID, "conversation");
+    REFUSED(columba_store_react(store, 7, "x"), UNKNOWN_MESSAGE, "no message of this number");
     REFUSED(columba_store_mark_read(store, "", NULL), INVALID, "conversation");
     const struct columba_message_send sends[] = {{.to = "garden", .message = &garden()->id},
                                                  {.to = "garden", .from = "alice2"},
@@ -712,6 +715,7 @@ static void a_store_opens_or_says_that_there_is_no_memory(void **state)
         store = columba_store_open(client, &world.open, &error);
         assert_int_equal(error.code, store != NULL ? COLUMBA_ERROR_OK : COLUMBA_ERROR_NO_MEMORY);
         if (store != NULL && ground.allocations_left == 0) {
+            assert_non_null(store->archive);
             pass(SECOND);
             assert_int_equal(status_now().state, COLUMBA_STORE_LIVE);
         }

@@ -160,7 +160,10 @@ static void a_conversation_that_is_not_here_yet_is_shown_as_encrypted(void **sta
     columba_list_destroy(list);
     struct columba_store_new along = world.open;
     along.is_read_only = true;
-    assert_null(columba_store_open(client, &along, NULL)); /* who reads along has no keys */
+    struct columba_error_info error = {.code = COLUMBA_ERROR_OK};
+    assert_null(columba_store_open(client, &along, &error)); /* who reads along has no keys */
+    assert_true(error.code == COLUMBA_ERROR_INVALID &&
+                strstr(error.text, "only to be read") != NULL);
 }
 
 static void a_plain_message_does_not_get_the_retention_of_an_encrypted_one(void **state)

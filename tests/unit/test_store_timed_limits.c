@@ -86,7 +86,7 @@ static void only_the_conversation_is_read_anew_where_something_has_happened(void
     assert_true(id_is_zero(&read->conversation) && read->limit == 500);
     asked(MESSAGE_INBOX_READ);
     for (size_t i = 0; i < COUNT(kinds); i++) {
-        happens(kinds[i], "alice", &older); /* twice in one page */
+        happens(kinds[i == 1 ? 0 : i], "alice", &older); /* twice in one page */
         group_events[group_event_count - 1].conversation = yard;
         happens_in("yard", kinds[i], &older);
         assert_true(asked(MESSAGE_INBOX_READ) == 1 && id_equal(&read->conversation, &yard));
@@ -188,6 +188,10 @@ static void a_file_says_whose_it_is_and_of_which_format(void **state)
     device_opens_unseen();
     open_says(COLUMBA_ERROR_IN_USE, ": another process");
     device_closes();
+    world.open.is_read_only = true;
+    world.open.device = "";
+    open_says(COLUMBA_ERROR_INVALID, "the name of the device ");
+    world.open = alices();
     world.open.user = "";
     open_says(COLUMBA_ERROR_INVALID, "the name of the user ");
     world.open.user = "alice2";
@@ -498,6 +502,163 @@ static void what_is_over_takes_no_row_and_hides_none_behind_it(void **state)
     }
 }
 
+static int rows_in(const char *sql)
+{
+    int count = 0;
+    database_begin(&store->database, DATABASE_READ);
+    for (sqlite3_stmt *row = database_ask(&store->database, sql, NO_VALUES);
+         database_row(&store->database, row);) {
+        count++;
+    }
+    OK(database_end(&store->database));
+    return count;
+}
+
+/* How often the inbox, the title, history and the members are asked for then. */
+static void each_kind_of_news_has_that_read_anew_which_it_may_have_changed(void **state)
+{
+    (void)state;
+    static const struct {
+        enum happening kind;
+        const char *asked;
+    } cases[] = {{HAPPENED_TYPING, "0000"}, {HAPPENED_READ, "0001"}, {HAPPENED_MARKER, "0000"},
+                 {HAPPENED_CHOICE, "1000"}, {HAPPENED_ACT, "0100"},  {HAPPENED_CHANNEL, "0020"},
+                 {HAPPENED_HIDING, "0000"}, {HAPPENED_LEFT, "0120"}, {HAPPENED_JOINED, "1120"}};
+    const struct id own = says("alice", "hi"), his = says("bob", "his");
+    device_opens();
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        char counts[50];
+        memset(world.asked, 0, sizeof(world.asked));
+        happens(cases[i].kind, i < 2 ? "bob" : "alice",
+                cases[i].kind == HAPPENED_HIDING ? &his : &own);
+        pass(100);
+        snprintf(counts, sizeof(counts), "%u%u%u%u", asked(MESSAGE_INBOX_READ),
+                 asked(MESSAGE_CONVERSATION_GET), asked(MESSAGE_HISTORY_READ),
+                 asked(MESSAGE_MEMBERS_READ));
+        assert_string_equal(counts, cases[i].asked);
+        assert_int_equal(found("hi "), 1);
+    }
+    name_keep(slice_of_text("yard"));
+    happens(HAPPENED_READ, "bob", &own);
+    group_events[group_event_count - 1].conversation = conversation_named("yard");
+    node->inbox[0].has_unread = false;
+    node->has_gap = true;
+    pass(MINUTE);
+    assert_int_equal(asked(MESSAGE_HISTORY_READ), 2);
+    assert_int_equal(rows_in("SELECT 1 FROM conversation"), 1);
+}
+
+static void what_is_to_be_read_anew_stays_so_whatever_else_changes_meanwhile(void **state)
+{
+    (void)state;
+    listed("yard", written("yard", text_by("bob", "weeds")), 1);
+    device_opens();
+    world.held_type = MESSAGE_CONVERSATION_GET;
+    happens_in("garden", HAPPENED_ACT, NULL);
+    strcpy(node->title, "Roses");
+    happens_in("garden", HAPPENED_ACT, NULL);
+    happens_in("yard", HAPPENED_ACT, NULL);
+    arrive();
+    assert_string_equal(garden()->title, "Roses");
+
+    world.held_type = MESSAGE_INBOX_READ;
+    happens_in("yard", HAPPENED_CHOICE, NULL);
+    node->inbox[0].is_pinned = node->has_gap = true;
+    settle();
+    happens_in("yard", HAPPENED_CHOICE, NULL);
+    arrive();
+    assert_true(garden()->is_pinned);
+
+    /* And that a title is as it was has to be written down, with pauses. */
+    world.held_type = MESSAGE_CONVERSATION_GET;
+    happens_in("garden", HAPPENED_ACT, NULL);
+    ground.is_full = true;
+    asked(MESSAGE_CONVERSATION_GET);
+    arrive();
+    assert_int_equal(asked(MESSAGE_CONVERSATION_GET), 0);
+}
+
+static void the_answer_to_a_deletion_takes_the_text_out_of_the_file(void **state)
+{
+    (void)state;
+    device_opens();
+    world.is_mute = true;
+    for (unsigned only_for_me = 0; only_for_me < 2; only_for_me++) {
+        uint64_t number;
+        OK(queue("regret", &number));
+        settle();
+        world.refusals[MESSAGE_CHANGE].error = ERR_NOT_ALLOWED;
+        OK(columba_store_delete(store, number, only_for_me));
+        settle();
+        world.refusals[MESSAGE_CHANGE].error = COLUMBA_OK;
+        goes_offline();
+        OK(columba_store_retry(store, number));
+        settle();
+        SHOWS("hello< v ");
+        ground.is_offline = false;
+        until_asked(MESSAGE_CHANGE);
+        assert_int_equal(rows_in("SELECT 1 FROM message WHERE instr(row, CAST('regret' AS BLOB)) "
+                                 "UNION SELECT 1 FROM change"),
+                         0);
+        assert_string_equal(message_at(0)->message.from, "alice");
+    }
+}
+
+static void a_message_that_comes_deleted_was_never_unread(void **state)
+{
+    (void)state;
+    const struct id gone = written("garden", text_by("bob", "gone"));
+    strcpy(row_at_node(&gone)->deleted_sender, "bob");
+    device_opens();
+    assert_true(message_at(0)->message.is_deleted && garden()->unread == 1);
+}
+
+static void what_waits_has_no_holes_between_and_one_page_is_fetched_at_a_time(void **state)
+{
+    (void)state;
+    world.refusals[MESSAGE_SEND].error = ERR_UNAVAILABLE;
+    world.held_type = MESSAGE_HISTORY_READ;
+    device_opens();
+    asked(MESSAGE_HISTORY_READ);
+    OK(queue("1", NULL) || queue("2", NULL) || queue("3", NULL));
+    settle();
+    assert_true(!message_at(0)->is_hole_before && message_at(2)->is_hole_before);
+    assert_int_equal(asked(MESSAGE_HISTORY_READ), 0);
+}
+
+static void a_session_that_cannot_begin_is_told_and_tried_again_and_messages_leave(void **state)
+{
+    (void)state;
+    store = opened(client);
+    file_gets("UPDATE owner SET cursor = 'no cursor'");
+    OK(queue("hi", NULL));
+    settle();
+    assert_true(asked(MESSAGE_SEND) == 1 && status_now().error.code == COLUMBA_ERROR_INVALID);
+    file_gets("UPDATE owner SET cursor = zeroblob(4097)"); /* as good as none */
+    pass(SECOND);
+    assert_int_equal(status_now().state, COLUMBA_STORE_LIVE);
+}
+
+static void nothing_leaves_unsealed_whichever_allocation_fails(void **state)
+{
+    (void)state;
+    columba_client_destroy(client);
+    client = hasty_client(key_one);
+    device_opens_unseen();
+    world.is_mute = true;
+    for (unsigned nth = 1, left = 0; left == 0; nth++) {
+        ground.allocations_left = nth;
+        queue("canary", NULL);
+        left = ground.allocations_left;
+        ground.allocations_left = 0;
+        pass(SECOND);
+        assert_int_equal(status_now().queued + status_now().failed, 0);
+    }
+    for (size_t i = 0; i < node->row_count; i++) {
+        assert_null(memmem(node->rows[i].content, node->rows[i].size, "canary", 6));
+    }
+}
+
 int test_store_timed_limits(void)
 {
     const struct CMUnitTest tests[] = {
@@ -522,6 +683,13 @@ int test_store_timed_limits(void)
         TIMED_TEST(a_failed_message_keeps_all_but_its_text_when_that_is_changed),
         TIMED_TEST(a_message_without_a_body_is_the_users_own_by_its_id),
         TIMED_TEST(what_is_over_takes_no_row_and_hides_none_behind_it),
+        TIMED_TEST(each_kind_of_news_has_that_read_anew_which_it_may_have_changed),
+        TIMED_TEST(what_is_to_be_read_anew_stays_so_whatever_else_changes_meanwhile),
+        TIMED_TEST(the_answer_to_a_deletion_takes_the_text_out_of_the_file),
+        TIMED_TEST(a_message_that_comes_deleted_was_never_unread),
+        TIMED_TEST(what_waits_has_no_holes_between_and_one_page_is_fetched_at_a_time),
+        TIMED_TEST(a_session_that_cannot_begin_is_told_and_tried_again_and_messages_leave),
+        TIMED_TEST(nothing_leaves_unsealed_whichever_allocation_fails),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

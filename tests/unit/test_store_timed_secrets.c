@@ -399,6 +399,122 @@ static void what_says_nothing_of_a_plain_message_leaves_plain_and_all_else_seale
     assert_false(talk_of("new")->is_encrypted);
 }
 
+static void a_load_that_was_broken_off_goes_on_by_itself_and_vouches_for_no_edit_of_the_nodes(
+    void **state)
+{
+    (void)state;
+    const struct id other = written("nowhere", text_by("bob", "forged")),
+                    hello = node->rows[0].message;
+    archive_begins();
+    entry_saves("garden", hello);
+    bob_changes(&hello, CHANGE_EDIT,
+                slice_of(row_at_node(&other)->content, row_at_node(&other)->size));
+    settle();
+    SHOWS("forged< ");
+    pass(SECOND);
+    SHOWS("hello< ");
+
+    /* A signed deletion takes the place of an entry that the nodes have kept. */
+    version_comes(&hello, 'D');
+    file_gets("DELETE FROM unsaved");
+    ENDS(columba_archive_join(store, key, NULL), OK);
+    assert_true(message_at(0)->message.is_deleted && archive_now().unsaved == 1);
+}
+
+/* Of hers a reaction is opened, of his the text once more. */
+static void only_ones_own_text_coming_back_shortens_its_life_and_shows_that_it_has_arrived(
+    void **state)
+{
+    (void)state;
+    struct content noise = text_by("alice", "");
+    noise.type = COLUMBA_TYPE_SECURE;
+    const struct id ids[] = {written("nowhere", noise), node->rows[0].message};
+    world.refusals[MESSAGE_SEND].error = ERR_NOT_ALLOWED;
+    alice_says("hers");
+    for (size_t i = 0; i < COUNT(ids); i++) {
+        struct message_history_row row = fake_history_row(row_at_node(&ids[i]));
+        row.message = id_in(&message_at(i)->message.id);
+        database_begin(&store->database, DATABASE_WRITE);
+        for (row.lifetime_s = 0; row.lifetime_s <= 60; row.lifetime_s += 60) {
+            post_put(store, &world.garden, &row, ROW_OPENED);
+        }
+        OK(database_end(&store->database));
+        assert_int_equal(columba_list_message(filed("garden"), i)->message.expires_at_ms, 0);
+    }
+    assert_string_equal(shown(filed("garden")), "hello< hers! ");
+}
+
+static void a_change_of_a_plain_message_is_repeated_and_not_that_message(void **state)
+{
+    (void)state;
+    says("alice", "plain");
+    settle();
+    const uint64_t number = message_at(0)->number;
+    world.refusals[MESSAGE_CHANGE].error = ERR_NOT_ALLOWED;
+    OK(columba_store_delete(store, number, false));
+    settle();
+    OK(columba_store_retry(store, number));
+    settle();
+    assert_true(asked(MESSAGE_CHANGE) == 2 && !columba_id_is_zero(&message_at(0)->message.id));
+}
+
+static void a_change_that_was_accepted_as_encrypted_makes_its_conversation_so(void **state)
+{
+    (void)state;
+    const struct id id = says("bob", "undecided");
+    row_at_node(&id)->size = 0;
+    settle();
+    goes_offline();
+    assert_false(talk_of("garden")->is_encrypted);
+    OK(columba_store_react(store, message_at(0)->number, "x"));
+    assert_true(talk_of("garden")->is_encrypted);
+}
+
+/* The first is noise, and cannot be judged or written down at once; the second is plain. */
+static void an_undecided_message_is_asked_for_until_it_is_judged_and_only_if_sealed(void **state)
+{
+    (void)state;
+    struct content content = text_by("bob", "text");
+    for (unsigned is_plain = 0; is_plain < 2; is_plain++) {
+        content.type = is_plain ? COLUMBA_TYPE_TEXT : COLUMBA_TYPE_SECURE;
+        const struct id id = said_in("garden", content);
+        const size_t bytes = row_at_node(&id)->size;
+        row_at_node(&id)->size = 0;
+        settle();
+        row_at_node(&id)->size = bytes;
+        asked(MESSAGE_WIDE_READ);
+        for (unsigned turn = 0; !is_plain && turn < 2; turn++) {
+            world.refusals[MESSAGE_WIDE_READ].error = turn == 0 ? ERR_FORBIDDEN : COLUMBA_OK;
+            ground.is_full = turn == 1;
+            until_asked(MESSAGE_HISTORY_READ);
+        }
+        ground.is_full = false;
+        until_asked(MESSAGE_HISTORY_READ);
+        assert_int_equal(asked(MESSAGE_WIDE_READ) == 0, is_plain);
+    }
+    SHOWS("hello< < text< ");
+}
+
+static void sealed_keys_want_a_sealed_store_by_either_kind_of_secret(void **state)
+{
+    (void)state;
+    char name[128];
+    struct columba_error_info error;
+    snprintf(name, sizeof(name), "%s/bob.keys", folder);
+    bob =
+        columba_secure_open(client,
+                            &(struct columba_secure_new){
+                                .path = name, .user = "bob", .device = "pc", .store_key = key_one},
+                            NULL);
+    struct columba_store_new open = {.path = folder, .user = "bob", .device = "pc", .secure = bob};
+    assert_null(columba_store_open(client, &open, &error));
+    assert_true(error.code == COLUMBA_ERROR_INVALID &&
+                strstr(error.text, "keys are sealed") != NULL);
+    open.passphrase = "gets as far as the path";
+    assert_null(columba_store_open(client, &open, &error));
+    assert_non_null(strstr(error.text, strerror(EISDIR)));
+}
+
 int test_store_timed_secrets(void)
 {
     const struct CMUnitTest tests[] = {
@@ -418,6 +534,14 @@ int test_store_timed_secrets(void)
         ARCHIVE_TEST(
             of_two_versions_the_one_that_was_opened_first_stays_unless_its_sender_deletes_it),
         ARCHIVE_TEST(what_says_nothing_of_a_plain_message_leaves_plain_and_all_else_sealed_or_not),
+        ARCHIVE_TEST(
+            a_load_that_was_broken_off_goes_on_by_itself_and_vouches_for_no_edit_of_the_nodes),
+        ARCHIVE_TEST(
+            only_ones_own_text_coming_back_shortens_its_life_and_shows_that_it_has_arrived),
+        ARCHIVE_TEST(a_change_of_a_plain_message_is_repeated_and_not_that_message),
+        ARCHIVE_TEST(a_change_that_was_accepted_as_encrypted_makes_its_conversation_so),
+        ARCHIVE_TEST(an_undecided_message_is_asked_for_until_it_is_judged_and_only_if_sealed),
+        ARCHIVE_TEST(sealed_keys_want_a_sealed_store_by_either_kind_of_secret),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

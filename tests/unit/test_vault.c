@@ -475,9 +475,11 @@ static void files_that_were_sealed_once_open_for_ever(void **state)
     assert_non_null(strstr(text, "wrong store key"));
     assert_int_equal(file_key_derive(&key, slice_of(bytes, header.size - 1), &opened, &text),
                      ERR_CORRUPT);
+    assert_non_null(strstr(text, "its header"));
     bytes[strlen("Columba sealed")]++;
     crypto_generichash(bytes + 48, 16, bytes, 48, NULL, 0);
     assert_int_equal(file_key_derive(&key, header, &opened, &text), ERR_NEWER_FORMAT);
+    assert_non_null(strstr(text, "a newer version"));
     assert_false(file_is_sealed(slice_of_text("Columba sealeD")));
 }
 
