@@ -101,6 +101,11 @@ static inline void ask_check(const struct device *device, const struct ask *ask)
         assert_memory_equal(range->to, &device->conversation, ID_BYTES);
         assert_int_equal(bytes_get_u64_be((const uint8_t *)range->to + ID_BYTES), UINT64_MAX);
         assert_int_equal(range->cursor != NULL, range->cursor_bytes > 0);
+    } else if (ask->type == ASK_CLEAR) {
+        assert_int_equal(ask->of.range.partition_bytes, ID_BYTES);
+        assert_memory_equal(ask->of.range.partition, &device->conversation, ID_BYTES);
+    } else if (ask->type == ASK_REGISTER_CHANGE) {
+        assert_non_null(ask->of.cas.value);
     } else if (ask->type == ASK_CONVERSATION) {
         assert_string_equal(ask->of.name, task->conversation);
     } else if (ask->type == ASK_INBOX) {

@@ -21,6 +21,7 @@ static void whoever_joins_reads_what_comes_later(void **state)
     size_t after = say(bob, "with carl");
     assert_string_equal(hear(carl, after), "with carl");
     assert_string_not_equal(hear(carl, before), "without carl");
+    assert_string_equal(refusals_of(carl), "00000000");
     assert_string_equal(hear(ann, after), "with carl");
 }
 

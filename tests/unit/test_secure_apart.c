@@ -1,4 +1,5 @@
 /* Of test_secure: what is of one conversation, one device or one claim is of no other. */
+#include "client/secure/trail.h"
 #include "secure_trio.h"
 
 /* ---- conversations ---- */
@@ -324,6 +325,69 @@ static void a_package_takes_no_more_than_its_share_of_a_full_group(void **state)
     assert_string_equal(refusals_of(ann), "02000000");
 }
 
+static void the_last_resort_lets_a_device_into_one_conversation_after_the_other(void **state)
+{
+    (void)state;
+    uint64_t read;
+    claims_of(bob)->revision = 1000;
+    both_are_founded();
+    struct mls_key_package *package = file_last_resort(bob);
+    assert_true(mls_key_package_is_last_resort(package));
+    mls_key_package_destroy(package);
+
+    /* Each is read as far as it is. */
+    change(bob, members_remove, "carl");
+    change(bob, members_add, "carl");
+    world_conversation = "garden";
+    person_do(bob, group_look, "", NULL);
+    assert_true(file_read_epoch(bob, &read) && read == 1);
+}
+
+/* In the same commit bob puts out who has left. */
+static void who_is_added_too_late_beside_a_removal_is_put_out_again(void **state)
+{
+    (void)state;
+    struct device *laptop = linked(bob, "laptop");
+    say(ann, "first");
+    change(bob, people_unlink, "laptop");
+    const uint64_t version = members_version;
+    change(bob, members_add, "carl");
+    member_set("carl", false);
+    members_version = version;
+    assert_int_equal(sents[say(ann, "we two")].reader_count, 2);
+    device_close(laptop);
+}
+
+/* Between two looks at the members she looks at the rosters alone. */
+static void who_is_left_out_stays_due_and_barred_while_the_members_are_not_looked_at(void **state)
+{
+    (void)state;
+    member_set("carl", true);
+    clock_stops(ann);
+    say(ann, "first");
+    change(ann, members_remove, "carl");
+    member_set("carl", true);
+    epoch_register(1)->key[0] = '\0';
+    say(ann, "not for carl");
+    ann->group->looked_s = 0;
+    say(ann, "nor this");
+    assert_true(file_members_version(ann) == 0 &&
+                trail_is_barred(ann, mls_identity_signature_key(carl->identity)));
+}
+
+static void a_device_that_waits_to_be_linked_does_not_begin_anew_for_a_missing_certificate(
+    void **state)
+{
+    (void)state;
+    const struct identity cluster = trust_cluster(1);
+    const struct identity hers = trust_somebody(&cluster, CERTIFICATE_USER, "ann", 0);
+    struct device *laptop = published("ann", "laptop");
+    device_speak_as(laptop, &hers);
+    publish(laptop);
+    assert_int_equal(register_of(roster_name("ann"), false)->revision, 1);
+    device_close(laptop);
+}
+
 int test_secure_apart(void)
 {
     const struct CMUnitTest tests[] = {
@@ -342,6 +406,10 @@ int test_secure_apart(void)
         TEST(each_start_and_each_text_is_counted),
         TEST(true_digits_confirm_no_rubbish_behind_a_roster),
         TEST(a_package_takes_no_more_than_its_share_of_a_full_group),
+        TEST(the_last_resort_lets_a_device_into_one_conversation_after_the_other),
+        TEST(who_is_added_too_late_beside_a_removal_is_put_out_again),
+        TEST(who_is_left_out_stays_due_and_barred_while_the_members_are_not_looked_at),
+        TEST(a_device_that_waits_to_be_linked_does_not_begin_anew_for_a_missing_certificate),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -162,6 +162,7 @@ static void news_of_devices_is_a_text_and_a_lie_is_a_problem(void **state)
         assert_int_equal(event->message.problem, is_lie ? ERR_WRONG_KEY : COLUMBA_OK);
         assert_string_equal(event->message.problem_text, is_lie ? "a lie" : "");
         assert_non_null(event->message.envelope);
+        assert_true(!*event->name && !*event->message.from && !*event->message.media_url);
     }
     assert_null(columba_secure_next_notice(alice.secure));
 }
@@ -225,6 +226,8 @@ static void a_hiding_brings_the_id_and_whether_it_is_signed(void **state)
         assert_true(event->message.is_encrypted == is_signed && (event->is_own || !is_signed));
         assert_int_equal(event->message.problem, is_signed ? COLUMBA_OK : ERR_WRONG_KEY);
         assert_int_equal(event->message.problem_text[0] == '\0', is_signed);
+        assert_true(!*event->by && !*event->message.media_url &&
+                    !*(const char *)event->message.body);
         assert_true(event->message.from[0] == '\0' && event->message.envelope != NULL);
     }
 }

@@ -113,6 +113,7 @@ static void a_groups_records_are_kept_as_the_library_of_mls_asks(void **state)
     assert_true(storage->begin(storage) && storage->put(storage, key, value) &&
                 storage->commit(storage));
     assert_false(storage->get(storage, key, room, sizeof(room) - 1, &size));
+    assert_int_equal(ann->database.error, ERR_CORRUPT);
     assert_true(storage->get(storage, key, room, sizeof(room), &size));
     assert_true(slice_equal(slice_of(room, size), value));
 }

@@ -375,8 +375,13 @@ static bool is_over(const struct errand *errand)
 static void sweep(const struct errand *errand, unsigned *left)
 {
     for (unsigned nth = 1; *left == 0; nth++) {
+        const enum columba_error_code before = store->trouble.code;
         *left = nth;
         errand_begin(errand);
+        if (left == &ground.allocations_left) {
+            const enum columba_error_code told = store->trouble.code;
+            EXPECT(told == before || told == COLUMBA_ERROR_NO_MEMORY);
+        }
         pass(SOON_MS);
         for (unsigned waits = 0; !is_over(errand); waits++) {
             EXPECT(waits < 10);

@@ -549,6 +549,9 @@ static void a_call_without_memory_says_so_and_can_be_repeated(void **state)
         ground.allocations_left = nth;
         const enum columba_error_code code = end_of(columba_archive_sync(store, NULL));
         assert_true(code == COLUMBA_ERROR_OK || ground.allocations_left == 0);
+        const struct columba_archive_status status = archive_now();
+        assert_true(strcmp(status.error.text, error_text(ERR_NO_MEMORY)) != 0 ||
+                    code == COLUMBA_ERROR_NO_MEMORY);
         assert_true(code != COLUMBA_ERROR_OK || archive_now().unsaved == 0);
         assert_true(code != COLUMBA_ERROR_OK || asked(MESSAGE_WIDE_WRITE) == 1);
         while (!client_is_connected(client->core)) { /* an answer found no memory */

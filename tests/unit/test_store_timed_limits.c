@@ -659,6 +659,64 @@ static void nothing_leaves_unsealed_whichever_allocation_fails(void **state)
     }
 }
 
+static void what_comes_sealed_by_the_applications_key_is_found(void **state)
+{
+    (void)state;
+    columba_client_destroy(client);
+    client = hasty_client(key_one);
+    device_opens();
+    struct columba_future *sent =
+        columba_send(client,
+                     &(struct columba_message_send){
+                         .from = "bob", .to = "garden", .body = "word", .body_bytes = 4},
+                     NULL);
+    settle();
+    OK(finish(sent));
+    assert_true(message_at(0)->message.is_encrypted && found("word") == 1);
+}
+
+static void a_count_falls_no_lower_than_none_and_puts_no_other_conversations_in_doubt(void **state)
+{
+    (void)state;
+    node->inbox[0].unread = 0;
+    listed("yard", message_id_make(ground.now_ms + MINUTE, 0, &world.garden), 1);
+    device_opens();
+    asked(MESSAGE_INBOX_READ);
+    bob_changes(&node->rows[0].message, CHANGE_DELETION, slice_of(NULL, 0));
+    says("bob", "later");
+    settle();
+    assert_true(asked(MESSAGE_INBOX_READ) == 0 && garden()->unread == 1);
+    assert_int_equal(rows_in("SELECT 1 FROM conversation WHERE unread < 0"), 0);
+}
+
+static void older_messages_that_are_shown_elsewhere_keep_none_from_going(void **state)
+{
+    (void)state;
+    world.open.keep_messages = 1;
+    device_opens();
+    for (unsigned i = 0; i < 102; i++) {
+        said_in(i < 100 ? "garden" : "yard", text_by("bob", i < 100 ? "x" : "weeds"));
+    }
+    pass(11 * SECOND);
+    assert_int_equal(found("weeds"), 1);
+}
+
+static void a_change_is_shown_on_its_way_as_it_leaves(void **state)
+{
+    (void)state;
+    device_opens();
+    world.refusals[MESSAGE_SYNC].error = ERR_UNLINKED; /* nothing else rings */
+    says("bob", "last");
+    settle();
+    goes_offline();
+    OK(columba_store_react(store, message_at(0)->number, "x"));
+    settle();
+    ground.is_offline = false;
+    world.held_type = MESSAGE_CHANGE;
+    until_asked(MESSAGE_CHANGE);
+    assert_int_equal(message_at(0)->change, COLUMBA_MESSAGE_SENDING);
+}
+
 int test_store_timed_limits(void)
 {
     const struct CMUnitTest tests[] = {
@@ -690,6 +748,10 @@ int test_store_timed_limits(void)
         TIMED_TEST(what_waits_has_no_holes_between_and_one_page_is_fetched_at_a_time),
         TIMED_TEST(a_session_that_cannot_begin_is_told_and_tried_again_and_messages_leave),
         TIMED_TEST(nothing_leaves_unsealed_whichever_allocation_fails),
+        TIMED_TEST(what_comes_sealed_by_the_applications_key_is_found),
+        TIMED_TEST(a_count_falls_no_lower_than_none_and_puts_no_other_conversations_in_doubt),
+        TIMED_TEST(older_messages_that_are_shown_elsewhere_keep_none_from_going),
+        TIMED_TEST(a_change_is_shown_on_its_way_as_it_leaves),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -441,6 +441,8 @@ static void only_ones_own_text_coming_back_shortens_its_life_and_shows_that_it_h
         OK(database_end(&store->database));
         assert_int_equal(columba_list_message(filed("garden"), i)->message.expires_at_ms, 0);
     }
+    const struct id hers = id_in(&message_at(0)->message.id);
+    version_comes(&hers, 't'); /* nor does a text of the nodes */
     assert_string_equal(shown(filed("garden")), "hello< hers! ");
 }
 
@@ -515,6 +517,40 @@ static void sealed_keys_want_a_sealed_store_by_either_kind_of_secret(void **stat
     assert_non_null(strstr(error.text, strerror(EISDIR)));
 }
 
+static void what_the_archive_has_is_not_saved_again_and_each_hiding_is(void **state)
+{
+    (void)state;
+    const struct id hello = node->rows[0].message, yard = conversation_named("yard");
+    struct unsaved next;
+    archive_begins();
+    entry_saves("garden", hello);
+    ENDS(columba_archive_join(store, key, NULL), OK);
+    file_gets("UPDATE message SET state = state");
+    ENDS(columba_archive_join(store, key, NULL), OK);
+    assert_int_equal(archive_now().unsaved, 0);
+    database_begin(&store->database, DATABASE_WRITE);
+    post_unsave(&store->database, &world.garden, &hello, true);
+    post_unsave(&store->database, &yard, &hello, true);
+    assert_false(archive_file_unsaved(store, 0, 1, &next)); /* they came after the key was judged */
+    OK(database_end(&store->database));
+    assert_int_equal(archive_now().unsaved, 2);
+}
+
+static void each_conversation_is_left_plain_or_encrypted_by_what_was_said_in_it(void **state)
+{
+    (void)state;
+    device_closes();
+    world.open.leaves_plain = true;
+    device_opens();
+    goes_offline();
+    OK(columba_store_send(store, &(struct columba_message_send){.to = "new"}, NULL) ||
+       queue("plain", NULL));
+    settle();
+    assert_true(talk_of("new")->is_encrypted &&
+                columba_list_message(filed("new"), 0)->message.is_encrypted);
+    assert_false(garden()->is_encrypted || message_at(0)->message.is_encrypted);
+}
+
 int test_store_timed_secrets(void)
 {
     const struct CMUnitTest tests[] = {
@@ -542,6 +578,8 @@ int test_store_timed_secrets(void)
         ARCHIVE_TEST(a_change_that_was_accepted_as_encrypted_makes_its_conversation_so),
         ARCHIVE_TEST(an_undecided_message_is_asked_for_until_it_is_judged_and_only_if_sealed),
         ARCHIVE_TEST(sealed_keys_want_a_sealed_store_by_either_kind_of_secret),
+        ARCHIVE_TEST(what_the_archive_has_is_not_saved_again_and_each_hiding_is),
+        ARCHIVE_TEST(each_conversation_is_left_plain_or_encrypted_by_what_was_said_in_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

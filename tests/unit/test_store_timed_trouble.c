@@ -171,6 +171,7 @@ static void a_message_is_renewed_with_its_text_or_stays_as_it_was(void **state)
         const enum columba_error_code code = columba_store_retry(store, one);
         ground.allocations_left = 0;
         settle();
+        assert_true(code == COLUMBA_ERROR_OK || code == COLUMBA_ERROR_NO_MEMORY);
         SHOWS(code == COLUMBA_ERROR_OK ? "hello< two! oneq " : "hello< one! two! ");
     }
     device_closes();
@@ -416,6 +417,10 @@ static void of_all_contacts_the_blocked_are_hidden_for_as_long_as_the_nodes_list
     world.script = has_contacts;
     device_opens();
     SHOWS("his< < ");
+    world.refusals[MESSAGE_HISTORY_READ].error = ERR_UNAVAILABLE;
+    world.rings = 0;
+    pass(5 * MINUTE);
+    assert_int_equal(world.rings, 0); /* the same list is no news */
     world.refusals[MESSAGE_CONTACT_SET].error = ERR_NOT_ALLOWED;
     OK(columba_store_block(store, "bob", false));
     settle();
