@@ -13,7 +13,7 @@ set(secure_sources secure/attachment.c secure/change.c secure/commit.c secure/de
     secure/known.c secure/members.c secure/message.c secure/packages.c secure/people.c secure/person.c secure/roster.c secure/secure.c
     secure/endpoint.c secure/parts.c secure/question.c secure/task.c secure/transfer.c)
 list(APPEND secure_sources secure/alert.c secure/handover.c secure/own_text.c secure/refusal.c secure/rollback.c secure/setback.c secure/trail.c)
-list(APPEND secure_sources secure/notice.c secure/store_session.c secure/upload.c secure/withheld.c)
+list(APPEND secure_sources secure/backlog.c secure/notice.c secure/store_session.c secure/upload.c secure/withheld.c)
 # The device's store (columba_store.h).
 set(store_sources store/blocked.c store/change.c store/changes.c store/choices.c store/conversation.c store/database.c store/direct.c store/follower.c
     store/inbox.c store/list.c store/loader.c store/markers.c store/post.c store/queue.c
@@ -164,6 +164,8 @@ columba_unit_test(store_timed LIBS columba_client PkgConfig::NCURSES ${UNISTRING
         ${CMAKE_SOURCE_DIR}/tests/unit/test_store_timed_news.c
         ${CMAKE_SOURCE_DIR}/tests/unit/test_store_timed_calls.c
         ${CMAKE_SOURCE_DIR}/tests/unit/test_store_timed_lists.c
+        ${CMAKE_SOURCE_DIR}/tests/unit/test_store_timed_limits.c
+        ${CMAKE_SOURCE_DIR}/tests/unit/test_store_timed_secrets.c
         ${CMAKE_SOURCE_DIR}/tests/unit/test_store_timed_disk.c
         ${CMAKE_SOURCE_DIR}/tests/unit/test_store_timed_meanwhile.c
         ${CMAKE_SOURCE_DIR}/tests/unit/test_store_timed_client.c
@@ -176,6 +178,11 @@ if(COLUMBA_TESTS)
             socket_buffer_take arena_reset arena_allocate_array client_submit socket epoll_ctl)
         target_link_options(test_store_timed PRIVATE -Wl,--wrap=${name})
     endforeach()
+    foreach(name sodium_memzero crypto_sign_seed_keypair crypto_sign_ed25519_sk_to_curve25519
+            crypto_kdf_derive_from_key archive_file_key recovery_key_to_text file_block_open
+            file_block_seal) # test_store_timed_secrets.c
+        target_link_options(test_store_timed PRIVATE -Wl,--wrap=${name})
+    endforeach()
 endif()
 columba_unit_test(roster LIBS columba_client)
 columba_unit_test(secure LIBS columba_client
@@ -184,6 +191,7 @@ columba_unit_test(secure LIBS columba_client
         ${CMAKE_SOURCE_DIR}/tests/unit/test_secure_commits.c
         ${CMAKE_SOURCE_DIR}/tests/unit/test_secure_keeping.c
         ${CMAKE_SOURCE_DIR}/tests/unit/test_secure_lies.c
+        ${CMAKE_SOURCE_DIR}/tests/unit/test_secure_questions.c
         ${CMAKE_SOURCE_DIR}/tests/unit/test_secure_tables.c
         ${CMAKE_SOURCE_DIR}/tests/unit/test_secure_turns.c
         ${CMAKE_SOURCE_DIR}/tests/unit/test_secure_withheld.c)

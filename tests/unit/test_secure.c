@@ -21,6 +21,7 @@ static void whoever_joins_reads_what_comes_later(void **state)
     size_t after = say(bob, "with carl");
     assert_string_equal(hear(carl, after), "with carl");
     assert_string_not_equal(hear(carl, before), "without carl");
+    assert_string_equal(refusals_of(carl), "00000000");
     assert_string_equal(hear(ann, after), "with carl");
 }
 
@@ -739,6 +740,6 @@ int main(void)
     };
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
     return failed + test_secure_apart() + test_secure_commits() + test_secure_keeping() +
-           test_secure_lies() + test_secure_rosters() + test_secure_tables() + test_secure_turns() +
-           test_secure_withheld();
+           test_secure_lies() + test_secure_questions() + test_secure_rosters() +
+           test_secure_tables() + test_secure_turns() + test_secure_withheld();
 }

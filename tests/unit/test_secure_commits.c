@@ -234,6 +234,18 @@ static void who_gets_a_wrong_path_secret_comes_back(void **state)
     the_two_go_on();
 }
 
+static void a_message_far_ahead_brings_a_stranded_device_back(void **state)
+{
+    (void)state;
+    all_three_talk();
+    carl_strands(bob, NULL);
+    for (unsigned i = 0; i < MLS_PAST_EPOCHS_MAX; i++) {
+        assert_string_equal(change(ann, i % 2 ? members_add : members_remove, "carl"), "");
+    }
+    hear(bob, say(ann, "lost on bob"));
+    assert_string_equal(hear(bob, say(ann, "bob is back")), "bob is back");
+}
+
 static void who_finds_no_way_back_does_with_the_next_commit(void **state)
 {
     (void)state;
@@ -241,6 +253,11 @@ static void who_finds_no_way_back_does_with_the_next_commit(void **state)
     carl_mistakes_key_of(bob);
     carl_commits_without_info(NULL);
     assert_int_equal(hear(bob, say(ann, "lost on bob"))[0], '[');
+    assert_string_equal(say_try(bob).said, NOT_IN_TEXT);
+    while (newest_row("mls changes") != NULL) {
+        newest_row("mls changes")->key[0] = '\0';
+    }
+    assert_string_equal(say_try(bob).said, NOT_IN_TEXT);
     assert_string_equal(change(ann, members_remove, "carl"), "");
     assert_string_equal(hear(ann, say(bob, "back")), "back");
 }
@@ -416,8 +433,11 @@ static void a_member_lets_nobody_in_from_outside(void **state)
                                                  &joined, &commit),
                          MLS_OK);
         const char *name = group_register(carl, mls_group_epoch(mls_of(carl)));
-        assert_true(register_change(&(struct columba_cas_change){
-            .name = name, .revision = replaces, .value = commit.data, .value_bytes = commit.size}));
+        assert_true(register_change(
+            &(struct columba_cas_change){.name = name,
+                                         .revision = register_of(name, true)->revision,
+                                         .value = commit.data,
+                                         .value_bytes = commit.size}));
         assert_string_equal(hear(bob, say(ann, "we three")), "we three");
         assert_int_equal(sents[sent_count - 1].reader_count, 3);
         mls_group_destroy(joined);
@@ -698,6 +718,7 @@ int test_secure_commits(void)
         TEST(no_commit_closes_a_group),
         TEST(who_is_put_out_by_a_member_can_be_added_again),
         TEST(who_gets_a_wrong_path_secret_comes_back),
+        TEST(a_message_far_ahead_brings_a_stranded_device_back),
         TEST(who_finds_no_way_back_does_with_the_next_commit),
         TEST(a_wrong_confirmation_strands_nobody),
         TEST(a_commit_of_a_proposal_that_nobody_has_strands_nobody),

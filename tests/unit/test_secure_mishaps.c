@@ -12,9 +12,13 @@
 static enum mishap trouble; /* is due in each step of a task */
 static unsigned syncs;
 
-/* They are counted, and not waited for. */
+static _Thread_local const struct arena *task_memory;
+
+/* They are counted, and not waited for. Nothing goes on for a task that is over. */
 WRAP(void, database_begin, (struct database * database, enum database_use use))
 {
+    const struct device *device = container_of(database, struct device, database);
+    assert_false(trouble != MISHAP_NONE && &device->arena == task_memory && device->is_over);
     syncs += use == DATABASE_MAKE_SURE;
     __real_database_begin(database, use == DATABASE_MAKE_SURE ? DATABASE_WRITE : use);
 }
@@ -36,7 +40,6 @@ static int end_counting(void **state)
 #undef TEST
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin_counting, end_counting)
 
-static _Thread_local const struct arena *task_memory;
 static _Thread_local unsigned task_clearings;
 
 WRAP(void, arena_clear, (struct arena * arena))
@@ -100,8 +103,8 @@ static void (*rival)(void);
 static bool is_needless(const char *sql)
 {
     static const char *const parts[] = {
-        "refusals",       "last_sent",      "SELECT members_version", "SELECT read_epoch",
-        "SELECT batches", "roster_bytes <", "SET state = 2",          "REPLACE INTO awaited"};
+        "refusals",       "last_sent",     "SELECT members_version", "SELECT batches",
+        "roster_bytes <", "SET state = 2", "REPLACE INTO awaited"};
     for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
         if (strstr(sql, parts[i]) != NULL) {
             return true;
@@ -171,6 +174,8 @@ static struct doing insist(struct device *device, task_step what, struct task ta
         assert_string_not_equal(doing.said, mishaps > before ? "" : doing.said);
         if (story != MISHAP_MEMORY) {
             assert_int_equal(doing.code, story == MISHAP_FILE ? ERR_IO : ERR_UNAVAILABLE);
+            assert_true(story != MISHAP_FILE || strstr(doing.said, device->path) == doing.said);
+            assert_true(story != MISHAP_FILE || doing.said[strlen(device->path)] == ':');
         } else if (doing.code != COLUMBA_ERROR_TOO_LARGE) { /* as a full arena is taken */
             assert_int_equal(doing.code, COLUMBA_ERROR_NO_MEMORY);
         }
@@ -358,6 +363,23 @@ static void the_nodes_lie_about_a_message(void)
     assert_int_equal(insist(ann, hiding_read, told).task.problem, ERR_WRONG_KEY);
 }
 
+/* It is altered the first time. */
+static void a_message_comes_far_ahead(void)
+{
+    hear(bob, say(ann, "first"));
+    database_begin(&bob->database, DATABASE_WRITE);
+    file_epoch_left(bob->group, (uint64_t)-MLS_PAST_EPOCHS_MAX); /* saves as many commits */
+    assert_int_equal(database_end(&bob->database), COLUMBA_OK);
+    member_set("carl", true);
+    const struct sent *sent = &sents[say(ann, "far")];
+    const struct task told = {
+        .message = sent->id, .from = "ann", .body = slice_of(sent->body, sent->size)};
+    sent->body[sent->size - 1] ^= 1;
+    assert_int_equal(insist(bob, message_read, told).task.problem, ERR_WRONG_KEY);
+    sent->body[sent->size - 1] ^= 1;
+    assert_string_equal(insist(bob, message_read, told).text, "far");
+}
+
 /* A task that is repeated takes another way. So the whole day is, until nothing fails any more. */
 static void rare_days_go_by(void)
 {
@@ -366,7 +388,7 @@ static void rare_days_go_by(void)
         an_announcement_is_waited_for, a_removal_is_lost_and_given_back,
         a_commit_has_won_unheard,      a_commit_was_never_offered,
         carl_is_named_twice,           the_nodes_lie_about_a_message,
-        the_file_is_an_old_copy};
+        a_message_comes_far_ahead,     the_file_is_an_old_copy};
     static char name[32];
     world_conversation = name;
     for (unsigned day = 0, round = 0; day < sizeof(days) / sizeof(days[0]); round++) {
@@ -540,6 +562,54 @@ static void no_text_stays_in_memory_that_is_freed(void **state)
     assert_string_equal(hear(bob, say_doing(ann, long_one)), mishap_secret);
 }
 
+static void a_commit_that_the_file_did_not_take_is_taken_the_next_time(void **state)
+{
+    (void)state;
+    static const char *const steps[] = {"INTO removed", "INTO records", "INTO commits",
+                                        "SET read_epoch"};
+    member_set("carl", true);
+    hear(bob, say(ann, "first"));
+    assert_string_equal(change(ann, members_remove, "carl"), "");
+    for (size_t i = 0; i < sizeof(steps) / sizeof(steps[0]); i++) {
+        failing_sql = steps[i];
+        const struct doing doing = person_do(bob, group_look, "", NULL);
+        failing_sql = NULL;
+        assert_int_equal(doing.code, COLUMBA_ERROR_IO);
+    }
+    assert_string_equal(hear(ann, say(bob, "second")), "second");
+    assert_string_equal(refusals_of(bob), "00000000");
+}
+
+static void a_group_that_has_won_and_is_not_in_the_file_is_entered_from_outside(void **state)
+{
+    (void)state;
+    failing_sql = "INTO groups";
+    const struct doing doing = say_try(ann);
+    failing_sql = NULL;
+    assert_true(doing.code == COLUMBA_ERROR_IO && sent_count == 0);
+    assert_string_equal(hear(bob, say(ann, "first")), "first");
+}
+
+static void what_is_unread_stays_noted_until_the_file_has_taken_that_it_is_read(void **state)
+{
+    (void)state;
+    uint64_t read;
+    hear(bob, say(ann, "first"));
+    member_set("carl", true);
+    const struct sent *sent = &sents[say(ann, "altered")];
+    struct doing doing = {
+        .task = {.message = sent->id, .from = "ann", .body = slice_of(sent->body, sent->size)}};
+    sent->body[sent->size - 1] ^= 1;
+    failing_sql = "SET read_epoch";
+    const enum columba_error error = file_all_read(ann);
+    doing_begin(bob, &doing, message_read);
+    doing_end(bob, &doing);
+    failing_sql = NULL;
+    assert_true(error == ERR_IO && doing.code == COLUMBA_ERROR_IO);
+    all_read(ann);
+    assert_true(file_read_epoch(ann, &read) && read == 2);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -550,6 +620,9 @@ int main(void)
         TEST(the_disk_is_waited_for_once_for_each_text_that_leaves_and_each_commit),
         TEST(the_disk_is_waited_for_where_a_known_roster_changes_and_before_keys_leave),
         TEST(no_text_stays_in_memory_that_is_freed),
+        TEST(a_commit_that_the_file_did_not_take_is_taken_the_next_time),
+        TEST(a_group_that_has_won_and_is_not_in_the_file_is_entered_from_outside),
+        TEST(what_is_unread_stays_noted_until_the_file_has_taken_that_it_is_read),
     };
     return cmocka_run_group_tests(tests, NULL, NULL) + test_secure_mishaps_calls();
 }

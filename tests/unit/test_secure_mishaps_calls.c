@@ -107,13 +107,17 @@ static const char *page_after(enum mishap kind, enum columba_error_code code)
     for (unsigned turn = 0; texts[0] == '\0'; turn++) {
         struct columba_future *asked = columba_session_next(bob.session, NULL);
         assert_true(turn < 1000);
-        mishap_due = kind;
+        while (!columba_future_is_done(asked)) { /* also behind what it can do without */
+            mishap_due = kind;
+            columba_dispatch(bob.client, 100);
+        }
         const enum columba_error_code ended = columba_future_wait(asked);
         mishap_due = MISHAP_NONE;
         if (ended != COLUMBA_ERROR_OK) {
             assert_int_equal(ended == COLUMBA_ERROR_TOO_LARGE ? COLUMBA_ERROR_NO_MEMORY : ended,
                              code);
-            assert_string_not_equal(columba_future_error(asked)->text, "");
+            assert_non_null(strstr(columba_future_error(asked)->text,
+                                   code == COLUMBA_ERROR_IO ? ".keys: " : " "));
         }
         for (size_t i = 0; ended == COLUMBA_ERROR_OK && i < columba_future_session(asked)->count;
              i++) {
@@ -215,6 +219,16 @@ static void a_page_that_was_not_handed_out_is_not_confirmed_with_the_one_before(
     ENDS(columba_session_next(bob.session, NULL), IO);
     failing_sql = NULL;
     assert_string_equal(page_after(MISHAP_NONE, COLUMBA_ERROR_OK), "*second|");
+
+    /* The one before cannot be confirmed; then this one is not synced, nor taken back. */
+    alice_sends("third");
+    for (unsigned i = 0; i < 3; i++) {
+        failing_sql = i == 0 ? "SET state = 2" : "SET state = 0";
+        mishap_due = i == 1 ? MISHAP_SYNC : MISHAP_NONE;
+        ENDS(columba_session_next(bob.session, NULL), IO);
+    }
+    failing_sql = NULL;
+    assert_string_equal(page_after(MISHAP_NONE, COLUMBA_ERROR_OK), "*third|");
 }
 
 /* ---- whole calls ---- */
@@ -266,6 +280,8 @@ static struct columba_future *insist(enum mishap kind, unsigned number)
         }
         if (code != COLUMBA_ERROR_TOO_LARGE && (number > 1 || code != COLUMBA_ERROR_OK)) {
             assert_int_equal(code, kind == MISHAP_FILE ? ERR_IO : ERR_NO_MEMORY);
+            assert_non_null(strstr(columba_future_error(future)->text,
+                                   kind == MISHAP_FILE ? ".keys: " : "memory"));
         }
         columba_future_destroy(future);
     }

@@ -283,7 +283,9 @@ static void waits_for_room_on_the_disk(const struct errand *errand)
     ground.is_full = false;
     pass(6 * SECOND);
     EXPECT(errand->is_done());
-    happens(HAPPENED_DELIVERED, "bob", NULL); /* any page */
+    EXPECT(asked(errand->request) > 0 || errand->request == MESSAGE_SEND ||
+           errand->request == MESSAGE_CHANGE); /* these come back */
+    happens(HAPPENED_DELIVERED, "bob", NULL);  /* any page */
     pass(SOON_MS);
     EXPECT(status_now().error.code == COLUMBA_ERROR_OK && status_now().queued == 0);
 }
@@ -373,8 +375,13 @@ static bool is_over(const struct errand *errand)
 static void sweep(const struct errand *errand, unsigned *left)
 {
     for (unsigned nth = 1; *left == 0; nth++) {
+        const enum columba_error_code before = store->trouble.code;
         *left = nth;
         errand_begin(errand);
+        if (left == &ground.allocations_left) {
+            const enum columba_error_code told = store->trouble.code;
+            EXPECT(told == before || told == COLUMBA_ERROR_NO_MEMORY);
+        }
         pass(SOON_MS);
         for (unsigned waits = 0; !is_over(errand); waits++) {
             EXPECT(waits < 10);
@@ -434,7 +441,7 @@ int main(void)
     memory_release(mls_guarded_memory(), memory_allocate(mls_guarded_memory(), 1));
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
     failed += test_store_timed_chat();
-    failed += test_store_timed_trouble();
+    failed += test_store_timed_trouble() + test_store_timed_limits() + test_store_timed_secrets();
     failed += test_store_timed_keys();
     failed += test_store_timed_client();
     failed += test_store_timed_meanwhile();
