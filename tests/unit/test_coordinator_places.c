@@ -115,13 +115,12 @@ static void a_log_without_a_place_is_read_from_the_linking_or_from_a_later_joini
         const uint16_t away = (uint16_t)(i / 2), node = away == N1 ? N2 : N1;
         settings.fanout_members_max = 1;
         world_begin();
-        done(N1, creating("news", "", "ann ben"));
+        done(N1, creating("news", "", i % 2 == 1 ? "ann cid" : "ann ben"));
         stage_node_dies(world.stage, away);
         ben = (struct device){.user = "ben", .node = node};
         assert_true(device_step(&ben));
         if (i % 2 == 1) {
             stage_wait(world.stage, SECOND);
-            done(node, acting(ACT_REMOVE, "news", "", "ben"));
             done(node, acting(ACT_ADD, "news", "", "ben"));
         }
         const uint64_t from_ms = stage_unix_ms(world.stage);
