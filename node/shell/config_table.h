@@ -23,7 +23,7 @@
 
 /* clang-format off */
 #define CONFIG_TABLE(X)                                                                             \
-    X(TEXT, cluster_name, "cluster_name", "columba", 1, NAME_MAX_BYTES, "",                         \
+    X(TEXT, cluster_name, "cluster_name", "columba", 1, NODE_NAME_MAX_BYTES, "",                    \
       "Nodes and clients of another cluster are refused.")                                          \
     X(TEXT, node_name, "node_name", NULL, 1, NODE_NAME_MAX_BYTES, "",                               \
       "This node's name; it stays with the data directory. It must stand in `nodes`, if that is given.") \

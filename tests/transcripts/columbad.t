@@ -129,7 +129,7 @@ on what each option may be.
   $ command columbad --print-config | perl -ne '
   >   if (/^ *# (.*)/) { $may = $1 =~ s/^(a .*? from |one of |text of )|, with its unit.*| without control.*|; default.*//gr }
   >   elsif (/: /) { chomp; print "$_  # $may\n" } elsif (/\S/) { print }'
-  cluster_name: columba  # 1 to 512 bytes
+  cluster_name: columba  # 1 to 64 bytes
   node_name: "node1"  # 1 to 64 bytes
   listen: ""  # 0 to 64 bytes
   identity: ""  # 0 to 1024 bytes

@@ -269,7 +269,7 @@ static const struct mistake {
     {SMALLEST "join: 127.0.0.2\nreplace: node1\n", "c.yaml:4: replace: node1 is", "own name"},
     {SMALLEST "rack: \"a\\x7fb\"\n", "c.yaml:3: rack", "without control characters"},
     {SMALLEST "rack: \"a\\x1fb\"\n", "c.yaml:3: rack", "without control characters"},
-    {SMALLEST "cluster_name: ''\n", "c.yaml:3: cluster_name", "text of 1 to 512 bytes"},
+    {SMALLEST "cluster_name: ''\n", "c.yaml:3: cluster_name", "text of 1 to 64 bytes"},
     {SMALLEST "commit_sync: batcH\n", "c.yaml:3: commit_sync", "one of"},
     {SMALLEST "commit_sync: bat\n", "c.yaml:3: commit_sync", "one of"},
     {SMALLEST "commit_sync: batches\n", "c.yaml:3: commit_sync", "one of"},
