@@ -37,6 +37,7 @@ struct message_hello {
     bool accepts_loss; /* nodes only: that directory was put in another's place on purpose */
     uint64_t topology_version; /* nodes only: that they work by */
     struct slice keyspace;     /* clients only: its name; empty: the default one */
+    uint64_t progress; /* nodes only: how far that directory has come (node/shell/progress.h) */
 };
 #define HELLO_FIELDS(F)                                                                            \
     F(U32, protocol_min)                                                                           \
@@ -49,7 +50,8 @@ struct message_hello {
     F(ID, directory_id)                                                                            \
     F(BOOL, accepts_loss)                                                                          \
     F(U64, topology_version)                                                                       \
-    F(BYTES, keyspace)
+    F(BYTES, keyspace)                                                                             \
+    F(U64, progress)
 
 struct message_node {
     struct id host_id;
@@ -100,6 +102,7 @@ struct message_welcome {
     bool accepts_loss;
     struct slice document;    /* to nodes: who is in the ring (ring/document.h); empty: version 1 */
     uint32_t keyspace_number; /* by which its partitions are placed (keyspace.h) */
+    uint64_t progress;        /* to nodes: as in HELLO */
 };
 #define WELCOME_FIELDS(F)                                                                          \
     F(U32, protocol)                                                                               \
@@ -118,7 +121,8 @@ struct message_welcome {
     F(ID, directory_id)                                                                            \
     F(BOOL, accepts_loss)                                                                          \
     F(BYTES, document)                                                                             \
-    F(U32, keyspace_number)
+    F(U32, keyspace_number)                                                                        \
+    F(U64, progress)
 
 struct message_status {
     enum columba_error error;
@@ -138,8 +142,10 @@ struct message_status {
 struct message_ping {
     uint64_t token; /* comes back in the answer, which is a PING too */
     bool answer;
+    struct id directory_id; /* from node to node, as an answer to nothing: both as in HELLO */
+    uint64_t progress;
 };
-#define PING_FIELDS(F) F(U64, token) F(BOOL, answer)
+#define PING_FIELDS(F) F(U64, token) F(BOOL, answer) F(ID, directory_id) F(U64, progress)
 
 /* What stands inside messages. */
 #define SESSION_ROWS(X)                                                                            \

@@ -16,7 +16,7 @@ if(COLUMBA_ROCKSDB)
 endif()
 columba_library(columba_shell
     SOURCES account.c admin.c admin_alter.c admin_call.c admin_data.c admin_keyspace.c admin_ring.c admission.c audit.c audit_chain.c backup.c backup_check.c backup_set.c buffer.c check_data.c clock_watch.c cluster.c committer.c connection.c copying.c core_memory.c directory.c disk.c drain.c gossiper.c greeting.c
-            handshake.c hints.c job.c job_note.c journal.c key_source.c key_use.c latencies.c listener.c log_limit.c log_stderr.c manifest.c mending.c node.c node_file.c open_files.c ownership.c pace.c passport.c path.c peer.c push_command.c push_url.c pusher.c readers.c repair_watch.c report.c resuming.c ring_history.c ring_join.c ring_plan.c ring_proposal.c ring_record.c ring_watch.c
+            handshake.c hints.c job.c job_note.c journal.c key_source.c key_use.c latencies.c listener.c log_limit.c log_stderr.c manifest.c mending.c node.c node_file.c open_files.c ownership.c pace.c passport.c path.c peer.c progress.c push_command.c push_url.c pusher.c readers.c repair_watch.c report.c resuming.c ring_history.c ring_join.c ring_plan.c ring_proposal.c ring_record.c ring_watch.c
             report_info.c report_net.c requests.c restore.c runner.c sandbox.c snapshots.c storage.c store_mark.c stream.c stream_channel.c stream_input.c stream_output.c
             stream_state.c task_report.c tree.c turn.c verify.c
     LIBS columba_config columba_core columba_gossip columba_proto columba_ring columba_trust ${shell_store}
@@ -38,7 +38,7 @@ columba_unit_test(sandbox LIBS columba_shell -Wl,--wrap=syscall)
 columba_unit_test(manifest LIBS columba_shell)
 set(stepped shell_cluster.c shell_sealed.c stepped_cluster.c test_stepped_changes.c
     test_stepped_jobs.c test_stepped_joins.c test_stepped_neighbours.c test_stepped_proposals.c
-    test_stepped_reports.c test_stepped_greetings.c)
+    test_stepped_reports.c test_stepped_greetings.c test_stepped_copies.c)
 list(TRANSFORM stepped PREPEND ${CMAKE_SOURCE_DIR}/tests/unit/)
 columba_unit_test(stepped LIBS columba_shell LABELS threads SOURCES ${stepped})
 columba_unit_test(account LIBS columba_shell)

@@ -20,12 +20,39 @@ static const char late_advice[] =
     "It was made before the one the others know: is this machine's clock right? Empty it and start "
     "the node with --rebuild again";
 
+/* Part of the protocol: by these words the refused node tells this ERR_WIPED from the other. */
+static const char old_reason[] =
+    "its data directory is an older copy, so it lacks what it had acknowledged";
+
+static void old_tell(const struct node *node, const char *who, char *out_text)
+{
+    snprintf(out_text, CONFIG_PROBLEM_BYTES,
+             "%s refuses this node: data directory %s is an older copy of the one that node %s "
+             "had, so it lacks what it had acknowledged since. %s. If the other nodes were put "
+             "back too, start each once with --accept-data-loss instead",
+             who, node->directory.path, node->config->node_name, lost_advice);
+}
+
+enum columba_error admission_open(struct node *node, bool accepts_loss, char *out_text)
+{
+    enum columba_error error = progress_open(node, accepts_loss, out_text);
+    if (error == COLUMBA_OK && node->progress.is_old) {
+        old_tell(node, "the cluster", out_text);
+        return ERR_WIPED;
+    }
+    return error;
+}
+
 static void wiped_tell(const struct node *node, char *out_text)
 {
     const struct directory *directory = &node->directory;
     const struct topology_node *peer = &node->topology->nodes[node->wiped_says];
     char advice[680];
     char address[ADDRESS_TEXT_BYTES];
+    if (node->progress.is_old) {
+        old_tell(node, (const char *)peer->name.data, out_text);
+        return;
+    }
     if (directory->is_admitted) {
         address_format(node_address(node, node->wiped_says), address);
         snprintf(advice, sizeof advice, taken_advice, address, node->config->node_name);
@@ -86,6 +113,37 @@ void admission_refused(struct node *node, uint16_t peer)
     node->end(node);
 }
 
+/* Only when this node's time says the same. One that counts somewhere keeps its date: two clocks
+ * that are behind would put it before the directory whose place it took. */
+static void date_correct(struct node *node)
+{
+    struct directory *directory = &node->directory;
+    const uint64_t unix_ms = clock_watch_unix_ms(node);
+    char text[CONFIG_PROBLEM_BYTES];
+    if (!data_identity_is_ahead(&directory->identity.id, unix_ms) || progress_has_witness(node)) {
+        return;
+    }
+    if (directory_date(directory, unix_ms, text) != COLUMBA_OK) {
+        log_warning(node->log, "directory_dated", "%s", text);
+        return;
+    }
+    log_info(node->log, "directory_dated",
+             "%s was made while this node's clock was ahead: it counts as made now",
+             directory->path);
+}
+
+void admission_answered(struct node *node, uint16_t peer, const struct message_status *status)
+{
+    if (status->error == ERR_CLOCK_AHEAD) {
+        date_correct(node);
+    } else if (status->error == ERR_WIPED) {
+        if (slice_equal(status->text, slice_of_text(old_reason))) {
+            node->progress.is_old = node->progress.is_unsaved = true;
+        }
+        admission_refused(node, peer);
+    }
+}
+
 /* It may greet again and again, and whoever is at its address can. */
 static void refusal_warn(struct node *node, const char *name, const char *why)
 {
@@ -105,7 +163,7 @@ static enum columba_error verdict_error(enum identity_verdict verdict, const cha
         return ERR_WIPED;
     case IDENTITY_AHEAD:
         *out_why = "its data directory was made by a clock that is ahead of this node's: it is "
-                   "taken when that time has come. See to the clocks";
+                   "taken when the clocks are right, or that time has come. See to the clocks";
         return ERR_CLOCK_AHEAD;
     case IDENTITY_TAKEN:
         *out_why = "somebody greets with a new data directory while the node is connected with the "
@@ -147,6 +205,20 @@ enum columba_error admission_check(struct node *node, uint16_t index,
     if (error != COLUMBA_OK) {
         node->counters.peers_wiped += error == ERR_WIPED;
         refusal_warn(node, name, *out_why);
+    } else {
+        progress_meet(node, index, &told->id, verdict != IDENTITY_KNOWN);
     }
     return error;
+}
+
+enum columba_error admission_check_progress(struct node *node, uint16_t index, uint64_t told,
+                                            uint64_t heard, const char **out_why)
+{
+    if (told >= heard) {
+        return COLUMBA_OK;
+    }
+    node->counters.peers_wiped++;
+    refusal_warn(node, (const char *)node->topology->nodes[index].name.data, old_reason);
+    *out_why = old_reason;
+    return ERR_WIPED;
 }

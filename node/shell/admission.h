@@ -6,6 +6,8 @@
  * not answer within ADMISSION_WAIT_MS, are not waited for: in a fresh cluster nobody is there yet.
  * They are greeted again later, and their refusal ends the node then.
  *
+ * An older copy of the right directory is refused too (progress.h), and starts no more after that.
+ *
  * Greetings are not authenticated: whoever can reach a port from a node's address can greet as it.
  * So what is remembered of a node that is connected is not replaced, and a node whose directory
  * the others had taken is never told to empty it on their word.
@@ -26,7 +28,10 @@
 
 struct node;
 struct data_identity;
+struct message_status;
 
+/* The directory is open. ERR_WIPED: it was found to be an older copy; else as progress_open. */
+enum columba_error admission_open(struct node *node, bool accepts_loss, char *out_text);
 /* Peers have been started, nothing listens yet. Runs the loop until the others have been asked.
  * ERR_WIPED, ERR_IO, ERR_CANCELLED (stopped meanwhile): out_text (CONFIG_PROBLEM_BYTES). */
 enum columba_error admission_ask(struct node *node, char *out_text);
@@ -35,7 +40,12 @@ enum columba_error admission_ask(struct node *node, char *out_text);
  */
 enum columba_error admission_check(struct node *node, uint16_t index,
                                    const struct data_identity *told, const char **out_why);
-/* Another node has refused this one's greeting with ERR_WIPED: the node ends. */
+/* After that: whether it has come as far as was heard of it (progress.h). ERR_WIPED, as above. */
+enum columba_error admission_check_progress(struct node *node, uint16_t index, uint64_t told,
+                                            uint64_t heard, const char **out_why);
+/* Another node has refused this one's greeting … */
+void admission_answered(struct node *node, uint16_t peer, const struct message_status *status);
+/* … with ERR_WIPED: the node ends. */
 void admission_refused(struct node *node, uint16_t peer);
 
 #endif

@@ -234,6 +234,8 @@ static void ping_answer(struct connection *connection, const struct frame *frame
     struct message pong = {.type = MESSAGE_PING, .ping = {.token = ping->token, .answer = true}};
     if (!ping->answer) {
         connection_answer(connection, frame->request_id, &pong);
+    } else if (connection->state == CONNECTION_NODE) {
+        progress_hear(connection->node, connection->peer, ping);
     }
 }
 

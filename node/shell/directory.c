@@ -418,7 +418,7 @@ static enum columba_error mark_judge(const struct directory *directory,
                                     "its store has been emptied: what it had "
                                     "acknowledged is not there. Bring it back. " WIPED_ADVICE);
     }
-    if (!id_equal(&mark->directory_id, &directory->identity.id)) {
+    if (!data_identity_is_same(&mark->directory_id, &directory->identity.id)) {
         return directory_fail(
             directory, ERR_CORRUPT, out_text,
             "its store is another data directory's. Bring back its own. " WIPED_ADVICE);
@@ -478,6 +478,15 @@ enum columba_error directory_admit(struct directory *directory, char *out_text)
     COLUMBA_ASSERT(!directory->is_admitted);
     directory->is_admitted = true;
     json_object_set_new(directory->record, "is_admitted", json_true());
+    return record_write(directory, out_text);
+}
+
+enum columba_error directory_date(struct directory *directory, uint64_t unix_ms, char *out_text)
+{
+    char id_text[ID_TEXT_BYTES];
+    directory->identity.id = data_identity_dated(&directory->identity.id, unix_ms);
+    id_to_text(&directory->identity.id, id_text);
+    json_object_set_new(directory->record, "directory_id", json_string(id_text));
     return record_write(directory, out_text);
 }
 

@@ -6,6 +6,7 @@
  *   node.json  format; what ownership follows from; the start counter; the directory's own id; the
  *              start in which the store was last opened; the other nodes' directories, by host id;
  *              the ring, once the nodes have changed it (ring_record.h)
+ *   progress.json how far it has come, and the other nodes' directories (progress.h)
  *   ring.history what became of the ring, for people (ring_history.h)
  *   restoring/ only while the data are being made out of a backup (restore.h)
  *   verified/  only while the store is checked: a snapshot of it (verify.h)
@@ -77,6 +78,8 @@ enum columba_error directory_store_check(struct directory *directory, struct eng
                                          char *out_text);
 /* The other nodes know of no other directory of this node. ERR_IO. */
 enum columba_error directory_admit(struct directory *directory, char *out_text);
+/* It counts as made at that time. ERR_IO: for this start only. */
+enum columba_error directory_date(struct directory *directory, uint64_t unix_ms, char *out_text);
 /* It lacks something from now on, and then has everything again. ERR_IO. */
 enum columba_error directory_rebuild(struct directory *directory, char *out_text);
 enum columba_error directory_rebuilt(struct directory *directory, char *out_text);

@@ -119,6 +119,10 @@ static bool hello_directory_check(struct connection *connection, uint64_t asked_
                                        .accepts_loss = hello->accepts_loss};
     const char *why;
     enum columba_error error = admission_check(node, index, &told, &why);
+    if (error == COLUMBA_OK) {
+        error = admission_check_progress(node, index, hello->progress,
+                                         node->progress.peers[index].heard, &why);
+    }
     if (error != COLUMBA_OK) {
         connection_refuse(connection, asked_id, error, why);
     }
@@ -181,6 +185,7 @@ static void settle(struct connection *connection, uint64_t asked_id, enum connec
     if (!connection->is_welcomed) {
         struct message welcome =
             greeting_welcome(node, keyspace_of(connection), state == CONNECTION_NODE);
+        welcome.welcome.progress = state == CONNECTION_NODE ? node->progress.peers[peer].own : 0;
         connection_answer(connection, asked_id, &welcome);
     }
 }

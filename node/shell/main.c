@@ -102,8 +102,8 @@ static int arguments_read(int argc, const char **argv, struct arguments *out_arg
         {"config", 'c', POPT_ARG_STRING, &out_arguments->config_path, 0,
          "the node's configuration (YAML)", "FILE"},
         {"accept-data-loss", 0, POPT_ARG_NONE, &out_arguments->accept_data_loss, 0,
-         "let an empty data directory take the place of this node's, which is lost; or `replace` a "
-         "node that alone had some data",
+         "let an empty data directory or an older copy take the place of this node's, which is "
+         "lost; or `replace` a node that alone had some data",
          NULL},
         {"rebuild", 0, POPT_ARG_NONE, &out_arguments->rebuild, 0,
          "make the data anew from the other nodes, and do not count as a replica before", NULL},

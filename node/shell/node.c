@@ -258,6 +258,9 @@ static enum columba_error state_open(struct node *node, const struct node_option
                  node->directory.path);
         error = ERR_CONFIGURATION;
     }
+    if (error == COLUMBA_OK) {
+        error = admission_open(node, options->accepts_data_loss, out_text);
+    }
     if (error == COLUMBA_OK && node->engine == NULL) {
         error = store_open(node, options->mends, out_text);
     }
@@ -314,6 +317,7 @@ static void sweep_fired(uv_timer_t *timer)
     passports_look(node);
     audit_look(node);
     hints_look(node);
+    progress_look(node);
     repair_look(node);
     mending_look(node);
     ring_proposal_look(node);
@@ -550,9 +554,10 @@ static void loss_tell(const struct node *node, bool accepts_loss)
     if (directory->is_volatile) {
         return;
     }
-    if (accepts_loss && !directory->identity.accepts_loss) {
+    if (accepts_loss && directory->is_admitted) {
         log_warning(node->log, "accept_data_loss",
-                    "--accept-data-loss changes nothing: %s is a directory that was in use",
+                    "--accept-data-loss: %s is a directory that was in use. If it is an older "
+                    "copy, it counts as a replica without what came after: run `columbactl repair`",
                     directory->path);
     } else if (directory->is_rebuilding) {
         log_warning(node->log, "rebuild",
@@ -602,6 +607,7 @@ enum columba_error node_create(const struct node_options *options, struct node *
     node->log = options->log;
     node->end = node_close;
     node->welcomed = ring_welcomed;
+    node->progress.send = peer_send;
     node->engine = options->engine;
     node->runner = options->runner;
     node->request_patience_ms =
@@ -700,6 +706,7 @@ void node_destroy(struct node *node)
         return;
     }
     loop_end(node);
+    progress_close(node);
     pusher_clear(node);
     committer_stop(&node->committer);
     readers_stop(&node->readers);

@@ -43,6 +43,7 @@
 #include "node/shell/mending.h"
 #include "node/shell/passport.h"
 #include "node/shell/peer.h"
+#include "node/shell/progress.h"
 #include "node/shell/pusher.h"
 #include "node/shell/readers.h"
 #include "node/shell/repair_watch.h"
@@ -94,6 +95,7 @@ struct node {
     uint64_t ids_bound_ms;     /* of the store, at the start */
     uint16_t self;
     struct directory directory;
+    struct progress progress;
     struct engine *engine;
     struct core_memory core_memory;
     struct core *core;

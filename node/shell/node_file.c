@@ -8,19 +8,19 @@
 #include <string.h>
 #include <unistd.h>
 
-enum columba_error node_file_read(const char *directory, json_t **out_json,
+enum columba_error json_file_read(const char *directory, const char *name, json_t **out_json,
                                   char out_text[NODE_FILE_TEXT_BYTES])
 {
     char path[PATH_MAX];
     json_error_t problem;
-    snprintf(path, sizeof path, "%s/node.json", directory);
+    snprintf(path, sizeof path, "%s/%s", directory, name);
     FILE *file = fopen(path, "rbe");
     if (file == NULL && errno == ENOENT) {
         *out_json = NULL;
         return COLUMBA_OK;
     }
     if (file == NULL) {
-        snprintf(out_text, NODE_FILE_TEXT_BYTES, "cannot read node.json: %s", strerror(errno));
+        snprintf(out_text, NODE_FILE_TEXT_BYTES, "cannot read %.50s: %s", name, strerror(errno));
         return ERR_IO;
     }
     errno = 0; /* jansson does not tell want of memory from bad syntax */
@@ -34,11 +34,17 @@ enum columba_error node_file_read(const char *directory, json_t **out_json,
     if (!json_is_object(json)) {
         json_decref(json);
         snprintf(out_text, NODE_FILE_TEXT_BYTES,
-                 "node.json is damaged (%.150s); bring back a copy of it", problem.text);
+                 "%.50s is damaged (%.150s); bring back a copy of it", name, problem.text);
         return ERR_CORRUPT;
     }
     *out_json = json;
     return COLUMBA_OK;
+}
+
+enum columba_error node_file_read(const char *directory, json_t **out_json,
+                                  char out_text[NODE_FILE_TEXT_BYTES])
+{
+    return json_file_read(directory, "node.json", out_json, out_text);
 }
 
 int file_make(const char *path)

@@ -19,6 +19,8 @@ enum columba_error node_file_read(const char *directory, json_t **out_json,
 enum columba_error node_file_write(const char *directory, const json_t *json,
                                    char out_text[NODE_FILE_TEXT_BYTES]);
 /* The same for any name. */
+enum columba_error json_file_read(const char *directory, const char *name, json_t **out_json,
+                                  char out_text[NODE_FILE_TEXT_BYTES]);
 enum columba_error json_file_write(const char *directory, const char *name, const json_t *json,
                                    char out_text[NODE_FILE_TEXT_BYTES]);
 /* A new, empty one in the place of whatever has that name: that may be a link to another file.

@@ -122,6 +122,9 @@ static void connected(uv_connect_t *connect, int status)
     stream_handshake_deadline(&peer->stream,
                               node_now_ms(node) + node->config->handshake_timeout_ms);
     struct message hello = greeting_hello(node);
+    struct progress_peer *progress = &node->progress.peers[peer->index];
+    hello.hello.progress = progress->own;
+    progress->heard_before = progress->heard;
     if (stream_send(&peer->stream, &hello, 0) != COLUMBA_OK) {
         peer_lost(peer, "out of memory");
     }
@@ -189,6 +192,7 @@ static void peer_welcomed(struct peer *peer)
     stream_handshake_deadline(&peer->stream, 0);
     node->counters.peer_connects++;
     log_info(node->log, "peer_connected", "connected to %s", peer_name(peer));
+    progress_welcomed(node, peer->index);
     connection_tell(peer);
 }
 
@@ -208,9 +212,7 @@ static void welcome_handle(struct peer *peer, const struct message *message)
                  (int)(message->status.text.size < 400 ? message->status.text.size : 400),
                  (const char *)message->status.text.data);
         peer_lost(peer, text);
-        if (message->status.error == ERR_WIPED) {
-            admission_refused(node, peer->index);
-        }
+        admission_answered(node, peer->index, &message->status);
         return;
     }
     if (message->type != MESSAGE_WELCOME || !id_equal(&message->welcome.host_id, host)) {
@@ -224,7 +226,10 @@ static void welcome_handle(struct peer *peer, const struct message *message)
         peer_lost(peer, "it works without this node now");
         return;
     }
-    if (admission_check(node, peer->index, &told, &why) != COLUMBA_OK) {
+    if (admission_check(node, peer->index, &told, &why) != COLUMBA_OK ||
+        admission_check_progress(node, peer->index, message->welcome.progress,
+                                 node->progress.peers[peer->index].heard_before,
+                                 &why) != COLUMBA_OK) {
         peer_lost(peer, why);
     } else if (!peer->is_stopping) { /* what it has said may have ended this node */
         peer_welcomed(peer);

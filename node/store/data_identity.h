@@ -36,6 +36,11 @@ struct identity_witness {
     bool is_connected; /* the node with the directory that is remembered */
 };
 
+/* A directory made by a clock that was ahead gets another date, and stays the same one. */
+bool data_identity_is_ahead(const struct id *id, uint64_t unix_ms);
+struct id data_identity_dated(const struct id *id, uint64_t unix_ms);
+bool data_identity_is_same(const struct id *one, const struct id *other);
+
 /* Names what is stored in the directory alone: never 0. */
 uint64_t log_incarnation_of(const struct data_identity *identity);
 

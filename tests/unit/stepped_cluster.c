@@ -255,6 +255,7 @@ static bool turn_those_ready(uint64_t *out_due_ms)
         }
         at_work += node->mode == NODE_STOPPING ? 0 : node->committer.is_busy + node->intake.reads;
         at_work += node->mode == NODE_STOPPING ? 0 : calls_under_way(node);
+        at_work += node->progress.is_writing;
         list_for_each(job, &node->jobs)
         {
             at_work++;

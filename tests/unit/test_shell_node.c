@@ -309,8 +309,7 @@ static void a_directory_that_is_not_the_one_it_had_is_refused_until_that_is_acce
     assert_true(tree_remove(at("node0")));
     assert_int_equal(rename(at("first"), at("node0")), 0);
     assert_int_equal(created(0, accepting), COLUMBA_OK);
-    assert_int_equal(logged("--accept-data-loss changes nothing: */node0 is a directory that *"),
-                     1);
+    assert_int_equal(logged("--accept-data-loss: */node0 is a directory that *"), 1);
     assert_int_equal(node_run(held.nodes[0]), ERR_IO);
     assert_int_equal(logged(printed("ERROR*wiped: node1 refuses this node: *Do not empty it: see "
                                     "with `columbactl --contact 127.0.0.1:%u directories` *"
@@ -547,7 +546,7 @@ static void a_store_is_written_anew_with_all_that_can_be_read(void **state)
     assert_like(text,
                 "cannot put */node0/mended in the place of */node0/store: Input/output error");
     assert_string_equal(file_text("node0/store/IDENTITY"), identity);
-    assert_string_equal(names_in("node0"), "lock node.json store ");
+    assert_string_equal(names_in("node0"), "lock node.json progress.json store ");
 
     log_forget();
     fault_free_bytes = 0;
