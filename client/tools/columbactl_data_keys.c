@@ -89,7 +89,7 @@ enum tool_exit data_key_make(struct tool *tool, const char *folder, bool rotates
 
 /* ---- what is under which ---- */
 
-static void key_show(const char *key, const json_t *use)
+static void key_show(const char *key, const json_t *use, bool is_all_read)
 {
     char bytes[SHOW_BYTES];
     const json_t *stored = json_object_get(use, "store_bytes");
@@ -101,7 +101,7 @@ static void key_show(const char *key, const json_t *use)
     fputs("  ", stdout);
     if (!writes && json_integer_value(stored) == 0 &&
         json_array_size(snapshots) + json_array_size(backups) == 0) {
-        puts("needed no more");
+        puts(is_all_read ? "needed no more" : "perhaps needed by a backup");
         return;
     }
     show_bytes(stored, bytes);
@@ -115,8 +115,12 @@ void show_data_keys(const json_t *answer)
 {
     const char *key;
     json_t *use;
+    const char *unread = json_string_value(json_object_get(answer, "unread"));
     json_object_foreach(json_object_get(answer, "keys"), key, use)
     {
-        key_show(key, use);
+        key_show(key, use, unread == NULL);
+    }
+    if (unread != NULL) {
+        printf("Not all backups can be read, so keep every key: %s\n", unread);
     }
 }

@@ -136,7 +136,8 @@
  *   {"keys": {key: {"given": bool,      the node has it
  *                   "writes": bool,     new files are under it
  *                   "store_bytes": n, "snapshots": [name, …],
- *                   "backups": [label, …]}, …}}      of any node, below backup_directory
+ *                   "backups": [label, …]}, …},      of any node, below backup_directory
+ *    "unread": text}                    only if something there cannot be read: what, and why
  *
  * snapshot create|delete NAME  {"task": "12.1"}
  * snapshot list                {"snapshots": [{"name": text, "made_ms": n, "bytes": n}, …]}

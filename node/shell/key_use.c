@@ -119,35 +119,57 @@ static bool snapshots_add(json_t *entries, const char *directory)
     return is_read;
 }
 
-/* One whose manifest cannot be read cannot be restored with any key. */
-static void backup_folder_add(json_t *entries, const char *files)
+/* It may be readable tomorrow, or for another version, and need any key then. */
+static void unread_note(void *report, const char *text)
+{
+    json_t *why = json_string(text); /* NULL: a path that is not UTF-8 */
+    json_object_set_new(report, "unread", why != NULL ? why : json_string("see `backup verify`"));
+}
+
+static void backup_folder_add(json_t *report, const char *files)
 {
     char folder[PATH_MAX];
     size_t i;
     json_t *manifest;
     path_print(folder, "%s/..", files);
-    json_t *manifests = manifests_of(folder, NULL, NULL);
+    json_t *manifests = manifests_of(folder, unread_note, report);
     json_array_foreach(manifests, i, manifest)
     {
-        name_add(entries, json_object_get(manifest, "keys"), "backups",
+        name_add(json_object_get(report, "keys"), json_object_get(manifest, "keys"), "backups",
                  json_object_get(manifest, "label"));
     }
     json_decref(manifests);
 }
 
+static void folder_unread(json_t *report, const char *path, int error)
+{
+    char text[MANIFEST_TEXT_BYTES];
+    if (error != ENOENT) { /* no backup was made yet, or one is being deleted */
+        snprintf(text, sizeof text, "%.300s: %s", path, strerror(error));
+        unread_note(report, text);
+    }
+}
+
 /* Of all nodes, also of those that have left, and wherever below the root they were put. */
-static void backups_add(json_t *entries, const char *root)
+static void backups_add(json_t *report, const char *root)
 {
     char *const paths[] = {(char *)(uintptr_t)root, NULL};
     FTS *tree = fts_open(paths, FTS_PHYSICAL | FTS_COMFOLLOW | FTS_NOCHDIR | FTS_NOSTAT, NULL);
-    for (FTSENT *entry; tree != NULL && (entry = fts_read(tree)) != NULL;) {
-        if (entry->fts_info == FTS_D && strcmp(entry->fts_name, "files") == 0) {
-            backup_folder_add(entries, entry->fts_path);
+    if (tree == NULL) {
+        folder_unread(report, root, errno);
+        return;
+    }
+    for (FTSENT *entry; (entry = fts_read(tree)) != NULL;) {
+        const int kind = entry->fts_info;
+        if (strcmp(entry->fts_name, "lost+found") == 0) { /* a disk's own, and closed to us */
+            fts_set(tree, entry, FTS_SKIP);
+        } else if (kind == FTS_DNR || kind == FTS_NS || kind == FTS_ERR) {
+            folder_unread(report, entry->fts_path, entry->fts_errno);
+        } else if (kind == FTS_D && strcmp(entry->fts_name, "files") == 0) {
+            backup_folder_add(report, entry->fts_path);
         }
     }
-    if (tree != NULL) {
-        fts_close(tree);
-    }
+    fts_close(tree);
 }
 
 json_t *key_use_report(const struct config *config, const char *store)
@@ -158,8 +180,9 @@ json_t *key_use_report(const struct config *config, const char *store)
         json_decref(entries);
         return NULL;
     }
+    json_t *report = json_pack("{s:o}", "keys", entries);
     if (*config->backup_directory != '\0') {
-        backups_add(entries, config->backup_directory);
+        backups_add(report, config->backup_directory);
     }
-    return json_pack("{s:o}", "keys", entries);
+    return report;
 }

@@ -14,7 +14,7 @@
 json_t *key_use_of_store(const char *directory);
 /* Counts one more file there. False: errno. */
 bool key_use_add(json_t *use, const char *path);
-/* The answer of `datakeys` (admin.h). NULL: something cannot be read, so that nothing is sure. */
+/* The answer of `datakeys` (admin.h). NULL: the store or a snapshot cannot be read. */
 json_t *key_use_report(const struct config *config, const char *store);
 
 #endif

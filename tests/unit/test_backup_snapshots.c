@@ -208,6 +208,37 @@ static void it_is_told_what_lies_under_which_key(void **state)
     free((char *)(uintptr_t)config.data_directory);
 }
 
+static const char *unread_below(const char *root)
+{
+    const struct config config = {.data_directory = strdupa(at("data")),
+                                  .backup_directory = strdupa(at(root))};
+    json_t *report = key_use_report(&config, at("data/store"));
+    assert_non_null(report);
+    const char *unread = printed("%s", shown_at(report, "unread"));
+    json_decref(report);
+    return unread;
+}
+
+static void backups_whose_keys_cannot_be_read_are_named(void **state)
+{
+    (void)state;
+    assert_string_equal(unread_below("none yet"), "");
+    make("a");
+    folder_put("root/lost+found/files");
+    file_put("root/lost+found/a.json", "{");
+    assert_string_equal(unread_below("root"), "");
+    assert_like(unread_below("root/lost+found/a.json/x"), "*/x: Not a directory");
+    folder_put("root/n2/files");
+    file_put("root/n2/b.json", "{");
+    assert_like(unread_below("root"), "*/b.json cannot be read*");
+    assert_int_equal(rename(at("root/n2"), at("root/\xff")), 0);
+    assert_string_equal(unread_below("root"), "see `backup verify`");
+    assert_int_equal(mkdir(at("closed"), 0), 0);
+    assert_like(unread_below("closed"),
+                access(at("closed"), R_OK) == 0 ? "" : "*/closed: Permission denied");
+    assert_int_equal(rmdir(at("closed")), 0);
+}
+
 static void a_snapshot_that_cannot_be_deleted_says_so(void **state)
 {
     (void)state;
@@ -262,6 +293,7 @@ int test_backup_snapshots(void)
         TEST(a_tasks_snapshot_goes_also_if_it_is_half_and_a_strangers_folder_stays),
         TEST(a_backup_of_a_snapshot_is_of_then),
         TEST(it_is_told_what_lies_under_which_key),
+        TEST(backups_whose_keys_cannot_be_read_are_named),
         TEST(a_snapshot_that_cannot_be_deleted_says_so),
         TEST(keys_are_told_of_all_snapshots_and_all_nodes_backups_or_not_at_all),
     };
