@@ -536,6 +536,10 @@ static enum tool_exit print_outcome(struct live *live, double seconds)
                live->missing, live->extra, live->repeated, live->unread_wrong);
         json_decref(outcome);
     }
+    if (live->log->bad_lines > 0) {
+        tool_say(live->tool, "%" PRIu64 " bad lines were left out", live->log->bad_lines);
+        return TOOL_FAILED;
+    }
     bool is_good = live->missing + live->extra + live->repeated + live->unread_wrong == 0;
     return is_good ? TOOL_DONE : TOOL_FAILED;
 }

@@ -10,6 +10,7 @@ what was sent. Each replay waits two seconds for what comes too often, so these 
   $ quietly columba import few; quietly columba send --from a --to p unread; eventually says unread columba inbox c
   $ live crowd --format json & replays=$!
   $ live few --devices 2 --rate 20 --format json & replays+=" $!"
+  $ (said v eve 1 x; echo nonsense) >bad; live bad & replays+=" $!"
 
 Three others are held up where they say that the devices listen, by a full pipe. Meanwhile somebody
 else writes in the conversation of one, the user in that of the next, and the last one's device is
@@ -62,6 +63,9 @@ What is wrong is counted, and fails it.
   exit 2
   ! columba: 1 devices listen; sending
   ! columba: ann has (4 unread messages in r, not 2|3 unread messages in r, not 1|2 unread messages in r, not 0) (re)
+  $ told bad | grep -e ^exit -e 'bad lines'
+  exit 2
+  ! columba: 1 bad lines were left out
   $ told own
   1 messages in 1 conversations, told to 1 devices in <time> s; 0 were missing there, 1 too many, 0 came twice; 0 unread counts are wrong
   exit 2
