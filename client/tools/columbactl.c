@@ -121,54 +121,6 @@ static const struct ctl_command *command_named(const char *name)
     return &ctl_commands[i];
 }
 
-/* Texts and keys of an answer as a terminal may have them; no deeper than any answer is. False:
- * no memory. */
-#define ANSWER_DEPTH_MAX 16u
-static bool make_printable(json_t *value, unsigned depth);
-
-static bool make_object_printable(json_t *object, unsigned depth)
-{
-    const char *key;
-    void *next;
-    json_t *value;
-    bool is_good = true;
-    json_object_foreach_safe(object, next, key, value)
-    {
-        char *shown = printable_copy(key);
-        is_good = is_good && shown && make_printable(value, depth + 1);
-        if (shown && strcmp(shown, key) != 0) {
-            json_object_set(object, shown, value);
-            json_object_del(object, key);
-        }
-        free(shown);
-    }
-    return is_good;
-}
-
-static bool make_printable(json_t *value, unsigned depth)
-{
-    if (depth > ANSWER_DEPTH_MAX) {
-        return false;
-    }
-    if (json_is_object(value)) {
-        return make_object_printable(value, depth);
-    }
-    bool is_good = true;
-    if (json_is_array(value)) {
-        size_t i;
-        json_t *item;
-        json_array_foreach(value, i, item)
-        {
-            is_good = is_good && make_printable(item, depth + 1);
-        }
-    } else if (json_is_string(value)) {
-        char *shown = printable_copy(json_string_value(value));
-        is_good = shown && json_string_set(value, shown) == 0;
-        free(shown);
-    }
-    return is_good;
-}
-
 static bool print_answer(struct tool *tool, const struct ctl_command *command, const char *text)
 {
     json_error_t error;
@@ -183,11 +135,8 @@ static bool print_answer(struct tool *tool, const struct ctl_command *command, c
         printable_json(stdout, text);
         putchar('\n');
         tool->has_printed = true;
-    } else if (command->show && make_printable(answer, 0)) {
-        command->show(answer);
     } else if (command->show) {
-        tool_say(tool, "the node's answer cannot be shown: --format json prints it as it is");
-        is_shown = false;
+        is_shown = show_answer(tool, command->show, answer);
     }
     json_decref(answer);
     return is_shown;

@@ -222,7 +222,7 @@ static bool nodes_ask(struct tool *tool, const void *options, const json_t *node
         if (answer && !tool->is_json) {
             printable_put(stdout, node);
             puts(":");
-            question->show(answer);
+            is_good = show_answer(tool, question->show, answer) && is_good;
         }
         if (answer) {
             result_add(results, node, answer);

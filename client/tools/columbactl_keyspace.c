@@ -92,13 +92,10 @@ void show_keyspaces(const json_t *keyspaces)
 }
 
 /* One, or all of a list. */
-static void answer_show(struct tool *tool, const char *text)
+static void answer_show(const json_t *answer)
 {
-    json_t *answer = json_loads(text, 0, NULL);
     json_t *keyspaces = json_object_get(answer, "keyspaces");
-    if (tool->is_json) {
-        tool_print_json(tool, json_incref(answer));
-    } else if (json_object_get(answer, "moves") != NULL) {
+    if (json_object_get(answer, "moves") != NULL) {
         show_topology(answer);
     } else if (keyspaces != NULL) {
         show_keyspaces(keyspaces);
@@ -107,7 +104,6 @@ static void answer_show(struct tool *tool, const char *text)
         show_keyspaces(one);
         json_decref(one);
     }
-    json_decref(answer);
 }
 
 /* ---- asking ---- */
@@ -118,7 +114,13 @@ static enum tool_exit ask(struct tool *tool, const char *const *words, size_t co
         columba_admin(tool->client, NULL, "keyspace", words, count, NULL);
     bool is_done = tool_wait(tool, asked, "keyspace %s", words[0]);
     if (is_done) {
-        answer_show(tool, columba_future_json(asked));
+        json_t *answer = json_loads(columba_future_json(asked), 0, NULL);
+        if (tool->is_json) {
+            tool_print_json(tool, json_incref(answer));
+        } else {
+            is_done = show_answer(tool, answer_show, answer);
+        }
+        json_decref(answer);
     }
     columba_future_destroy(asked);
     return is_done ? TOOL_DONE : TOOL_FAILED;

@@ -8,6 +8,12 @@
 #include <jansson.h>
 #include <stddef.h>
 
+#include "client/tools/tool.h"
+
+/* The way to those below, which print texts as they are: it makes them printable first, in place.
+ * False: said why it cannot. */
+bool show_answer(struct tool *tool, void (*show)(const json_t *answer), json_t *answer);
+
 void show_status(const json_t *answer);
 void show_ring(const json_t *answer);
 void show_ring_ranges(const json_t *answer);

@@ -6,6 +6,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "client/tools/printable.h"
+
 /* As often as an eye follows. */
 #define DRAW_INTERVAL_MS 100
 #define BAR_CELLS 30
@@ -67,7 +69,9 @@ void progress_set(uint64_t done)
     uint64_t rate = elapsed > 0 ? done * 1000 / (uint64_t)elapsed : 0;
     char how_far[BAR_CELLS + 48]; /* and two numbers */
     how_far_write(done, how_far, sizeof(how_far));
-    fprintf(stderr, "\r%s %s  %" PRIu64 "/s\033[K", bar.label, how_far, rate);
+    fputc('\r', stderr);
+    printable_put(stderr, bar.label);
+    fprintf(stderr, " %s  %" PRIu64 "/s\033[K", how_far, rate);
     fflush(stderr);
 }
 

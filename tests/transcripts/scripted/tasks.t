@@ -54,6 +54,9 @@ A terminal shows how far it is, until it is over.
   $ answers "$begun" "$runs" '{state:"done", kind:"other", done:10, total:10}'; : >$SCRIPT
   $ script -qec "columbactl compact --contact $SCRIPTED_NODE" /dev/null </dev/null | sed -E 's,  [0-9]+/s,,g' | cat -v; echo
   ^Mcompact [#########                     ] 3/10^[[K^Mcompact [##############################] 10/10^[[K^M^[[K
+  $ answers "$begun" '{state:"done", kind:"\u001b[2J", done:1, total:1}'; : >$SCRIPT
+  $ script -qec "columbactl compact --contact $SCRIPTED_NODE" /dev/null </dev/null | cat -v | cut -d ' ' -f 1
+  ^M\x1b[2J
 
 `repair` waits and tells what came of it, unless it is detached.
 
