@@ -220,6 +220,47 @@ static enum columba_error topology_of(const struct message_welcome *welcome, str
     return error == ERR_INVALID ? ERR_MALFORMED : error;
 }
 
+static bool is_listed_at(const struct topology_node *listed, struct slice address, uint32_t port)
+{
+    return listed->port == port && slice_equal(listed->address, address);
+}
+
+/* A ring that comes from the nodes' configuration keeps its version when an address is changed
+ * there. Nodes may disagree for a while: an address that answers is not doubted. */
+static bool tells_of_move(const struct client *client, const struct message_welcome *welcome)
+{
+    const struct topology *known = client->topology;
+    for (uint32_t i = 0; i < welcome->node_count && i < known->node_count; i++) {
+        const struct message_node *told = &welcome->nodes[i]; /* one ring has one order */
+        if (id_equal(&told->host_id, &known->nodes[i].host_id) &&
+            !is_listed_at(&known->nodes[i], told->address, told->port) &&
+            !client_node_is_connected(client, client->node_of_topology[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Entries no longer stand for a node that is elsewhere in the next ring, or has come back to it. */
+static void nodes_forget_moved(struct client *client, const struct topology *next)
+{
+    for (uint32_t i = 0; i < client->node_count; i++) {
+        struct client_node *node = client->nodes[i];
+        uint16_t index = topology_node_by_host(next, &node->host_id);
+        if (index == TOPOLOGY_NODE_NONE) {
+            continue;
+        }
+        const struct topology_node *listed = &next->nodes[index];
+        bool stays = node->topology_index == TOPOLOGY_NODE_NONE
+                         ? node_is_ready(client, node)
+                         : is_listed_at(&client->topology->nodes[node->topology_index],
+                                        listed->address, listed->port);
+        if (!stays) {
+            node->host_id = (struct id){{0}};
+        }
+    }
+}
+
 static enum columba_error topology_take(struct client *client,
                                         const struct message_welcome *welcome, struct text *problem)
 {
@@ -234,6 +275,7 @@ static enum columba_error topology_take(struct client *client,
         topology_destroy(topology);
         return ERR_NO_MEMORY;
     }
+    nodes_forget_moved(client, topology);
     topology_destroy(client->topology);
     memory_release(client->memory, client->node_of_topology);
     client->topology = topology;
@@ -274,7 +316,9 @@ enum columba_error node_welcomed(struct client *client, struct client_node *node
         text_add(problem, "\"");
         return ERR_WRONG_CLUSTER;
     }
-    bool is_new = client->topology == NULL || welcome->topology_version > client->topology->version;
+    bool is_new =
+        client->topology == NULL || welcome->topology_version > client->topology->version ||
+        (welcome->topology_version == client->topology->version && tells_of_move(client, welcome));
     if (is_new) {
         enum columba_error error = topology_take(client, welcome, problem);
         if (error != COLUMBA_OK) {

@@ -552,6 +552,72 @@ static void a_node_that_has_taken_the_address_of_another_gets_its_requests_there
     world_end(&world);
 }
 
+static void a_node_that_comes_back_at_another_address_is_looked_for_there(void **state)
+{
+    (void)state;
+    enum { OTHER_HOST, OTHER_PORT, SEEN_TO_LEAVE, WAYS };
+    for (unsigned way = 0; way < WAYS; way++) {
+        struct message_node listed[2];
+        uint32_t found;
+        start_with_connections(2, 1);
+        struct message_welcome *welcome = &world.nodes[0].greeting.welcome;
+        world.nodes[0].greeting = world_welcome(&world, 0);
+        welcome->nodes = memcpy(listed, welcome->nodes, sizeof(listed));
+        listed[1].address = world_text(way == OTHER_PORT ? "10.0.0.2" : "10.0.0.9");
+        listed[1].port = way == OTHER_PORT ? 99 : CLIENT_PORT_DEFAULT;
+        for (uint32_t count = way == SEEN_TO_LEAVE ? 1 : 2; count <= 2; count++) {
+            welcome->node_count = count;
+            welcome->topology_version += way == SEEN_TO_LEAVE;
+            world_cut(&world, 0);
+            assert_int_equal(world_reach(&world, "node1"), COLUMBA_OK);
+        }
+        assert_true(client_node_find(world.client, world_text("node2"), &found));
+        assert_string_equal(world.client->nodes[found]->text,
+                            way == OTHER_PORT ? "10.0.0.2:99" : "10.0.0.9:7411");
+        world_end(&world);
+    }
+}
+
+static void a_node_that_has_not_moved_keeps_the_name_that_it_was_reached_by(void **state)
+{
+    (void)state;
+    const struct client_contact contact = {world_text("first.example"), CLIENT_PORT_DEFAULT};
+    const struct client_config config = world_config(&contact, 1);
+    for (unsigned unlisted = 0; unlisted <= 1; unlisted++) {
+        world_init(&world, 2);
+        world_create(&world, &config);
+        world.nodes[0].greeting = world_welcome(&world, 0);
+        world.nodes[0].greeting.welcome.nodes += unlisted;
+        world.nodes[0].greeting.welcome.node_count -= unlisted;
+        world.nodes[1].greeting = world_welcome(&world, 1);
+        world.nodes[1].greeting.welcome.topology_version++;
+        assert_int_equal(world_reach(&world, NULL), COLUMBA_OK);
+        assert_int_equal(world_reach(&world, "node2"), COLUMBA_OK);
+        assert_int_equal(world.client->node_count, 2);
+        world_end(&world);
+    }
+}
+
+static void another_address_is_not_taken_from_an_older_ring_nor_for_a_node_that_answers(
+    void **state)
+{
+    (void)state;
+    for (unsigned is_older = 0; is_older <= 1; is_older++) {
+        struct message_node listed[2];
+        start_with_connections(2, 1);
+        assert_true(is_older || world_reach(&world, "node2") == COLUMBA_OK);
+        struct message_welcome *welcome = &world.nodes[0].greeting.welcome;
+        world.nodes[0].greeting = world_welcome(&world, 0);
+        welcome->nodes = memcpy(listed, welcome->nodes, sizeof(listed));
+        welcome->topology_version -= is_older;
+        listed[1].port = 99;
+        world_cut(&world, 0);
+        assert_int_equal(world_reach(&world, "node1"), COLUMBA_OK);
+        assert_int_equal(world.client->node_count, 2);
+        world_end(&world);
+    }
+}
+
 static void no_ring_makes_a_client_remember_ever_more_nodes(void **state)
 {
     (void)state;
@@ -648,6 +714,10 @@ int test_client_nodes(void)
         cmocka_unit_test(a_ring_that_is_no_newer_or_makes_no_sense_leaves_the_known_one),
         cmocka_unit_test(a_contact_that_the_ring_does_not_list_counts_as_at_home),
         cmocka_unit_test(a_node_that_has_taken_the_address_of_another_gets_its_requests_there),
+        cmocka_unit_test(a_node_that_comes_back_at_another_address_is_looked_for_there),
+        cmocka_unit_test(a_node_that_has_not_moved_keeps_the_name_that_it_was_reached_by),
+        cmocka_unit_test(
+            another_address_is_not_taken_from_an_older_ring_nor_for_a_node_that_answers),
         cmocka_unit_test(no_ring_makes_a_client_remember_ever_more_nodes),
         cmocka_unit_test(a_client_stays_where_it_was_when_a_second_data_centre_comes),
         cmocka_unit_test(behind_a_replica_that_drains_the_next_one_is_connected),
