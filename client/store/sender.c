@@ -273,8 +273,10 @@ static enum columba_message_state state_after(const struct columba_error_info *e
     if (error->code == COLUMBA_ERROR_OK) {
         return COLUMBA_MESSAGE_STORED;
     }
-    return error->retryable || error->outcome_unknown ? COLUMBA_MESSAGE_SENDING
-                                                      : COLUMBA_MESSAGE_FAILED;
+    /* The file of the device's keys is waited for as the store's own is. */
+    bool is_of_file = error->code == COLUMBA_ERROR_IO || error->code == COLUMBA_ERROR_IN_USE;
+    return error->retryable || error->outcome_unknown || is_of_file ? COLUMBA_MESSAGE_SENDING
+                                                                    : COLUMBA_MESSAGE_FAILED;
 }
 
 static void sending_answered(struct columba_future *future, void *user)

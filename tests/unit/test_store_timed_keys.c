@@ -166,6 +166,23 @@ static void a_conversation_that_is_not_here_yet_is_shown_as_encrypted(void **sta
                 strstr(error.text, "only to be read") != NULL);
 }
 
+static void an_encrypted_message_leaves_whichever_transaction_fails_once(void **state)
+{
+    (void)state;
+    alice_says("first");
+    for (unsigned is_busy = 0; is_busy <= 1; is_busy++) {
+        ground.begin_error = is_busy ? SQLITE_BUSY : 0;
+        WITH_EACH_FAILING(ground.begins_left)
+        {
+            if (queue("next", NULL) == COLUMBA_ERROR_OK) {
+                pass(SECOND);
+                assert_int_equal(message_at(0)->state, COLUMBA_MESSAGE_STORED);
+                assert_true(message_at(0)->message.is_encrypted);
+            }
+        }
+    }
+}
+
 static void a_plain_message_does_not_get_the_retention_of_an_encrypted_one(void **state)
 {
     (void)state;
@@ -349,6 +366,7 @@ int test_store_timed_keys(void)
         ARCHIVE_TEST(
             an_undecided_message_may_turn_out_plain_or_unreadable_whichever_allocation_fails),
         ARCHIVE_TEST(a_conversation_that_is_not_here_yet_is_shown_as_encrypted),
+        ARCHIVE_TEST(an_encrypted_message_leaves_whichever_transaction_fails_once),
         ARCHIVE_TEST(a_plain_message_does_not_get_the_retention_of_an_encrypted_one),
         ARCHIVE_TEST(no_call_leaves_its_secrets_on_the_stack),
         ARCHIVE_TEST(
