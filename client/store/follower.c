@@ -1,6 +1,7 @@
 #include "client/store/internal.h"
 
 #include "base/assert.h"
+#include "client/places.h"
 
 /*
  * What comes for the user, into the file: a node is found, a session goes on from where the file
@@ -337,14 +338,34 @@ static bool is_same_place(struct columba_store *store)
     return is_same;
 }
 
+static bool cursor_is_damaged(const struct columba_store *store, struct slice cursor)
+{
+    const struct id device = id_of_name(ID_DEVICE, slice_of_text(store->device));
+    struct places places;
+    return cursor.size > 0 &&
+           !places_decode(cursor, places_owner(&store->user_id, &device), &places);
+}
+
+/* Without a cursor the nodes say where the device is. Whether the file is that far nobody knows. */
+static void cursor_load(struct columba_store *store)
+{
+    bool is_damaged = false;
+    sqlite3_stmt *owner = database_ask(&store->database, "SELECT cursor FROM owner", NO_VALUES);
+    if (database_row(&store->database, owner)) {
+        struct slice cursor = column_bytes(owner, 0);
+        is_damaged = cursor_is_damaged(store, cursor);
+        cursor_remember(&store->follower, is_damaged ? slice_of(NULL, 0) : cursor);
+    }
+    database_enough(owner);
+    if (is_damaged) {
+        gap_keep(store);
+    }
+}
+
 static bool session_begin(struct columba_store *store, struct columba_error_info *error)
 {
     struct follower *follower = &store->follower;
-    sqlite3_stmt *owner = database_ask(&store->database, "SELECT cursor FROM owner", NO_VALUES);
-    if (database_row(&store->database, owner)) {
-        cursor_remember(follower, column_bytes(owner, 0));
-    }
-    database_enough(owner);
+    cursor_load(store);
     const struct columba_session_new open = {.user = store->user,
                                              .device = store->device,
                                              .cursor = follower->cursor,

@@ -626,17 +626,21 @@ static void what_waits_has_no_holes_between_and_one_page_is_fetched_at_a_time(vo
     assert_int_equal(asked(MESSAGE_HISTORY_READ), 0);
 }
 
-static void a_session_that_cannot_begin_is_told_and_tried_again_and_messages_leave(void **state)
+static void a_damaged_cursor_is_given_up_and_histories_are_read_anew(void **state)
 {
     (void)state;
-    store = opened(client);
-    file_gets("UPDATE owner SET cursor = 'no cursor'");
-    OK(queue("hi", NULL));
-    settle();
-    assert_true(asked(MESSAGE_SEND) == 1 && status_now().error.code == COLUMBA_ERROR_INVALID);
-    file_gets("UPDATE owner SET cursor = zeroblob(4097)"); /* as good as none */
-    pass(SECOND);
-    assert_int_equal(status_now().state, COLUMBA_STORE_LIVE);
+    static const char *const damages[] = {"UPDATE owner SET cursor = cursor",
+                                          "UPDATE owner SET cursor = 'no cursor'",
+                                          "UPDATE owner SET cursor = zeroblob(4097)"};
+    device_opens();
+    for (size_t i = 0; i < COUNT(damages); i++) {
+        file_gets(damages[i]);
+        device_closes();
+        asked(MESSAGE_HISTORY_READ);
+        device_opens();
+        assert_int_equal(status_now().state, COLUMBA_STORE_LIVE);
+        assert_int_equal(asked(MESSAGE_HISTORY_READ) > 0, i > 0);
+    }
 }
 
 static void nothing_leaves_unsealed_whichever_allocation_fails(void **state)
@@ -746,7 +750,7 @@ int test_store_timed_limits(void)
         TIMED_TEST(the_answer_to_a_deletion_takes_the_text_out_of_the_file),
         TIMED_TEST(a_message_that_comes_deleted_was_never_unread),
         TIMED_TEST(what_waits_has_no_holes_between_and_one_page_is_fetched_at_a_time),
-        TIMED_TEST(a_session_that_cannot_begin_is_told_and_tried_again_and_messages_leave),
+        TIMED_TEST(a_damaged_cursor_is_given_up_and_histories_are_read_anew),
         TIMED_TEST(nothing_leaves_unsealed_whichever_allocation_fails),
         TIMED_TEST(what_comes_sealed_by_the_applications_key_is_found),
         TIMED_TEST(a_count_falls_no_lower_than_none_and_puts_no_other_conversations_in_doubt),
