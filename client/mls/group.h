@@ -340,6 +340,8 @@ enum mls_error mls_resumption_find(const struct mls_group *group, uint64_t epoch
 /* -- psk_store.c -- */
 /* mls_group_add_psk without the record. */
 enum mls_error mls_group_put_psk(struct mls_group *group, const struct mls_psk *psk);
+/* Those at the places from psk_count on, which were counted before. */
+void mls_group_wipe_psks(struct mls_group *group, size_t count_before);
 struct mls_psk_sources {
     const struct mls_group *group;
     const struct mls_group *predecessor;

@@ -71,6 +71,9 @@ static enum mls_error store_entry(struct mls_group *group, const struct mls_grou
     mls_store_resumption(&transaction, ended->context.epoch, ended->secrets->resumption);
     mls_erase_staged(&transaction, before);
     mls_erase_pending(&transaction, before);
+    for (size_t i = group->psk_count; i < before->psk_count; i++) {
+        mls_erase_psk(&transaction, i);
+    }
     mls_store_tree(&transaction, ended->tree, group->current->tree);
     mls_store_epoch(&transaction, group->current, MLS_STORE_NEW);
     mls_store_secret_tree(&transaction, group->current);
@@ -131,6 +134,7 @@ static void move_on(struct mls_group *group, struct mls_staged *staged,
     leave_behind(group);
     if (staged->reinit.size > 0) {
         group->state = MLS_GROUP_REINITIALISED;
+        group->psk_count = 0;
         group->reinit = staged->reinit;
         group->closer = staged->closer;
     }
@@ -148,6 +152,7 @@ static void settle(struct mls_group *group, const struct mls_group *before,
         mls_epoch_retire(group, group->past[group->past_count - 1]);
     }
     destroy_pending(before);
+    mls_group_wipe_psks(group, before->psk_count);
     staged->epoch = NULL;
     staged->removed = mls_index_list_of(group->memory);
     if (staged->reinit.size > 0) {
@@ -227,6 +232,7 @@ static enum mls_error close_group(struct mls_group *group)
     struct mls_secret_tree *secret_tree = group->current->secret_tree;
     bool reads = group->past_max > 0;
     group->state = MLS_GROUP_REMOVED;
+    group->psk_count = 0;
     group->past_count = reads ? group->past_count : 0;
     group->current->secret_tree = reads ? secret_tree : NULL;
     group->closer = before.received->closer;
@@ -241,6 +247,7 @@ static enum mls_error close_group(struct mls_group *group)
     mls_staged_destroy(group, before.own);
     mls_staged_destroy(group, before.received);
     destroy_pending(&before);
+    mls_group_wipe_psks(group, before.psk_count);
     for (size_t i = group->past_count; i < before.past_count; i++) {
         mls_epoch_destroy(group, before.past[i]);
     }

@@ -349,7 +349,8 @@ struct slice mls_group_authenticator(const struct mls_group *group);
 /* Section 8.5. GROUP_CLOSED, ARGUMENT. */
 enum mls_error MLS_MUST_CHECK mls_group_export(const struct mls_group *group, const char *label,
                                                struct slice context, uint8_t *out, size_t size);
-/* A key for later PSK proposals that name it; replaces one of the same id. */
+/* A key for later PSK proposals that name it; replaces one of the same id. All are forgotten
+ * when the group closes. GROUP_CLOSED. */
 enum mls_error MLS_MUST_CHECK mls_group_add_psk(struct mls_group *group, const struct mls_psk *psk);
 /* Forgets it. PSK_UNKNOWN. */
 enum mls_error MLS_MUST_CHECK mls_group_remove_psk(struct mls_group *group, struct slice id);

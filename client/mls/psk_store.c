@@ -36,6 +36,13 @@ static void known_clear(struct mls_group *group, struct mls_known_psk *known)
     mls_secret_give(&group->pool, known->secret, known->size);
 }
 
+void mls_group_wipe_psks(struct mls_group *group, size_t count_before)
+{
+    for (size_t i = group->psk_count; i < count_before; i++) {
+        known_clear(group, &group->psks[i]);
+    }
+}
+
 static enum mls_error known_init(struct mls_group *group, const struct mls_psk *psk,
                                  struct mls_known_psk *out)
 {
@@ -118,7 +125,7 @@ enum mls_error mls_group_add_psk(struct mls_group *group, const struct mls_psk *
 {
     enum mls_error error = mls_group_enter(group);
     if (error == MLS_OK) {
-        error = add_psk(group, psk);
+        error = group->state == MLS_GROUP_ACTIVE ? add_psk(group, psk) : MLS_ERR_GROUP_CLOSED;
         mls_group_leave(group);
     }
     return error;

@@ -147,6 +147,30 @@ static void no_secret_is_left_where_it_was_used(void **state)
     }
 }
 
+static void a_closed_group_has_no_shared_keys_and_takes_none(void **state)
+{
+    const struct mls_psk psks[] = {{BYTES("one"), BYTES("secret")}, {BYTES("two"), BYTES("other")}};
+    five_open(state);
+    moves_into_storage(bob);
+    moves_into_storage(cleo);
+    for (size_t i = 0; i < COUNT(psks); i++) {
+        WELL(mls_group_add_psk(bob->group, &psks[i]));
+        WELL(mls_group_add_psk(cleo->group, &psks[i]));
+    }
+    committed_by(ann, COMMIT(REMOVING(1)));
+    assert_int_equal(cleo->group->psk_count, 2);
+    const struct mls_reinit_options next = {
+        .group_id = BYTES("next"), .version = 1, .suite = SUITE};
+    committed_by(ann, COMMIT(.reinit = &next));
+    for (struct world_client *client = bob; client <= cleo; client++) {
+        assert_int_equal(client->group->psk_count, 0);
+        assert_int_equal(mls_group_add_psk(client->group, psks), MLS_ERR_GROUP_CLOSED);
+        world_reload(client);
+        assert_int_equal(client->group->psk_count, 0);
+    }
+    five_close(state);
+}
+
 static void no_text_and_no_shared_key_is_left_in_memory_that_is_released(void **state)
 {
     uint8_t text[2000];
@@ -172,6 +196,7 @@ int test_mls_storage_wiping(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(no_secret_is_left_where_it_was_used),
+        cmocka_unit_test(a_closed_group_has_no_shared_keys_and_takes_none),
         cmocka_unit_test(no_text_and_no_shared_key_is_left_in_memory_that_is_released),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -395,7 +395,7 @@ static void the_same_draws_give_the_same_bytes_on_the_wire_and_on_disk(void **st
     out = world_save(bob);
     assert_digest(kept_of(&out), "dc73b6ecd8fe75d8");
     out = world_save(cleo);
-    assert_digest(kept_of(&out), "d2ad4e378cfc6622");
+    assert_digest(kept_of(&out), "6df5d8ab196691bb");
 
     memset(label, 'x', MLS_LABEL_MAX_BYTES);
     WELL(mls_group_export(ann->group, label, shared.id, exported, sizeof(exported) - 1));

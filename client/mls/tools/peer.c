@@ -451,7 +451,8 @@ static json_t *do_add_psk(struct peer *peer, const json_t *request)
         return failure("id and secret, and not too many");
     }
     struct mls_psk psk = {.id = bytes_slice(&id), .secret = bytes_slice(&secret)};
-    enum mls_error error = peer->group == NULL ? MLS_OK : mls_group_add_psk(peer->group, &psk);
+    bool is_member = peer->group != NULL && mls_group_is_active(peer->group);
+    enum mls_error error = is_member ? mls_group_add_psk(peer->group, &psk) : MLS_OK;
     if (error != MLS_OK) {
         free(id.data);
         free(secret.data);
