@@ -344,11 +344,19 @@ static size_t set_skip(struct slice set, size_t at, const uint8_t *id, size_t by
     return at;
 }
 
+/* Whether two ids of the set begin as this one does. `*at` goes on as in set_skip. */
+static bool has_twins(struct slice set, size_t *at, const uint8_t *id)
+{
+    *at = set_skip(set, *at, id, LIFE_ID_BYTES);
+    return *at + 1 < set_count(set) && memcmp(set_at(set, *at + 1), id, LIFE_ID_BYTES) == 0;
+}
+
 uint32_t inbox_unread_count(struct slice ids, const struct inbox_sets *sets)
 {
     size_t count = set_count(ids);
     size_t deleted = 0;
     size_t life = 0;
+    size_t twin = 0;
 #ifdef COLUMBA_BUG_deleted_is_unread
     return (uint32_t)count;
 #endif
@@ -364,7 +372,8 @@ uint32_t inbox_unread_count(struct slice ids, const struct inbox_sets *sets)
         /* Of two lifetimes the shorter comes first. */
         bool has_ended = life < set_count(sets->lives) &&
                          memcmp(set_at(sets->lives, life), id, LIFE_ID_BYTES) == 0 &&
-                         is_over(set_at(sets->lives, life), sets->now_ms);
+                         is_over(set_at(sets->lives, life), sets->now_ms) &&
+                         !has_twins(sets->unread, &twin, id);
         count -= is_deleted || has_ended ? 1 : 0;
     }
     return (uint32_t)count;

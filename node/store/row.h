@@ -76,12 +76,14 @@ enum columba_error row_check(uint8_t table, struct slice row);
 enum columba_error row_merge(uint8_t table, const struct slice *versions, size_t count,
                              struct arena *arena, struct slice *out_row);
 
-/* An element of LIVES: the first 12 bytes of a message's id, which are its own within a
- * conversation, and its lifetime in seconds from the time in there. */
+/* An element of LIVES: the first 12 bytes of a message's id, and its lifetime in seconds from the
+ * time in there. Another member can copy those bytes: a lifetime that fits two unread messages ends
+ * neither. */
 struct id inbox_life_of(const struct id *message, uint32_t lifetime_s);
 
 /* An inbox row's sets, and the Unix time by which lifetimes are judged. */
 struct inbox_sets {
+    struct slice unread;
     struct slice deleted;
     struct slice lives;
     uint64_t now_ms;

@@ -69,6 +69,7 @@ void diagnose_unread(struct world *world, uint32_t index, uint32_t user, const s
         struct slice unread =
             set_of_host(its, &conversation_id, &user_id, COLUMN_INBOX_UNREAD, &arena);
         const struct inbox_sets sets = {
+            .unread = unread,
             .deleted = set_of_host(its, &conversation_id, &user_id, COLUMN_INBOX_DELETED, &arena),
             .lives = set_of_host(its, &conversation_id, &user_id, COLUMN_INBOX_LIVES, &arena),
             .now_ms = host_unix_ms(its)};

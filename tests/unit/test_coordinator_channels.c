@@ -236,6 +236,34 @@ static void everybody_can_be_mentioned(void **state)
     assert_int_equal(row_in(&told(N2, inbox_of("ben"))->inbox, "club")->mentions, 1);
 }
 
+static void a_message_does_not_end_with_another_whose_id_begins_alike(void **state)
+{
+    (void)state;
+    const struct id ben = user("ben"), cid = user("cid");
+    const struct content mention = {.body = filler(5), .mentions = slice_of(ben.bytes, ID_BYTES)};
+    world_of_channels_begin();
+    done(N1, creating("news", "ann", "ann ben cid"));
+    struct message lasting = sending_content("news", "ann", mention);
+    struct message copy = sending_content(
+        "news", "cid", (struct content){.mentions = mention.mentions, .lifetime_s = 1});
+    const struct id ann = user("ann");
+    const uint64_t sent_ms = message_id_unix_ms(&copy.send.message);
+    lasting.send.message = message_id_make(sent_ms, 7777, &ann);
+    copy.send.message = message_id_make(sent_ms, 7777, &cid);
+    done(N1, lasting);
+    done(N1, copy);
+    done(N1, changing(CHANGE_DELETION, &copy, "cid"));
+    stage_wait(world.stage, CALM_MS);
+    const struct message_inbox_row *row = row_in(&told(N2, inbox_of("ben"))->inbox, "news");
+    assert_int_equal(row->unread, 1);
+    assert_int_equal(row->mentions, 1);
+    for (unsigned i = 0; i <= RECENT_IDS_MAX; i++) {
+        post(N1, sending("news", "ann", "more"));
+        stage_wait(world.stage, i % 100 == 0);
+    }
+    assert_int_equal(row_in(&told(N2, inbox_of("ben"))->inbox, "news")->mentions, 1);
+}
+
 static void an_old_mention_in_a_channel_counts_until_it_is_deleted_or_over(void **state)
 {
     (void)state;
@@ -496,6 +524,7 @@ int test_coordinator_channels(void)
         WORLD_TEST(a_message_arrives_whatever_goes_wrong),
         WORLD_TEST(a_message_that_is_taken_over_is_unread_no_longer_than_it_is_retained),
         WORLD_TEST(everybody_can_be_mentioned),
+        WORLD_TEST(a_message_does_not_end_with_another_whose_id_begins_alike),
         WORLD_TEST(an_old_mention_in_a_channel_counts_until_it_is_deleted_or_over),
         WORLD_TEST(a_deletion_that_is_taken_over_reaches_those_who_were_a_group_then),
         WORLD_TEST(a_group_that_a_lower_limit_makes_a_channel_gets_what_was_under_way),

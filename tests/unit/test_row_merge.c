@@ -591,7 +591,7 @@ static void what_is_over_is_not_unread(void **state)
     struct cell unread, lives;
     assert_true(row_find(row, COLUMN_INBOX_UNREAD, &unread));
     assert_true(row_find(row, COLUMN_INBOX_LIVES, &lives));
-    struct inbox_sets sets = {.lives = lives.value, .now_ms = 1009999};
+    struct inbox_sets sets = {.unread = unread.value, .lives = lives.value, .now_ms = 1009999};
     assert_int_equal(inbox_unread_count(unread.value, &sets), 20);
     sets.now_ms = 1010000;
     assert_int_equal(inbox_unread_count(unread.value, &sets), 19);

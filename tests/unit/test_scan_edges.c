@@ -384,7 +384,8 @@ static void a_message_of_a_year_ends_in_the_same_millisecond_in_its_row_and_in_a
     assert_true(kept_decode(text, &cells[1]) == year_s &&
                 kept_decode(slice_of_text("texu"), &cells[1]) == 0);
     for (uint64_t now_ms = end_ms - 1; now_ms <= end_ms; now_ms++) {
-        struct inbox_sets sets = {.deleted = slice_of(&ids[3], ID_BYTES),
+        struct inbox_sets sets = {.unread = slice_of(ids, sizeof ids),
+                                  .deleted = slice_of(&ids[3], ID_BYTES),
                                   .lives = slice_of(lives, sizeof lives),
                                   .now_ms = now_ms};
         assert_int_equal(message_end_of(ids, row_build(&arena, cells, 2), now_ms),

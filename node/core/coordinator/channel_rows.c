@@ -48,6 +48,7 @@ static uint32_t old_mentions(const struct channel_rows *channels, struct slice u
            memcmp(mentioned.value.data + size, cell.value.data, ID_BYTES) <= 0) {
         size += ID_BYTES;
     }
+    gone.unread = row_find(users_row, COLUMN_INBOX_UNREAD, &cell) ? cell.value : gone.unread;
     gone.deleted = row_find(users_row, COLUMN_INBOX_DELETED, &cell) ? cell.value : gone.deleted;
     gone.lives = row_find(users_row, COLUMN_INBOX_LIVES, &cell) ? cell.value : gone.lives;
     return inbox_unread_count(slice_of(mentioned.value.data, size), &gone);

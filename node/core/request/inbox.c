@@ -85,9 +85,8 @@ struct row_parts {
     bool is_channel;
     bool is_added; /* … and what is new in it is in the row */
     bool is_in;    /* the user was told of coming into the conversation, and not of leaving it */
-    struct slice unread;
     struct slice mentioned;
-    struct inbox_sets gone;
+    struct inbox_sets sets;
 };
 
 static void cell_show(const struct cell *cell, struct message_inbox_row *row,
@@ -104,13 +103,13 @@ static void cell_show(const struct cell *cell, struct message_inbox_row *row,
         row->unread_is_at_least = true;
         break;
     case COLUMN_INBOX_UNREAD:
-        parts->unread = cell->value;
+        parts->sets.unread = cell->value;
         break;
     case COLUMN_INBOX_DELETED:
-        parts->gone.deleted = cell->value;
+        parts->sets.deleted = cell->value;
         break;
     case COLUMN_INBOX_LIVES:
-        parts->gone.lives = cell->value;
+        parts->sets.lives = cell->value;
         break;
     case COLUMN_INBOX_MENTIONED:
         parts->mentioned = cell->value;
@@ -134,7 +133,7 @@ static bool inbox_row(const struct packed_row *packed, uint64_t now_ms,
                       struct message_inbox_row *out_row)
 {
     struct message_inbox_row row = {.has_unread = false};
-    struct row_parts parts = {.gone = {.now_ms = now_ms}};
+    struct row_parts parts = {.sets = {.now_ms = now_ms}};
     struct row_reader reader;
     struct cell cell;
     if (packed->clustering.size != ID_BYTES || !row_reader_init(&reader, packed->row)) {
@@ -144,8 +143,8 @@ static bool inbox_row(const struct packed_row *packed, uint64_t now_ms,
     while (row_reader_next(&reader, &cell)) {
         cell_show(&cell, &row, &parts);
     }
-    row.unread = inbox_unread_count(parts.unread, &parts.gone);
-    row.mentions = inbox_unread_count(parts.mentioned, &parts.gone);
+    row.unread = inbox_unread_count(parts.sets.unread, &parts.sets);
+    row.mentions = inbox_unread_count(parts.mentioned, &parts.sets);
     /* Nothing is added to a channel that the user has left. */
     row.has_unread = !parts.is_channel || parts.is_added || row.has_left;
     *out_row = row;
