@@ -226,6 +226,8 @@ bool core_hints_are_paused(const struct core *core);
 uint64_t core_repaired_through_ms(const struct core *core, uint64_t first, uint64_t last);
 /* False from when this replica counts again. */
 bool core_is_rebuilding(const struct core *core);
+/* A node that is rebuilt, or gains a range, has asked for rows that cannot be read here. */
+bool core_damage_is_in_the_way(const struct core *core);
 /* Requests of nodes are taken that know the topology from version `oldest` to `newest`; before it
  * is said: the core's own. Whatever came from others lies in the batch that is returned, or in one
  * before. */

@@ -44,6 +44,11 @@ bool core_is_rebuilding(const struct core *core)
     return core->is_rebuilding;
 }
 
+bool core_damage_is_in_the_way(const struct core *core)
+{
+    return core->is_damage_in_the_way;
+}
+
 struct tasks *core_tasks(struct core *core)
 {
     return &core->tasks;

@@ -63,8 +63,9 @@ struct core {
     char clock_text[CLOCK_TEXT_BYTES];
     struct clock_record clock_watch;
     struct fastest_clock fastest_clock;
-    bool disk_is_full;  /* EVENT_DISK */
-    bool is_rebuilding; /* task/rebuild.h: this replica counts for nothing yet */
+    bool disk_is_full;         /* EVENT_DISK */
+    bool is_rebuilding;        /* task/rebuild.h: this replica counts for nothing yet */
+    bool is_damage_in_the_way; /* core_damage_is_in_the_way */
     /* Until it was rebuilt it may have promised registers to ballots that it has forgotten. */
     uint64_t ballots_from;
     /* the machine */

@@ -56,11 +56,17 @@ static bool has_room(struct node *node)
     return !node->mending.lacks_room;
 }
 
-static bool others_are_whole(const struct node *node)
+/* A second replica that counts for nothing may be one too many. But a rebuild that has met the
+ * damage does not end before it is gone, nor does the removal of a node: those are not waited for.
+ */
+static bool can_be_spared(const struct node *node)
 {
+    const bool is_urgent = core_is_rebuilding(node->core) || core_damage_is_in_the_way(node->core);
     for (uint16_t i = 0; i < node->topology->node_count; i++) {
-        if (i != node->self &&
-            (gossiper_view_of(node, i) != VIEW_UP || gossiper_is_rebuilding(node, i))) {
+        const bool is_up = gossiper_view_of(node, i) == VIEW_UP;
+        const bool will_do = is_urgent ? is_up || member_is_going(node->topology->nodes[i].state)
+                                       : is_up && !gossiper_is_rebuilding(node, i);
+        if (i != node->self && !will_do) {
             return false;
         }
     }
@@ -78,8 +84,8 @@ void mending_look(struct node *node)
     uint64_t now_ms = node_now_ms(node);
     mending->found_ms = mending->found_ms == 0 ? now_ms : mending->found_ms;
     uint64_t turn_ms = mending->found_ms + (node->self + UINT64_C(1)) * MENDING_TURN_MS;
-    if (now_ms < turn_ms || !list_is_empty(&node->jobs) || core_is_rebuilding(node->core) ||
-        !others_are_whole(node) || !has_room(node)) {
+    if (now_ms < turn_ms || !list_is_empty(&node->jobs) || !can_be_spared(node) ||
+        !has_room(node)) {
         return;
     }
     log_warning(node->log, "mending",

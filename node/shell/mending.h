@@ -8,6 +8,7 @@
  *   a commit fails for it                --------------------------------------^
  *   the store cannot be opened for it    ----------------------------------------> mend, start
  *
+ * It waits for a node that is being rebuilt, unless that one has asked for the damaged place.
  * Without room for a second store it goes on serving, where it can, and waits for some.
  *
  * Where no other node has the data there is nothing to rebuild from: then it is told, and left to

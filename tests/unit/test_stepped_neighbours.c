@@ -538,24 +538,18 @@ static void all_nodes_that_are_revoked_are_left_and_no_others(void **state)
     }
 }
 
-static void a_damaged_node_waits_for_each_other_one_and_for_its_own_rebuild(void **state)
+static void a_damaged_node_waits_for_each_other_one(void **state)
 {
     (void)state;
     stepped_cluster(3, 3, "memtable_size: 1MiB\ndisk_reserve: 1MiB");
-    for (unsigned i = 1; i <= 3; i++) {
-        stepped_stop(i % 3);
-        if (i == 3) {
-            stepped.nodes[0].rebuilds = true;
-            stepped.nodes[0].config.repair_bytes_per_s = 1;
-            assert_int_equal(stepped_start(0), COLUMBA_OK);
-            await(0, "info", "{'nodes': {'live': 3}, 'node': {'rebuilding': true}}");
-        }
+    for (unsigned i = 1; i < 3; i++) {
+        stepped_stop(i);
         struct node *node = stepped.nodes[0].node;
         node->counters.damage = node->mending.found_ms = 1; /* its turn has come */
         mending_look(node);
         assert_false(node_needs_mending(node));
         node->counters.damage = 0;
-        assert_true(i == 3 || stepped_start(i) == COLUMBA_OK);
+        assert_int_equal(stepped_start(i), COLUMBA_OK);
         await(0, "info", "{'nodes': {'live': 3}}");
     }
 }
@@ -621,7 +615,7 @@ int test_stepped_neighbours(void)
         STEPPED_TEST(any_two_of_three_find_each_other_and_tell_of_each_other),
         STEPPED_TEST(a_new_directory_is_refused_by_whichever_node_knew_the_old_one),
         STEPPED_TEST(all_nodes_that_are_revoked_are_left_and_no_others),
-        STEPPED_TEST(a_damaged_node_waits_for_each_other_one_and_for_its_own_rebuild),
+        STEPPED_TEST(a_damaged_node_waits_for_each_other_one),
         STEPPED_TEST(comings_and_goings_that_were_not_logged_are_counted_there),
         STEPPED_TEST(whichever_node_is_damaged_it_waits_for_the_other),
     };
