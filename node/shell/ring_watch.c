@@ -106,6 +106,9 @@ bool ring_awaits(const struct node *node, const struct member_view *views, char 
         snprintf(out_text, size, "%s does not work by version %" PRIu64 " yet", name, version);
     } else if (step == STEP_REFUSE) {
         snprintf(out_text, size, "%s still takes what knows only older versions", name);
+    } else if (node->topology->is_changing && gossiper_disk_is_full(node, index)) {
+        snprintf(out_text, size, "%s has a full disk, and can be given nothing: make room there",
+                 name);
     } else if (gossiper_is_rebuilding(node, index)) {
         snprintf(out_text, size, "%s is given what its place had, or it had lost", name);
     } else if (node->topology->is_changing) {

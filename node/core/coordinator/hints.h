@@ -60,6 +60,7 @@ struct hint_target {
     /* The replay's (task/hint_replay.h). */
     op_ref replay;     /* a page is under way; 0: none */
     uint8_t failures;  /* in a row */
+    bool is_full;      /* its disk, by its last answer */
     uint64_t from;     /* rows before this one are gone */
     uint64_t given_up; /* and those up to this one are to go */
     uint64_t due_us;   /* the next message, or page */

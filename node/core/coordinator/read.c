@@ -630,6 +630,11 @@ static void read_answered(struct core *core, struct op *op, uint16_t node,
     enum columba_error error = is_repair
                                    ? peer_written(message).error
                                    : rows_check(core, message, &query, node == core->config.self);
+    if (error == ERR_DISK_FULL && is_repair && !read->ballots &&
+        (query.flags & READ_FROM_ALL) != 0 && node != core->config.self) {
+        read->leaves_behind = true; /* it has had its say, and no client is shown the result */
+        error = COLUMBA_OK;
+    }
     if (error != COLUMBA_OK) {
         replica_failed(core, op, (unsigned)position, error);
     } else if (is_repair && read->ballots) {

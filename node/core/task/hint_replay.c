@@ -291,6 +291,7 @@ static void replayed_end(struct core *core, struct op *op, enum columba_error er
         replay->failed_from =
             replayed->row < replay->failed_from ? replayed->row : replay->failed_from;
     }
+    target_of(core, replay)->is_full = error == ERR_DISK_FULL;
     core->hints.sent--;
     replay->under_way--;
     op_deadline_clear(op);

@@ -14,13 +14,6 @@ struct mend {
     mend_done *done;
 };
 
-/* Rows of one partition and table. */
-struct group {
-    struct part part;
-    struct row_key first;
-    uint32_t rows;
-};
-
 static bool is_of_same_table(const struct row_key *a, const struct row_key *b)
 {
     return a->token == b->token && id_equal(&a->partition, &b->partition) && a->table == b->table;
@@ -49,34 +42,66 @@ static uint32_t group_gather(const struct key_bytes *keys, uint32_t count,
     return rows;
 }
 
+static void group_start(struct core *core, struct op *whole, const struct partition *partition,
+                        uint32_t table, struct slice clusterings, uint32_t rows);
+
+/* The rows behind a page that was full. False: it says that there are more, and there cannot be. */
+static bool group_go_on(struct core *core, struct op *whole, const struct coordinated_read *read)
+{
+    struct packed_reader page;
+    struct packed_row row;
+    struct slice last = {0};
+    struct reader keys = reader_of(read->query.keys);
+    packed_reader_init(&page, read->packed);
+    while (packed_reader_next(&page, &row)) {
+        last = row.clustering;
+    }
+    for (uint32_t left = read->query.limit_rows - 1; left > 0; left--) {
+        if (slice_equal(reader_sized(&keys), last)) {
+            group_start(core, whole, &read->partition, read->query.table,
+                        reader_bytes(&keys, reader_left(&keys)), left);
+            return true;
+        }
+    }
+    return false;
+}
+
 static void group_read(struct core *core, struct op *op)
 {
-    const struct group *group = op->request;
     struct op *whole = part_whole(core, op);
     const struct coordinated_read *read = op->read;
     if (whole != NULL) {
         struct mended *mended = &((struct mend *)whole->request)->mended;
-        bool is_read = op->status.error == COLUMBA_OK && !read->more;
+        bool is_read =
+            op->status.error == COLUMBA_OK && (!read->more || group_go_on(core, whole, read));
         uint32_t repaired = read == NULL ? 0 : read->repaired_rows;
         mended->in_vain += repaired == 0 ? 1 : 0;
         mended->repaired += repaired;
         mended->failed += is_read ? 0 : 1;
+        mended->leaves_behind |= is_read && read->leaves_behind;
         mended->bytes += read == NULL ? 0 : read->packed.size * read->partition.replicas->count;
     }
-    COLUMBA_ASSERT(group->rows > 0 && core->repair.mending > 0);
+    COLUMBA_ASSERT(core->repair.mending > 0);
     core->repair.mending--;
     part_end(core, op);
 }
 
-static void group_start(struct core *core, struct op *op, const struct partition *partition,
-                        struct slice clusterings)
+/* Rows of one partition and table. */
+static void group_start(struct core *core, struct op *whole, const struct partition *partition,
+                        uint32_t table, struct slice clusterings, uint32_t rows)
 {
-    const struct group *group = op->request;
-    COLUMBA_ASSERT(group->rows > 0 && group->rows <= GROUP_ROWS_MAX);
+    struct mend *mend = whole->request;
+    COLUMBA_ASSERT(rows > 0 && rows <= GROUP_ROWS_MAX);
+    struct op *op = part_begin(core, whole, &mend->parts, 0, sizeof(struct part));
+    if (op == NULL) {
+        mend->mended.failed++;
+        return;
+    }
+    core->repair.mending++;
     const struct message_read query = {
-        .table = group->first.table,
+        .table = table,
         .keys = clusterings,
-        .limit_rows = group->rows,
+        .limit_rows = rows,
         .limit_bytes = PAGE_MAX_BYTES,
         .flags = READ_FROM_ALL | (partition->kind == PARTITION_USER ? READ_FOLD : 0),
     };
@@ -101,16 +126,7 @@ static uint32_t group_begin(struct core *core, struct op *whole, const struct ke
     if (!cluster_has_keyspace(&core->cluster, &first.partition)) {
         return rows; /* one of the two has still to remove them (task/clean.h) */
     }
-    struct op *op = part_begin(core, whole, &mend->parts, 0, sizeof(struct group));
-    if (op == NULL) {
-        mend->mended.failed++;
-        return rows;
-    }
-    struct group *group = op->request;
-    group->first = first;
-    group->rows = rows;
-    core->repair.mending++;
-    group_start(core, op, &partition, writer_done(&clusterings));
+    group_start(core, whole, &partition, first.table, writer_done(&clusterings), rows);
     return rows;
 }
 

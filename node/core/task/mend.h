@@ -1,7 +1,7 @@
 /*
  * Rows in which replicas differ are made alike: they are read from all replicas that are alive
  * (coordinator/read.h), which merges what these hold and writes to those that are behind. Rows of
- * one partition and table are one read, and all reads go on at the same time.
+ * one partition and table are one read, page by page, and all reads go on at the same time.
  *
  *     mend_begin(core, keys, count, asker, done) False: no room for it now
  *     done(core, &mended)                        when all of them have ended
@@ -18,12 +18,13 @@
 struct core;
 
 struct mended {
-    op_ref asker;      /* as it was given */
-    uint32_t in_vain;  /* reads that found no difference */
-    uint32_t repaired; /* rows that were written to a replica */
-    uint32_t refused;  /* keys that are none: somebody makes them up */
-    uint32_t failed;   /* reads that did not get all replicas' answers */
-    uint64_t bytes;    /* that all replicas have read */
+    op_ref asker;       /* as it was given */
+    uint32_t in_vain;   /* reads that found no difference */
+    uint32_t repaired;  /* rows that were written to a replica */
+    uint32_t refused;   /* keys that are none: somebody makes them up */
+    uint32_t failed;    /* reads that did not get all replicas' answers */
+    bool leaves_behind; /* another replica's disk is full: it has given, but not taken */
+    uint64_t bytes;     /* that all replicas have read */
 };
 typedef void mend_done(struct core *core, const struct mended *mended);
 

@@ -164,11 +164,19 @@ static void changes_take(struct core *core)
 
 /* ---- which range is next ---- */
 
-/* What a node missed a moment ago it is given as it was written; then there is less to compare. */
+/* A change of the ring waits for this node's comparisons, or it counts for nothing until then. */
+static bool is_awaited(const struct core *core)
+{
+    return core->gain.state == GAIN_UNDER_WAY || core->is_rebuilding;
+}
+
+/* What a node missed a moment ago it is given as it was written; then there is less to compare.
+ * One whose disk is full takes nothing, but can give what is lacking here. */
 static bool waits_for_hints(const struct core *core, uint16_t node)
 {
     const struct hints *hints = &core->hints;
-    return hints->targets[node].kept.messages > 0 && !hints->are_paused;
+    return hints->targets[node].kept.messages > 0 && !hints->are_paused &&
+           !(hints->targets[node].is_full && is_awaited(core));
 }
 
 /* The next node that can be asked, this one again last; false: nothing is due. */
@@ -202,7 +210,7 @@ static void comparison_begin(struct core *core)
     reconcile_begin(repair->reconcile, key_slice(&begin), key_slice(&end));
     repair->reconcile->is_of_some_tables = repair->stretch.tables != 0;
     repair->is_comparing = true;
-    repair->has_found = repair->is_broken = false;
+    repair->has_found = repair->is_broken = repair->leaves_behind = false;
     repair->in_vain = 0;
     repair->hash_key = repair_hash_key(core);
     repair->unix_ms = clock_over_for_all_ms(core);
@@ -230,12 +238,6 @@ static bool comparison_next(struct core *core)
 }
 
 /* ---- one step after the other ---- */
-
-/* A change of the ring waits for this node's comparisons, or it counts for nothing until then. */
-static bool is_awaited(const struct core *core)
-{
-    return core->gain.state == GAIN_UNDER_WAY || core->is_rebuilding;
-}
 
 /* What a node is to hold it has to get, though replicas are else made alike by reads only. */
 uint64_t repair_rate(const struct core *core, bool is_busy)
@@ -391,6 +393,7 @@ static void rows_mended(struct core *core, const struct mended *mended)
     core->counters.comparisons_refused += mended->refused;
     repair->in_vain = mended->repaired > 0 ? 0 : repair->in_vain + mended->in_vain;
     repair->is_broken |= mended->failed + mended->refused > 0;
+    repair->leaves_behind |= mended->leaves_behind;
     repair->mends--;
     repair->is_waiting = false;
     pause_take(core, mended->bytes);
@@ -451,8 +454,12 @@ static bool comparison_pass(struct core *core)
         return false;
     }
     repair->is_comparing = false;
+    if (repair->leaves_behind) {
+        repair_map_again(&repair->map, repair->node, &repair->stretch);
+        repair->due_ms = core->now_ms + pause_ms(core);
+    }
     repair_map_alike(&repair->map, &core->cluster, repair->node, &repair->stretch, &news);
-    return true;
+    return !repair->leaves_behind;
 }
 
 /* False: nothing is to be compared now. What is due is so with nodes that are away. */

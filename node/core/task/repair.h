@@ -46,6 +46,7 @@ struct repair {
     bool has_found;     /* rows that differ, and nobody mends yet */
     bool is_waiting;    /* until some that are being mended are */
     bool is_broken;     /* some could not be */
+    bool leaves_behind; /* some could be here, but not on a replica whose disk is full */
     uint32_t mends;     /* how many answers' rows are being mended, … */
     uint32_t mending;   /* … and by how many operations, those of streaming among them */
     uint32_t fragments; /* of streamed rows, that wait for this node's store: no operations */

@@ -318,16 +318,23 @@ void repair_map_alike(struct repair_map *map, const struct cluster *cluster, uin
     }
 }
 
-void repair_map_return(struct repair_map *map, uint16_t node, const struct repair_stretch *stretch)
+void repair_map_again(struct repair_map *map, uint16_t node, const struct repair_stretch *stretch)
 {
     COLUMBA_ASSERT(node < map->peer_count && stretch->first <= stretch->last);
     struct repair_peer *peer = &map->peers[node];
     for (uint32_t piece = piece_of(stretch->first); piece <= piece_of(stretch->last); piece++) {
         changes_set(&peer->changed, piece);
-        changes_set(&peer->broken, piece);
         if (stretch->is_ordered) {
             changes_set(&peer->ordered, piece);
         }
+    }
+}
+
+void repair_map_return(struct repair_map *map, uint16_t node, const struct repair_stretch *stretch)
+{
+    repair_map_again(map, node, stretch);
+    for (uint32_t piece = piece_of(stretch->first); piece <= piece_of(stretch->last); piece++) {
+        changes_set(&map->peers[node].broken, piece);
     }
 }
 

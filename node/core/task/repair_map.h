@@ -101,6 +101,8 @@ struct repair_news {
 void repair_map_alike(struct repair_map *map, const struct cluster *cluster, uint16_t node,
                       const struct repair_stretch *stretch, const struct repair_news *news);
 void repair_map_return(struct repair_map *map, uint16_t node, const struct repair_stretch *stretch);
+/* Before repair_map_alike, where only this replica has all: it stays due, so that no round ends. */
+void repair_map_again(struct repair_map *map, uint16_t node, const struct repair_stretch *stretch);
 
 /* A clock was wrong that said when rounds began. */
 void repair_map_doubt(struct repair_map *map);

@@ -19,7 +19,8 @@ void core_settle(struct core *core)
 }
 
 /* Somebody who stays lacks something from before that others have: that it has missed it is known
- * only here. While ranges move whoever is away is waited for, too. */
+ * only here. While ranges move whoever is away is waited for, too; but not one whose disk is full,
+ * for the change may be what makes room. Its hints are kept. */
 static bool is_hinted(const struct core *core)
 {
 #ifdef COLUMBA_BUG_leaves_with_hints
@@ -30,7 +31,8 @@ static bool is_hinted(const struct core *core)
         const struct hinted *kept = &core->hints.targets[node].kept;
         bool stays = peer->position != POSITION_NONE &&
                      core->cluster.topology->nodes[peer->position].state == MEMBER_NORMAL &&
-                     (core->cluster.topology->is_changing || peer->state != PEER_DOWN);
+                     (core->cluster.topology->is_changing ? !core->hints.targets[node].is_full
+                                                          : peer->state != PEER_DOWN);
         if (stays && kept->messages > 0 && kept->since_ms <= core->settle_ms) {
             return true;
         }
