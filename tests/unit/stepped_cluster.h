@@ -115,6 +115,7 @@ __attribute__((format(printf, 1, 2))) const char *text_of(const char *format, ..
 
 /* The files of the program. */
 int test_stepped_changes(void);
+int test_stepped_disks(void);
 int test_stepped_greetings(void);
 int test_stepped_jobs(void);
 int test_stepped_joins(void);

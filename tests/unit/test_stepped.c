@@ -752,5 +752,5 @@ int main(void)
     const int failed = cmocka_run_group_tests(tests, NULL, NULL);
     return failed + test_stepped_changes() + test_stepped_joins() + test_stepped_neighbours() +
            test_stepped_jobs() + test_stepped_proposals() + test_stepped_reports() +
-           test_stepped_greetings();
+           test_stepped_greetings() + test_stepped_disks();
 }
