@@ -214,7 +214,7 @@ static unsigned calls_under_way(const struct node *node)
     for (unsigned i = 0; node->peers != NULL && i < node->topology->node_count; i++) {
         for (unsigned k = 0; i != node->self && k < STEPPED_NODES_MAX; k++) {
             const struct stepped_node *called = &stepped.nodes[k];
-            count += node->peers[i].state == PEER_CONNECTING && called->node != NULL &&
+            count += node->peers[i].state == PEER_CONNECTING &&
                      node_address(node, (uint16_t)i)->port == called->port;
         }
     }
