@@ -2,6 +2,7 @@
  */
 #include "solo.h"
 
+#include "node/core/coordinator/session_logs.h"
 #include "node/core/replica/news.h"
 #include "node/core/replica/signal.h"
 #include "node/core/state.h"
@@ -72,7 +73,66 @@ static void a_device_listens_while_it_waits_and_for_a_moment_after_an_answer(voi
     assert_true(listens(ANN));
 }
 
+static const struct message *peers_without_events(const struct said *asked)
+{
+    if (asked->message.type == MESSAGE_LOG_READ) {
+        return message_kept(MESSAGE(LOG, .log = {.incarnation = 7}));
+    }
+    if (asked->message.type != MESSAGE_READ) {
+        return message_kept(MESSAGE(WRITTEN, .written = {0}));
+    }
+    struct said empty = *asked; /* what is stored, without waiting for the commit */
+    empty.message.read.flags &= ~(uint32_t)READ_FOLD;
+    return peers_alike(&empty);
+}
+
+static void a_device_catches_up_without_a_disk_that_hangs_and_does_not_wait_there(void **state)
+{
+    (void)state;
+    struct message *sync = MESSAGE(SYNC, .sync = {.user = ANN, .device = ANN, .session = 1});
+    solo_reopen(3, 3);
+    solo_start();
+    solo.peers = peers_without_events;
+    solo.holds_commits = true;
+    solo_post(PEER, fanout_of(ANN, HAPPENED_MESSAGE, CLUB, id_at(solo.unix_ms, "ben")));
+    uint64_t asked = solo_post(NODE_NONE, sync);
+    solo_play();
+    solo_wait(SECOND_MS / 2);
+    assert_non_null(solo_answer(asked));
+    assert_int_equal(error_of(solo_answer(asked)), COLUMBA_OK);
+    const struct message_sync_events *first = &solo_answer(asked)->sync_events;
+    assert_true(first->is_complete);
+    sync->sync.has_cursor = true;
+    sync->sync.positions = first->positions;
+    sync->sync.position_count = first->position_count;
+    asked = solo_post(NODE_NONE, sync);
+    solo_play();
+    solo_wait(solo.config.read_timeout_ms);
+    assert_non_null(solo_answer(asked));
+    assert_int_equal(error_of(solo_answer(asked)), ERR_OVERLOADED);
+    solo.holds_commits = false;
+    solo_play();
+}
+
 /* ---- channels ---- */
+
+static void who_must_wait_for_a_channel_has_the_silent_log_of_this_node_read_first(void **state)
+{
+    (void)state;
+    const struct id ann = ANN;
+    int position;
+    solo_reopen(3, 3);
+    solo_start();
+    struct session *session = session_create(solo.core, &ann, &ann, 3);
+    struct session_log *log = &session->log, *club = &follow(session, CLUB, 5, true)->log;
+    log->unread = log->silent = session_log_own_bit(solo.core, log);
+    log->covered = (uint16_t)(7u ^ log->unread);
+    assert_ptr_equal(session_logs_choose(solo.core, session, &position), club);
+    club->failed = 7;
+    assert_ptr_equal(session_logs_choose(solo.core, session, &position), log);
+    club->covered = 3;
+    assert_null(session_logs_choose(solo.core, session, &position));
+}
 
 static void a_channel_is_followed_by_the_newest_act(void **state)
 {
@@ -582,6 +642,8 @@ int test_solo_sessions(void)
         TEST(a_channel_that_is_left_or_finds_no_memory_is_not_one_too_many),
         TEST(the_last_events_that_were_told_are_known_again_by_all_that_names_them),
         TEST(a_signal_renews_just_its_like_on_each_device_and_old_ones_go),
+        TEST(a_device_catches_up_without_a_disk_that_hangs_and_does_not_wait_there),
+        TEST(who_must_wait_for_a_channel_has_the_silent_log_of_this_node_read_first),
         TEST(a_signal_that_is_none_or_finds_no_room_is_dropped),
         TEST(of_two_sessions_of_a_device_the_later_one_stays_and_no_other_device_is_touched),
         TEST(what_is_to_be_read_of_this_replica_adds_to_what_is_of_the_others),

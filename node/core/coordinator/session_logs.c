@@ -68,16 +68,41 @@ uint16_t session_log_due(const struct session *session, const struct session_log
     return session->must_store ? log->unread & (uint16_t)~log->covered : log->unread;
 }
 
+static uint16_t replicas_left(const struct core *core, const struct session *session,
+                              const struct session_log *log)
+{
+    struct partition owner = partition_user(&core->cluster, &log->owner);
+    return session_log_due(session, log) & partition_alive(&core->cluster, &owner) &
+           (uint16_t)~log->failed;
+}
+
+/* This node's silent log is passed over only on the way to an answer. A device that waits is told
+ * from the queue, and that takes the log to be read. */
+static bool own_is_next(const struct core *core, const struct session *session,
+                        const struct session_log *log, uint16_t own)
+{
+    if ((log->silent & own) == 0) {
+        return true;
+    }
+    list_for_each(at, &session->follows)
+    {
+        const struct follow *follow = follow_at(at);
+        if (follow->is_in && !session_log_is_covered(core, &follow->log) &&
+            replicas_left(core, session, &follow->log) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Whose log is to be read; this node's first. -1: nobody's who is alive. */
 static int replica_choose(const struct core *core, const struct session *session,
                           const struct session_log *log)
 {
     COLUMBA_ASSERT(log->unread >> log->position_count == 0);
-    struct partition owner = partition_user(&core->cluster, &log->owner);
-    uint16_t choice = session_log_due(session, log) & partition_alive(&core->cluster, &owner) &
-                      (uint16_t)~log->failed;
+    uint16_t choice = replicas_left(core, session, log);
     uint16_t own = session_log_own_bit(core, log);
-    if ((choice & own) != 0) {
+    if ((choice & own) != 0 && own_is_next(core, session, log, own)) {
         return __builtin_ctz(own);
     }
     if ((choice & (uint16_t)~log->silent) != 0) {

@@ -343,7 +343,12 @@ static void log_ask(struct core *core, struct op *op, struct session *session,
     }
     op->answered = log_answered;
     bool is_asked_again = (log->silent & bit_of(position)) != 0;
-    if (node == core->config.self || is_asked_again) {
+    bool is_needed =
+        node == core->config.self &&
+        (session->is_complete || !position_are_quorum(&core->cluster, log,
+                                                      partition_alive(&core->cluster, &owner) &
+                                                          (uint16_t)~bit_of(position)));
+    if (is_needed || is_asked_again) {
         op_deadline_set(core, op, DEADLINE_READ, log_timed_out);
     } else {
         op_deadline_set(core, op, DEADLINE_SILENCE, log_is_silent);
@@ -435,6 +440,7 @@ static void sync_next(struct core *core, struct op *op)
     } else if (log != NULL) {
         log_ask(core, op, session, log, (unsigned)position);
     } else if ((session_log_due(session, &session->log) &
+                (session->log.failed | ~session->log.silent) &
                 session_log_own_bit(core, &session->log)) != 0) {
         sync_refuse(core, op, session, ERR_OVERLOADED); /* its own log could not be read */
     } else if (!session->is_complete) {
