@@ -88,8 +88,9 @@ static size_t sample_find(const struct gossip_clocks *clocks, const struct id *h
 }
 
 bool gossip_clocks_hear(struct gossip_clocks *clocks, const struct id *host, uint64_t asked_ms,
-                        uint64_t now_ms, uint64_t unix_ms)
+                        uint64_t now_ms, uint64_t told)
 {
+    const uint64_t unix_ms = told & ~GOSSIP_CLOCK_CONFIRMED;
     COLUMBA_ASSERT(asked_ms <= now_ms);
     uint64_t round_ms = now_ms - asked_ms;
     if (round_ms > GOSSIP_CLOCK_ROUND_MAX_MS || unix_ms == 0 || unix_ms > INT64_MAX / 2) {
@@ -105,9 +106,32 @@ bool gossip_clocks_hear(struct gossip_clocks *clocks, const struct id *host, uin
         .host = *host,
         .base_ms = (int64_t)(unix_ms - (asked_ms + round_ms / 2)),
         .at_ms = now_ms,
+        .is_confirmed = (told & GOSSIP_CLOCK_CONFIRMED) != 0,
     };
     changed(clocks);
     return true;
+}
+
+static bool is_confirmed(const struct gossip_clocks *clocks)
+{
+    return clocks->was_confirmed && !clocks->is_wrong &&
+           distance(clocks->base_ms - clocks->confirmed_base_ms) <= RIGHT_AGAIN_MS;
+}
+
+uint64_t gossip_clocks_told(const struct gossip_clocks *clocks, uint64_t now_ms)
+{
+    int64_t unix_ms = clocks->base_ms + (int64_t)now_ms;
+    if (!clocks->has_wall || unix_ms <= 0) {
+        return 0;
+    }
+    return (uint64_t)unix_ms | (is_confirmed(clocks) ? GOSSIP_CLOCK_CONFIRMED : 0);
+}
+
+/* Only for as long as the other is confirmed: else both could stand aside, each for the other. */
+static bool must_give_way(const struct gossip_clocks *clocks)
+{
+    return clocks->count == 1 && clocks->samples[0].is_confirmed && !is_confirmed(clocks) &&
+           distance(clocks->offset_ms) > (clocks->gives_way ? RIGHT_AGAIN_MS : CLOCK_WRONG_MS);
 }
 
 void gossip_clocks_judge(struct gossip_clocks *clocks, uint64_t now_ms)
@@ -122,10 +146,16 @@ void gossip_clocks_judge(struct gossip_clocks *clocks, uint64_t now_ms)
     clocks->is_judged = true;
     int64_t offsets[GOSSIP_CLOCKS_MAX + 1];
     size_t count = offsets_make(clocks, true, offsets);
-    if (clocks->is_wrong) {
+    if (clocks->is_wrong && !clocks->gives_way) {
         clocks->is_wrong = distance(median(offsets, count, false)) > RIGHT_AGAIN_MS;
     } else {
         clocks->is_wrong = distance(median(offsets, count, true)) > CLOCK_WRONG_MS;
+    }
+    clocks->gives_way = !clocks->is_wrong && must_give_way(clocks);
+    clocks->is_wrong = clocks->is_wrong || clocks->gives_way;
+    if (distance(median(offsets, count, false)) <= RIGHT_AGAIN_MS) {
+        clocks->was_confirmed = true;
+        clocks->confirmed_base_ms = clocks->base_ms;
     }
 }
 

@@ -8,9 +8,12 @@
  * clock shows at once, and needs no packet to be seen.
  *
  * Whose clock is wrong is for the majority: ours is, when more than half of the clocks that are
- * compared, ours among them, lie beyond the limit on one side. With two nodes there is no majority
- * and no wrong one, only a distance to warn of. Once wrong, a clock is right again when more than
- * half say so, and well within the limit: neither a tie nor silence clears it.
+ * compared, ours among them, lie beyond the limit on one side. Once wrong, a clock is right again
+ * when more than half say so, and well within the limit: neither a tie nor silence clears it.
+ *
+ * One against one there is no majority, but there may have been: a clock is confirmed when more
+ * than half agreed with it and it was not set since. One that is not gives way to one that is.
+ * Between equals there is only a distance to warn of.
  *
  * Pure, and knows nothing of members: a value with functions.
  */
@@ -29,17 +32,23 @@
 #define GOSSIP_CLOCK_ROUND_MAX_MS 500u
 /* Monotonic clocks run apart by some 50 ms in this time. */
 #define GOSSIP_CLOCK_AGE_MAX_MS 600000u
+/* In the time that an answer tells, above the 48 bits that times have: that clock is confirmed. */
+#define GOSSIP_CLOCK_CONFIRMED (UINT64_C(1) << 48)
 
 struct gossip_clock_sample {
     struct id host;
     int64_t base_ms; /* its wall clock less our monotonic one */
     uint64_t at_ms;
+    bool is_confirmed;
 };
 
 struct gossip_clocks {
     bool has_wall;
     bool is_wrong;
     int64_t base_ms; /* our wall clock less our monotonic one */
+    bool gives_way;  /* it is wrong by one confirmed clock only */
+    bool was_confirmed;
+    int64_t confirmed_base_ms; /* base_ms when it last was */
     size_t count;
     struct gossip_clock_sample samples[GOSSIP_CLOCKS_MAX]; /* the oldest first */
     /* What follows from these, for it is asked for far more often than they change. */
@@ -49,9 +58,11 @@ struct gossip_clocks {
 
 /* What our own wall clock shows at a monotonic time. */
 void gossip_clocks_wall(struct gossip_clocks *clocks, uint64_t now_ms, uint64_t unix_ms);
-/* An answer that says `unix_ms` to what was asked at `asked_ms`. False: of no use. */
+/* What our answers tell: the time, with GOSSIP_CLOCK_CONFIRMED. 0: there is none. */
+uint64_t gossip_clocks_told(const struct gossip_clocks *clocks, uint64_t now_ms);
+/* An answer that says `told` to what was asked at `asked_ms`. False: of no use. */
 bool gossip_clocks_hear(struct gossip_clocks *clocks, const struct id *host, uint64_t asked_ms,
-                        uint64_t now_ms, uint64_t unix_ms);
+                        uint64_t now_ms, uint64_t told);
 /* Forgets what is too old, and decides anew whether our clock is wrong. */
 void gossip_clocks_judge(struct gossip_clocks *clocks, uint64_t now_ms);
 

@@ -10,6 +10,7 @@
  *     PING_REQUEST sequence u32, target record    the receiver pings the target and passes the ACK
  *                                                 on, or answers NACK: "I am here, it is silent"
  *     ACK          sequence u32, time varint      the answering node's wall clock, Unix ms; 0: none
+ *                                                 (bit 48: it is confirmed, clocks.h)
  *     NACK         sequence u32
  *     SYNC         sequence u32, begin id, end id, records
  *                                                 all members the sender knows between the ids (a
@@ -32,7 +33,7 @@
 #include "base/cursor.h"
 #include "gossip/gossip.h"
 
-#define GOSSIP_FORMAT_VERSION 2u
+#define GOSSIP_FORMAT_VERSION 3u
 /* Room for a raise for every refutation in the life of the universe, and 5 bits spare. */
 #define GOSSIP_INCARNATION_MAX ((uint64_t)1 << 56)
 
@@ -101,7 +102,7 @@ struct gossip_packet {
     bool has_receiver;
     struct gossip_record receiver;
     uint32_t sequence; /* all kinds */
-    uint64_t unix_ms;  /* ACK, EXCHANGE */
+    uint64_t unix_ms;  /* ACK, EXCHANGE; with GOSSIP_CLOCK_CONFIRMED */
     struct id target;  /* PING */
     struct id begin;   /* SYNC */
     struct id end;

@@ -155,8 +155,6 @@ uint16_t gossip_random_alive(struct gossip *gossip, uint16_t except);
 
 /* The host may be a member. */
 bool gossip_knows_host(const struct gossip *gossip, const struct id *host);
-/* The wall clock to tell others; 0: none. */
-uint64_t gossip_unix_ms(const struct gossip *gossip);
 
 /* health.c */
 

@@ -54,7 +54,7 @@ static void answer_send(struct gossip *gossip, enum gossip_packet_kind kind, uin
     if (gossip_post_begin(gossip, kind, to, address, &post)) {
         writer_u32(&post.writer, sequence);
         if (kind == GOSSIP_ACK) {
-            writer_varint(&post.writer, gossip_unix_ms(gossip));
+            writer_varint(&post.writer, gossip_clocks_told(&gossip->clocks, gossip->now_ms));
         }
         gossip_post_end(gossip, &post);
     }

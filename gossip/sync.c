@@ -252,7 +252,7 @@ static uint8_t *exchange_head_write(struct gossip *gossip, struct gossip_post *p
                                     uint32_t sequence)
 {
     writer_u32(&post->writer, sequence);
-    writer_varint(&post->writer, gossip_unix_ms(gossip));
+    writer_varint(&post->writer, gossip_clocks_told(&gossip->clocks, gossip->now_ms));
     uint8_t *more_at = post->writer.at;
     writer_u8(&post->writer, 0);
     writer_varint(&post->writer, gossip_alive_count(gossip));

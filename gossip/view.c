@@ -46,13 +46,6 @@ bool gossip_knows_host(const struct gossip *gossip, const struct id *host)
            (low < gossip->config.hosts_count && id_equal(&gossip->hosts[low], host));
 }
 
-uint64_t gossip_unix_ms(const struct gossip *gossip)
-{
-    const struct gossip_clocks *clocks = &gossip->clocks;
-    int64_t unix_ms = clocks->base_ms + (int64_t)gossip->now_ms;
-    return clocks->has_wall && unix_ms > 0 ? (uint64_t)unix_ms : 0;
-}
-
 struct gossip_clock gossip_clock(const struct gossip *gossip)
 {
     return (struct gossip_clock){

@@ -66,6 +66,42 @@ static void two_nodes_only_see_that_they_are_apart(void **state)
     assert_int_equal(gossip_clocks_offset_ms(&clocks), -HOUR_MS);
 }
 
+static bool is_wrong_beside(struct gossip_clocks *ours, const struct gossip_clocks *other)
+{
+    const struct id id = host(0);
+    assert_true(gossip_clocks_hear(ours, &id, NOW_MS, NOW_MS, gossip_clocks_told(other, NOW_MS)));
+    gossip_clocks_judge(ours, NOW_MS);
+    return ours->is_wrong;
+}
+
+static void a_clock_that_starts_gives_way_to_one_that_is_confirmed(void **state)
+{
+    (void)state;
+    for (int64_t off_ms = -HOUR_MS; off_ms <= HOUR_MS; off_ms += 2 * HOUR_MS) {
+        struct gossip_clocks old = CLOCKS(0, 0), started = clocks_of(off_ms, NULL, 0);
+        assert_true(is_wrong_beside(&started, &old));
+        assert_false(is_wrong_beside(&old, &started));
+        gossip_clocks_wall(&started, NOW_MS, TRUE_UNIX_MS + CLOCK_WRONG_MS);
+        assert_true(is_wrong_beside(&started, &old));
+        gossip_clocks_wall(&old, NOW_MS, TRUE_UNIX_MS - HOUR_MS);
+        assert_false(is_wrong_beside(&started, &old));
+        assert_false(is_wrong_beside(&old, &started));
+    }
+}
+
+static void no_clock_gives_way_that_has_as_much_for_it(void **state)
+{
+    (void)state;
+    struct gossip_clocks old = CLOCKS(0, 0), equal = CLOCKS(HOUR_MS, HOUR_MS);
+    struct gossip_clocks near = clocks_of(CLOCK_WRONG_MS, NULL, 0);
+    struct gossip_clocks started = clocks_of(HOUR_MS, NULL, 0);
+    assert_false(is_wrong_beside(&equal, &old));
+    assert_false(is_wrong_beside(&near, &old));
+    hear(&old, 1, HOUR_MS);
+    assert_true(is_wrong_beside(&old, &equal)); /* outvoted, it is confirmed no more */
+    assert_false(is_wrong_beside(&started, &old));
+}
+
 static void half_against_half_stands_nobody_aside(void **state)
 {
     (void)state;
@@ -207,6 +243,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_one_of_three_that_is_off_is_wrong),
         cmocka_unit_test(two_nodes_only_see_that_they_are_apart),
+        cmocka_unit_test(a_clock_that_starts_gives_way_to_one_that_is_confirmed),
+        cmocka_unit_test(no_clock_gives_way_that_has_as_much_for_it),
         cmocka_unit_test(half_against_half_stands_nobody_aside),
         cmocka_unit_test(the_limit_is_what_it_says),
         cmocka_unit_test(a_corrected_clock_is_right_without_a_packet),

@@ -190,13 +190,14 @@ static void rebuild_begin(int64_t ahead_ms)
     restart(0);
 }
 
-static void a_directory_made_by_a_clock_that_was_ahead_is_taken_once_that_is_right(void **state)
+static void a_directory_made_by_a_clock_that_was_ahead_is_dated_anew_and_taken(void **state)
 {
     (void)state;
     stepped_cluster(2, 2, "");
+    stepped.has_errors = true;
     rebuild_begin(3600000);
     stepped_pass(3000);
-    assert_false(is_counted_by(1));
+    assert_int_equal(logged(0, "clock_wrong"), 1);
     stepped.nodes[0].ahead_ms = 0;
     STEPPED_UNTIL(logged(0, "rebuilt: ") == 1)
     restart(0);
@@ -213,6 +214,8 @@ static void clocks_that_are_behind_do_not_date_a_directory_that_was_taken(void *
     stepped_cluster(2, 2, "");
     expect(1, "forgetdirectory node0", "{}");
     stepped.nodes[0].ahead_ms = stepped.nodes[1].ahead_ms = -3600000;
+    stepped.has_errors = true; /* each is alone with its step for a moment */
+    stepped_pass(5 * STEPPED_PROBE_MS);
     restart(0);
     assert_int_not_equal(logged(0, "made by a clock that is ahead"), 0);
     assert_int_equal(logged(0, "directory_dated"), 0);
@@ -240,7 +243,7 @@ int test_stepped_copies(void)
         COPY_TEST(nothing_is_told_in_quiet_nor_what_could_not_be_written),
         COPY_TEST(a_damaged_file_locks_nobody_out_and_a_newer_one_is_not_read),
         COPY_TEST(a_count_that_is_late_or_another_directorys_is_not_heard),
-        COPY_TEST(a_directory_made_by_a_clock_that_was_ahead_is_taken_once_that_is_right),
+        COPY_TEST(a_directory_made_by_a_clock_that_was_ahead_is_dated_anew_and_taken),
         COPY_TEST(clocks_that_are_behind_do_not_date_a_directory_that_was_taken),
         COPY_TEST(who_knew_a_directory_knows_it_by_its_new_date),
     };

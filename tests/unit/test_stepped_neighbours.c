@@ -56,11 +56,25 @@ static void of_two_clocks_that_differ_neither_is_wrong_and_neither_is_relied_on(
     stepped_pass(3000);
     const struct core *core = stepped.nodes[0].node->core;
     assert_true(clock_known_ms(core) > 0);
-    stepped.nodes[0].ahead_ms = 3600000;
+    stepped.has_errors = true;
+    stepped.nodes[0].ahead_ms = 1800000;
+    stepped.nodes[1].ahead_ms = -1800000;
     stepped_pass(10 * STEPPED_PROBE_MS);
     assert_int_equal(logged(1, "3600.0 s behind that of the other node: two do not tell"), 1);
     expect(0, "info", "{'clock': {'offset_ms': 3600000, 'wrong': false}}");
     assert_int_equal(clock_known_ms(core), 0);
+}
+
+static void of_two_clocks_the_one_that_was_set_stands_aside(void **state)
+{
+    (void)state;
+    stepped_cluster(2, 2, "");
+    stepped_pass(3000);
+    stepped.has_errors = true;
+    stepped.nodes[0].ahead_ms = 3600000;
+    stepped_pass(3 * STEPPED_PROBE_MS);
+    expect(0, "info", "{'clock': {'wrong': true}}");
+    expect(1, "info", "{'clock': {'wrong': false}}");
 }
 
 static void a_node_whose_clock_is_wrong_stands_aside_at_once(void **state)
@@ -592,6 +606,7 @@ int test_stepped_neighbours(void)
 {
     const struct CMUnitTest tests[] = {
         STEPPED_TEST(a_clock_that_stays_away_is_told_to_all),
+        STEPPED_TEST(of_two_clocks_the_one_that_was_set_stands_aside),
         STEPPED_TEST(of_two_clocks_that_differ_neither_is_wrong_and_neither_is_relied_on),
         STEPPED_TEST(a_node_whose_clock_is_wrong_stands_aside_at_once),
         STEPPED_TEST(who_comes_and_goes_is_in_the_log),
