@@ -20,7 +20,7 @@ columba_library(columba_shell
             report_info.c report_net.c requests.c restore.c runner.c sandbox.c snapshots.c storage.c store_mark.c stream.c stream_channel.c stream_input.c stream_output.c
             stream_state.c task_report.c tree.c turn.c verify.c
     LIBS columba_config columba_core columba_gossip columba_proto columba_ring columba_trust ${shell_store}
-         PkgConfig::UV PkgConfig::JANSSON PkgConfig::CURL Threads::Threads)
+         PkgConfig::UV PkgConfig::JANSSON PkgConfig::CURL PkgConfig::XXHASH Threads::Threads)
 columba_program(columbad SOURCES main.c LIBS columba_shell PkgConfig::POPT)
 set_property(TARGET columbad PROPERTY HAS_OWN_ROCKSDB ON)
 

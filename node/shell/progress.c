@@ -1,12 +1,38 @@
 #include "node/shell/progress.h"
 
 #include <stdlib.h>
+#include <string.h>
+#include <xxhash.h>
 
 #include "base/assert.h"
 #include "base/wall_clock.h"
 #include "node/shell/node.h"
 
 /* ---- the file ---- */
+
+/* A count that has rotted would lock a healthy node out. NULL: no memory. */
+static json_t *checksum_of(const json_t *entries)
+{
+    char *text = json_dumps(entries, JSON_COMPACT);
+    json_t *checksum = text == NULL ? NULL : json_integer(XXH32(text, strlen(text), 0));
+    free(text);
+    return checksum;
+}
+
+static enum columba_error entries_check(struct progress *progress, const json_t *entries)
+{
+    if (!json_is_object(entries)) {
+        return ERR_CORRUPT;
+    }
+    json_t *checksum = checksum_of(entries);
+    if (checksum == NULL) {
+        snprintf(progress->why, sizeof progress->why, "out of memory");
+        return ERR_NO_MEMORY;
+    }
+    const bool fits = json_equal(checksum, json_object_get(progress->record, "checksum"));
+    json_decref(checksum);
+    return fits ? COLUMBA_OK : ERR_CORRUPT;
+}
 
 static bool entry_read(json_t *entry, struct progress_peer *peer)
 {
@@ -35,15 +61,15 @@ static enum columba_error record_read(struct node *node)
         return ERR_NEWER_FORMAT;
     }
     const json_t *entries = json_object_get(progress->record, "peers");
-    bool is_whole = json_is_object(entries);
+    error = entries_check(progress, entries);
     progress->is_old = json_is_true(json_object_get(progress->record, "is_old"));
-    for (uint16_t i = 0; is_whole && i < node->topology->node_count; i++) {
+    for (uint16_t i = 0; error == COLUMBA_OK && i < node->topology->node_count; i++) {
         char host_text[ID_TEXT_BYTES];
         id_to_text(&node->topology->nodes[i].host_id, host_text);
         json_t *entry = json_object_get(entries, host_text);
-        is_whole = entry == NULL || entry_read(entry, &progress->peers[i]);
+        error = entry == NULL || entry_read(entry, &progress->peers[i]) ? COLUMBA_OK : ERR_CORRUPT;
     }
-    return is_whole ? COLUMBA_OK : ERR_CORRUPT;
+    return error;
 }
 
 static bool entry_set(json_t *entries, const struct id *host, const struct progress_peer *peer)
@@ -72,7 +98,7 @@ static bool record_update(struct node *node)
         done = i == node->self ||
                entry_set(entries, &node->topology->nodes[i].host_id, &progress->peers[i]);
     }
-    return done;
+    return done && json_object_set_new(progress->record, "checksum", checksum_of(entries)) == 0;
 }
 
 static void record_write(uv_work_t *work)

@@ -163,6 +163,24 @@ static void a_damaged_file_locks_nobody_out_and_a_newer_one_is_not_read(void **s
     assert_non_null(strstr(stepped.nodes[0].problem, "by a newer version"));
 }
 
+static void a_number_that_has_rotted_accuses_nobody(void **state)
+{
+    (void)state;
+    const char *host;
+    json_t *entry;
+    cluster_copied();
+    json_object_foreach(json_object_get(copy, "peers"), host, entry)
+    {
+        json_t *heard = json_object_get(entry, "heard");
+        json_integer_set(heard, json_integer_value(heard) + 8);
+    }
+    copy_put_back();
+    restart(0);
+    assert_int_equal(logged(0, "older copy, so it lacks"), 0);
+    assert_int_equal(logged(0, "progress.json is damaged"), 1);
+    assert_true(is_counted_by(1) && is_counted_by(2));
+}
+
 static void a_count_that_is_late_or_another_directorys_is_not_heard(void **state)
 {
     (void)state;
@@ -242,6 +260,7 @@ int test_stepped_copies(void)
         COPY_TEST(a_copy_is_taken_by_who_was_told_to_forget),
         COPY_TEST(nothing_is_told_in_quiet_nor_what_could_not_be_written),
         COPY_TEST(a_damaged_file_locks_nobody_out_and_a_newer_one_is_not_read),
+        COPY_TEST(a_number_that_has_rotted_accuses_nobody),
         COPY_TEST(a_count_that_is_late_or_another_directorys_is_not_heard),
         COPY_TEST(a_directory_made_by_a_clock_that_was_ahead_is_dated_anew_and_taken),
         COPY_TEST(clocks_that_are_behind_do_not_date_a_directory_that_was_taken),
