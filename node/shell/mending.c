@@ -180,7 +180,7 @@ static enum columba_error store_salvage(struct node *node, struct engine *damage
     }
     log_info(node->log, "mended",
              "%" PRIu64 " rows were brought over to a new store, %" PRIu64
-             " damaged places were not: the others have them",
+             " damaged places were not: the others are asked for them",
              salvaged.rows, salvaged.places);
     return COLUMBA_OK;
 }

@@ -158,6 +158,18 @@ static void two_that_are_decommissioned_are_waited_for(void **state)
     assert_false(givers_cover(&givers, stays));
 }
 
+static void where_none_is_whole_all_are_heard_but_those_that_were_taken_out(void **state)
+{
+    (void)state;
+    two_leave(true);
+    const struct replica_set *replicas = placement_replicas(topology, topology->nodes[1].tokens[0]);
+    core->repair.map.peers[3].was_rebuilding = true;
+    const struct givers givers = givers_of(core, replicas);
+    assert_int_equal(givers.whole, 0);
+    assert_false(givers_cover(&givers, 0));
+    assert_true(givers_cover(&givers, (uint16_t)(1u << replica_set_position(replicas, 3))));
+}
+
 /* Two are gone for good and are taken out: whoever gains what they held waits for the rest alone.
  */
 static void who_is_gone_has_nothing_to_give(void **state)
@@ -621,6 +633,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(who_takes_a_place_counts_what_it_hears_when_all_know,
                                         make_newcomer, destroy_core),
         cmocka_unit_test_teardown(who_is_gone_has_nothing_to_give, destroy_core),
+        cmocka_unit_test_teardown(where_none_is_whole_all_are_heard_but_those_that_were_taken_out,
+                                  destroy_core),
         cmocka_unit_test_teardown(two_that_are_decommissioned_are_waited_for, destroy_core),
         cmocka_unit_test(two_at_the_same_time_are_rebuilt_from_the_third),
         cmocka_unit_test(what_users_logs_held_comes_back_once),

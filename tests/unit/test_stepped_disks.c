@@ -144,6 +144,28 @@ static void nor_for_a_node_whose_removal_needs_the_place(void **state)
     STEPPED_UNTIL(is_mended())
 }
 
+static void two_mended_nodes_do_not_wait_for_a_third_that_was_taken_out(void **state)
+{
+    (void)state;
+    char text[CONFIG_PROBLEM_BYTES];
+    cluster_begin(4);
+    stepped_kill(3);
+    stepped_pass(2 * KEEPER_GONE_MS);
+    expect(1, "removenode node3", "{'version': 2}");
+    for (unsigned i = 0; i < 3; i++) {
+        STEPPED_UNTIL(stepped.nodes[i].node->topology->version == 2)
+    }
+    for (unsigned i = 0; i < 2; i++) {
+        assert_int_equal(directory_rebuild(&stepped.nodes[i].node->directory, text), COLUMBA_OK);
+        stepped_kill(i);
+    }
+    for (unsigned i = 0; i < 2; i++) {
+        assert_int_equal(stepped_start(i), COLUMBA_OK);
+    }
+    STEPPED_UNTIL(!is_rebuilding(0) && !is_rebuilding(1))
+    STEPPED_UNTIL(stepped.nodes[2].node->topology->node_count == 3)
+}
+
 /* ---- no room ---- */
 
 /* It misses writes, which node1 keeps for it. */
@@ -278,6 +300,7 @@ int test_stepped_disks(void)
         STEPPED_TEST(one_that_does_not_need_it_is),
         STEPPED_TEST(a_damaged_node_does_not_wait_for_its_own_rebuild),
         STEPPED_TEST(nor_for_a_node_whose_removal_needs_the_place),
+        STEPPED_TEST(two_mended_nodes_do_not_wait_for_a_third_that_was_taken_out),
         STEPPED_TEST(a_full_node_gives_to_a_rebuild_and_is_given_later),
         STEPPED_TEST(what_a_full_node_lacks_is_not_repaired),
         STEPPED_TEST(rows_that_fill_more_than_a_page_are_mended_at_one_go),

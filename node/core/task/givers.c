@@ -46,8 +46,10 @@ struct givers givers_of(const struct core *core, const struct replica_set *repli
         uint16_t node = core->cluster.handles[replicas->node[i]];
         bool is_self = node == core->config.self;
         bool is_gone = (givers.gone >> i & 1u) != 0;
+        bool is_given_up = is_gone && topology->nodes[replicas->node[i]].is_gone;
         bool is_whole = !is_self && !is_gone && !core->repair.map.peers[node].was_rebuilding;
         givers.self |= (uint16_t)(is_self ? 1u << i : 0u);
+        givers.others |= (uint16_t)(is_self || is_given_up ? 0u : 1u << i);
         givers.whole |= (uint16_t)(is_whole ? 1u << i : 0u);
     }
     if (replicas->after != 0 && !core->is_rebuilding) {
@@ -76,11 +78,11 @@ static bool is_enough(const struct givers *givers, const struct consistency_plan
 }
 
 /* Who is gone says no more. But if nobody else has it, whoever leaves may only be starting again.
- */
+ * One that was taken out is not: then all others are enough, for mended ones have nearly all. */
 bool givers_cover(const struct givers *givers, uint16_t heard)
 {
     COLUMBA_ASSERT((givers->whole & (givers->self | givers->gone)) == 0);
-    if (givers->whole != 0) {
+    if (givers->whole != 0 || (givers->others != 0 && (givers->others & ~heard) == 0)) {
         heard |= givers->gone;
     }
     return is_enough(givers, &givers->everywhere, heard) && is_enough(givers, &givers->here, heard);

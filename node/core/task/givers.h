@@ -16,9 +16,10 @@ struct core;
 
 /* Bitmaps over the positions of the range's replicas. */
 struct givers {
-    uint16_t self;  /* this node, if it was a replica before; else 0 */
-    uint16_t whole; /* all others, but those that had lost their data as well … */
-    uint16_t gone;  /* … or leave, are not there, and are not waited for */
+    uint16_t self;   /* this node, if it was a replica before; else 0 */
+    uint16_t whole;  /* all others, but those that had lost their data as well … */
+    uint16_t gone;   /* … or leave, are not there, and are not waited for */
+    uint16_t others; /* whole or not: all but those that are gone for good */
     /* Of the whole ones, those that give up a range that this node gains: they will remove what
      * they have, and may be alone with what was written below a quorum. */
     uint16_t losing;
