@@ -245,6 +245,9 @@ static void a_state_that_no_register_can_have_is_refused(void **state)
     assert_false(register_state_read(slice_of(bytes, valueless - 1), &read));
     bytes[8] = 2; /* its flags */
     assert_false(register_state_read(slice_of(bytes, valueless), &read));
+    largest.value.size = 0; /* empty is not the same as unset */
+    assert_true(register_state_read(register_state_write(&largest, &world.arena), &read));
+    assert_true(read.is_set);
 }
 
 /* ---- rows ---- */

@@ -80,6 +80,24 @@ static void nor_does_rot_in_the_header_of_an_encrypted_one(void **state)
     }
 }
 
+static void kept_logs_are_given_up_by_their_numbers_when_those_get_a_digit_more(void **state)
+{
+    (void)state;
+    char path[4096];
+    engine_keys = NULL;
+    struct engine *engine = store_make();
+    bits_flip(path_at("archive/*.log", 0), 0, 1);
+    for (unsigned number = 999999; number <= 1000000; number++) {
+        snprintf(path, sizeof path, "%s/archive/%u.log", directory, number);
+        assert_int_equal(rename(path_at("archive/0*.log", 0), path), 0);
+    }
+    snprintf(path, sizeof path, "%s/snapshot", directory);
+    assert_int_equal(engine->table->snapshot(engine, path, text), COLUMBA_OK);
+    engine->table->close(engine);
+    snprintf(path, sizeof path, "%s/archive/1000000.log", directory);
+    assert_int_equal(access(path, F_OK), 0);
+}
+
 /* What it has is in memory, and the snapshot writes that to a table. */
 static void nor_does_rot_in_the_log_that_is_written(void **state)
 {
@@ -104,6 +122,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(rot_in_a_kept_log_prevents_no_snapshot_and_no_later_journal),
         TEST(nor_does_rot_in_the_header_of_an_encrypted_one),
+        TEST(kept_logs_are_given_up_by_their_numbers_when_those_get_a_digit_more),
         TEST(nor_does_rot_in_the_log_that_is_written),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -410,6 +410,8 @@ static CURLcode option_set(CURL *easy, CURLoption option, ...)
     va_start(arguments, option);
     const long value = va_arg(arguments, long); /* or a pointer, which is as wide */
     va_end(arguments);
+    assert_false((option == CURLOPT_SSL_VERIFYHOST || option == CURLOPT_SSL_VERIFYPEER) &&
+                 value == 0);
     guards |= (option == CURLOPT_NOSIGNAL && value == 1 ? 1u : 0) |
               (option == CURLOPT_QUICK_EXIT && value == 1 ? 2u : 0) |
               (option == CURLOPT_LOW_SPEED_LIMIT && value == 1000 ? 4u : 0) |

@@ -236,6 +236,40 @@ static void a_file_that_fails_or_has_an_empty_commit_is_told(void **state)
     fclose(own.file);
 }
 
+/* Of a file with one commit of one byte, at which the disk fails. */
+static const char one_commit[21] = {[19] = 1};
+
+static ssize_t head_give(void *place, char *out, size_t size)
+{
+    off64_t *at = place;
+    if (size == 0 || (size_t)*at >= sizeof one_commit - 1) {
+        *at = sizeof one_commit;
+        return -1;
+    }
+    *out = one_commit[(*at)++];
+    return 1;
+}
+
+static int place_set(void *place, off64_t *to, int from)
+{
+    off64_t *at = place;
+    *to += from == SEEK_END ? (off64_t)sizeof one_commit : from == SEEK_CUR ? *at : 0;
+    *at = *to;
+    return 0;
+}
+
+static void a_commit_that_cannot_be_read_is_not_passed_over(void **state)
+{
+    (void)state;
+    off64_t at = 0;
+    const cookie_io_functions_t calls = {.read = head_give, .seek = place_set};
+    const struct journal own = {.file = fopencookie(&at, "r", calls),
+                                .cipher.header.kind = FILE_PLAIN};
+    assert_int_equal(journal_replay(&own, NULL, UINT64_MAX), ERR_IO);
+    assert_int_equal(at, sizeof one_commit);
+    fclose(own.file);
+}
+
 int main(void)
 {
     static struct data_keys keys = {.count = 1};
@@ -253,6 +287,7 @@ int main(void)
         cmocka_unit_test(long_commits_come_back_as_they_were_until_one_fails),
         cmocka_unit_test_prestate(long_commits_come_back_as_they_were_until_one_fails, &keys),
         cmocka_unit_test_prestate(a_file_that_fails_or_has_an_empty_commit_is_told, &keys),
+        cmocka_unit_test(a_commit_that_cannot_be_read_is_not_passed_over),
         cmocka_unit_test_setup_teardown(commits_without_a_date_make_no_journal, make, destroy),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

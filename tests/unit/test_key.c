@@ -151,11 +151,11 @@ static void a_local_key_is_none_of_another_table_and_none_with_a_byte_more(void 
     (void)state;
     struct id id = id_counting_from(1);
     uint64_t sequence;
-    for (unsigned flaw = 0; flaw < 3; flaw++) {
+    for (unsigned flaw = 0; flaw < 4; flaw++) {
         struct key_bytes keys[] = {local_log_key(1, &id, 2), local_hint_key(&id, 2),
                                    local_hinted_key(&id)};
         for (size_t i = 0; i < COUNT_OF(keys); i++) {
-            keys[i].bytes[0] = flaw == 1 ? LOCAL_META : keys[i].bytes[0];
+            keys[i].bytes[0] = flaw == 1 ? LOCAL_META : flaw == 3 ? UINT8_MAX : keys[i].bytes[0];
             keys[i].size = (uint8_t)(keys[i].size + (flaw == 2));
         }
         assert_int_equal(local_log_key_decode(key_slice(&keys[0]), &id, &sequence), flaw == 0);

@@ -343,6 +343,27 @@ static void own_commits_are_told_apart(void **state)
     }
 }
 
+static void what_hashes_nearly_like_the_own_commit_is_not_taken_for_it(void **state)
+{
+    struct cast *m = *state;
+    struct mls_event event;
+    struct mls_commit_bundle own;
+    uint8_t wanted[MLS_HASH_MAX_BYTES], hash[MLS_HASH_MAX_BYTES];
+    uint32_t number = 0;
+    const struct slice forged = slice_of(&number, sizeof(number));
+    world_group(&m->ann, 2);
+    assert_int_equal(
+        mls_group_commit(m->ann.group, &(struct mls_commit_options){.with_path = true}, &own),
+        MLS_OK);
+    mls_group_hash_commit(m->ann.group, mls_buffer_done(&own.commit), wanted);
+    mls_commit_bundle_clear(&own);
+    do {
+        number++;
+        mls_group_hash_commit(m->ann.group, forged, hash);
+    } while (hash[0] != wanted[0]);
+    assert_int_not_equal(mls_group_process(m->ann.group, forged, &event), MLS_OK);
+}
+
 /* -- more than anyone needs -- */
 
 #define BIG_PROPOSAL_BYTES ((size_t)MIB)
@@ -436,6 +457,7 @@ int main(void)
         T(proposals_that_are_cleared_are_no_dead_end),
         T(nobody_takes_a_members_place_by_its_name),
         T(own_commits_are_told_apart),
+        T(what_hashes_nearly_like_the_own_commit_is_not_taken_for_it),
         T(large_proposals_take_no_more_than_the_bound),
         T(a_tree_of_blanks_takes_no_memory),
     };

@@ -170,6 +170,22 @@ static void secrets_are_wiped_when_given_back(void **state)
     assert_memory_equal(again, zero, 96);
 }
 
+static void block_keep(struct memory *memory, void *block)
+{
+    (void)memory;
+    (void)block;
+}
+
+static void a_buffer_that_was_cut_back_is_wiped_behind_its_end_too(void **state)
+{
+    (void)state;
+    uint8_t secret[] = "a secret";
+    struct memory memory = {.release = block_keep};
+    mls_buffer_clear(&(struct mls_buffer){
+        .memory = &memory, .data = secret, .size = 1, .capacity = sizeof(secret)});
+    assert_true(sodium_is_zero(secret, sizeof(secret)));
+}
+
 static size_t count_maps(void)
 {
     size_t count = 0;
@@ -371,6 +387,7 @@ int main(void)
         cmocka_unit_test(a_commit_has_a_bounded_number_of_proposals),
         cmocka_unit_test(a_chain_of_certificates_has_whole_ones),
         cmocka_unit_test(secrets_are_wiped_when_given_back),
+        cmocka_unit_test(a_buffer_that_was_cut_back_is_wiped_behind_its_end_too),
         cmocka_unit_test(many_secrets_share_few_maps),
         cmocka_unit_test(unusable_keys_are_those_that_give_nothing),
         cmocka_unit_test(a_tree_ends_in_a_leaf),

@@ -7,6 +7,8 @@
 #include <string.h>
 
 #include <cmocka.h>
+#include <sys/mman.h>
+#include <unistd.h>
 
 #include "tests/unit/trust_cast.h"
 #include "trust/revoked.h"
@@ -126,6 +128,18 @@ static void a_wrong_line_changes_nothing(void **state)
     }
 }
 
+static void nothing_before_a_list_of_one_word_is_read(void **state)
+{
+    (void)state;
+    char problem[REVOKED_PROBLEM_BYTES];
+    const size_t page = (size_t)getpagesize();
+    char *pages = mmap(NULL, 2 * page, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+    assert_int_equal(mprotect(pages + page, page, PROT_READ | PROT_WRITE), 0);
+    const struct slice list = slice_of_text(strcpy(pages + page, "user"));
+    assert_int_equal(revoked_parse(list, &revoked, problem), ERR_INVALID);
+    munmap(pages, 2 * page);
+}
+
 static void more_lines_than_there_may_be_are_refused(void **state)
 {
     (void)state;
@@ -189,6 +203,7 @@ int main(void)
         cmocka_unit_test(with_an_issuer_go_its_users),
         cmocka_unit_test(a_key_is_revoked_for_whom_the_line_names),
         cmocka_unit_test(a_wrong_line_changes_nothing),
+        cmocka_unit_test(nothing_before_a_list_of_one_word_is_read),
         cmocka_unit_test(more_lines_than_there_may_be_are_refused),
         cmocka_unit_test(empty_lines_and_short_names_are_taken_but_no_time_that_wraps),
         cmocka_unit_test(every_line_counts_by_itself),

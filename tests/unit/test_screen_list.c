@@ -448,7 +448,7 @@ static void a_name_is_found_by_any_part_or_by_the_beginnings_of_words(void **sta
         {"RASSE", "+"},      {"émile", "+"},   {"ile str", "+"},    {"str  emi ", "+"},
         {"ras emi", "-"},    {"emi ras", "-"}, {"e-mail emi", "+"}, {"mail str emi", "+"},
         {"mail str x", "-"}, {"b emi", "-"},   {"4b emi", "+"},     {"m emi", "+"},
-        {"ДОМ", "+"},        {"дон", "-"},     {"t1", "-"}};
+        {"ДОМ", "+"},        {"дон", "-"},     {"t1", "-"},         {"a emi", "-"}};
     struct screen *screen = list_of(state, 1);
     talk_set_title(screen->chosen, "Emile Straße 4b, e-mail дом");
     for (size_t i = 0; i < COUNT(cases); i++) {

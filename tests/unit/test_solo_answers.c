@@ -481,6 +481,22 @@ static void who_is_outbid_at_either_step_tries_for_the_time_of_a_write_and_no_lo
     }
 }
 
+static struct message vote_make_late(char letter, const struct message *asked)
+{
+    solo.now_ms += solo.config.write_timeout_ms;
+    return vote_make(letter, asked);
+}
+
+/* The votes are heard before the tick that is due. */
+static void who_is_outbid_when_the_time_is_over_has_timed_out(void **state)
+{
+    (void)state;
+    elsewhere_begin(PARTITION_REGISTER, vote_make_late);
+    script = "lll";
+    assert_asked(MESSAGE(REGISTER_CHANGE, .register_change = {.id = partition, .operation = {{1}}}),
+                 ERR_TIMEOUT);
+}
+
 static enum columba_error taking_back_ends(const char *letters)
 {
     const struct message change = {.type = MESSAGE_REGISTER_CHANGE,
@@ -582,6 +598,7 @@ int test_solo_answers(void)
         TEST(a_read_serves_only_those_who_ask_for_just_the_same),
         TEST(a_register_is_told_as_a_quorum_has_it_for_good),
         TEST(who_is_outbid_at_either_step_tries_for_the_time_of_a_write_and_no_longer),
+        TEST(who_is_outbid_when_the_time_is_over_has_timed_out),
         TEST(who_takes_a_change_of_the_ring_back_proposes_nothing_else),
         TEST(a_ballot_that_is_granted_after_its_taking_back_was_given_up_just_ends),
         TEST(of_five_replicas_all_that_are_given_a_body_to_decide_are_heard),

@@ -176,6 +176,27 @@ static void a_piece_that_is_written_to_is_repaired_through_a_round_by_a_later_on
     }
 }
 
+static const struct message *peers_answer_behind_a_new_beginning(const struct said *asked)
+{
+    if (asked->message.type == MESSAGE_COMPARE) {
+        repair_anew(solo.core);
+        solo.peers = NULL;
+    }
+    return peers_answer(asked);
+}
+
+static void a_comparison_from_before_repair_began_anew_counts_for_nothing(void **state)
+{
+    (void)state;
+    ring_start(2, false);
+    solo.peers = peers_answer_behind_a_new_beginning;
+    all_order();
+    const uint64_t left = repair_left(solo.core);
+    solo_wait(SECOND_MS);
+    assert_true(solo.peers == NULL);
+    assert_int_equal(repair_left(solo.core), left);
+}
+
 /* ---- streaming ---- */
 
 static const struct message *chunks_are_refused(const struct said *asked)
@@ -750,6 +771,7 @@ int test_solo_pace(void)
         TEST(an_order_that_fails_says_why_and_has_waited_from_when_it_came),
         TEST(every_piece_is_due_for_its_age_within_a_week),
         TEST(a_piece_that_is_written_to_is_repaired_through_a_round_by_a_later_one),
+        TEST(a_comparison_from_before_repair_began_anew_counts_for_nothing),
         TEST(a_chunk_that_comes_at_the_sixteenth_try_leaves_nothing_to_comparisons),
         TEST(of_many_givers_just_the_one_that_was_away_is_still_to_be_compared_with),
         TEST(what_is_streamed_before_the_ring_has_settled_is_compared_and_nothing_behind_it),
