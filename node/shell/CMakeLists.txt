@@ -48,6 +48,7 @@ if(COLUMBA_TESTS)
         target_link_options(test_account PRIVATE -Wl,--wrap=${name})
     endforeach()
     foreach(name uv_hrtime uv_run recv __recv_chk send nanosleep fsync malloc calloc
+            core_streaming_hold
             getrandom _exit turn_event core_create core_counters_get core_repaired_through_ms)
         target_link_options(test_stepped PRIVATE -Wl,--wrap=${name})
     endforeach()
@@ -74,7 +75,7 @@ if(COLUMBA_ROCKSDB)
         test_shell_node_crowd.c)
     list(TRANSFORM held_sources PREPEND ${CMAKE_SOURCE_DIR}/tests/unit/)
     columba_unit_test(shell_node LIBS columba_shell ${COLUMBA_FAULTY_CALLS} ${held_calls}
-        -Wl,--wrap=curl_easy_setopt
+        -Wl,--wrap=curl_easy_setopt,--wrap=pclose,--wrap=sodium_memzero
         SOURCES ${held_sources})
 endif()
 foreach(noun backup cluster_advice committer journal manifest sandbox shell_config shell_directory

@@ -127,6 +127,28 @@ static void nor_is_a_file_whose_header_cannot_be_looked_at_just_now(void **state
     fault_end();
 }
 
+static void a_kept_log_that_cannot_be_read_just_now_does_not_go_with_a_rotten_one(void **state)
+{
+    for (unsigned k = 1, is_met = true; is_met; k++) {
+        char snapshot[4096];
+        struct engine_damage damage;
+        remove_directory(state);
+        make_directory(state);
+        store_make(&keys);
+        assert_int_equal(engine->table->flush(engine), COLUMBA_OK);
+        engine->table->close(engine);
+        engine = opened();
+        bits_flip(path_at("archive/*.log", 0), FILE_HEADER_BYTES, 1);
+        snprintf(snapshot, sizeof snapshot, "%s/snapshot", directory);
+        fault_set("fopen", k, EMFILE);
+        const enum columba_error error = engine->table->snapshot(engine, snapshot, text);
+        is_met = fault_end() != NULL;
+        engine->table->damage(engine, &damage);
+        engine->table->close(engine);
+        assert_in_range(damage.kept_logs_lost, error == COLUMBA_OK, 1);
+    }
+}
+
 static void a_first_start_that_fails_anywhere_does_not_spoil_the_second(void **state)
 {
     engine_keys = NULL;
@@ -374,6 +396,7 @@ int test_engine_faults(void)
     const struct CMUnitTest tests[] = {
         TEST(a_call_that_fails_while_a_store_opens_is_told_and_is_no_damage),
         TEST(nor_is_a_file_whose_header_cannot_be_looked_at_just_now),
+        TEST(a_kept_log_that_cannot_be_read_just_now_does_not_go_with_a_rotten_one),
         TEST(a_first_start_that_fails_anywhere_does_not_spoil_the_second),
         TEST(without_memory_or_word_of_its_disk_a_store_goes_on),
         TEST(all_deep_rows_that_a_scan_has_met_are_written_anew_once),

@@ -1,4 +1,5 @@
 /* One node among others whose every word the test speaks: what it says, to whom, and when. */
+#include "gossip/parts.h"
 #include "gossip_talk.h"
 
 /* ---- probes ---- */
@@ -532,6 +533,7 @@ static void who_leaves_tells_some_of_the_living_once_and_asks_nothing_more(void 
     gossip_leave(gossip, now_ms);
     drain();
     assert_int_equal(said_count, 16);
+    assert_int_equal(gossip_others_alive(gossip), 20);
 }
 
 /* ---- limits ---- */

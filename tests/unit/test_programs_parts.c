@@ -5,8 +5,11 @@
 
 #include <fcntl.h>
 #include <sqlite3.h>
+#include <sys/epoll.h>
+#include <sys/eventfd.h>
 #include <sys/stat.h>
 
+#include "client/tools/clients.h"
 #include "client/tools/columba_commands.h"
 #include "client/tools/identity_file.h"
 #include "client/tools/json_walk.h"
@@ -15,6 +18,7 @@
 #include "client/tools/secure_device.h"
 #include "client/tools/store_secret.h"
 #include "tests/unit/trust_cast.h"
+#include "tests/unit/wrap.h"
 
 static struct tool tool;
 static FILE *streams[2];
@@ -247,6 +251,35 @@ static void names_keep_their_numbers_while_they_become_many_and_memory_fails(voi
     arena_clear(&arena);
 }
 
+static unsigned turns_had[2]; /* their places stand for two clients */
+
+WRAP(int, columba_dispatch, (struct columba_client * whose, int timeout_ms))
+{
+    for (size_t i = 0; i < COUNT_OF(turns_had); i++) {
+        if ((void *)whose == &turns_had[i]) {
+            turns_had[i]++;
+            return 0;
+        }
+    }
+    return __real_columba_dispatch(whose, timeout_ms);
+}
+
+static void a_busy_client_takes_no_turn_from_another(void **state)
+{
+    (void)state;
+    struct clients clients = {.fd = epoll_create1(0)};
+    const int ready[] = {eventfd(1, 0), eventfd(1, 0)};
+    for (size_t i = 0; i < COUNT_OF(ready); i++) {
+        epoll_ctl(clients.fd, EPOLL_CTL_ADD, ready[i],
+                  &(struct epoll_event){EPOLLIN, {.ptr = &turns_had[i]}});
+    }
+    clients_dispatch(&clients, 0);
+    close(ready[0]);
+    close(ready[1]);
+    close(clients.fd);
+    assert_true(turns_had[0] == 1 && turns_had[1] == 1);
+}
+
 /* ---- identities ---- */
 
 static bool visit_note(void *context, const char *path, enum certificate_kind kind,
@@ -353,6 +386,47 @@ static void a_passphrase_is_all_of_its_line_and_is_read_once(void **state)
     inside.is_terminal = true;
     inside.typed = (const char *[]){"y", NULL};
     assert_true(WITH_TOOL(secret_ask(&typed, "")) && strcmp(typed.passphrase, "y") == 0);
+}
+
+static const char *host_name; /* NULL: the machine's */
+
+WRAP(int, gethostname, (char *out, size_t size))
+{
+    return host_name ? -((size_t)snprintf(out, size, "%s", host_name) >= size)
+                     : __real_gethostname(out, size);
+}
+
+static void a_store_is_named_by_all_of_the_host_and_two_digits_for_an_odd_byte(void **state)
+{
+    (void)state;
+    host_name = "workstation-2.example";
+    char *device = command_device();
+    host_name = NULL;
+    char *path = command_store_path(&(struct tool){0}, "a\t0", device, false);
+    assert_non_null(strstr(path, "/a%090/terminal%20of%20workstation-2%2Eexample"));
+    free(path);
+    free(device);
+}
+
+/* As over a network, where what was written may be refused as late as that. */
+WRAP(int, fclose, (FILE * file))
+{
+    const int error = errno;
+    const bool is_written =
+        fileno(file) >= 0 && (fcntl(fileno(file), F_GETFL) & O_ACCMODE) != O_RDONLY;
+    errno = error;
+    const int result = __real_fclose(file);
+    return is_written && fault_comes("fclose") ? EOF : result;
+}
+
+static void a_file_that_cannot_be_closed_is_not_written(void **state)
+{
+    (void)state;
+    ended(command("send --from bob --to garden x"), 0, "");
+    fault_set("fclose", 1, EDQUOT);
+    ended(command("export garden -o copy"), 2, "copy is not written");
+    fault_set("fclose", 1, EDQUOT);
+    ended(ctl_command("keys revoke user ada"), 2, "cluster.revoked: Disk quota exceeded");
 }
 
 static void all_files_of_both_devices_are_sealed_up_to_the_first_that_cannot_be(void **state)
@@ -506,9 +580,12 @@ int commands_parts_tests(void)
         COMMANDS_TEST(lines_of_any_length_are_handed_out_or_passed_over_and_all_are_counted),
         COMMANDS_TEST(a_document_is_walked_as_it_would_be_parsed_whichever_byte_it_lacks),
         COMMANDS_TEST(names_keep_their_numbers_while_they_become_many_and_memory_fails),
+        COMMANDS_TEST(a_busy_client_takes_no_turn_from_another),
         COMMANDS_TEST(identities_are_found_by_their_last_ending_in_order_until_one_fails),
         COMMANDS_TEST(a_file_says_what_it_is_and_only_one_without_a_secret_is_for_all),
         COMMANDS_TEST(a_passphrase_is_all_of_its_line_and_is_read_once),
+        COMMANDS_TEST(a_store_is_named_by_all_of_the_host_and_two_digits_for_an_odd_byte),
+        COMMANDS_TEST(a_file_that_cannot_be_closed_is_not_written),
         COMMANDS_TEST(all_files_of_both_devices_are_sealed_up_to_the_first_that_cannot_be),
         COMMANDS_TEST(a_device_that_is_not_linked_names_the_first_that_is),
         COMMANDS_TEST(an_encrypted_message_and_its_changes_are_told_by_the_ids_that_nodes_have),

@@ -2,6 +2,7 @@
  * go on after the node's end. And the check of data that no node uses. */
 #include <fcntl.h>
 #include <inttypes.h>
+#include <stdio_ext.h>
 #include <sys/file.h>
 #include <sys/resource.h>
 
@@ -16,6 +17,7 @@
 #include "node/store/key.h"
 #include "node/store/row.h"
 #include "tests/unit/held_world.h"
+#include "tests/unit/wrap.h"
 
 static char task[32];
 
@@ -423,6 +425,20 @@ static void a_terminal_is_shown_how_far_the_check_is_and_is_left_clean(void **st
     assert_ptr_equal(strstr(shown, "\r\033"), strrchr(shown, '\r'));
 }
 
+static _Thread_local bool is_list_wiped; /* the text of the two keys below */
+
+WRAP(void, sodium_memzero, (void *bytes, size_t size))
+{
+    is_list_wiped |= size >= 2 * 65 && memcmp(bytes, "01000000", 8) == 0;
+    __real_sodium_memzero(bytes, size);
+}
+
+WRAP(int, pclose, (FILE * output))
+{
+    assert_true(__fbufsize(output) <= 1); /* a buffer would be freed with the keys in it */
+    return __real_pclose(output);
+}
+
 static void data_keys_come_from_a_file_or_a_command_that_ends_well(void **state)
 {
     (void)state;
@@ -449,7 +465,9 @@ static void data_keys_come_from_a_file_or_a_command_that_ends_well(void **state)
         config.data_key_file = cases[i].file == NULL ? "" : at(cases[i].file);
         config.data_key_command =
             cases[i].file == NULL ? printed("%s %s", cases[i].command, at("keys")) : "";
+        is_list_wiped = false;
         assert_int_equal(key_source_read(&config, text), cases[i].problem == NULL);
+        assert_true(is_list_wiped || cases[i].problem != NULL);
         if (cases[i].problem == NULL) {
             assert_memory_equal(config.data_keys, keys_up_to(2), 4 + 2 * sizeof(struct data_key));
         } else {
@@ -461,6 +479,30 @@ static void data_keys_come_from_a_file_or_a_command_that_ends_well(void **state)
     assert_null(config.data_keys);
     assert_int_equal(getrlimit(RLIMIT_CORE, &core), 0);
     assert_int_equal(core.rlim_max, 0); /* a core file would have the data in the plain */
+}
+
+static ssize_t lock_try(void *out_is_held, const char *said, size_t size)
+{
+    (void)said;
+    const int lock = open(at("lock"), O_RDONLY);
+    *(bool *)out_is_held = flock(lock, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+    close(lock);
+    return (ssize_t)size;
+}
+
+/* It is tried while the check says that there is no store. */
+static void no_node_can_start_on_data_that_is_being_checked(void **state)
+{
+    (void)state;
+    bool is_held = false;
+    FILE *kept = stderr;
+    file_put("lock", "");
+    stderr = fopencookie(&is_held, "w", (cookie_io_functions_t){.write = lock_try});
+    setvbuf(stderr, NULL, _IONBF, 0);
+    const enum columba_error error = check_data(at("."), NULL);
+    fclose(stderr);
+    stderr = kept;
+    assert_true(error != COLUMBA_OK && is_held);
 }
 
 static void a_check_of_backups_that_is_aborted_calls_none_of_them_whole(void **state)
@@ -669,6 +711,7 @@ int test_shell_node_tasks(void)
         TEST(what_keeps_a_store_from_opening_is_damage_like_any_other),
         TEST(a_terminal_is_shown_how_far_the_check_is_and_is_left_clean),
         TEST(data_keys_come_from_a_file_or_a_command_that_ends_well),
+        TEST(no_node_can_start_on_data_that_is_being_checked),
         TEST(a_check_of_backups_that_is_aborted_calls_none_of_them_whole),
         TEST(what_is_wrong_with_backups_is_told_in_whichever_bytes_it_is_said),
         TEST(tasks_of_several_kinds_all_go_on_after_the_nodes_end),

@@ -176,25 +176,19 @@ static void a_piece_that_is_written_to_is_repaired_through_a_round_by_a_later_on
     }
 }
 
-static const struct message *peers_answer_behind_a_new_beginning(const struct said *asked)
-{
-    if (asked->message.type == MESSAGE_COMPARE) {
-        repair_anew(solo.core);
-        solo.peers = NULL;
-    }
-    return peers_answer(asked);
-}
-
 static void a_comparison_from_before_repair_began_anew_counts_for_nothing(void **state)
 {
     (void)state;
     ring_start(2, false);
-    solo.peers = peers_answer_behind_a_new_beginning;
+    solo.peers = NULL;
     all_order();
-    const uint64_t left = repair_left(solo.core);
+    solo_wait(100);
+    const struct said *asked = solo_sent(MESSAGE_COMPARE);
+    repair_anew(solo.core);
+    solo_step(&(struct event){.type = EVENT_ANSWER,
+                              .answer = {asked->to, asked->request_id, peers_answer(asked)}});
     solo_wait(SECOND_MS);
-    assert_true(solo.peers == NULL);
-    assert_int_equal(repair_left(solo.core), left);
+    assert_int_equal(repair_left(solo.core), CHANGES_PIECES);
 }
 
 /* ---- streaming ---- */

@@ -256,6 +256,22 @@ static void a_node_that_is_suspected_still_counts_and_refutes_it(void **state)
     assert_true(number_in(0, "gossipinfo", path) > incarnation);
 }
 
+static void all_that_gossip_has_found_out_is_acted_on_at_once(void **state)
+{
+    (void)state;
+    stepped_cluster(3, 3, "");
+    struct node *node = stepped.nodes[0].node;
+    const uint16_t one = stepped.nodes[1].node->self, other = stepped.nodes[2].node->self;
+    stepped.nodes[0].is_frozen = stepped.nodes[1].is_frozen = stepped.nodes[2].is_frozen = true;
+    STEPPED_UNTIL(
+        (node->turn.now_ns = uv_hrtime(), gossip_tick(node->gossiper.gossip, node_now_ms(node)),
+         gossiper_view_of(node, one) == VIEW_DOWN && gossiper_view_of(node, other) == VIEW_DOWN))
+    stepped.nodes[0].is_frozen = stepped.nodes[1].is_frozen = stepped.nodes[2].is_frozen = false;
+    assert_true(node->peers[one].is_alive && node->peers[other].is_alive);
+    gossiper_unreachable(node, one);
+    assert_false(node->peers[one].is_alive || node->peers[other].is_alive);
+}
+
 static void a_sealed_packet_shows_nothing_and_counts_once_and_only_whole(void **state)
 {
     (void)state;
@@ -441,6 +457,7 @@ int test_stepped_greetings(void)
         GREETING_TEST(of_several_troubles_a_node_tells_the_gravest),
         GREETING_TEST(values_that_are_not_what_they_should_be_are_shown_and_not_believed),
         GREETING_TEST(a_node_that_is_suspected_still_counts_and_refutes_it),
+        GREETING_TEST(all_that_gossip_has_found_out_is_acted_on_at_once),
         GREETING_TEST(a_sealed_packet_shows_nothing_and_counts_once_and_only_whole),
         GREETING_TEST(a_clock_is_away_beyond_half_a_second_and_near_again_at_a_quarter),
         GREETING_TEST(a_node_whose_clock_is_wrong_tells_clients_the_others_time),

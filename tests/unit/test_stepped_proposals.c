@@ -4,6 +4,7 @@
 #include "base/wall_clock.h"
 #include "ring/document.h"
 #include "tests/unit/stepped_cluster.h"
+#include "tests/unit/wrap.h"
 
 #define NO_QUORUM "what the nodes have agreed on about the ring cannot be read now: a quorum of its"
 #define UNKNOWN "OUTCOME_UNKNOWN: whether the ring was changed is not known yet"
@@ -500,11 +501,21 @@ static void a_node_that_is_half_through_a_version_is_so_after_a_start_and_in_the
     assert_has_come_to(2, 1);
 }
 
+static bool is_streaming_held;
+
+WRAP(void, core_streaming_hold, (struct core * core))
+{
+    is_streaming_held = true;
+    __real_core_streaming_hold(core);
+}
+
 static void a_node_that_is_drained_does_not_start_again_for_a_newer_version(void **state)
 {
     (void)state;
     stepped_cluster(1, 1, "");
+    is_streaming_held = false;
     expect(0, "drain", "{'done': true}");
+    assert_true(is_streaming_held);
     assert_true(learns(0, version_of(2)));
     stepped_pass(5000);
     expect(0, "info", "{'mode': 'drained', 'start_count': 1}");
