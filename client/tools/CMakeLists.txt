@@ -30,7 +30,7 @@ columba_unit_test(chat_formats LIBS columba_tool ${COLUMBA_FAULTY_CALLS} -Wl,--w
             ${CMAKE_SOURCE_DIR}/tests/unit/test_chat_made.c ${CMAKE_SOURCE_DIR}/tests/unit/leftovers.c)
 columba_fuzz_target(chat_log LIBS columba_tool)
 # It runs the programs, and has their commands in itself too (tests/unit/commands_inside.h).
-set(stood_in_for main time nanosleep isatty getpass reallocarray strdup strndup access
+set(stood_in_for main time nanosleep isatty getpass reallocarray strdup strndup access poll
     columba_admin columba_options_set_timeout_ms columba_archive_status_get
     columba_secure_next_notice terminal_open terminal_close terminal_show terminal_read chat_now_ms)
 list(TRANSFORM stood_in_for PREPEND -Wl,--wrap=)

@@ -6,6 +6,7 @@
 #include <cmocka.h>
 
 #include <fcntl.h>
+#include <poll.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -42,7 +43,20 @@ WRAP(int, nanosleep, (const struct timespec *pause, struct timespec *left))
 
 WRAP(int, isatty, (int file))
 {
-    return inside.is_terminal && file <= STDERR_FILENO;
+    return inside.is_terminal && file <= STDERR_FILENO &&
+           !(file == STDOUT_FILENO && inside.is_output_piped);
+}
+
+WRAP(int, poll, (struct pollfd * files, nfds_t count, int timeout_ms))
+{
+    bool is_deaf = timeout_ms < 0;
+    for (nfds_t i = 0; i < count; i++) {
+        is_deaf = is_deaf && files[i].fd != STDIN_FILENO;
+    }
+    if (is_deaf && gettid() == getpid()) { /* not the node's thread */
+        inside.deaf_waits++;
+    }
+    return __real_poll(files, count, timeout_ms);
 }
 
 WRAP(char *, getpass, (const char *prompt))
@@ -99,6 +113,7 @@ void inside_begin(uint16_t port)
     setenv("HOME", folder, 1);
     inside.input = "";
     inside.is_terminal = false;
+    inside.is_output_piped = false;
     inside.typed = NULL;
     inside.now_ms = UINT64_C(1714521600000);
 }

@@ -21,6 +21,8 @@ extern struct inside {
 
     const char *input;
     bool is_terminal;
+    bool is_output_piped;     /* at a terminal too */
+    unsigned deaf_waits;      /* polls without an end that standard input would not wake */
     const char *const *typed; /* unseen, one after the other */
     _Atomic uint64_t now_ms;  /* of time(); a pause adds to it, and takes no time */
 } inside;

@@ -60,6 +60,9 @@ static void a_backlog_is_told_that_is_larger_than_a_nodes_memory(void **state)
         unsigned bodies = 0;
         while (bodies < COUNT) {
             assert_true(device_step(&ben));
+            /* Pages are well filled, but for the last. */
+            assert_true(ben.last->row_count >= (groups == 1 ? 10 : 2) ||
+                        bodies + ben.last->row_count == COUNT);
             bodies += ben.last->row_count;
         }
         world_renew();

@@ -78,6 +78,26 @@ static void a_right_that_is_taken_away_before_the_write_is_not_used(void **state
     }
 }
 
+static void who_is_removed_from_a_channel_while_he_is_admitted_is_not_remembered(void **state)
+{
+    (void)state;
+    const struct id club = CLUB;
+    uint64_t asked;
+    settings.fanout_members_max = 2;
+    world_begin();
+    done(N2, creating("club", "ann", "ben cid dan"));
+    done(N1, sending("club", "ann", "hello"));
+    assert_true(held_at(1, sending("club", "ben", "just in time"), &asked));
+    done(N2, acting(ACT_REMOVE, "club", "ann", "ben"));
+    done(N2, sending("club", "ann", "without ben"));
+    /* As if another request had read the members meanwhile. */
+    members_cache_get(&stage_core(world.stage, N1)->members, &club)->version =
+        members_cache_get(&stage_core(world.stage, N2)->members, &club)->version;
+    const uint64_t late = post(N1, sending("club", "ben", "too late"));
+    assert_int_equal(error_of(released(late)), ERR_NOT_A_MEMBER);
+    assert_non_null(await(asked));
+}
+
 /* In a group that becomes a channel by that, and in a channel. */
 static void a_mention_is_for_who_comes_meanwhile_just_if_he_may_read_its_message(void **state)
 {
@@ -513,6 +533,7 @@ int test_coordinator_races(void)
     const struct CMUnitTest tests[] = {
         WORLD_TEST(who_is_no_owner_any_more_when_he_leaves_has_no_heir),
         WORLD_TEST(a_right_that_is_taken_away_before_the_write_is_not_used),
+        WORLD_TEST(who_is_removed_from_a_channel_while_he_is_admitted_is_not_remembered),
         WORLD_TEST(a_mention_is_for_who_comes_meanwhile_just_if_he_may_read_its_message),
         WORLD_TEST(a_group_becomes_a_channel_once_however_two_additions_meet),
         WORLD_TEST(a_message_that_is_unpinned_while_the_pins_are_read_is_not_among_them),

@@ -394,6 +394,18 @@ static void arguments_of_a_later_version_are_taken_or_refused(void **state)
     end();
 }
 
+static void what_lies_behind_the_arguments_of_an_earlier_version_is_not_read(void **state)
+{
+    (void)state;
+    struct columba_history_read read = {
+        .conversation = "garden", .oldest_first = true, .only_pinned = true};
+    begin(FAKE_WELL, NULL);
+    refused_as_invalid(columba_history(client, &read, NULL));
+    read.size = offsetof(struct columba_history_read, only_pinned);
+    assert_int_equal(finish(columba_history(client, &read, NULL)), COLUMBA_ERROR_OK);
+    end();
+}
+
 /* Another version's structs are shorter, or longer and zero where this one knows of nothing. */
 static void a_program_of_another_version_opens_what_it_did(void **state)
 {
@@ -707,6 +719,7 @@ int main(void)
         cmocka_unit_test(options_take_no_null),
         cmocka_unit_test(times_and_limits_are_checked),
         cmocka_unit_test(arguments_of_a_later_version_are_taken_or_refused),
+        cmocka_unit_test(what_lies_behind_the_arguments_of_an_earlier_version_is_not_read),
         cmocka_unit_test(a_program_of_another_version_opens_what_it_did),
         cmocka_unit_test(the_version_is_a_number_too),
         cmocka_unit_test(what_is_at_its_limit_is_taken_and_one_more_is_not),

@@ -186,6 +186,7 @@ static void nothing_is_sealed_with_a_passphrase_that_was_not_typed_twice(void **
                                    {"differ", "sesame", "sesam", NULL},
                                    {"with what?", longest, longest, NULL}};
     inside.is_terminal = true;
+    inside.is_output_piped = true; /* it is asked for all the same */
     ended(command("seal alice --store old"), 2, "has no files yet");
     assert_null(strstr(inside.err, "New passphrase"));
     ended(command("secure refused alice --keys old"), 0, "");

@@ -486,14 +486,25 @@ static void a_talk_goes_on_behind_a_line_that_was_refused_and_fails_in_the_end(v
     const int kept = dup(STDIN_FILENO), lines = open("lines", O_RDONLY);
     dup2(lines, STDIN_FILENO);
     node->script = first_send_refuse;
+    inside.deaf_waits = 0;
     const int code = command("secure talk alice garden");
     dup2(kept, STDIN_FILENO);
     close(kept);
     close(lines);
     ended(code, 2, "sending to garden: FORBIDDEN");
+    assert_int_equal(inside.deaf_waits, 0);
     assert_int_equal(node->asked[MESSAGE_SEND], 3);
     ended(command("sync bob --secure"), 0, "alice: second\n");
     ended(0, 0, "alice: x\n");
+}
+
+static void an_empty_keyspace_in_the_environment_is_none(void **state)
+{
+    (void)state;
+    setenv("COLUMBA_KEYSPACE", "", 1);
+    const int code = command("ping");
+    unsetenv("COLUMBA_KEYSPACE");
+    ended(code, 0, "1 of 1 answered");
 }
 
 int commands_parts_tests(void)
@@ -514,6 +525,7 @@ int commands_parts_tests(void)
         COMMANDS_TEST(an_encrypted_message_and_its_changes_are_told_by_the_ids_that_nodes_have),
         COMMANDS_TEST(each_option_of_a_device_is_let_go_again),
         COMMANDS_TEST(a_talk_goes_on_behind_a_line_that_was_refused_and_fails_in_the_end),
+        COMMANDS_TEST(an_empty_keyspace_in_the_environment_is_none),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -362,6 +362,11 @@ static void a_node_is_in_one_state_and_says_so_of_this_version(void **state)
         node->goes_on = cases[i].is.goes_on;
         spec_judged(cases[i].problem);
     }
+    cluster->nodes[0] = was;
+    cluster->nodes[0].since = 2; /* the other way round */
+    cluster->nodes[1].since = 0;
+    cluster->nodes[1].state = MEMBER_JOINING;
+    spec_judged("node \"n1\" joins, leaves or moves while another change ends");
 }
 
 static void each_byte_may_stand_in_an_address_or_a_name_or_not(void **state)

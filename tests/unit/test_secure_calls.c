@@ -675,6 +675,27 @@ static void a_text_keeps_to_its_timeout_and_each_group_of_a_link_has_its_own(voi
     columba_future_destroy(own);
 }
 
+static void an_unlink_looks_for_conversations_within_its_timeout(void **state)
+{
+    (void)state;
+    const struct columba_call call = {.timeout_ms = 60000};
+    laptop = device_of("alice", "laptop");
+    struct columba_future *own = columba_secure_person(laptop.secure, NULL, NULL);
+    columba_future_wait(own);
+    ENDS(columba_secure_link(alice.secure, "laptop", columba_future_secure_person(own)->digits,
+                             NULL),
+         OK);
+    columba_future_destroy(own);
+    struct columba_future *unlinking = columba_secure_unlink(alice.secure, "laptop", &call);
+    while (alice.secure->device->ask.type != ASK_INBOX) {
+        assert_false(columba_future_is_done(unlinking));
+        columba_dispatch(alice.client, 0);
+    }
+    assert_in_range(alice.secure->asking->deadline_ms, 1,
+                    library_now(alice.client) + call.timeout_ms);
+    ENDS(unlinking, OK);
+}
+
 /* Their rosters are asked for in one series. */
 static void a_call_for_more_than_32_users_has_time_as_long_as_it_gets_on(void **state)
 {
@@ -749,6 +770,7 @@ int main(void)
         TEST(of_the_marks_on_a_message_that_of_the_events_user_is_opened),
         TEST(an_encrypted_reaction_to_a_plain_message_is_refused),
         TEST(a_text_keeps_to_its_timeout_and_each_group_of_a_link_has_its_own),
+        TEST(an_unlink_looks_for_conversations_within_its_timeout),
         TEST(a_call_for_more_than_32_users_has_time_as_long_as_it_gets_on),
         TEST(an_unlink_goes_on_when_nobody_waits_for_it),
         TEST(whether_commits_were_lost_is_asked_of_a_quorum),

@@ -140,6 +140,20 @@ static void a_part_that_is_altered_or_cut_is_not_taken(void **state)
     assert_string_equal(refusals_of(bob), "00101000");
 }
 
+static void who_is_many_epochs_behind_follows_a_commit_that_is_in_parts(void **state)
+{
+    (void)state;
+    assert_string_equal(hear(bob, say(ann, "two")), "two");
+    for (unsigned i = 0; i < MLS_PAST_EPOCHS_MAX; i++) {
+        assert_string_equal(change(ann, i % 2 ? members_remove : members_add, "carl"), "");
+        hear(ann, say(ann, "bob misses it"));
+    }
+    crowd_come(LARGE);
+    size_t many = say(ann, "many");
+    assert_non_null(part_of(PARTS_COMMIT, 1 + MLS_PAST_EPOCHS_MAX));
+    assert_string_equal(hear(bob, many), "many");
+}
+
 static void without_its_welcome_a_device_takes_its_place_in_a_large_group(void **state)
 {
     (void)state;
@@ -578,6 +592,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_thousand_devices_talk_come_and_go),
         TEST(a_part_that_is_altered_or_cut_is_not_taken),
+        TEST(who_is_many_epochs_behind_follows_a_commit_that_is_in_parts),
         TEST(without_its_welcome_a_device_takes_its_place_in_a_large_group),
         TEST(who_announces_a_commit_and_dies_stops_nobody),
         TEST(who_loses_a_race_removes_whom_the_nodes_still_name),

@@ -418,6 +418,17 @@ static void what_is_left_of_a_message_takes_its_own_body_again_and_no_other(void
     assert_peer_asked(message_write_of(CLUB, hello, "hello"), COLUMBA_OK);
 }
 
+static void what_is_left_of_a_message_is_no_rival_of_its_body(void **state)
+{
+    (void)state;
+    const struct id hello = id_at(solo.unix_ms - DAY_MS, "ann");
+    struct kept room;
+    const struct slice left =
+        packed_of(TABLE_MESSAGE, message_key(hello), kept_cell(text_of("ann", "hello"), 1, &room));
+    assert_peer_asked(message_write_of(CLUB, hello, "hello"), COLUMBA_OK);
+    assert_peer_asked(write_of(PARTITION_CONVERSATION, CLUB, left), COLUMBA_OK);
+}
+
 static void each_user_of_a_fan_out_has_what_it_is_to_them_also_after_a_start(void **state)
 {
     (void)state;
@@ -730,6 +741,7 @@ int test_solo_served(void)
         TEST(whatever_allocation_fails_a_write_is_handed_on_as_it_came_or_not_at_all),
         TEST(a_mark_of_the_far_future_is_found_in_any_cell_of_any_row_and_only_a_mark),
         TEST(what_is_left_of_a_message_takes_its_own_body_again_and_no_other),
+        TEST(what_is_left_of_a_message_is_no_rival_of_its_body),
         TEST(each_user_of_a_fan_out_has_what_it_is_to_them_also_after_a_start),
         TEST(only_what_a_quorum_has_may_be_told_to_a_device_before_it_is_durable_here),
         TEST(of_two_bodies_that_are_looked_up_at_once_the_first_is_taken),

@@ -129,6 +129,29 @@ static void a_message_waits_for_the_disk_also_after_one_that_could_not(void **st
     assert_true(is_on_the_disk());
 }
 
+static int refuses_reading(void *user, int action, const char *a, const char *b, const char *c,
+                           const char *d)
+{
+    (void)user, (void)a, (void)b, (void)c, (void)d;
+    return action == SQLITE_SELECT ? SQLITE_DENY : SQLITE_OK;
+}
+
+static void a_message_does_not_wait_for_a_sender_that_could_not_read_the_file(void **state)
+{
+    (void)state;
+    const struct id conversation = conversation_named("garden");
+    device_opens_unseen();
+    OK(queue("first", NULL));
+    settle();
+    assert_int_equal(asked(MESSAGE_SEND), 1);
+    sqlite3_set_authorizer(store->database.handle, refuses_reading, NULL);
+    senders_wake(store, &conversation);
+    sqlite3_set_authorizer(store->database.handle, NULL, NULL);
+    OK(queue("second", NULL));
+    run_dry();
+    assert_int_equal(asked(MESSAGE_SEND), 1);
+}
+
 int test_store_timed_disk(void)
 {
     const struct CMUnitTest tests[] = {
@@ -138,6 +161,7 @@ int test_store_timed_disk(void)
         TIMED_TEST(the_newest_message_stays_however_old_it_is),
         TIMED_TEST(where_the_file_is_too_large_the_oldest_conversation_gives_way),
         TIMED_TEST(a_message_waits_for_the_disk_also_after_one_that_could_not),
+        TIMED_TEST(a_message_does_not_wait_for_a_sender_that_could_not_read_the_file),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
