@@ -501,10 +501,12 @@ static void a_talk_goes_on_behind_a_line_that_was_refused_and_fails_in_the_end(v
 static void an_empty_keyspace_in_the_environment_is_none(void **state)
 {
     (void)state;
+    file_add("key", "%064d", 1);
+    ended(command("secure refused alice --store-key-file key"), 0, "");
     setenv("COLUMBA_KEYSPACE", "", 1);
-    const int code = command("ping");
+    const int code = command("secure refused alice");
     unsetenv("COLUMBA_KEYSPACE");
-    ended(code, 0, "1 of 1 answered");
+    ended(code, 2, "it is sealed"); /* the same device, and no new one */
 }
 
 int commands_parts_tests(void)
