@@ -132,22 +132,32 @@ static void load_channels(struct slack *slack, const char *folder, const char *f
     json_decref(channels);
 }
 
-/* False: no memory. */
+static bool take_member(struct slack *slack, const json_t *member)
+{
+    char name[NAME_BYTES];
+    const char *id = json_string_value(member);
+    user_name(slack, id ? id : "?", name);
+    return chat_reading_member(slack->reading, slice_of_text(slack->conversation),
+                               slice_of_text(name), NULL, 0);
+}
+
+/* The first one becomes the owner: the creator, if still there. False: no memory. */
 static bool take_members(struct slack *slack, const json_t *channel)
 {
-    size_t i;
+    const json_t *creator = json_object_get(channel, "creator");
+    const json_t *members = json_object_get(channel, "members");
     const json_t *member;
-    json_array_foreach(json_object_get(channel, "members"), i, member)
+    size_t i;
+    bool is_good = true;
+    json_array_foreach(members, i, member)
     {
-        char name[NAME_BYTES];
-        const char *id = json_string_value(member);
-        user_name(slack, id ? id : "?", name);
-        if (!chat_reading_member(slack->reading, slice_of_text(slack->conversation),
-                                 slice_of_text(name), NULL, 0)) {
-            return false;
-        }
+        is_good = is_good && (!json_equal(member, creator) || take_member(slack, member));
     }
-    return true;
+    json_array_foreach(members, i, member)
+    {
+        is_good = is_good && (json_equal(member, creator) || take_member(slack, member));
+    }
+    return is_good;
 }
 
 /* ---- texts -------------------------------------------------------------------------------------

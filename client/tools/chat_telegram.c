@@ -71,6 +71,14 @@ static bool text_add(struct telegram *telegram, const char *text, size_t size)
     return true;
 }
 
+/* Behind the words that stood for it. */
+static bool link_add(struct telegram *telegram, const char *address)
+{
+    return address[0] == '\0' ||
+           (text_add(telegram, " (", 2) && text_add(telegram, address, strlen(address)) &&
+            text_add(telegram, ")", 1));
+}
+
 /* A text, or a list of texts and of objects that have one. */
 static bool text_collect(struct telegram *telegram, const json_t *text)
 {
@@ -88,6 +96,9 @@ static bool text_collect(struct telegram *telegram, const json_t *text)
         const json_t *piece = json_is_object(part) ? json_object_get(part, "text") : part;
         if (json_is_string(piece) &&
             !text_add(telegram, json_string_value(piece), json_string_length(piece))) {
+            return false;
+        }
+        if (!link_add(telegram, text_of(part, "href"))) {
             return false;
         }
     }

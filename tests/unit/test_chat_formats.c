@@ -478,6 +478,27 @@ static void what_has_days_or_members_in_slack_is_a_conversation(void **state)
     assert_true(was_said("odd/g/1.json: it is no list, as Slack's are"));
 }
 
+static void who_made_a_channel_of_slack_owns_it_unless_they_have_left(void **state)
+{
+    (void)state;
+    write_file("made/channels.json", "[{`name`:`a`,`creator`:`U2`,`members`:[`U1`,`U2`]},"
+                                     "{`name`:`b`,`creator`:`U3`,`members`:[`U1`,`U2`]}]");
+    write_file("made/a/1.json", "[{`ts`:`" MAY_1 "`,`user`:`U1`,`text`:`x`}]");
+    assert_true(read_log("slack", "made", (struct chat_log_options){0}));
+    assert_string_equal(chat.conversations[0].owner, "U2");
+    assert_string_equal(chat.conversations[1].owner, "U1");
+    assert_true(chat.conversations[0].member_count == 2 && chat.conversations[1].member_count == 2);
+}
+
+static void a_link_of_telegram_keeps_its_address(void **state)
+{
+    (void)state;
+    read_text("telegram", "log",
+              "{`messages`:[{`type`:`message`,`date_unixtime`:`" MAY_1 "`,`from`:`Ann`,`text`:"
+              "[`see `,{`type`:`text_link`,`text`:`this`,`href`:`https://example.org`},`!`]}]}");
+    has(0, "telegram", "Ann@" MAY_1 ":see this (https://example.org)!|");
+}
+
 static void a_folder_of_slack_that_cannot_be_read_is_not_passed_over(void **state)
 {
     (void)state;
@@ -695,6 +716,8 @@ int main(void)
         cmocka_unit_test(a_chat_of_telegram_has_a_name_in_any_case),
         cmocka_unit_test(a_day_of_slack_has_senders_references_and_files),
         cmocka_unit_test(what_has_days_or_members_in_slack_is_a_conversation),
+        cmocka_unit_test(who_made_a_channel_of_slack_owns_it_unless_they_have_left),
+        cmocka_unit_test(a_link_of_telegram_keeps_its_address),
         cmocka_unit_test(a_folder_of_slack_that_cannot_be_read_is_not_passed_over),
         cmocka_unit_test(what_is_too_long_for_a_link_or_a_file_stays_text),
         cmocka_unit_test(the_kind_of_a_file_follows_from_its_ending),
