@@ -104,7 +104,8 @@ bool library_is_own(const struct columba_client *client)
 
 const char *library_refusal(const struct columba_client *client)
 {
-    return client == NULL           ? "there is no client (NULL)"
+    return client == NULL
+               ? "there is no client (NULL): columba_client_create tells why in its second argument"
            : library_is_own(client) ? NULL
                                     : FORKED_TEXT;
 }
