@@ -298,7 +298,8 @@ static void what_comes_again_in_another_session_is_counted_apart(void **state)
 {
     (void)state;
     replay_prepare("xxxxx", &(struct replay){.forgets = true, .members = {1}});
-    ended(command("send --from u0 --to a before"), 0, "");
+    /* Within a millisecond, two clients' ids have no order. */
+    ended(command("send --from u0 --to a --id 018bcff8-ccd8-7800-803d-f5d84369a476 before"), 0, "");
     ended(command("import log --live --format json"), 2, VERDICT(1, 0, 0, 1, 0));
 }
 
