@@ -57,18 +57,15 @@ static unsigned cells_make(const struct message_inbox_set *set, uint8_t *muted_u
 }
 
 /* Above the clock, and above every cell that is to be replaced. */
-static uint64_t stamp_of(struct core *core, const struct op *op, const struct cell *cells,
+static uint64_t stamp_of(const struct op *op, uint64_t tick, const struct cell *cells,
                          unsigned count)
 {
     COLUMBA_ASSERT(op->status.error == COLUMBA_OK && count <= CHOICES);
-    uint64_t stamp = hlc_next(&core->hlc, core->unix_ms);
+    uint64_t stamp = tick;
     struct packed_reader reader;
     struct packed_row row;
     struct cell stored;
     packed_reader_init(&reader, op->read->packed);
-#ifdef COLUMBA_BUG_choice_stamped_by_clock
-    return hlc_of_unix_ms(core->unix_ms);
-#endif
     if (packed_reader_next(&reader, &row)) {
         for (unsigned i = 0; i < count; i++) {
             bool is_behind =
@@ -79,13 +76,15 @@ static uint64_t stamp_of(struct core *core, const struct op *op, const struct ce
     return stamp;
 }
 
-/* The event's: one for each choice, so that none is taken for another one told before. */
-static struct id choice_id(const struct core *core, uint64_t stamp)
+/* The event's: one for each choice, so that none is taken for another one told before. Two at once
+ * over a row that is ahead of the clock have one stamp, but not one `lead` over the clock. */
+static struct id choice_id(const struct core *core, uint64_t stamp, uint64_t lead)
 {
     const struct cluster *cluster = &core->cluster;
     const struct peer *self = &cluster->peers[cluster->self];
     struct id id = cluster->topology->nodes[self->position].host_id;
     bytes_put_u64_be(id.bytes, stamp);
+    bytes_put_u64_be(id.bytes + 8, bytes_get_u64_be(id.bytes + 8) ^ lead);
     return id;
 }
 
@@ -99,7 +98,11 @@ static void choices_read(struct core *core, struct op *op)
     uint8_t muted_until[8];
     struct cell cells[CHOICES];
     unsigned count = cells_make(set, muted_until, cells);
-    uint64_t stamp = stamp_of(core, op, cells, count);
+    const uint64_t tick = hlc_next(&core->hlc, core->unix_ms);
+    uint64_t stamp = stamp_of(op, tick, cells, count);
+#ifdef COLUMBA_BUG_choice_stamped_by_clock
+    stamp = hlc_of_unix_ms(core->unix_ms);
+#endif
     COLUMBA_ASSERT(count > 0);
     for (unsigned i = 0; i < count; i++) {
         cells[i].timestamp = stamp;
@@ -107,7 +110,7 @@ static void choices_read(struct core *core, struct op *op)
     struct message_write write = {
         .packed = fragment_small(core, TABLE_INBOX, &set->conversation, cells, count),
         .outbox_kind = HAPPENED_CHOICE,
-        .outbox_message = choice_id(core, stamp)};
+        .outbox_message = choice_id(core, stamp, stamp - tick)};
 #ifdef COLUMBA_BUG_choice_is_not_told
     write.outbox_kind = 0;
 #endif
