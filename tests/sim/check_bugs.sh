@@ -128,7 +128,7 @@ log_read_before_durable 100 0 … or of what was just folded
 confirmed_by_sending 100 0 a device is taken to have what was sent to it
 cursor_by_clock 200 0 a device is told of nothing that is older than what it has
 log_read_before_listening 100 0 … or of nothing that came while its log was read
-lone_clock_is_believed 900 1 a node that is alone dates its logs by a clock that was set back while it was down
+lone_clock_is_believed 4000 1 a node that is alone dates its logs by a clock that was set back while it was down
 queue_is_told_whatever_its_size 100 0 a device gets more events than it has asked for, which the library refuses
 open_rows_are_told race devices a device is told the newest place of a log, of which it has not got all
 choice_stamped_by_clock 200 0 what a user chooses is stamped by the clock, below what was chosen before
