@@ -27,21 +27,24 @@ static void n1_hears_a_clock(uint64_t ahead_ms)
                                .answer = {N3, 1, &written}});
 }
 
-static void two_choices_at_once_over_one_from_the_future_are_both_told(void **state)
+static void two_choices_at_once_over_one_from_the_future_are_told_apart(void **state)
 {
     (void)state;
     struct device ben = {.user = "ben", .node = N2};
     club_begin();
     const struct message choice = REQUEST(INBOX_SET, .inbox_set = {BEN, CLUB, INBOX_CHOICE_PINNED});
-    stage_clocks_jump(world.stage, HOUR);
-    done(N1, choice);
-    stage_clocks_jump(world.stage, -(int64_t)HOUR);
-    world_restart();
+    for (uint16_t node = 0; node < STAGE_NODES; node++) {
+        cell_put(node, PARTITION_USER, BEN, TABLE_INBOX, CLUB,
+                 (struct cell){.column = COLUMN_INBOX_PINNED,
+                               .timestamp = hlc_of_unix_ms(stage_unix_ms(world.stage) + HOUR),
+                               .value = slice_of("", 1)});
+    }
     device_listen(&ben);
     post(N1, choice);
     done(N1, choice);
     device_listen(&ben);
     assert_int_equal(ben.count, 2);
+    assert_false(id_equal(&ben.heard[0].event.message, &ben.heard[1].event.message));
 }
 
 /* The club's newest act is of clocks that were ahead. */
@@ -221,7 +224,7 @@ static void hosts_differ_throughout(struct topology_node_spec *nodes,
     }
 }
 
-static void two_choices_with_one_stamp_are_both_told(void **state)
+static void two_choices_with_one_stamp_are_told_apart(void **state)
 {
     (void)state;
     struct device ben = {.user = "ben", .node = N3};
@@ -397,9 +400,9 @@ int test_coordinator_clocks(void)
         WORLD_TEST(what_is_over_by_a_clock_that_was_heard_is_not_shown_counted_or_taken),
         WORLD_TEST(
             the_time_is_known_by_a_clock_that_was_heard_but_not_to_a_node_whose_own_is_wrong),
-        WORLD_TEST(two_choices_with_one_stamp_are_both_told),
+        WORLD_TEST(two_choices_with_one_stamp_are_told_apart),
         WORLD_TEST(a_message_whose_id_is_seconds_older_than_the_joining_before_it_is_unread),
-        WORLD_TEST(two_choices_at_once_over_one_from_the_future_are_both_told),
+        WORLD_TEST(two_choices_at_once_over_one_from_the_future_are_told_apart),
         WORLD_TEST(a_fan_out_is_given_up_after_the_time_of_a_write),
         WORLD_TEST(who_has_waited_for_his_turn_for_longer_than_a_write_may_take_is_refused),
         WORLD_TEST(a_replica_has_its_time_anew_for_each_round_of_a_read),
