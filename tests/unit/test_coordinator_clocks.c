@@ -32,7 +32,8 @@ static void two_choices_at_once_over_one_from_the_future_are_told_apart(void **s
     (void)state;
     struct device ben = {.user = "ben", .node = N2};
     club_begin();
-    const struct message choice = REQUEST(INBOX_SET, .inbox_set = {BEN, CLUB, INBOX_CHOICE_PINNED});
+    const struct message choice =
+        REQUEST(INBOX_SET, .inbox_set = {BEN, CLUB, .choices = INBOX_CHOICE_PINNED});
     for (uint16_t node = 0; node < STAGE_NODES; node++) {
         cell_put(node, PARTITION_USER, BEN, TABLE_INBOX, CLUB,
                  (struct cell){.column = COLUMN_INBOX_PINNED,
