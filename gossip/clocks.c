@@ -146,14 +146,15 @@ void gossip_clocks_judge(struct gossip_clocks *clocks, uint64_t now_ms)
     clocks->is_judged = true;
     int64_t offsets[GOSSIP_CLOCKS_MAX + 1];
     size_t count = offsets_make(clocks, true, offsets);
+    const bool most_agree = distance(median(offsets, count, false)) <= RIGHT_AGAIN_MS;
     if (clocks->is_wrong && !clocks->gives_way) {
-        clocks->is_wrong = distance(median(offsets, count, false)) > RIGHT_AGAIN_MS;
+        clocks->is_wrong = !most_agree;
     } else {
         clocks->is_wrong = distance(median(offsets, count, true)) > CLOCK_WRONG_MS;
     }
     clocks->gives_way = !clocks->is_wrong && must_give_way(clocks);
     clocks->is_wrong = clocks->is_wrong || clocks->gives_way;
-    if (distance(median(offsets, count, false)) <= RIGHT_AGAIN_MS) {
+    if (most_agree) {
         clocks->was_confirmed = true;
         clocks->confirmed_base_ms = clocks->base_ms;
     }

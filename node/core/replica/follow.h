@@ -47,9 +47,8 @@ struct follow {
     struct session *session;
     struct list in_session;
     struct list in_bucket;
-    uint64_t version; /* of the act by which the user is in the channel, or is not */
-    uint64_t
-        from; /* … by which it came, for the first stay that the device may lack something of */
+    uint64_t version;      /* of the act by which the user is in the channel, or is not */
+    uint64_t from;         /* … by which it came, for the first stay that is not told whole */
     uint64_t seen_version; /* of the channel's members, when the user was last seen among them */
     bool is_in;
     bool is_done;   /* the user has left, and the device has what came before */
