@@ -56,6 +56,7 @@
     X(WIPED,                44, 0, "the node's data directory is not the one the cluster knows it by") \
     X(UNTRUSTED,            45, 0, "it is not shown who the other side is")                           \
     X(UNKNOWN_KEYSPACE,     46, 0, "the cluster has no such keyspace")                                \
+    X(OLDER_COPY,           47, 0, "the node's data directory is an older copy of the one it had")     \
     /* The library and its caller. */                                                                 \
     X(NO_MEMORY,            60, 1, "out of memory")                                                   \
     X(WRONG_KEY,            61, 0, "the key does not open this message, or the message was altered")  \

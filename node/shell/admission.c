@@ -20,10 +20,6 @@ static const char late_advice[] =
     "It was made before the one the others know: is this machine's clock right? Empty it and start "
     "the node with --rebuild again";
 
-/* Part of the protocol: by these words the refused node tells this ERR_WIPED from the other. */
-static const char old_reason[] =
-    "its data directory is an older copy, so it lacks what it had acknowledged";
-
 static void old_tell(const struct node *node, const char *who, char *out_text)
 {
     snprintf(out_text, CONFIG_PROBLEM_BYTES,
@@ -38,7 +34,7 @@ enum columba_error admission_open(struct node *node, bool accepts_loss, char *ou
     enum columba_error error = progress_open(node, accepts_loss, out_text);
     if (error == COLUMBA_OK && node->progress.is_old) {
         old_tell(node, "the cluster", out_text);
-        return ERR_WIPED;
+        return ERR_OLDER_COPY;
     }
     return error;
 }
@@ -86,7 +82,7 @@ enum columba_error admission_ask(struct node *node, char *out_text)
     }
     if (node->is_wiped) {
         wiped_tell(node, out_text);
-        return ERR_WIPED;
+        return node->progress.is_old ? ERR_OLDER_COPY : ERR_WIPED;
     }
     if (node->mode != NODE_NORMAL) {
         snprintf(out_text, CONFIG_PROBLEM_BYTES, "stopped before it was ready");
@@ -137,9 +133,9 @@ void admission_answered(struct node *node, uint16_t peer, const struct message_s
     if (status->error == ERR_CLOCK_AHEAD) {
         date_correct(node);
     } else if (status->error == ERR_WIPED) {
-        if (slice_equal(status->text, slice_of_text(old_reason))) {
-            node->progress.is_old = node->progress.is_unsaved = true;
-        }
+        admission_refused(node, peer);
+    } else if (status->error == ERR_OLDER_COPY) {
+        node->progress.is_old = node->progress.is_unsaved = true;
         admission_refused(node, peer);
     }
 }
@@ -218,7 +214,7 @@ enum columba_error admission_check_progress(struct node *node, uint16_t index, u
         return COLUMBA_OK;
     }
     node->counters.peers_wiped++;
-    refusal_warn(node, (const char *)node->topology->nodes[index].name.data, old_reason);
-    *out_why = old_reason;
-    return ERR_WIPED;
+    *out_why = "its data directory is an older copy, so it lacks what it had acknowledged";
+    refusal_warn(node, (const char *)node->topology->nodes[index].name.data, *out_why);
+    return ERR_OLDER_COPY;
 }

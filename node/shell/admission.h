@@ -30,22 +30,23 @@ struct node;
 struct data_identity;
 struct message_status;
 
-/* The directory is open. ERR_WIPED: it was found to be an older copy; else as progress_open. */
+/* The directory is open. ERR_OLDER_COPY: it was found to be one; else as progress_open. */
 enum columba_error admission_open(struct node *node, bool accepts_loss, char *out_text);
 /* Peers have been started, nothing listens yet. Runs the loop until the others have been asked.
- * ERR_WIPED, ERR_IO, ERR_CANCELLED (stopped meanwhile): out_text (CONFIG_PROBLEM_BYTES). */
+ * ERR_WIPED, ERR_OLDER_COPY, ERR_IO, ERR_CANCELLED (stopped meanwhile): out_text
+ * (CONFIG_PROBLEM_BYTES). */
 enum columba_error admission_ask(struct node *node, char *out_text);
 /* Whether another node may be counted as a replica with the data directory it says it has.
  * ERR_WIPED, ERR_CLOCK_AHEAD, ERR_IN_USE, ERR_IO: out_why says why not, and the log has been told.
  */
 enum columba_error admission_check(struct node *node, uint16_t index,
                                    const struct data_identity *told, const char **out_why);
-/* After that: whether it has come as far as was heard of it (progress.h). ERR_WIPED, as above. */
+/* After that: whether it has come as far as was heard of it (progress.h). Else ERR_OLDER_COPY. */
 enum columba_error admission_check_progress(struct node *node, uint16_t index, uint64_t told,
                                             uint64_t heard, const char **out_why);
 /* Another node has refused this one's greeting … */
 void admission_answered(struct node *node, uint16_t peer, const struct message_status *status);
-/* … with ERR_WIPED: the node ends. */
+/* … with ERR_WIPED or ERR_OLDER_COPY: the node ends. */
 void admission_refused(struct node *node, uint16_t peer);
 
 #endif

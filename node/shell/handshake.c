@@ -110,7 +110,7 @@ static uint16_t hello_node(struct connection *connection, uint64_t asked_id,
     return index;
 }
 
-/* ERR_WIPED is how the other node finds out; it stops. */
+/* ERR_WIPED or ERR_OLDER_COPY is how the other node finds out; it stops. */
 static bool hello_directory_check(struct connection *connection, uint64_t asked_id,
                                   const struct message_hello *hello, uint16_t index)
 {

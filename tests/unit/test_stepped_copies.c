@@ -76,7 +76,7 @@ static void a_copy_is_refused_and_stays_so_until_its_loss_is_accepted(void **sta
         expect(witness, "info", "{'shell': {'peers_wiped': 1}}");
         stepped_kill(witness);
     }
-    assert_int_equal(stepped_start(0), ERR_WIPED); /* with nobody there */
+    assert_int_equal(stepped_start(0), ERR_OLDER_COPY); /* with nobody there */
     assert_non_null(strstr(stepped.nodes[0].problem, "is an older copy"));
     stepped.nodes[0].accepts_loss = true;
     restart(0);
