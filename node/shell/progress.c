@@ -10,11 +10,13 @@
 
 /* ---- the file ---- */
 
-/* A count that has rotted would lock a healthy node out. NULL: no memory. */
+/* A count that has rotted would lock a healthy node out. So would the format's number: by the
+ * seed, a file whose checksum fits is of this format, whatever it says. NULL: no memory. */
 static json_t *checksum_of(const json_t *entries)
 {
     char *text = json_dumps(entries, JSON_COMPACT);
-    json_t *checksum = text == NULL ? NULL : json_integer(XXH32(text, strlen(text), 0));
+    json_t *checksum =
+        text == NULL ? NULL : json_integer(XXH32(text, strlen(text), PROGRESS_FORMAT - 1));
     free(text);
     return checksum;
 }
@@ -55,13 +57,14 @@ static enum columba_error record_read(struct node *node)
     if (error != COLUMBA_OK || progress->record == NULL) {
         return error;
     }
-    if (json_integer_value(json_object_get(progress->record, "format")) > PROGRESS_FORMAT) {
+    const json_t *entries = json_object_get(progress->record, "peers");
+    error = entries_check(progress, entries);
+    if (error == ERR_CORRUPT &&
+        json_integer_value(json_object_get(progress->record, "format")) > PROGRESS_FORMAT) {
         snprintf(progress->why, sizeof progress->why,
                  PROGRESS_FILE " was written by a newer version; start it with that version");
         return ERR_NEWER_FORMAT;
     }
-    const json_t *entries = json_object_get(progress->record, "peers");
-    error = entries_check(progress, entries);
     progress->is_old = json_is_true(json_object_get(progress->record, "is_old"));
     for (uint16_t i = 0; error == COLUMBA_OK && i < node->topology->node_count; i++) {
         char host_text[ID_TEXT_BYTES];
@@ -89,10 +92,11 @@ static bool record_update(struct node *node)
 {
     struct progress *progress = &node->progress;
     if (progress->record == NULL) {
-        progress->record = json_pack("{s:i, s:{}}", "format", PROGRESS_FORMAT, "peers");
+        progress->record = json_pack("{s:{}}", "peers");
     }
     json_t *entries = json_object_get(progress->record, "peers");
     bool done =
+        json_object_set_new(progress->record, "format", json_integer(PROGRESS_FORMAT)) == 0 &&
         json_object_set_new(progress->record, "is_old", json_boolean(progress->is_old)) == 0;
     for (uint16_t i = 0; done && i < node->topology->node_count; i++) {
         done = i == node->self ||

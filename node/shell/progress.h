@@ -3,7 +3,7 @@
  * directory is known (docs/decisions/older-copies.md).
  *
  *   progress.json  {"format", "is_old", "peers": {host id: {"own", "directory_id", "heard"}},
- *                   "checksum": XXH32 of "peers" as compact JSON}
+ *                   "checksum": XXH32 of "peers" as compact JSON, seeded with format - 1}
  *
  * Happy path: a node has a count for each other one. When that one has welcomed it, and again after
  * commits, it counts on, makes that durable on another thread, and only then tells it. Greetings

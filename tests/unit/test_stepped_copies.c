@@ -163,6 +163,19 @@ static void a_damaged_file_locks_nobody_out_and_a_newer_one_is_not_read(void **s
     assert_non_null(strstr(stepped.nodes[0].problem, "by a newer version"));
 }
 
+static void a_format_that_has_rotted_is_no_newer_one(void **state)
+{
+    (void)state;
+    cluster_copied();
+    json_integer_set(json_object_get(copy, "format"), PROGRESS_FORMAT ^ 8);
+    copy_put_back();
+    restart(0);
+    assert_true(is_counted_by(1));
+    json_decref(copy);
+    copy = json_load_file(path_of(PROGRESS_FILE), 0, NULL);
+    assert_int_equal(json_integer_value(json_object_get(copy, "format")), PROGRESS_FORMAT);
+}
+
 static void a_number_that_has_rotted_accuses_nobody(void **state)
 {
     (void)state;
@@ -260,6 +273,7 @@ int test_stepped_copies(void)
         COPY_TEST(a_copy_is_taken_by_who_was_told_to_forget),
         COPY_TEST(nothing_is_told_in_quiet_nor_what_could_not_be_written),
         COPY_TEST(a_damaged_file_locks_nobody_out_and_a_newer_one_is_not_read),
+        COPY_TEST(a_format_that_has_rotted_is_no_newer_one),
         COPY_TEST(a_number_that_has_rotted_accuses_nobody),
         COPY_TEST(a_count_that_is_late_or_another_directorys_is_not_heard),
         COPY_TEST(a_directory_made_by_a_clock_that_was_ahead_is_dated_anew_and_taken),
