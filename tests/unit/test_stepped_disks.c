@@ -1,6 +1,7 @@
 /* A disk that has rotted or is full, while another node needs what is on it. */
 #include "node/store/key.h"
 #include "node/store/row.h"
+#include "ring/placement.h"
 #include "ring/token.h"
 #include "tests/unit/stepped_cluster.h"
 
@@ -142,6 +143,28 @@ static void nor_for_a_node_whose_removal_needs_the_place(void **state)
     assert_false(core_damage_is_in_the_way(stepped.nodes[0].node->core)); /* of daily comparisons */
     expect(1, "removenode node3", "{'version': 2}");
     STEPPED_UNTIL(is_mended())
+}
+
+static void the_last_replica_does_not_wait_for_one_that_was_taken_out(void **state)
+{
+    (void)state;
+    char text[CONFIG_PROBLEM_BYTES];
+    stepped.probe_ms = 1000;
+    stepped_cluster(3, 2, SMALL);
+    const struct replica_set *keepers = ring_document_replicas(stepped.nodes[0].node->topology);
+    unsigned gone = 0;
+    while (replica_set_position(keepers, stepped.nodes[gone].node->self) >= 0) {
+        gone++;
+    }
+    const unsigned last = (gone + 1) % 3;
+    stepped_kill(gone);
+    stepped_pass(2 * KEEPER_GONE_MS);
+    expect(last, text_of("removenode node%u", gone), "{'version': 2}");
+    await_version(last, 2);
+    assert_int_equal(directory_rebuild(&stepped.nodes[last].node->directory, text), COLUMBA_OK);
+    stepped_kill(last);
+    assert_int_equal(stepped_start(last), COLUMBA_OK);
+    STEPPED_UNTIL(stepped.nodes[last].node->topology->node_count == 2)
 }
 
 static void two_mended_nodes_do_not_wait_for_a_third_that_was_taken_out(void **state)
@@ -300,6 +323,7 @@ int test_stepped_disks(void)
         STEPPED_TEST(one_that_does_not_need_it_is),
         STEPPED_TEST(a_damaged_node_does_not_wait_for_its_own_rebuild),
         STEPPED_TEST(nor_for_a_node_whose_removal_needs_the_place),
+        STEPPED_TEST(the_last_replica_does_not_wait_for_one_that_was_taken_out),
         STEPPED_TEST(two_mended_nodes_do_not_wait_for_a_third_that_was_taken_out),
         STEPPED_TEST(a_full_node_gives_to_a_rebuild_and_is_given_later),
         STEPPED_TEST(what_a_full_node_lacks_is_not_repaired),

@@ -82,7 +82,8 @@ static bool is_enough(const struct givers *givers, const struct consistency_plan
 bool givers_cover(const struct givers *givers, uint16_t heard)
 {
     COLUMBA_ASSERT((givers->whole & (givers->self | givers->gone)) == 0);
-    if (givers->whole != 0 || (givers->others != 0 && (givers->others & ~heard) == 0)) {
+    const bool is_any_left = (givers->self | givers->others) != 0;
+    if (givers->whole != 0 || (is_any_left && (givers->others & ~heard) == 0)) {
         heard |= givers->gone;
     }
     return is_enough(givers, &givers->everywhere, heard) && is_enough(givers, &givers->here, heard);
