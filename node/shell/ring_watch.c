@@ -30,19 +30,21 @@ const struct replica_set *ring_document_replicas(const struct topology *topology
     return placement_replicas(topology, token_of_partition(PARTITION_REGISTER, &document));
 }
 
-/* A quorum of them is there. */
-static bool can_agree(const struct topology *topology, const struct member_view *views)
+/* A quorum of them is there. `at_once`: without those that have to be rebuilt first. */
+static bool can_agree(const struct node *node, const struct member_view *views, bool at_once)
 {
-    const struct replica_set *replicas = ring_document_replicas(topology);
+    const struct replica_set *replicas = ring_document_replicas(node->topology);
     unsigned there = 0;
     for (unsigned i = 0; i < replicas->settled; i++) {
-        there += views[replicas->node[i]].is_there ? 1 : 0;
+        const uint16_t index = replicas->node[i];
+        there += views[index].is_there && !(at_once && gossiper_is_rebuilding(node, index)) ? 1 : 0;
     }
     return there > replicas->settled / 2u;
 }
 
 /* What to do about a node that does not come back. */
-static const char *away_advice(const struct node *node, const struct topology_node *away)
+static const char *away_advice(const struct node *node, const struct member_view *views,
+                               const struct topology_node *away)
 {
     if (away->state == MEMBER_JOINING) {
         return "start it again. That it joins is taken back after ten minutes, or by `columbactl "
@@ -54,6 +56,11 @@ static const char *away_advice(const struct node *node, const struct topology_no
                      "for good: `columbactl topology abort`, then `removenode`"
                    : "start it again, so that it ends what it had begun. After a minute the others "
                      "go on without it";
+    }
+    if (!can_agree(node, views, true)) {
+        return "start it again: the ring cannot be changed until others are rebuilt. If it is gone "
+               "for good and a rebuild waits for it (`columbactl tasks list`), on an empty "
+               "directory, with `columbad --accept-data-loss`";
     }
     return node->topology->is_changing
                ? "start it again. If it is gone for good: `columbactl topology abort`, and have "
@@ -93,7 +100,7 @@ bool ring_awaits(const struct node *node, const struct member_view *views, char 
     }
     const struct topology_node *awaited = &node->topology->nodes[index];
     const char *name = (const char *)awaited->name.data;
-    if (!views[index].is_there && !can_agree(node->topology, views)) {
+    if (!views[index].is_there && !can_agree(node, views, false)) {
         snprintf(out_text, size,
                  "%s cannot be reached, nor most of those who keep who is in the ring: start them "
                  "again. "
@@ -101,7 +108,8 @@ bool ring_awaits(const struct node *node, const struct member_view *views, char 
                  "--accept-data-loss`",
                  name);
     } else if (!views[index].is_there) {
-        snprintf(out_text, size, "%s cannot be reached: %s", name, away_advice(node, awaited));
+        snprintf(out_text, size, "%s cannot be reached: %s", name,
+                 away_advice(node, views, awaited));
     } else if (step == STEP_NONE) {
         snprintf(out_text, size, "%s does not work by version %" PRIu64 " yet", name, version);
     } else if (step == STEP_REFUSE) {

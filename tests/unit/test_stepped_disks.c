@@ -167,6 +167,29 @@ static void the_last_replica_does_not_wait_for_one_that_was_taken_out(void **sta
     STEPPED_UNTIL(stepped.nodes[last].node->topology->node_count == 2)
 }
 
+static void rebuilds_that_came_before_a_removal_was_known_have_a_way_out(void **state)
+{
+    (void)state;
+    char text[CONFIG_PROBLEM_BYTES];
+    cluster_begin(4);
+    stepped_kill(3);
+    stepped_pass(2 * KEEPER_GONE_MS);
+    expect(1, "removenode node3", "{'version': 2}");
+    for (unsigned i = 0; i < 2; i++) {
+        assert_int_equal(directory_rebuild(&stepped.nodes[i].node->directory, text), COLUMBA_OK);
+        stepped_kill(i);
+    }
+    for (unsigned i = 0; i < 2; i++) {
+        assert_int_equal(stepped_start(i), COLUMBA_OK);
+    }
+    await(2, "topology show", "{'version': 1, 'waits_for': '~a rebuild waits for it'}");
+    stepped_wipe(3);
+    stepped.nodes[3].accepts_loss = true;
+    assert_int_equal(stepped_start(3), COLUMBA_OK);
+    STEPPED_UNTIL(!is_rebuilding(0) && !is_rebuilding(1))
+    STEPPED_UNTIL(stepped.nodes[2].node->topology->node_count == 3)
+}
+
 static void two_mended_nodes_do_not_wait_for_a_third_that_was_taken_out(void **state)
 {
     (void)state;
@@ -324,6 +347,7 @@ int test_stepped_disks(void)
         STEPPED_TEST(a_damaged_node_does_not_wait_for_its_own_rebuild),
         STEPPED_TEST(nor_for_a_node_whose_removal_needs_the_place),
         STEPPED_TEST(the_last_replica_does_not_wait_for_one_that_was_taken_out),
+        STEPPED_TEST(rebuilds_that_came_before_a_removal_was_known_have_a_way_out),
         STEPPED_TEST(two_mended_nodes_do_not_wait_for_a_third_that_was_taken_out),
         STEPPED_TEST(a_full_node_gives_to_a_rebuild_and_is_given_later),
         STEPPED_TEST(what_a_full_node_lacks_is_not_repaired),
