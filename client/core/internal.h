@@ -102,10 +102,11 @@ struct client_node {
     uint32_t index;
     struct slice host;
     uint16_t port;
-    uint16_t topology_index; /* TOPOLOGY_NODE_NONE: only a contact */
-    struct id host_id;       /* zero: not known yet */
-    bool is_alias;           /* another entry is the same node */
-    bool was_up;             /* as last told by NODE_UP or NODE_DOWN */
+    uint16_t topology_index;  /* TOPOLOGY_NODE_NONE: only a contact */
+    struct id host_id;        /* zero: not known yet */
+    struct id former_host_id; /* only while a WELCOME that lists it elsewhere is taken */
+    bool is_alias;            /* another entry is the same node */
+    bool was_up;              /* as last told by NODE_UP or NODE_DOWN */
     bool was_told;
     enum node_news news;
     struct list news_link;

@@ -256,8 +256,26 @@ static void nodes_forget_moved(struct client *client, const struct topology *nex
                          : is_listed_at(&client->topology->nodes[node->topology_index],
                                         listed->address, listed->port);
         if (!stays) {
+            if (client->topology != NULL && next->version == client->topology->version) {
+                node->former_host_id = node->host_id;
+            }
             node->host_id = (struct id){{0}};
         }
+    }
+}
+
+/* Of two rings with one version either may be the stale one: the address from before stays another
+ * name of its node, unless some node is listed there. */
+static void nodes_keep_former(struct client *client)
+{
+    for (uint32_t i = 0; i < client->node_count; i++) {
+        struct client_node *node = client->nodes[i];
+        if (id_is_zero(&node->host_id) && !id_is_zero(&node->former_host_id)) {
+            node->host_id = node->former_host_id;
+            node->topology_index = topology_node_by_host(client->topology, &node->host_id);
+            node_choose_entry(client, node);
+        }
+        node->former_host_id = (struct id){{0}};
     }
 }
 
@@ -328,6 +346,7 @@ enum columba_error node_welcomed(struct client *client, struct client_node *node
     if (is_new || !id_equal(&node->host_id, &welcome->host_id)) {
         node->host_id = welcome->host_id;
         nodes_map(client);
+        nodes_keep_former(client);
         nodes_mark_aliases(client);
         home_set(client, &node->host_id);
     }

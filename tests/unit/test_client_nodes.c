@@ -574,6 +574,7 @@ static void a_node_that_comes_back_at_another_address_is_looked_for_there(void *
         assert_true(client_node_find(world.client, world_text("node2"), &found));
         assert_string_equal(world.client->nodes[found]->text,
                             way == OTHER_PORT ? "10.0.0.2:99" : "10.0.0.9:7411");
+        assert_int_equal(world.client->nodes[1]->is_alias, way != SEEN_TO_LEAVE);
         world_end(&world);
     }
 }
@@ -614,6 +615,32 @@ static void another_address_is_not_taken_from_an_older_ring_nor_for_a_node_that_
         world_cut(&world, 0);
         assert_int_equal(world_reach(&world, "node1"), COLUMBA_OK);
         assert_int_equal(world.client->node_count, 2);
+        world_end(&world);
+    }
+}
+
+static void a_node_that_has_not_heard_of_a_move_does_not_hide_who_has_moved(void **state)
+{
+    (void)state;
+    for (unsigned is_connected = 0; is_connected <= 1; is_connected++) {
+        struct message_node listed[3];
+        uint32_t found;
+        start_with_connections(3, 1);
+        assert_true(!is_connected || world_reach(&world, "node2") == COLUMBA_OK);
+        struct message_welcome *stale = &world.nodes[0].greeting.welcome;
+        world.nodes[0].greeting = world_welcome(&world, 0);
+        stale->nodes = memcpy(listed, stale->nodes, sizeof(listed));
+        world.dead_host = "10.0.0.9";
+        listed[1].address = world_text(world.dead_host);
+        listed[2].port = 99;
+        world_cut(&world, 0);
+        assert_int_equal(world_reach(&world, "node1"), COLUMBA_OK);
+        if (!is_connected) {
+            (void)world_reach(&world, "node2");
+            world_run(&world, 1000);
+        }
+        assert_true(client_node_find(world.client, world_text("node2"), &found));
+        assert_true(client_node_is_connected(world.client, found));
         world_end(&world);
     }
 }
@@ -718,6 +745,7 @@ int test_client_nodes(void)
         cmocka_unit_test(a_node_that_has_not_moved_keeps_the_name_that_it_was_reached_by),
         cmocka_unit_test(
             another_address_is_not_taken_from_an_older_ring_nor_for_a_node_that_answers),
+        cmocka_unit_test(a_node_that_has_not_heard_of_a_move_does_not_hide_who_has_moved),
         cmocka_unit_test(no_ring_makes_a_client_remember_ever_more_nodes),
         cmocka_unit_test(a_client_stays_where_it_was_when_a_second_data_centre_comes),
         cmocka_unit_test(behind_a_replica_that_drains_the_next_one_is_connected),
