@@ -7,6 +7,7 @@
 
 #include "node/shell/manifest.h"
 #include "node/shell/path.h"
+#include "node/shell/report.h"
 #include "node/shell/snapshots.h"
 #include "node/store/file_cipher.h"
 #include "node/store/store_files.h"
@@ -122,8 +123,7 @@ static bool snapshots_add(json_t *entries, const char *directory)
 /* It may be readable tomorrow, or for another version, and need any key then. */
 static void unread_note(void *report, const char *text)
 {
-    json_t *why = json_string(text); /* NULL: a path that is not UTF-8 */
-    json_object_set_new(report, "unread", why != NULL ? why : json_string("see `backup verify`"));
+    json_object_set_new(report, "unread", report_text(slice_of_text(text)));
 }
 
 static void backup_folder_add(json_t *report, const char *files)

@@ -232,7 +232,7 @@ static void backups_whose_keys_cannot_be_read_are_named(void **state)
     file_put("root/n2/b.json", "{");
     assert_like(unread_below("root"), "*/b.json cannot be read*");
     assert_int_equal(rename(at("root/n2"), at("root/\xff")), 0);
-    assert_string_equal(unread_below("root"), "see `backup verify`");
+    assert_like(unread_below("root"), "*/root/?/*b.json cannot be read*");
     assert_int_equal(mkdir(at("closed"), 0), 0);
     assert_like(unread_below("closed"),
                 access(at("closed"), R_OK) == 0 ? "" : "*/closed: Permission denied");
