@@ -267,6 +267,11 @@ static bool take_object(struct chat_reading *reading, uint64_t line, json_t *obj
 {
     struct slice conversation;
     const json_t *members = json_object_get(object, "members");
+    if (json_object_get(object, "error") && !json_object_get(object, "conversation")) {
+        chat_reading_bad(reading, line,
+                         "the export that wrote this has failed, so it is not whole: export again");
+        return true;
+    }
     if (!take_text(reading, line, object, "conversation", &conversation)) {
         return true;
     }

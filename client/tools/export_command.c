@@ -14,6 +14,7 @@
  *
  * Reactions and columns are left out, and counted. Pages are written as they come. A message that
  * cannot be opened is left out and counted, and the export has failed then: it is not all there.
+ * Lines that cannot be taken back then end with {"error": …}, by which an import knows.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -42,11 +43,12 @@ struct export
     uint64_t problems;
     uint64_t unsealed;
     uint64_t left_out; /* reactions and columns */
+    bool has_lines;
 };
 
 static void write_line(struct export *export, json_t *object)
 {
-    export->tool->has_printed |= export->out == stdout;
+    export->has_lines = true;
     tool_json_line(export->out, object);
     json_decref(object);
 }
@@ -216,6 +218,13 @@ static enum tool_exit finish(struct export *export, bool is_good)
     return is_good && export->problems == 0 ? TOOL_DONE : TOOL_FAILED;
 }
 
+/* Whatever --format says: a pipe loses the exit code, and the lines are JSON anyway. */
+static void write_failure(struct export *export)
+{
+    write_line(export, tool_failure_json(export->tool));
+    export->tool->has_printed = export->out == stdout;
+}
+
 static enum tool_exit export_all(struct export *export, const char *user)
 {
     struct tool *tool = export->tool;
@@ -229,7 +238,11 @@ static enum tool_exit export_all(struct export *export, const char *user)
         is_good = export_one(export, tool->argument_count, names.names[i]);
     }
     command_names_clear(&names);
-    return finish(export, is_good);
+    enum tool_exit result = finish(export, is_good);
+    if (result != TOOL_DONE && export->has_lines) {
+        write_failure(export);
+    }
+    return result;
 }
 
 /* What a signal that ends the program takes away; a handler has no other way to know. */

@@ -130,6 +130,8 @@ void tool_json_line(FILE *out, const json_t *object);
 void tool_print_json(struct tool *tool, json_t *object);
 /* At the end: the error in place of a result, where none was printed. */
 void tool_print_failure(struct tool *tool, enum tool_exit result);
+/* {"error": …} of what has failed; the caller owns it. */
+json_t *tool_failure_json(struct tool *tool);
 
 /* ---- manual: tool_manual.c ---------------------------------------------------------------------
  */

@@ -162,12 +162,17 @@ void tool_print_json(struct tool *tool, json_t *object)
     tool->has_printed = true;
 }
 
+json_t *tool_failure_json(struct tool *tool)
+{
+    if (!tool->error) {
+        remember(tool, "FAILED", "standard error says what happened");
+    }
+    return json_pack("{s:O}", "error", tool->error);
+}
+
 void tool_print_failure(struct tool *tool, enum tool_exit result)
 {
     if (tool->is_json && !tool->has_printed && result != TOOL_DONE) {
-        if (!tool->error) {
-            remember(tool, "FAILED", "standard error says what happened");
-        }
-        tool_print_json(tool, json_pack("{s:O}", "error", tool->error));
+        tool_print_json(tool, tool_failure_json(tool));
     }
 }

@@ -341,12 +341,13 @@ static void an_export_that_cannot_be_written_ends_at_once_and_leaves_nothing(voi
     assert_true(signal(SIGHUP, SIG_DFL) == SIG_IGN);
 }
 
-static void an_export_that_breaks_off_has_no_error_among_its_lines(void **state)
+static void an_export_that_breaks_off_ends_with_its_error(void **state)
 {
     (void)state;
     hearing_begin(MESSAGE_CONVERSATION_GET);
     ended(command("export a b c --format json"), 2, "`members`:[{`name`:`alice`");
-    assert_int_equal(times_in(inside.out, "\n"), 1);
+    assert_int_equal(times_in(inside.out, "\n"), 2);
+    assert_int_equal(times_in(inside.out, "}\n{`error`:{`code`:`NOT_ALLOWED`"), 1);
     ended(command("export a b -o copy --format json"), 2, "{`error`:{`code`:`NOT_ALLOWED`");
     /* Who is refused the members for another reason has not left. */
     node->refused_type = MESSAGE_MEMBERS_READ;
@@ -616,7 +617,7 @@ int commands_logs_tests(void)
         COMMANDS_TEST(lines_of_one_time_are_verified_in_any_order),
         COMMANDS_TEST(a_dry_run_names_twenty_conversations_and_steers_no_terminal),
         COMMANDS_TEST(an_export_that_cannot_be_written_ends_at_once_and_leaves_nothing),
-        COMMANDS_TEST(an_export_that_breaks_off_has_no_error_among_its_lines),
+        COMMANDS_TEST(an_export_that_breaks_off_ends_with_its_error),
         COMMANDS_TEST(a_bar_makes_way_for_what_is_said_and_for_the_result),
         COMMANDS_TEST(each_count_of_a_verification_is_its_own),
         COMMANDS_TEST(a_conversation_that_fails_is_named_whole_and_is_sent_nothing_more),
