@@ -96,15 +96,16 @@ static int message_order(const void *id, const void *message)
 }
 
 /* An export has the newest edit. Nodes would compare it with what was sent first, and cannot do
- * better: edits are sealed each for itself. */
-static void edit_note(const struct walk *walk, const struct columba_message *stored)
+ * better: edits are sealed each for itself. And what a device has encrypted need not be under the
+ * key that the import would put around it. */
+static void sameness_note(const struct walk *walk, const struct columba_message *stored)
 {
     const struct chat_conversation *conversation = walk->conversation;
     struct chat_message *message =
         bsearch(&stored->id, &conversation->messages[walk->next],
                 conversation->message_count - walk->next, sizeof(*message), message_order);
     if (message) {
-        message->is_stored_edited = chat_message_difference(message, stored) == NULL;
+        message->is_stored = chat_message_difference(message, stored) == NULL;
     }
 }
 
@@ -117,8 +118,8 @@ static bool page_take(struct walk *walk, const struct columba_history_page *page
             (time_at(walk, walk->next) == ts_ms && !stored_keep(walk, message))) {
             return false;
         }
-        if (message->edit_number > 0) {
-            edit_note(walk, message);
+        if (message->edit_number > 0 || message->type == COLUMBA_TYPE_SECURE) {
+            sameness_note(walk, message);
         }
     }
     return stamps_pass_before(walk,

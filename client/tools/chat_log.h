@@ -50,9 +50,9 @@ struct chat_message {
     uint32_t hash;
     uint32_t place; /* among those of its time */
     uint8_t type;
-    bool has_own_id;       /* Columba's: it stays */
-    bool has_foreign_id;   /* its hash is of that, not of its text */
-    bool is_stored_edited; /* what is stored was edited to say this */
+    bool has_own_id;     /* Columba's: it stays */
+    bool has_foreign_id; /* its hash is of that, not of its text */
+    bool is_stored;      /* saying this, in a form that nodes cannot compare with it */
 };
 
 struct chat_member {

@@ -237,11 +237,11 @@ static size_t import_batch(struct import *import, size_t number,
     struct columba_import_message rows[BATCH_ROWS];
     size_t taken = 0;
     size_t bytes = 0;
-    if (messages[0].is_stored_edited) {
+    if (messages[0].is_stored) {
         import->progress++;
         return 1;
     }
-    while (taken < count && taken < BATCH_ROWS && !messages[taken].is_stored_edited &&
+    while (taken < count && taken < BATCH_ROWS && !messages[taken].is_stored &&
            (taken == 0 || bytes + message_bytes(&messages[taken]) <= BATCH_BYTES)) {
         const struct chat_message *message = &messages[taken];
         rows[taken++] = (struct columba_import_message){.id = message->id,
