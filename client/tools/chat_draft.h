@@ -22,6 +22,7 @@ struct chat_draft_created {
     uint32_t conversation;
     uint64_t created_at_ms;
     bool members_are_all;
+    struct chat_settings settings;
 };
 
 #endif

@@ -188,13 +188,41 @@ static bool take_members(struct chat_reading *reading, uint64_t line, struct sli
     return true;
 }
 
-static void tell_unknown(struct chat_reading *reading, uint64_t line, json_t *object)
+static bool has_word(const json_t *object, const char *key, const char *word)
+{
+    return slice_equal(slice_of_json(json_object_get(object, key)), slice_of_text(word));
+}
+
+static struct chat_heading heading_of(const json_t *object)
+{
+    json_int_t created_ms = json_integer_value(json_object_get(object, "created_at_ms"));
+    struct chat_heading heading = {.created_at_ms = created_ms > 0 ? (uint64_t)created_ms : 0};
+    if (!json_object_get(object, "members")) {
+        return heading; /* a message's title or kind is not its conversation's */
+    }
+    heading.members_are_all = json_is_true(json_object_get(object, "members_are_all"));
+    heading.title = slice_of_json(json_object_get(object, "title"));
+    for (enum columba_kind kind = COLUMBA_KIND_DIRECT; kind <= COLUMBA_KIND_BROADCAST; kind++) {
+        if (has_word(object, "kind", chat_kind_name(kind))) {
+            heading.kind = kind;
+        }
+    }
+    if (has_word(object, "history", "joining")) {
+        heading.history = COLUMBA_HISTORY_FROM_JOINING;
+    }
+    return heading;
+}
+
+static void tell_unknown(struct chat_reading *reading, uint64_t line, json_t *object,
+                         const struct chat_heading *heading)
 {
     const char *key;
     const json_t *value;
     json_object_foreach(object, key, value)
     {
-        bool is_known = false;
+        bool is_known = (heading->kind && strcmp(key, "kind") == 0) ||
+                        (heading->history && strcmp(key, "history") == 0) ||
+                        (heading->title.size > 0 && strcmp(key, "title") == 0);
         for (size_t i = 0; i < sizeof(known_keys) / sizeof(known_keys[0]); i++) {
             is_known |= strcmp(key, known_keys[i]) == 0;
         }
@@ -275,17 +303,15 @@ static bool take_object(struct chat_reading *reading, uint64_t line, json_t *obj
     if (!take_text(reading, line, object, "conversation", &conversation)) {
         return true;
     }
-    tell_unknown(reading, line, object);
+    const struct chat_heading heading = heading_of(object);
+    tell_unknown(reading, line, object, &heading);
     drop_foreign_reply(reading, line, object);
     if (members && !take_members(reading, line, conversation, members)) {
         return false;
     }
-    const json_t *created = json_object_get(object, "created_at_ms");
-    uint64_t created_ms =
-        json_integer_value(created) > 0 ? (uint64_t)json_integer_value(created) : 0;
-    bool are_all = members && json_is_true(json_object_get(object, "members_are_all"));
-    if ((created_ms > 0 || are_all) &&
-        !chat_reading_created(reading, conversation, created_ms, are_all, line)) {
+    bool has_heading = heading.created_at_ms > 0 || heading.members_are_all || heading.kind ||
+                       heading.history || heading.title.size > 0;
+    if (has_heading && !chat_reading_created(reading, conversation, &heading, line)) {
         return false;
     }
     bool is_message = json_object_get(object, "sender") || json_object_get(object, "text") ||

@@ -332,6 +332,13 @@ static void tell_rest(struct chat_reading *reading)
     tell_order(reading);
 }
 
+static void settings_add(struct chat_settings *settings, const struct chat_settings *said)
+{
+    settings->kind = said->kind ? said->kind : settings->kind;
+    settings->history = said->history ? said->history : settings->history;
+    settings->title = said->title ? said->title : settings->title;
+}
+
 static bool finish(struct chat_reading *reading)
 {
     struct chat_log *log = reading->log;
@@ -343,6 +350,7 @@ static bool finish(struct chat_reading *reading)
             conversation->created_at_ms = said->created_at_ms;
         }
         conversation->members_are_all |= said->members_are_all;
+        settings_add(&conversation->settings, &said->settings);
     }
     if (!is_grouped || !find_members(reading)) {
         return chat_reading_fail(reading, "out of memory: the whole file is held in memory");

@@ -64,6 +64,13 @@ struct chat_member {
     bool has_left; /* has written, and is not among the members, of whom the file names all */
 };
 
+/* What a file says of a conversation itself. 0, NULL: not said. */
+struct chat_settings {
+    enum columba_kind kind;
+    enum columba_history_from history;
+    const char *title;
+};
+
 struct chat_conversation {
     const char *name;
     struct chat_message *messages;
@@ -73,7 +80,8 @@ struct chat_conversation {
     const char *owner; /* the `name` of the member that the file names first; NULL: it names none */
     bool members_are_all;   /* that the file names: who else has written has left */
     uint64_t created_at_ms; /* 0: not said */
-    size_t unordered;       /* messages that stood after a later one */
+    struct chat_settings settings;
+    size_t unordered; /* messages that stood after a later one */
     uint64_t unordered_line;
 };
 

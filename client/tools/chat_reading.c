@@ -37,6 +37,15 @@ const char *chat_type_name(uint8_t type)
     return type < TYPE_COUNT ? type_names[type] : NULL;
 }
 
+const char *chat_kind_name(enum columba_kind kind)
+{
+    static const char *const names[] = {[COLUMBA_KIND_BY_MEMBERS] = "by members",
+                                        [COLUMBA_KIND_DIRECT] = "direct",
+                                        [COLUMBA_KIND_GROUP] = "group",
+                                        [COLUMBA_KIND_BROADCAST] = "broadcast"};
+    return (size_t)kind < sizeof(names) / sizeof(names[0]) ? names[kind] : "other";
+}
+
 /* ---- what is said ------------------------------------------------------------------------------
  */
 
@@ -351,8 +360,20 @@ bool chat_reading_member(struct chat_reading *reading, struct slice conversation
     return true;
 }
 
+/* A bad one is said and left out. False: no memory. */
+static bool keep_title(struct chat_reading *reading, uint64_t line, struct slice given,
+                       struct chat_settings *settings)
+{
+    char title[COLUMBA_NAME_MAX_BYTES + 1];
+    if (given.size == 0 || !take_name(reading, line, "title", given, title)) {
+        return true;
+    }
+    settings->title = copy_text(reading, slice_of_text(title));
+    return settings->title != NULL;
+}
+
 bool chat_reading_created(struct chat_reading *reading, struct slice conversation,
-                          uint64_t created_at_ms, bool members_are_all, uint64_t line)
+                          const struct chat_heading *heading, uint64_t line)
 {
     char name[COLUMBA_NAME_MAX_BYTES + 1];
     if (!take_name(reading, line, "conversation", conversation, name)) {
@@ -365,9 +386,11 @@ bool chat_reading_created(struct chat_reading *reading, struct slice conversatio
     }
     reading->created = grown;
     struct chat_draft_created *draft = &reading->created[reading->created_count];
-    draft->created_at_ms = created_at_ms;
-    draft->members_are_all = members_are_all;
-    if (!name_index_add(&reading->log->names, name, &draft->conversation)) {
+    draft->created_at_ms = heading->created_at_ms;
+    draft->members_are_all = heading->members_are_all;
+    draft->settings = (struct chat_settings){.kind = heading->kind, .history = heading->history};
+    if (!keep_title(reading, line, heading->title, &draft->settings) ||
+        !name_index_add(&reading->log->names, name, &draft->conversation)) {
         return out_of_memory(reading);
     }
     reading->created_count++;

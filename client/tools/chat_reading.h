@@ -27,6 +27,15 @@ struct chat_entry {
     uint64_t line;
 };
 
+/* What a line says of its conversation. 0, size 0: not said. */
+struct chat_heading {
+    uint64_t created_at_ms;
+    bool members_are_all; /* those that the file names are all that it has now */
+    enum columba_kind kind;
+    enum columba_history_from history;
+    struct slice title;
+};
+
 /* Things of one kind that are left out are told once, with their number. */
 #define CHAT_LEFT_OUT_MAX 16u
 #define CHAT_LEFT_OUT_BYTES 64u
@@ -66,10 +75,9 @@ bool chat_reading_take(struct chat_reading *reading, const struct chat_entry *en
  * said. False: no memory. */
 bool chat_reading_member(struct chat_reading *reading, struct slice conversation,
                          struct slice member, const struct columba_id *marker, uint64_t line);
-/* When the conversation was made (0: not said), and whether the members that the file names are all
- * that it has now. False: no memory. */
+/* False: no memory. */
 bool chat_reading_created(struct chat_reading *reading, struct slice conversation,
-                          uint64_t created_at_ms, bool members_are_all, uint64_t line);
+                          const struct chat_heading *heading, uint64_t line);
 __attribute__((format(printf, 3, 4))) void chat_reading_bad(struct chat_reading *reading,
                                                             uint64_t line, const char *format, ...);
 __attribute__((format(printf, 2, 3))) void chat_reading_note(struct chat_reading *reading,
@@ -85,5 +93,7 @@ void chat_reading_leave_out(struct chat_reading *reading, uint64_t line, const c
 uint8_t chat_type_of_name(const char *name);
 /* NULL: it has none. */
 const char *chat_type_name(uint8_t type);
+/* "direct", "group", "broadcast". */
+const char *chat_kind_name(enum columba_kind kind);
 
 #endif

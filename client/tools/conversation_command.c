@@ -13,17 +13,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/tools/chat_reading.h"
 #include "client/tools/columba_commands.h"
 #include "client/tools/printable.h"
-
-static const char *kind_name(enum columba_kind kind)
-{
-    static const char *const names[] = {[COLUMBA_KIND_BY_MEMBERS] = "by members",
-                                        [COLUMBA_KIND_DIRECT] = "direct",
-                                        [COLUMBA_KIND_GROUP] = "group",
-                                        [COLUMBA_KIND_BROADCAST] = "broadcast"};
-    return (size_t)kind < sizeof(names) / sizeof(names[0]) ? names[kind] : "other";
-}
 
 static void print_line(const char *text)
 {
@@ -123,7 +115,7 @@ static void print_shown(struct tool *tool, const struct columba_conversation *co
         tool_print_json(tool, json_pack("{s:s, s:o, s:s, s:o, s:I, s:b, s:s, s:s, s:s, s:s, s:I}",
                                         "conversation", conversation->name, "id",
                                         command_id_json(&conversation->id), "kind",
-                                        kind_name(conversation->kind), "created_at_ms",
+                                        chat_kind_name(conversation->kind), "created_at_ms",
                                         command_time_json(conversation->created_at_ms),
                                         "membership_version",
                                         (json_int_t)conversation->membership_version, "is_channel",
@@ -139,7 +131,7 @@ static void print_shown(struct tool *tool, const struct columba_conversation *co
     columba_id_to_text(&conversation->id, id);
     command_time_text(conversation->created_at_ms, time);
     print_line(conversation->name);
-    printf("id       %s\nkind     %s%s\ncreated  %s\n", id, kind_name(conversation->kind),
+    printf("id       %s\nkind     %s%s\ncreated  %s\n", id, chat_kind_name(conversation->kind),
            conversation->is_channel ? ", a channel" : "", time);
     if (conversation->title[0]) {
         printf("title    ");

@@ -5,7 +5,7 @@
  * have read, then a line for each message, oldest first, with the id it has:
  *
  *   {"conversation", "created_at_ms", "members": [{"name", "read_up_to": id or null}, …],
- *    "members_are_all": true}
+ *    "members_are_all": true, "kind", and where they are set "title" and "history": "joining"}
  *   {"conversation", "id", "sender", "ts_ms", "text" or "text_hex", "type", "media_url", and what
  *    envelope.h says}
  *
@@ -42,7 +42,8 @@ struct export
     uint64_t conversations;
     uint64_t problems;
     uint64_t unsealed;
-    uint64_t left_out; /* reactions and columns */
+    uint64_t left_out;     /* reactions and columns */
+    uint64_t from_joining; /* conversations with that rule of history */
     bool has_lines;
 };
 
@@ -120,6 +121,21 @@ static bool reader_has_left(const struct export *export, const char *name)
            ends_with(columba_history(client, &history, NULL), COLUMBA_ERROR_OK);
 }
 
+static json_t *with_settings(json_t *object, const struct columba_conversation *conversation)
+{
+    if (conversation->kind != COLUMBA_KIND_BY_MEMBERS) {
+        json_object_set_new(object, "kind", json_string(chat_kind_name(conversation->kind)));
+    }
+    if (conversation->title[0]) {
+        json_object_set_new(object, "title", tool_json_text(conversation->title));
+    }
+    if (conversation->history == COLUMBA_HISTORY_FROM_JOINING) {
+        json_object_set_new(object, "history",
+                            json_string(command_history_name(conversation->history)));
+    }
+    return object;
+}
+
 static bool write_conversation(struct export *export, const char *name)
 {
     struct tool *tool = export->tool;
@@ -133,10 +149,12 @@ static bool write_conversation(struct export *export, const char *name)
     bool is_good = tool_wait(tool, got, "reading conversation %s", name) &&
                    command_each_member(tool, name, export->reader, add_member, members);
     if (is_good) {
-        write_line(export,
-                   json_pack("{s:s, s:o, s:O, s:b}", "conversation", name, "created_at_ms",
-                             command_time_json(columba_future_conversation(got)->created_at_ms),
-                             "members", members, "members_are_all", true));
+        const struct columba_conversation *conversation = columba_future_conversation(got);
+        json_t *object = json_pack("{s:s, s:o, s:O, s:b}", "conversation", name, "created_at_ms",
+                                   command_time_json(conversation->created_at_ms), "members",
+                                   members, "members_are_all", true);
+        write_line(export, with_settings(object, conversation));
+        export->from_joining += conversation->history == COLUMBA_HISTORY_FROM_JOINING;
     }
     json_decref(members);
     columba_future_destroy(got);
@@ -214,6 +232,13 @@ static enum tool_exit finish(struct export *export, bool is_good)
     if (export->unsealed > 0) {
         tool_say(tool, "%" PRIu64 " messages are stored unsealed although a key is set",
                  export->unsealed);
+    }
+    if (export->from_joining > 0) {
+        tool_say(tool,
+                 "%" PRIu64
+                 " conversations have --history joining, but since when each member reads is left "
+                 "out: where an import makes them anew, their members read all of this export",
+                 export->from_joining);
     }
     return is_good && export->problems == 0 ? TOOL_DONE : TOOL_FAILED;
 }

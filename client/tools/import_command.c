@@ -5,8 +5,9 @@
  *
  * For the whole file, one step after the other, each with many calls under way:
  *   0. what is stored already at the times of the file (chat_alignment.h)
- *   1. every conversation with its senders as members, made at the time of its first message
- *   2. which conversations are channels
+ *   1. every conversation with its senders as members, made at the time of its first message;
+ *      one that was not there gets the kind, title and rule of history that the file says
+ *   2. which conversations are channels, and which are set otherwise than the file says
  *   3. the messages
  *   4. the members' inbox rows: newest message, everything read
  *
@@ -48,6 +49,7 @@ struct import {
     struct flight flight;
     bool *has_failed;  /* of each conversation */
     bool *is_channel;  /* of each conversation */
+    bool *is_to_set;   /* of each conversation: it was not there, and the file has settings */
     uint64_t problems; /* said or not */
     uint64_t progress;
     uint64_t members;
@@ -102,6 +104,26 @@ static void job_differs(struct job *job, uint32_t count)
     }
 }
 
+/* Also how an import that broke off between making and setting is noticed by the next. */
+static void settings_compare(struct job *job, const struct columba_conversation *stored)
+{
+    struct import *import = job->import;
+    const struct chat_conversation *conversation = &import->log.conversations[job->conversation];
+    const struct chat_settings *said = &conversation->settings;
+    if (said->history && said->history != stored->history) {
+        tool_say(import->tool,
+                 "importing %s: the file has --history joining, the conversation has not; kept, so "
+                 "who is added reads everything (conversation set changes that)",
+                 conversation->name);
+    }
+    bool differs = (said->kind && said->kind != stored->kind) ||
+                   (said->title && strcmp(said->title, stored->title) != 0);
+    if (differs) {
+        tool_say(import->tool, "importing %s: its kind or title is not the file's; kept",
+                 conversation->name);
+    }
+}
+
 static void job_landed(struct flight *flight, struct columba_future *future, void *user)
 {
     struct job *job = user;
@@ -113,15 +135,60 @@ static void job_landed(struct flight *flight, struct columba_future *future, voi
     } else if (columba_future_conversation(future)) {
         job->import->is_channel[job->conversation] =
             columba_future_conversation(future)->is_channel;
+        settings_compare(job, columba_future_conversation(future));
     }
     job->import->progress += job->weight;
     progress_set(job->import->progress);
     free(job);
 }
 
+static void lookup_landed(struct flight *flight, struct columba_future *future, void *user)
+{
+    struct job *job = user;
+    (void)flight;
+    if (columba_future_code(future) == COLUMBA_ERROR_UNKNOWN_CONVERSATION) {
+        job->import->is_to_set[job->conversation] = true;
+    } else if (columba_future_code(future) != COLUMBA_ERROR_OK) {
+        job_failed(job, columba_future_error(future));
+    }
+    free(job);
+}
+
+static void job_drop(struct import *import, struct job *job)
+{
+    tool_say(import->tool, "out of memory");
+    import->is_aborted = true;
+    free(job);
+}
+
+/* Settings follow at once, not as a step: to a second import the conversation is not new. */
+static void create_landed(struct flight *flight, struct columba_future *future, void *user)
+{
+    struct job *job = user;
+    struct import *import = job->import;
+    if (columba_future_code(future) != COLUMBA_ERROR_OK || !import->is_to_set[job->conversation]) {
+        job_landed(flight, future, job);
+        return;
+    }
+    const struct chat_conversation *conversation = &import->log.conversations[job->conversation];
+    const struct columba_conversation_change change = {.conversation = conversation->name,
+                                                       .title = conversation->settings.title,
+                                                       .history = conversation->settings.history};
+    if (change.history) {
+        tool_say(import->tool,
+                 "importing %s: --history joining holds for who is added from now on; the file's "
+                 "members read all of it, also those who had joined late",
+                 conversation->name);
+    }
+    if (!flight_submit(flight, columba_conversation_set(flight->client, &change, NULL), 0,
+                       job_landed, job)) {
+        job_drop(import, job);
+    }
+}
+
 /* Takes the future over, and waits for room. */
 static void submit(struct import *import, struct columba_future *future, size_t bytes,
-                   size_t conversation, uint64_t weight)
+                   size_t conversation, uint64_t weight, flight_landed landed)
 {
     struct job *job = malloc(sizeof(*job) + import->row_count * sizeof(size_t));
     if (job) {
@@ -133,10 +200,8 @@ static void submit(struct import *import, struct columba_future *future, size_t 
     } else {
         columba_future_destroy(future);
     }
-    if (!job || !flight_submit(&import->flight, future, bytes, job_landed, job)) {
-        tool_say(import->tool, "out of memory");
-        import->is_aborted = true;
-        free(job);
+    if (!job || !flight_submit(&import->flight, future, bytes, landed, job)) {
+        job_drop(import, job);
     }
     flight_wait_for_room(&import->flight);
 }
@@ -183,17 +248,35 @@ static void create_conversation(struct import *import, size_t number, const char
         .name = conversation->name,
         .members = names,
         .member_count = count,
+        .kind = conversation->settings.kind,
         .created_at_ms = created_at(conversation),
     };
     import->members += count;
     submit(import, columba_conversation_create(import->flight.client, &create, NULL),
-           count * COLUMBA_ID_TEXT_BYTES, number, 1);
+           count * COLUMBA_ID_TEXT_BYTES, number, 1, create_landed);
+}
+
+/* Nodes give a kind to new conversations only, but would set the rest for any. */
+static void find_new(struct import *import)
+{
+    for (size_t i = 0; i < import->log.conversation_count && !import->is_aborted; i++) {
+        const struct chat_conversation *conversation = &import->log.conversations[i];
+        if (conversation->settings.title || conversation->settings.history) {
+            submit(import,
+                   columba_conversation_get(import->flight.client, conversation->name, NULL), 0, i,
+                   0, lookup_landed);
+        }
+    }
+    flight_wait_for_all(&import->flight);
 }
 
 static void create_conversations(struct import *import)
 {
     step_begin(import, "conversations", import->log.conversation_count);
     for (size_t i = 0; i < import->log.conversation_count && !import->is_aborted; i++) {
+        if (import->has_failed[i]) {
+            continue;
+        }
         const char **names = calloc(import->log.conversations[i].member_count + 1, sizeof(*names));
         if (!names) {
             tool_say(import->tool, "out of memory");
@@ -214,7 +297,7 @@ static void find_channels(struct import *import)
             submit(import,
                    columba_conversation_get(import->flight.client,
                                             import->log.conversations[i].name, NULL),
-                   0, i, 1);
+                   0, i, 1, job_landed);
         }
     }
     step_end(import);
@@ -257,7 +340,7 @@ static size_t import_batch(struct import *import, size_t number,
     submit(import,
            columba_history_import(import->flight.client, import->log.conversations[number].name,
                                   rows, taken, NULL),
-           bytes, number, taken);
+           bytes, number, taken, job_landed);
     return taken;
 }
 
@@ -282,7 +365,7 @@ static void send_inbox_rows(struct import *import)
         submit(import,
                columba_inbox_import(import->flight.client, import->rows, import->row_count, NULL),
                import->row_count * sizeof(import->rows[0]), import->row_owners[0],
-               import->row_count);
+               import->row_count, job_landed);
     }
     import->row_count = 0;
 }
@@ -411,13 +494,15 @@ static enum tool_exit import_log(struct import *import)
 {
     import->has_failed = calloc(import->log.conversation_count + 1, sizeof(bool));
     import->is_channel = calloc(import->log.conversation_count + 1, sizeof(bool));
-    if (!import->has_failed || !import->is_channel) {
+    import->is_to_set = calloc(import->log.conversation_count + 1, sizeof(bool));
+    if (!import->has_failed || !import->is_channel || !import->is_to_set) {
         tool_say(import->tool, "out of memory");
         return TOOL_FAILED;
     }
     if (!chat_align(&import->log, import->tool, &import->flight)) {
         return TOOL_FAILED;
     }
+    find_new(import);
     create_conversations(import);
     find_channels(import);
     import_messages(import);
@@ -509,6 +594,7 @@ enum tool_exit import_command(struct tool *tool, int argc, const char **argv)
     }
     free(import->has_failed);
     free(import->is_channel);
+    free(import->is_to_set);
     free(import);
     free(way.rate);
     free(way.devices);

@@ -12,7 +12,7 @@
   $ quietly columba column set --from ann $of_one colour red
   $ eventually says see columba inbox ben; quietly columba mark-read --user ben --conversation garden
   $ columba export garden
-  {"conversation":"garden","created_at_ms":1714521600000,"members":[{"name":"ben","read_up_to":"<id1>"},{"name":"ann","read_up_to":"<id2>"}],"members_are_all":true}
+  {"conversation":"garden","created_at_ms":1714521600000,"members":[{"name":"ben","read_up_to":"<id1>"},{"name":"ann","read_up_to":"<id2>"}],"members_are_all":true,"kind":"direct"}
   {"conversation":"garden","id":"<id3>","sender":"ben","ts_ms":1714521600000,"text":"zero"}
   {"conversation":"garden","id":"<id4>","sender":"ann","ts_ms":1714521601000,"text":"first"}
   {"conversation":"garden","id":"<id5>","sender":"ben","ts_ms":1714521602000,"text":"two","type":77}
@@ -23,7 +23,7 @@
 Each conversation is there once, however often it is named. With `--output` the numbers are told.
 
   $ columba export hall hall; columba export hall --format json | wc -l
-  {"conversation":"hall","created_at_ms":1714521605000,"members":[{"name":"ann","read_up_to":"<id6>"}],"members_are_all":true}
+  {"conversation":"hall","created_at_ms":1714521605000,"members":[{"name":"ann","read_up_to":"<id6>"}],"members_are_all":true,"kind":"direct"}
   {"conversation":"hall","id":"<id6>","sender":"ann","ts_ms":1714521605000,"text":"five"}
   2
   $ columba export hall hall --user ann --output all; gojq -r 'select(.members).conversation' all
@@ -141,12 +141,12 @@ nothing from after one left, and then no members, so that importing it brings no
   $ eventually says club columba conversation list max; eventually says club columba inbox lea
   $ quietly columba send --from kim --to club late
   $ for user in kim lea max; do
-  >   command columba export --user $user | tee $user | gojq -c '.text // (.members | map(.name) | sort)' | xargs
+  >   command columba export --user $user 2>/dev/null | tee $user | gojq -c '.text // (.members | map(.name) | sort)' | xargs
   > done
   [kim,max] early both late
   [] early both
   [kim,max] both late
-  $ command columba export club --user max | cmp - max
+  $ command columba export club --user max 2>/dev/null | cmp - max
   $ quietly columba import lea; columba conversation members club | sort | xargs
   kim max
   $ columba export club --user ann | cut -d ';' -f 1

@@ -35,3 +35,49 @@ Nodes could give anything that type, so verify does not count it as sealed. Plai
   2 1
   $ command columba export hall | columba import - --key-file key >/dev/null
   [2]
+
+Kind, title and the rule of history come along. Since when each member reads does not, which is said.
+
+  $ shows() { for c; do command columba conversation show $c --format json | gojq -c '[.kind, .title, .history]'; done; }
+  $ quietly columba conversation create club --member kim --member lea --member max
+  $ quietly columba members remove club max; quietly columba conversation set club --history joining
+  $ quietly columba send --from kim --to club early; quietly columba conversation title hall Hall
+  $ columba export club hall -o both
+  2 messages in 2 conversations
+  ! columba: 1 conversations have --history joining, but since when each member reads is left out: where an import makes them anew, their members read all of this export
+  $ node_stop 1; up; columba import both; shows club hall
+  2 messages in 2 conversations with 3 members; 0 bad lines, 0 conversations failed
+  ! columba: importing club: --history joining holds for who is added from now on; the file's members read all of it, also those who had joined late
+  ["group","","joining"]
+  ["direct","Hall","start"]
+  $ command columba export club hall 2>/dev/null | cmp - both; columba import both
+  2 messages in 2 conversations with 3 members; 0 bad lines, 0 conversations failed
+  $ quietly columba members add club new
+  $ for user in lea new; do command columba history club --as $user | grep -c early; done | xargs
+  1 0
+  $ command columba inbox ann --format json | gojq -c '.conversations[] | [.conversation, .unread]'
+  ["hall",0]
+
+A conversation that is there keeps what it has, even if that is no title.
+
+  $ quietly columba conversation set club --history start; quietly columba conversation title hall ''
+  $ sed s/group/broadcast/ both | columba import - | sort; shows club hall
+  ! columba: importing club: its kind or title is not the file's; kept
+  ! columba: importing club: the file has --history joining, the conversation has not; kept, so who is added reads everything (conversation set changes that)
+  ! columba: importing hall: its kind or title is not the file's; kept
+  2 messages in 2 conversations with 3 members; 0 bad lines, 0 conversations failed
+  ["group","","start"]
+  ["direct","","start"]
+
+They are taken from any line that names members, and from no other. What is none of them is said.
+
+  $ { printf '{"conversation":"news","members":["ann"],%s}\n' '"kind":"broadcast"' '"history":"joining"' \
+  >     '"title":"News"' '"title":"a\nb","kind":"odd","history":1'; said news ann 0 x '"title":"Subject"'
+  > } | columba import -; shows news
+  1 messages in 1 conversations with 1 members; 1 bad lines, 0 conversations failed
+  ! columba: -: line 4: the name in "title" contains a control character
+  ! columba: -: "kind" is left out 1 times, first in line 4
+  ! columba: -: "history" is left out 1 times, first in line 4
+  ! columba: -: "title" is left out 1 times, first in line 5
+  ! columba: importing news: --history joining holds for who is added from now on; the file's members read all of it, also those who had joined late
+  ["broadcast","News","joining"]

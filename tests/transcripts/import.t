@@ -18,14 +18,14 @@ Conversations are as old as the log says, or as their first message. Who has lef
 Members have read everything, unless the log says otherwise.
 
   $ columba export garden hall empty
-  {"conversation":"garden","created_at_ms":1714521601000,"members":[{"name":"ann","read_up_to":"<id1>"},{"name":"cy","read_up_to":null},{"name":"ben","read_up_to":"<id1>"}],"members_are_all":true}
+  {"conversation":"garden","created_at_ms":1714521601000,"members":[{"name":"ann","read_up_to":"<id1>"},{"name":"cy","read_up_to":null},{"name":"ben","read_up_to":"<id1>"}],"members_are_all":true,"kind":"group"}
   {"conversation":"garden","id":"<id2>","sender":"ann","ts_ms":1714521601000,"text":"one"}
   {"conversation":"garden","id":"<id3>","sender":"ben","ts_ms":1714521602000,"text":"two","type":"image","media_url":"http://x"}
   {"conversation":"garden","id":"<id1>","sender":"eve","ts_ms":1714521603000,"text":"three","mentions":["<id4>"]}
-  {"conversation":"hall","created_at_ms":1714000000000,"members":[{"name":"ben","read_up_to":"<id5>"},{"name":"cy","read_up_to":"<id5>"},{"name":"ann","read_up_to":"<id5>"},{"name":"dan","read_up_to":"<id5>"}],"members_are_all":true}
+  {"conversation":"hall","created_at_ms":1714000000000,"members":[{"name":"ben","read_up_to":"<id5>"},{"name":"cy","read_up_to":"<id5>"},{"name":"ann","read_up_to":"<id5>"},{"name":"dan","read_up_to":"<id5>"}],"members_are_all":true,"kind":"broadcast"}
   {"conversation":"hall","id":"<id6>","sender":"ann","ts_ms":1714521604000,"text":"four"}
   {"conversation":"hall","id":"<id5>","sender":"dan","ts_ms":1714521605000,"text":"five"}
-  {"conversation":"empty","created_at_ms":1713000000000,"members":[{"name":"ann","read_up_to":null}],"members_are_all":true}
+  {"conversation":"empty","created_at_ms":1713000000000,"members":[{"name":"ann","read_up_to":null}],"members_are_all":true,"kind":"direct"}
   $ columba inbox cy; columba inbox eve
   CONVERSATION UNREAD LAST MESSAGE         ID                                   TEXT
   hall              0 2024-05-01 00:00:05Z <id5> dan: five
@@ -112,7 +112,7 @@ So do logs of the first moment that there is.
 A conversation without messages is of today, unless the log says otherwise.
 
   $ echo '{"conversation":"bare","members":["ann"]}' | quietly columba import -; columba export bare
-  {"conversation":"bare","created_at_ms":<now_ms>,"members":[{"name":"ann","read_up_to":null}],"members_are_all":true}
+  {"conversation":"bare","created_at_ms":<now_ms>,"members":[{"name":"ann","read_up_to":null}],"members_are_all":true,"kind":"direct"}
 
 A stamp may have more messages than a call and a page, and a conversation more members than a call.
 

@@ -356,6 +356,17 @@ static void an_export_that_breaks_off_ends_with_its_error(void **state)
     ended(command("export a --user x"), 2, "reading the members of a");
 }
 
+static void a_conversation_that_cannot_be_looked_for_is_not_made_without_its_settings(void **state)
+{
+    (void)state;
+    file_add(
+        "log",
+        "{`conversation`:`b`,`members`:[`x`],`title`:`T`}\n{`conversation`:`a`,`members`:[`x`]}\n");
+    hearing_begin(MESSAGE_CONVERSATION_GET);
+    ended(command("import log"), 2, "importing b: NOT_ALLOWED");
+    was_written("a(x) ");
+}
+
 static void a_bar_makes_way_for_what_is_said_and_for_the_result(void **state)
 {
     (void)state;
@@ -618,6 +629,7 @@ int commands_logs_tests(void)
         COMMANDS_TEST(a_dry_run_names_twenty_conversations_and_steers_no_terminal),
         COMMANDS_TEST(an_export_that_cannot_be_written_ends_at_once_and_leaves_nothing),
         COMMANDS_TEST(an_export_that_breaks_off_ends_with_its_error),
+        COMMANDS_TEST(a_conversation_that_cannot_be_looked_for_is_not_made_without_its_settings),
         COMMANDS_TEST(a_bar_makes_way_for_what_is_said_and_for_the_result),
         COMMANDS_TEST(each_count_of_a_verification_is_its_own),
         COMMANDS_TEST(a_conversation_that_fails_is_named_whole_and_is_sent_nothing_more),
