@@ -52,7 +52,7 @@ target_include_directories(libcolumba
 # Its manual pages, out of the headers.
 add_custom_command(OUTPUT manual.stamp
     DEPENDS include/columba.h include/columba_cas.h include/columba_contact.h include/columba_identity.h include/columba_row.h include/columba_secure.h include/columba_session.h include/columba_store.h ${CMAKE_SOURCE_DIR}/packaging/library-manual
-    COMMAND ${CMAKE_SOURCE_DIR}/packaging/library-manual ${PROJECT_VERSION} man3
+    COMMAND ${CMAKE_SOURCE_DIR}/packaging/library-manual columba columba_ ${PROJECT_VERSION} man3
             ${CMAKE_CURRENT_SOURCE_DIR}/include/columba.h
             ${CMAKE_CURRENT_SOURCE_DIR}/include/columba_cas.h
             ${CMAKE_CURRENT_SOURCE_DIR}/include/columba_contact.h

@@ -67,8 +67,8 @@ if(TARGET columbad)
 endif()
 
 # --- the library of MLS: one header, and the functions it declares
-set(mls_headers client/mls/mls.h client/mls/codec.h client/mls/error.h client/mls/error_table.h
-    client/mls/limits.h client/mls/suite.h base/cursor.h base/memory.h base/slice.h base/limits.h)
+set(mls_headers client/mls/mls.h client/mls/buffer.h client/mls/error.h client/mls/error_table.h
+    client/mls/limits.h client/mls/suite.h base/memory.h base/slice.h base/limits.h)
 list(TRANSFORM mls_headers PREPEND ${CMAKE_SOURCE_DIR}/)
 add_custom_command(OUTPUT columba_mls.h DEPENDS one-header ${mls_headers}
     WORKING_DIRECTORY ${CMAKE_SOURCE_DIR}
@@ -93,6 +93,11 @@ set_target_properties(libcolumba_mls PROPERTIES
 install(TARGETS libcolumba_mls
     LIBRARY DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT mls)
 install(FILES ${made}/columba_mls.h DESTINATION ${CMAKE_INSTALL_INCLUDEDIR} COMPONENT mls)
+add_custom_command(OUTPUT mls_manual.stamp DEPENDS mls-manual library-manual ${mls_headers}
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/mls-manual ${PROJECT_VERSION} man3
+    COMMAND ${CMAKE_COMMAND} -E touch mls_manual.stamp VERBATIM)
+add_custom_target(mls_manual ALL DEPENDS mls_manual.stamp)
+install(DIRECTORY ${made}/man3 DESTINATION ${CMAKE_INSTALL_MANDIR} COMPONENT mls)
 file(RELATIVE_PATH columba_prefix_from_pc /${CMAKE_INSTALL_LIBDIR}/pkgconfig /)
 configure_file(columba-mls.pc.in columba-mls.pc @ONLY)
 install(FILES ${made}/columba-mls.pc

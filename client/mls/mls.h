@@ -6,13 +6,13 @@
  * that all members see, is the caller's task (14).
  *
  * The happy path of a client:
- *   mls_identity_create       once: its signature key and credential
- *   mls_key_package_create    some, published for others to add it by
- *   mls_group_create, mls_group_join or mls_group_join_external
- *   mls_group_encrypt         for each message sent
- *   mls_group_process         for each message received
- *   mls_group_commit          to change the group; then mls_group_merge once the commit won its
- *                             epoch, or mls_group_discard where another did
+ *     mls_identity_create       once: its signature key and credential
+ *     mls_key_package_create    some, published for others to add it by
+ *     mls_group_create, mls_group_join or mls_group_join_external
+ *     mls_group_encrypt         for each message sent
+ *     mls_group_process         for each message received
+ *     mls_group_commit          to change the group; then mls_group_merge once the commit won its
+ *                               epoch, or mls_group_discard where another did
  *
  * Commits have two phases. Making or receiving one only stages the epoch it leads to; until it is
  * merged the group stays in its epoch and goes on sending and receiving there. A received commit
@@ -173,7 +173,7 @@ struct mls_record {
     struct slice value;
 };
 
-/* ---- Identity: a signature key pair and a credential (5.3) ---- */
+/* --- identity: a signature key pair and a credential (5.3) --- */
 
 struct mls_identity;
 
@@ -193,7 +193,7 @@ struct slice mls_identity_signature_key(const struct mls_identity *identity);
 enum mls_error MLS_MUST_CHECK mls_identity_support_extension(struct mls_identity *identity,
                                                              uint16_t type);
 
-/* ---- Key packages (10) ---- */
+/* --- packages: key packages (10) --- */
 
 struct mls_key_package;
 
@@ -225,7 +225,7 @@ enum mls_error MLS_MUST_CHECK mls_key_package_from_keys(const struct mls_environ
                                                         struct slice encryption_key,
                                                         struct mls_key_package **out);
 
-/* ---- Groups ---- */
+/* --- group: making, joining and looking at groups --- */
 
 struct mls_group;
 
@@ -366,7 +366,7 @@ enum mls_error MLS_MUST_CHECK mls_group_info(const struct mls_group *group, bool
 /* The content of a ratchet_tree extension, for joins that are given it out of band. */
 enum mls_error MLS_MUST_CHECK mls_group_tree(const struct mls_group *group, struct mls_buffer *out);
 
-/* ---- Sending ---- */
+/* --- sending: messages, proposals and commits --- */
 
 /* An application message (6.3). GROUP_CLOSED, PROPOSALS_PENDING, LIMIT (MLS_CONTENT_MAX_BYTES). */
 enum mls_error MLS_MUST_CHECK mls_group_encrypt(struct mls_group *group, struct slice data,
@@ -514,7 +514,7 @@ enum mls_error MLS_MUST_CHECK mls_group_merge(struct mls_group *group, enum mls_
 enum mls_error MLS_MUST_CHECK mls_group_discard(struct mls_group *group, enum mls_staged_kind kind);
 bool mls_group_has_staged(const struct mls_group *group, enum mls_staged_kind kind);
 
-/* ---- Receiving ---- */
+/* --- receiving: what others have sent --- */
 
 enum mls_event_type {
     MLS_EVENT_APPLICATION,
@@ -552,7 +552,7 @@ void mls_event_clear(struct mls_event *event);
 enum mls_error MLS_MUST_CHECK mls_group_process(struct mls_group *group, struct slice message,
                                                 struct mls_event *out);
 
-/* ---- Looking at messages without a group ---- */
+/* --- looking: messages, without a group --- */
 
 enum mls_message_kind {
     MLS_MESSAGE_PUBLIC = 1,
@@ -608,7 +608,7 @@ enum mls_error MLS_MUST_CHECK mls_welcome_select(struct slice message,
                                                  const struct slice *references, size_t count,
                                                  struct memory *memory, struct mls_buffer *out);
 
-/* ---- From outside a group (12.1.8) ---- */
+/* --- outside: proposals from outside a group (12.1.8) --- */
 
 /* A proposal by an external sender, as number `sender_index` of the group's external_senders. Kinds
  * add, remove and extensions. */
@@ -626,7 +626,7 @@ enum mls_error MLS_MUST_CHECK mls_external_propose_self(const struct mls_identit
 enum mls_error MLS_MUST_CHECK mls_extensions_add_sender(const struct mls_identity *sender,
                                                         struct mls_buffer *list);
 
-/* ---- Successors ---- */
+/* --- successors: groups that follow from another --- */
 
 enum mls_successor_kind {
     MLS_SUCCESSOR_REINIT, /* 11.2: after a merged reinit, with its parameters */
@@ -644,7 +644,7 @@ enum mls_error MLS_MUST_CHECK mls_group_succeed(const struct mls_group *group,
                                                 struct mls_group **out,
                                                 struct mls_buffer *out_welcome);
 
-/* ---- State ---- */
+/* --- state: saving and loading a group --- */
 
 /* The whole group as one secret blob. Two groups in the same state give the same bytes. A received
  * commit that is staged is not in it. */
