@@ -3,7 +3,7 @@
  * given, so a test can fail every allocation in turn and a simulator can count them.
  *
  * `allocate` returns memory aligned for any type, or NULL; `release` takes NULL. Not thread-safe
- * unless the source says so (memory_system is).
+ * unless the source says so.
  */
 #ifndef COLUMBA_BASE_MEMORY_H
 #define COLUMBA_BASE_MEMORY_H
@@ -20,8 +20,7 @@ struct memory {
     void (*release)(struct memory *memory, void *block);
 };
 
-/* The process's heap. Shared, thread-safe, never freed. */
-struct memory *memory_system(void);
+struct memory *memory_system(void); /* not exported: the process's heap; thread-safe, never freed */
 
 static inline void *memory_allocate(struct memory *memory, size_t size)
 {
