@@ -93,6 +93,11 @@ set(COLUMBA_UNITS_RELEASED
     # They check what a build with sanitizers does not have.
     gossip_scale mls_records rocksdb_crc sandbox)
 
+# Of the tests with several threads, those in which the product's own meet: a node's, and callers of
+# the library, which starts none. The others have threads for the nodes that they talk to, or take
+# the same ways step by step. Only `cluster-scripts/test --twice` has the thread sanitizer watch them.
+set(COLUMBA_UNITS_RACING "^(shell_.*|library_.*|committer|engine|log_limit)$")
+
 # columba_unit_test(NOUN LIBS … [LABELS …] [TIMEOUT s]): tests/unit/test_NOUN.c as a cmocka program.
 function(columba_unit_test noun)
     if(NOT COLUMBA_TESTS)
@@ -113,16 +118,21 @@ function(columba_unit_test noun)
     else()
         list(APPEND ARG_LABELS sanitized)
     endif()
+    if("threads" IN_LIST ARG_LABELS AND noun MATCHES "${COLUMBA_UNITS_RACING}")
+        list(APPEND ARG_LABELS racing)
+    endif()
     set_target_properties(test_${noun} PROPERTIES LABELS "${ARG_LABELS}")
     set_tests_properties(${noun} PROPERTIES LABELS "${ARG_LABELS}" TIMEOUT ${ARG_TIMEOUT}
         SKIP_RETURN_CODE 77)
     # All that the thread sanitizer's build needs.
-    if("threads" IN_LIST ARG_LABELS)
-        if(NOT TARGET threads_tests)
-            add_custom_target(threads_tests)
+    foreach(label threads racing)
+        if(NOT TARGET ${label}_tests)
+            add_custom_target(${label}_tests)
         endif()
-        add_dependencies(threads_tests test_${noun})
-    endif()
+        if(label IN_LIST ARG_LABELS)
+            add_dependencies(${label}_tests test_${noun})
+        endif()
+    endforeach()
 endfunction()
 
 # columba_all_but(LABEL): the target all_but_LABEL, of everything but the unit tests with that label.
