@@ -19,7 +19,10 @@ void fastest_clock_hear(struct fastest_clock *fastest, uint64_t now_ms, uint64_t
 
 uint64_t fastest_clock_unix_ms(const struct fastest_clock *fastest, uint64_t now_ms)
 {
-    uint64_t ahead_ms =
-        fastest->ahead_ms > fastest->before_ms ? fastest->ahead_ms : fastest->before_ms;
+    const uint64_t age_ms = now_ms - fastest->since_ms;
+    uint64_t ahead_ms = age_ms < 2 * FASTEST_CLOCK_SPAN_MS ? fastest->ahead_ms : 0;
+    if (age_ms < FASTEST_CLOCK_SPAN_MS && fastest->before_ms > ahead_ms) {
+        ahead_ms = fastest->before_ms;
+    }
     return ahead_ms == 0 ? 0 : now_ms + ahead_ms;
 }

@@ -19,7 +19,7 @@ struct fastest_clock {
 
 /* Somebody's Unix time was heard. */
 void fastest_clock_hear(struct fastest_clock *fastest, uint64_t now_ms, uint64_t unix_ms);
-/* What that clock says now; 0: none was heard. */
+/* What that clock says now; 0: none was heard of late. */
 uint64_t fastest_clock_unix_ms(const struct fastest_clock *fastest, uint64_t now_ms);
 
 #endif

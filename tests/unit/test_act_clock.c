@@ -45,6 +45,32 @@ static void an_attempt_by_a_faster_node_that_nobody_reaches_is_older(void **stat
     assert_true(clock_stamp_above(&core, 0) > attempt);
 }
 
+/* Else who was added by it would not be told of a message, and who was removed could read it. */
+static void what_is_sent_lies_above_an_act_of_a_faster_node_that_this_one_missed(void **state)
+{
+    (void)state;
+    core = (struct core){0};
+    time_is(1000);
+    hear(hlc_of_unix_ms(core.unix_ms + AHEAD_MS));
+    time_is(2000);
+    uint64_t act = hlc_of_unix_ms(core.unix_ms + AHEAD_MS);
+    time_is(2001);
+    assert_true(clock_stamp_above(&core, 0) > act);
+}
+
+/* While all follow it, nobody's stamps tell the time of day, so no other clock is heard. */
+static void a_clock_that_all_follow_is_forgotten_all_the_same(void **state)
+{
+    (void)state;
+    core = (struct core){0};
+    time_is(1000);
+    hear(hlc_of_unix_ms(core.unix_ms + AHEAD_MS));
+    time_is(2 * FASTEST_CLOCK_SPAN_MS - 1);
+    assert_int_equal(hlc_unix_ms(clock_stamp_fastest(&core)), core.unix_ms + AHEAD_MS);
+    time_is(2 * FASTEST_CLOCK_SPAN_MS + AHEAD_MS);
+    assert_int_equal(hlc_unix_ms(clock_stamp_fastest(&core)), core.unix_ms);
+}
+
 static void a_clock_that_was_put_right_is_not_kept_by_those_who_followed_it(void **state)
 {
     (void)state;
@@ -90,6 +116,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_attempt_by_a_faster_node_that_nobody_reaches_is_older),
+        cmocka_unit_test(what_is_sent_lies_above_an_act_of_a_faster_node_that_this_one_missed),
+        cmocka_unit_test(a_clock_that_all_follow_is_forgotten_all_the_same),
         cmocka_unit_test(a_clock_that_was_put_right_is_not_kept_by_those_who_followed_it),
         cmocka_unit_test(a_message_is_stamped_above_the_act_before_it),
     };

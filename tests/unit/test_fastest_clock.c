@@ -27,7 +27,10 @@ static void it_is_remembered_for_a_span_and_forgotten_after_two(void **state)
     fastest_clock_hear(&fastest, span_ms - 1, UNIX_MS + span_ms + 4000);
     fastest_clock_hear(&fastest, span_ms, UNIX_MS + span_ms);
     fastest_clock_hear(&fastest, 2 * span_ms - 1, UNIX_MS + 2 * span_ms - 1);
-    assert_int_equal(fastest_clock_unix_ms(&fastest, 2 * span_ms), UNIX_MS + 2 * span_ms + 4001);
+    assert_int_equal(fastest_clock_unix_ms(&fastest, 2 * span_ms - 1),
+                     UNIX_MS + 2 * span_ms + 4000);
+    assert_int_equal(fastest_clock_unix_ms(&fastest, 2 * span_ms), UNIX_MS + 2 * span_ms);
+    assert_int_equal(fastest_clock_unix_ms(&fastest, 3 * span_ms), 0);
     fastest_clock_hear(&fastest, 2 * span_ms, UNIX_MS + 2 * span_ms);
     assert_int_equal(fastest_clock_unix_ms(&fastest, 2 * span_ms), UNIX_MS + 2 * span_ms);
     /* Nobody was heard for long. */

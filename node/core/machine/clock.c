@@ -29,7 +29,7 @@ void clock_follow(struct core *core, const struct event *event)
 
 uint64_t clock_stamp_above(struct core *core, uint64_t seen)
 {
-    uint64_t stamp = hlc_next(&core->hlc, core->unix_ms);
+    uint64_t stamp = clock_stamp_fastest(core);
     if (stamp > seen) {
         return stamp;
     }

@@ -20,10 +20,11 @@
 /* Follows the stamp of a frame: a client's less far than a node's, and neither further than what
  * is not yet a wrong clock. */
 void clock_follow(struct core *core, const struct event *event);
-/* The next stamp, above what was seen, even where that came from a clock which is not followed. */
-uint64_t clock_stamp_above(struct core *core, uint64_t seen);
-/* The next stamp, above what the fastest of the nodes' clocks says by now, heard or not. */
+/* The next stamp, above what the fastest of the nodes' clocks says by now, heard or not: so above
+ * what that node has written where this one could not see it. */
 uint64_t clock_stamp_fastest(struct core *core);
+/* … and above what was seen, even where that came from a clock which is not followed. */
+uint64_t clock_stamp_above(struct core *core, uint64_t seen);
 /* The Unix time by which messages are over. It follows every clock that this node heard of, so that
  * a reader who saw a message go does not see it again through another node. */
 uint64_t clock_message_ms(const struct core *core);

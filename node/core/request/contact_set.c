@@ -83,10 +83,7 @@ static void contact_known(struct core *core, struct op *op)
         op_finish(core, op);
         return;
     }
-    /* An attempt by a node that is ahead may lie on a replica that was not read. */
-    uint64_t fastest = clock_stamp_fastest(core);
-    uint64_t stored = contact_found(op, &set->other).stamp;
-    set->stamp = clock_stamp_above(core, stored > fastest ? stored : fastest);
+    set->stamp = clock_stamp_above(core, contact_found(op, &set->other).stamp);
     const struct cell cells[] = {
         {.column = COLUMN_CONTACT_NAME, .timestamp = set->stamp, .value = set->name},
         {.column = COLUMN_CONTACT_RULE, .timestamp = set->stamp, .value = slice_of(&set->rule, 1)},
