@@ -14,8 +14,8 @@
 #define GAP_BYTES 16u
 #define BYTES_FORBID(bytes, size) __asan_poison_memory_region(bytes, size)
 #define BYTES_ALLOW(bytes, size) __asan_unpoison_memory_region(bytes, size)
-#define SPOILED_MAX_BYTES                                                                          \
-    65536u /* larger blocks are room to spare, whose pages cost when touched */
+/* Larger blocks are room to spare, whose pages cost when touched. */
+#define SPOILED_MAX_BYTES 65536u
 #define BYTES_SPOIL(bytes, size)                                                                   \
     memset(bytes, 0xa5, (size) < SPOILED_MAX_BYTES ? (size) : SPOILED_MAX_BYTES)
 #else
