@@ -96,7 +96,7 @@ set(COLUMBA_UNITS_RELEASED
 # Of the tests with several threads, those in which the product's own meet: a node's, and callers of
 # the library, which starts none. The others have threads for the nodes that they talk to, or take
 # the same ways step by step. Only `cluster-scripts/test --twice` has the thread sanitizer watch them.
-set(COLUMBA_UNITS_RACING "^(shell_.*|library_.*|committer|engine|log_limit)$")
+set(COLUMBA_UNITS_RACING "^(shell_.*|library_.*|committer|engine|log_limit|memtable)$")
 
 # columba_unit_test(NOUN LIBS … [LABELS …] [TIMEOUT s]): tests/unit/test_NOUN.c as a cmocka program.
 function(columba_unit_test noun)

@@ -3,7 +3,7 @@ find_package(Threads REQUIRED)
 columba_library(columba_store
     SOURCES cell.c check.c chunk.c damage.c data_identity.c schema.c key.c row.c merge.c growth.c id_bound.c inbox.c message_end.c newest.c packed.c salvage.c
             scan.c summary.c union.c activity.c sorted_map.c batch_memory.c engine_memory.c
-            garbage_row.c file_header.c
+            garbage_row.c file_header.c memtable.c
     LIBS columba_base)
 columba_library(columba_store_locked
     SOURCES engine_locked.c
@@ -15,11 +15,11 @@ if(COLUMBA_ROCKSDB)
     include(rocksdb.cmake)
     columba_library(columba_store_rocksdb
         SOURCES engine_rocksdb.c rocksdb_compact.c rocksdb_options.c rocksdb_gap.c rocksdb_log.c rocksdb_merge.c rocksdb_reader.c rocksdb_snapshot.c rocksdb_status.c rocksdb_waits.c data_format.c
-                deep_rows.c durable_mark.c rocksdb_files.cc rocksdb_replay.c rocksdb_room.c rocksdb_sums.c rocksdb_upkeep.cc write_rate.c
+                deep_rows.c durable_mark.c rocksdb_files.cc rocksdb_memtable.cc rocksdb_replay.c rocksdb_room.c rocksdb_sums.c rocksdb_upkeep.cc write_rate.c
         LIBS columba_store_files columba_rocksdb)
     # These checks need a library which clang does not give to programs that are linked as C.
     if(CMAKE_CXX_COMPILER_ID MATCHES Clang)
-        set_property(SOURCE rocksdb_files.cc rocksdb_upkeep.cc PROPERTY COMPILE_OPTIONS -fno-sanitize=vptr,function)
+        set_property(SOURCE rocksdb_files.cc rocksdb_memtable.cc rocksdb_upkeep.cc PROPERTY COMPILE_OPTIONS -fno-sanitize=vptr,function)
     endif()
     target_compile_definitions(columba_store_rocksdb INTERFACE COLUMBA_HAS_ROCKSDB)
     set(engine_libs columba_store_locked columba_store_rocksdb)
@@ -33,6 +33,7 @@ columba_unit_test(row_merge LIBS columba_store)
 columba_unit_test(row_growth LIBS columba_store)
 columba_unit_test(activity LIBS columba_store)
 columba_unit_test(union LIBS columba_store)
+columba_unit_test(memtable LIBS columba_store Threads::Threads LABELS threads)
 columba_unit_test(scan LIBS columba_store_locked
     SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/test_scan_edges.c)
 columba_unit_test(file_cipher LIBS columba_store_files)
@@ -42,6 +43,7 @@ columba_unit_test(engine_memory LIBS columba_store_locked
 columba_unit_test(engine LIBS ${engine_libs} LABELS threads)
 if(COLUMBA_ROCKSDB)
     columba_unit_test(engine_rocksdb LIBS columba_store_rocksdb)
+    columba_unit_test(rocksdb_memtable LIBS columba_store_rocksdb)
     columba_unit_test(rocksdb_waits LIBS columba_store_rocksdb)
     columba_unit_test(write_rate LIBS columba_store_rocksdb -Wl,--wrap=nanosleep)
     columba_unit_test(durable_mark LIBS columba_store_rocksdb)

@@ -8,7 +8,9 @@
 #include <unistd.h>
 
 #include "base/limits.h"
+#include "node/store/memtable.h"
 #include "node/store/rocksdb_files.h"
+#include "node/store/rocksdb_memtable.h"
 #include "node/store/rocksdb_upkeep.h"
 #include "node/store/rocksdb_waits.h"
 
@@ -37,13 +39,9 @@
  */
 #define INFO_LOG_HEADERS 5
 
-/*
- * A row is inserted beside the newest row of its prefix: a user's next log entry, a conversation's
- * next message. It takes a sixth off the CPU of a send's rows. The C interface sets it by name
- * only; a RocksDB that does not know the name works without.
- */
-#define INSERT_HINT_OPTION "memtable_insert_with_hint_prefix_extractor=fixed:25"
-_Static_assert(ROCKSDB_PREFIX_BYTES == 25, "the option above names the prefix");
+/* A memtable's shortcuts take a 256th of its size beside it. */
+#define BYTES_PER_SHORTCUT (2u * KIB)
+_Static_assert(ROCKSDB_PREFIX_BYTES == MEMTABLE_PREFIX_BYTES, "what is read together is one list");
 
 /*
  * The manifest knows of every log that was closed and how long it was: one that is gone or shorter
@@ -83,6 +81,7 @@ static void space_set(rocksdb_options_t *space, const struct engine_rocksdb_opti
 {
     rocksdb_options_set_write_buffer_size(space, options->memtable_bytes);
     rocksdb_options_set_max_write_buffer_number(space, MEMTABLES_MAX);
+    rocksdb_memtable_use(space, 1 + (uint32_t)(options->memtable_bytes / BYTES_PER_SHORTCUT));
     rocksdb_options_set_prefix_extractor(
         space, rocksdb_slicetransform_create_fixed_prefix(ROCKSDB_PREFIX_BYTES));
     rocksdb_block_based_table_options_t *table = table_options(cache);
@@ -221,8 +220,6 @@ void rocksdb_setup_init(struct rocksdb_setup *setup, const struct engine_rocksdb
         rocksdb_upkeep_watch(setup->rows);
     }
     setup->rows = named_option_add(setup->rows, LOGS_KNOWN_OPTION);
-    setup->rows = named_option_add(setup->rows, INSERT_HINT_OPTION);
-    setup->local = named_option_add(setup->local, INSERT_HINT_OPTION);
 }
 
 /* Some file systems refuse it. */
