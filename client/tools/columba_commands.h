@@ -22,12 +22,10 @@
       "write conversations as JSON Lines, which import reads: importing an export changes\n"           \
       "nothing. With --user all conversations of that user; of those and of the named ones\n"          \
       "only what that user may read, and no members of one that the user has left. Messages are\n"     \
-      "written as they are now, conversations with kind, title and --history; reactions, "             \
-      "columns,\n"                                                                                     \
-      "pins, roles and other settings are not, nor since when a member reads. So after an "            \
-      "import\n"                                                                                       \
-      "into a fresh keyspace every member reads everything, also one who had joined a\n"               \
-      "conversation of --history joining late")                                                        \
+      "written as they are now, conversations with kind, title and --history; reactions,\n"            \
+      "columns, pins, roles and other settings are not, nor since when a member reads. So\n"           \
+      "after an import into a fresh keyspace every member reads everything, also one who had\n"        \
+      "joined a conversation of --history joining late")                                               \
     X("conversation", conversation_command,                                                            \
       "create|leave|title|set|show|members NAME … | list USER",                                        \
       "create NAME [--by USER] --member USER …: make a conversation, or add members to it;\n"        \
