@@ -38,6 +38,10 @@ class Mutation:
         begin, end = self.body
         return text[begin:self.at] + self.after + text[self.at + len(self.before):end]
 
+    def result(self, text):
+        """The same for two lines that say one change in other words."""
+        return self.file, self.body, "".join(self.mutated(text).split())
+
 
 def with_switches(name, text, numbered, origin):
     bodies = {}
