@@ -178,6 +178,35 @@ static void a_record_takes_under_twenty_bytes_beside_itself_as_the_seed_has_it(v
     assert_int_not_equal(taken[0], taken[1]);
 }
 
+static void the_luckiest_record_has_no_more_levels_than_a_head(void **state)
+{
+    (void)state;
+    table_make(1, -UINT64_C(0x9e3779b97f4a7c15)); /* its first number is 0 */
+    memtable_reserve(table, 0);
+    assert_int_equal(taken_bytes, 12 * sizeof(void *) + sizeof(void *) - 1);
+    table_drop();
+}
+
+/* All else loses its size, so that to read it breaks an assertion. */
+static void a_newest_message_is_compared_with_the_one_before_alone(void **state)
+{
+    (void)state;
+    uint8_t bytes[32];
+    table_make(4096, 1);
+    for (uint32_t i = 1000; i-- > 0;) {
+        inserted(key_numbered(bytes, i / 100, i));
+    }
+    const struct memtable_cursor own = memtable_at_or_after(table, key_numbered(bytes, 5, 0));
+    for (struct memtable_cursor at = memtable_first(table); at.record; at = memtable_next(at)) {
+        *(uint8_t *)at.record = at.record == own.record ? *at.record : 0;
+        *(uint8_t *)at.prefix = at.prefix == own.prefix ? *at.prefix : 0;
+    }
+    const uint8_t *newest = inserted(key_numbered(bytes, 5, 1));
+    cursor_check(memtable_at_or_after(table, key_numbered(bytes, 5, 0)),
+                 (const uint8_t *[]){newest, own.record});
+    table_drop();
+}
+
 static atomic_uint written;
 
 /* Each goes right in front of the last one's prefix, or of the end that its own prefix began with:
@@ -233,6 +262,8 @@ int main(void)
         cmocka_unit_test(every_search_ends_where_it_would_in_a_sorted_array),
         cmocka_unit_test(ascending_keys_do_not_make_searches_long),
         cmocka_unit_test(a_record_takes_under_twenty_bytes_beside_itself_as_the_seed_has_it),
+        cmocka_unit_test(the_luckiest_record_has_no_more_levels_than_a_head),
+        cmocka_unit_test(a_newest_message_is_compared_with_the_one_before_alone),
         cmocka_unit_test(what_is_inserted_meanwhile_hides_nothing_from_a_reader),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
