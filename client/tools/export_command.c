@@ -44,12 +44,10 @@ struct export
     uint64_t unsealed;
     uint64_t left_out;     /* reactions and columns */
     uint64_t from_joining; /* conversations with that rule of history */
-    bool has_lines;
 };
 
 static void write_line(struct export *export, json_t *object)
 {
-    export->has_lines = true;
     tool_json_line(export->out, object);
     json_decref(object);
 }
@@ -246,8 +244,10 @@ static enum tool_exit finish(struct export *export, bool is_good)
 /* Whatever --format says: a pipe loses the exit code, and the lines are JSON anyway. */
 static void write_failure(struct export *export)
 {
-    write_line(export, tool_failure_json(export->tool));
-    export->tool->has_printed = export->out == stdout;
+    if (!isatty(fileno(export->out))) {
+        write_line(export, tool_failure_json(export->tool));
+        export->tool->has_printed = export->out == stdout;
+    }
 }
 
 static enum tool_exit export_all(struct export *export, const char *user)
@@ -263,11 +263,7 @@ static enum tool_exit export_all(struct export *export, const char *user)
         is_good = export_one(export, tool->argument_count, names.names[i]);
     }
     command_names_clear(&names);
-    enum tool_exit result = finish(export, is_good);
-    if (result != TOOL_DONE && export->has_lines) {
-        write_failure(export);
-    }
-    return result;
+    return finish(export, is_good);
 }
 
 /* What a signal that ends the program takes away; a handler has no other way to know. */
@@ -352,14 +348,20 @@ static enum tool_exit run(struct export *export, const char *user, const char *p
                                 "user");
     }
     if (!tool_connect(tool, &result)) {
+        if (!path) {
+            write_failure(export);
+        }
         return result;
     }
-    export->out = path ? output_open(export, path) : stdout;
+    export->out = path ? output_open(export, path) : export->out;
     if (!export->out) {
         tool_say(tool, "%s: %s", path, strerror(errno));
         return TOOL_FAILED;
     }
     result = export_all(export, user);
+    if (result != TOOL_DONE) {
+        write_failure(export);
+    }
     if (path) {
         result = output_close(export, path, result);
     }
@@ -377,7 +379,7 @@ enum tool_exit export_command(struct tool *tool, int argc, const char **argv)
 {
     char *user = NULL;
     char *path = NULL;
-    struct export export = {.tool = tool};
+    struct export export = {.tool = tool, .out = stdout};
     const struct poptOption table[] = {
         {"user", 0, POPT_ARG_STRING, &user, 0,
          "all conversations of this user, and of each only what this user may read", "USER"},

@@ -150,6 +150,7 @@ nothing from after one left, and then no members, so that importing it brings no
   $ quietly columba import lea; columba conversation members club | sort | xargs
   kim max
   $ columba export club --user ann | cut -d ';' -f 1
+  {"error":{"code":"NOT_A_MEMBER",*}} (glob)
   ! columba: reading the members of club: NOT_A_MEMBER: the user is not a member of the conversation
 
 What else may go wrong:
@@ -160,6 +161,7 @@ What else may go wrong:
   !        columba --help lists commands and options
   [1]
   $ columba export nowhere garden
+  {"error":{"code":"UNKNOWN_CONVERSATION",*}} (glob)
   ! columba: reading conversation nowhere: UNKNOWN_CONVERSATION: there is no such conversation; make it with: columba conversation create NAME --member USER \xe2\x80\xa6 (esc)
   [2]
   $ columba export nowhere --user ann -o new --format json
@@ -180,6 +182,7 @@ What else may go wrong:
   columba: standard output cannot be written
   [2]
   $ columba export --user '' garden
+  {"error":{"code":"INVALID",*}} (glob)
   ! columba: reading the inbox of : INVALID: the name of the user is missing
   [2]
 

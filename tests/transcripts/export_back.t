@@ -17,6 +17,15 @@ One that fails on its way ends with its error, in either format, and is not take
   ! columba: cut: line 3: the export that wrote this has failed, so it is not whole: export again
   [2]
 
+Nor is one that fails before its first line.
+
+  $ for more in "" "--contact 127.0.0.1:1 --timeout 50" "-o /dev/stdout"; do
+  >   command columba export nowhere $more 2>/dev/null | command columba import - 2>&1 | grep -c 'has failed'
+  > done
+  1
+  1
+  1
+
 What devices have encrypted is found again under a key, too, unless the file says something else.
 
   $ printf %032d 1 >key; chmod 600 key

@@ -100,7 +100,7 @@ Options are checked before the file is read.
   > done
   2 1
   2 1
-  2 1
+  2 2
   2 1
 
 They tell what a log does not: its name, its day, its zone. The zone of this machine does not count.
