@@ -193,8 +193,8 @@ static void a_newest_message_is_compared_with_the_one_before_alone(void **state)
     (void)state;
     uint8_t bytes[32];
     table_make(4096, 1);
-    for (uint32_t i = 1000; i-- > 0;) {
-        inserted(key_numbered(bytes, i / 100, i));
+    for (uint32_t i = 2000; i-- > 0;) {
+        inserted(key_numbered(bytes, i / 200, i));
     }
     const struct memtable_cursor own = memtable_at_or_after(table, key_numbered(bytes, 5, 0));
     for (struct memtable_cursor at = memtable_first(table); at.record; at = memtable_next(at)) {
