@@ -1,7 +1,8 @@
+#include <pthread.h>
 #include <rocksdb/memtablerep.h>
 #include <sodium.h>
 
-#include <cstring>
+#include <exception>
 #include <memory>
 #include <vector>
 
@@ -88,30 +89,30 @@ class Cursor : public MemTableRep::Iterator
 
 /*
  * What RocksDB wants in an arena it destroys and does not release, and no public header tells how
- * to allocate there. So this one leaves its room to the thread, for the next or to be released.
+ * to allocate there. So this one leaves its room to the thread, which releases it when the next one
+ * ends, or itself.
  */
 class ArenaCursor final : public Cursor
 {
   public:
-    static Cursor *Create(const memtable *table)
-    {
-        void *room = left ? left.release() : ::operator new(sizeof(ArenaCursor));
-        return new (room) ArenaCursor(table);
-    }
+    using Cursor::Cursor;
     ~ArenaCursor() override
     {
-        left.reset(this);
+        /* Not thread_local: that would be gone before the last cursor of a thread that ends. */
+        static const pthread_key_t left = KeyCreate();
+        ::operator delete(pthread_getspecific(left));
+        pthread_setspecific(left, this);
     }
 
   private:
-    using Cursor::Cursor;
-    struct Release {
-        void operator()(void *room) const
-        {
-            ::operator delete(room);
+    static pthread_key_t KeyCreate()
+    {
+        pthread_key_t key;
+        if (pthread_key_create(&key, ::operator delete) != 0) {
+            std::terminate(); /* as RocksDB does without its own key */
         }
-    };
-    static inline thread_local std::unique_ptr<void, Release> left;
+        return key;
+    }
 };
 
 class Table final : public MemTableRep
@@ -149,7 +150,7 @@ class Table final : public MemTableRep
     }
     Iterator *GetIterator(Arena *arena) override
     {
-        return arena != nullptr ? ArenaCursor::Create(table_) : new Cursor(table_);
+        return arena != nullptr ? new ArenaCursor(table_) : new Cursor(table_);
     }
     /* All that grows is the allocator's, and counted there. */
     size_t ApproximateMemoryUsage() override

@@ -1,4 +1,6 @@
 /* A database answers the same with Columba's memtable as with RocksDB's own. */
+#include <pthread.h>
+
 #include "base/random.h"
 #include "engine_disk.h"
 #include "node/store/rocksdb_memtable.h"
@@ -81,6 +83,20 @@ static void round_play(struct trial *trial)
     assert_null(trial->error);
 }
 
+static void database_open(struct trial *trial, const char *path, bool is_ours)
+{
+    rocksdb_options_t *options = rocksdb_options_create();
+    rocksdb_options_set_create_if_missing(options, 1);
+    rocksdb_options_set_allow_concurrent_memtable_write(options, 0);
+    rocksdb_options_set_uint64add_merge_operator(options);
+    if (is_ours) {
+        rocksdb_memtable_use(options, 8);
+    }
+    trial->database = rocksdb_open(options, path, &trial->error);
+    assert_null(trial->error);
+    rocksdb_options_destroy(options);
+}
+
 /* Of three lives, each with what the log of the last one held; `ours` has a bit for each. */
 static char *answers_of(unsigned ours, size_t *out_size)
 {
@@ -91,20 +107,11 @@ static char *answers_of(unsigned ours, size_t *out_size)
     random_init(&trial.dice, 1);
     snprintf(text, sizeof text, "%s/%u", directory, ours);
     for (unsigned life = 0; life < 3; life++) {
-        rocksdb_options_t *options = rocksdb_options_create();
-        rocksdb_options_set_create_if_missing(options, 1);
-        rocksdb_options_set_allow_concurrent_memtable_write(options, 0);
-        rocksdb_options_set_uint64add_merge_operator(options);
-        if (ours >> life & 1) {
-            rocksdb_memtable_use(options, 8);
-        }
-        trial.database = rocksdb_open(options, text, &trial.error);
-        assert_null(trial.error);
+        database_open(&trial, text, ours >> life & 1);
         for (unsigned round = 0; round < 30; round++) {
             round_play(&trial);
         }
         rocksdb_close(trial.database);
-        rocksdb_options_destroy(options);
     }
     rocksdb_readoptions_destroy(trial.reads);
     rocksdb_writeoptions_destroy(trial.writes);
@@ -125,11 +132,42 @@ static void both_answer_alike_and_either_goes_on_with_the_others_files(void **st
     free(expected);
 }
 
+static pthread_key_t at_end;
+
+static void iterator_end(void *iterator)
+{
+    rocksdb_iter_destroy(iterator);
+}
+
+static void *iterator_leave(void *context)
+{
+    struct trial *trial = context;
+    pthread_setspecific(at_end, rocksdb_create_iterator(trial->database, trial->reads));
+    iterator_end(rocksdb_create_iterator(trial->database, trial->reads));
+    return NULL;
+}
+
+/* A sanitizer sees its room released twice, or never. */
+static void an_iterator_may_end_with_its_thread(void **state)
+{
+    (void)state;
+    struct trial trial = {.reads = rocksdb_readoptions_create()};
+    pthread_t thread;
+    database_open(&trial, directory, true);
+    assert_int_equal(pthread_key_create(&at_end, iterator_end), 0);
+    assert_int_equal(pthread_create(&thread, NULL, iterator_leave, &trial), 0);
+    pthread_join(thread, NULL);
+    rocksdb_close(trial.database);
+    rocksdb_readoptions_destroy(trial.reads);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(both_answer_alike_and_either_goes_on_with_the_others_files,
                                         make_directory, remove_directory),
+        cmocka_unit_test_setup_teardown(an_iterator_may_end_with_its_thread, make_directory,
+                                        remove_directory),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
