@@ -112,17 +112,20 @@ static void silence_or_a_failed_read_is_no_bad_answer_and_who_is_awaited_asks_ag
     void **state)
 {
     (void)state;
-    for (unsigned is_rebuilding = 0; is_rebuilding <= 1; is_rebuilding++) {
+    enum { NOBODY, OPERATOR, RING };
+    for (unsigned waits = NOBODY; waits <= RING; waits++) {
+        const bool is_rebuilding = waits == RING;
         ring_start(2, is_rebuilding);
         solo.core->streaming.is_under_way = false;
         solo.core->config.repair_pause_ms = 20 * SECOND_MS;
         silent_type = MESSAGE_COMPARE;
-        all_order();
+        struct task *task = all_order();
         assert_int_equal(next_sent_ms(MESSAGE_COMPARE) / 10,
                          is_rebuilding ? solo.config.write_timeout_ms / 10 : 0);
+        task->is_aborted = waits != OPERATOR;
         solo_wait(solo.config.read_timeout_ms);
         assert_int_equal(repair_next_due_ms(solo.core) - solo.now_ms,
-                         is_rebuilding ? SECOND_MS : 20 * SECOND_MS);
+                         waits != NOBODY ? SECOND_MS : 20 * SECOND_MS);
         solo.reads_fail = true;
         solo_wait(30 * SECOND_MS);
         assert_true(solo_counters().comparisons > 1 && solo_counters().comparisons_refused == 0);

@@ -250,7 +250,7 @@ static void what_is_no_answer_is_counted_and_after_any_failure_there_is_a_pause(
         peers.twist = another;
         said_instead = cases[i].answer;
         all_order();
-        solo_wait(solo.config.repair_pause_ms / 2);
+        solo_wait(SECOND_MS - 1);
         assert_int_equal(peers.count, 1);
         assert_int_equal(solo_counters().comparisons_refused, cases[i].counted);
     }

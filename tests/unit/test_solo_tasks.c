@@ -665,7 +665,7 @@ static void an_order_may_go_around_the_ring_and_waits_for_who_is_slow(void **sta
     const struct task *task = task_running(core_tasks(solo.core), TASK_REPAIR);
     assert_non_null(task);
     assert_text(task->awaited, "n1");
-    solo_wait(2 * SECOND_MS);
+    solo_wait(2 * SECOND_MS + solo.config.read_timeout_ms); /* a question was under way */
     task_ended(TASK_REPAIR, TASK_FAILED);
 }
 

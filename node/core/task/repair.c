@@ -21,7 +21,8 @@
 #define REBUILD_SUMS_FACTOR 4u
 /* Of a node that is else not to compare anything. */
 #define GAIN_BYTES_PER_S (16u * MIB)
-#define GAIN_PAUSE_MS 1000u
+/* While the ring or an operator waits. */
+#define AWAITED_PAUSE_MS 1000u
 /* Differences that a read does not find are writes that were under way, or somebody who makes them
  * up: after so many in a row the range is left for later. */
 #define IN_VAIN_MAX 64u
@@ -222,7 +223,7 @@ static bool comparison_next(struct core *core)
 {
     struct repair *repair = &core->repair;
     uint64_t token = repair->stretch.last + 1; /* 0: the ring is gone through with this node */
-    while (token == 0 ||
+    while (token == 0 || core->cluster.peers[repair->node].state != PEER_UP ||
            !repair_map_take(&repair->map, &core->cluster, repair->node, token, &repair->stretch)) {
         if (!node_next(core)) {
             repair->stretch.last = UINT64_MAX;
@@ -271,7 +272,8 @@ static void step_end(struct core *core, uint64_t bytes)
 /* Before what could not be compared is tried again. */
 static uint64_t pause_ms(const struct core *core)
 {
-    uint64_t most = is_awaited(core) ? GAIN_PAUSE_MS : UINT64_MAX;
+    uint64_t most =
+        is_awaited(core) || core->repair.order.task != 0 ? AWAITED_PAUSE_MS : UINT64_MAX;
     return core->config.repair_pause_ms < most ? core->config.repair_pause_ms : most;
 }
 
