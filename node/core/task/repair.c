@@ -223,7 +223,7 @@ static bool comparison_next(struct core *core)
 {
     struct repair *repair = &core->repair;
     uint64_t token = repair->stretch.last + 1; /* 0: the ring is gone through with this node */
-    while (token == 0 || core->cluster.peers[repair->node].state != PEER_UP ||
+    while (token == 0 ||
            !repair_map_take(&repair->map, &core->cluster, repair->node, token, &repair->stretch)) {
         if (!node_next(core)) {
             repair->stretch.last = UINT64_MAX;
@@ -283,6 +283,10 @@ static void comparison_fail(struct core *core)
     struct repair *repair = &core->repair;
     COLUMBA_ASSERT(repair->is_comparing && !repair->is_running);
     repair_map_return(&repair->map, repair->node, &repair->stretch);
+    /* Only now may a node be left half-way: the piece in which the stretch ends is due again. */
+    if (core->cluster.peers[repair->node].state != PEER_UP) {
+        repair->stretch.last = UINT64_MAX;
+    }
     repair->is_comparing = false;
     repair->due_ms = core->now_ms + pause_ms(core);
 }
