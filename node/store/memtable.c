@@ -177,10 +177,9 @@ static uint32_t shortcut_of(const struct memtable *table, const struct memtable_
 
 /* NULL: it is not there; only then is its place told. */
 static const uint8_t *prefix_find(const struct memtable *table, const struct memtable_key *key,
-                                  struct place *out_place)
+                                  uint32_t shortcut, struct place *out_place)
 {
-    const uint8_t *prefix =
-        atomic_load_explicit(&table->shortcuts[shortcut_of(table, key)], memory_order_acquire);
+    const uint8_t *prefix = atomic_load_explicit(&table->shortcuts[shortcut], memory_order_acquire);
     if (record_has_key(prefix, key)) {
         return prefix;
     }
@@ -239,15 +238,15 @@ struct memtable *memtable_init(void *room, const struct memtable_options *option
 bool memtable_insert(struct memtable *table, const uint8_t *reserved)
 {
     const struct memtable_key key = prefix_key_of(memtable_key_of(reserved));
+    const uint32_t shortcut = shortcut_of(table, &key);
     struct place place;
-    const uint8_t *found = prefix_find(table, &key, &place);
+    const uint8_t *found = prefix_find(table, &key, shortcut, &place);
     const uint8_t *prefix = found != NULL ? found : prefix_reserve(table, key.bytes);
     const bool is_new = record_insert(records_head(prefix), reserved);
     if (found == NULL) {
         record_place(prefix, &place); /* only now: nobody may find it empty */
     }
-    atomic_store_explicit(&table->shortcuts[shortcut_of(table, &key)], prefix,
-                          memory_order_release);
+    atomic_store_explicit(&table->shortcuts[shortcut], prefix, memory_order_release);
     return is_new;
 }
 
@@ -265,7 +264,8 @@ struct memtable_cursor memtable_at_or_after(const struct memtable *table, struct
 {
     const struct memtable_key prefix_key = prefix_key_of(key);
     struct place place;
-    const uint8_t *prefix = prefix_find(table, &prefix_key, &place);
+    const uint8_t *prefix =
+        prefix_find(table, &prefix_key, shortcut_of(table, &prefix_key), &place);
     if (prefix == NULL) {
         return prefix_first(place.after);
     }
@@ -277,7 +277,9 @@ struct memtable_cursor memtable_last_before(const struct memtable *table, struct
 {
     const struct memtable_key prefix_key = prefix_key_of(key);
     struct place place;
-    struct memtable_cursor own = prefix_last_before(prefix_find(table, &prefix_key, &place), &key);
+    const uint8_t *prefix =
+        prefix_find(table, &prefix_key, shortcut_of(table, &prefix_key), &place);
+    struct memtable_cursor own = prefix_last_before(prefix, &key);
     return own.record != NULL
                ? own
                : prefix_last_before(record_before(prefixes_head(table), &prefix_key), NULL);
