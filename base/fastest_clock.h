@@ -11,14 +11,24 @@
 
 #define FASTEST_CLOCK_SPAN_MS (10u * 60u * 1000u)
 
-struct fastest_clock {
+struct heard_clock {
     uint64_t ahead_ms; /* of the monotonic clock; 0: none was heard */
-    uint64_t before_ms;
+    uint16_t node;
+};
+
+struct fastest_clock {
+    struct heard_clock running;
+    struct heard_clock before;
     uint64_t since_ms; /* when the span began */
 };
 
-/* Somebody's Unix time was heard. */
-void fastest_clock_hear(struct fastest_clock *fastest, uint64_t now_ms, uint64_t unix_ms);
+/* A node's Unix time was heard. */
+void fastest_clock_hear(struct fastest_clock *fastest, uint64_t now_ms, uint16_t node,
+                        uint64_t unix_ms);
+/* A node's Unix time is so much at most. If it is remembered as later, it was set back, and is
+ * forgotten at once. */
+void fastest_clock_bound(struct fastest_clock *fastest, uint64_t now_ms, uint16_t node,
+                         uint64_t most_ms);
 /* What that clock says now; 0: none was heard of late. */
 uint64_t fastest_clock_unix_ms(const struct fastest_clock *fastest, uint64_t now_ms);
 

@@ -32,6 +32,16 @@ static inline bool hlc_is_wall(uint64_t stamp)
     return (stamp & 0xffff) == 0;
 }
 
+/* Beside the stamp of a node's frame, and no part of it: the node's wall clock is more than
+ * HLC_LED_MS behind. A stamp alone would never show that a clock which all follow was set back. */
+#define HLC_IS_LED (UINT64_C(1) << 63)
+#define HLC_LED_MS 500u
+
+static inline uint64_t hlc_of_frame(uint64_t clock)
+{
+    return clock & ~HLC_IS_LED;
+}
+
 /* A stamp above every one this clock made or heard of. */
 uint64_t hlc_next(struct hlc *clock, uint64_t now_unix_ms);
 /* Follow a stamp that was heard. False: it lies further than `ahead_max_ms` ahead, and was ignored.

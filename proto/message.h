@@ -16,8 +16,8 @@
 #include "proto/message_session.h"
 #include "proto/message_sync.h"
 
-#define PROTOCOL_VERSION_MIN 16u
-#define PROTOCOL_VERSION_MAX 16u
+#define PROTOCOL_VERSION_MIN 17u
+#define PROTOCOL_VERSION_MAX 17u
 
 /* X(NAME, number, member of the union, its name in the schema). Numbers are on the wire. Requests
  * below 64 come from clients, from 64 on from nodes. The answer to any request may be STATUS; a

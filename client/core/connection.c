@@ -229,10 +229,11 @@ void client_received(struct client *client, uint32_t number, uint64_t request_id
                      const struct message *message)
 {
     struct connection *connection = connection_of(client, number);
+    const uint64_t stamp = hlc_of_frame(clock);
     connection->heard_ms = client->now_ms;
     if (connection->state == CONNECTION_READY && !has_wrong_clock(message)) {
         time_heard(client, connection->node, request_asked_ms(client, connection, request_id),
-                   hlc_unix_ms(clock));
+                   hlc_unix_ms(stamp));
     }
     if (connection->state == CONNECTION_HANDSHAKE) {
         connection_greeted(client, connection, message);
@@ -244,7 +245,7 @@ void client_received(struct client *client, uint32_t number, uint64_t request_id
         answer_received(client, connection, request_id, message);
     }
     if (connection->state == CONNECTION_READY) {
-        nodes_clock_follow(&client->clock, client->now_ms, clock);
+        nodes_clock_follow(&client->clock, client->now_ms, stamp);
     }
 }
 

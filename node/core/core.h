@@ -205,7 +205,7 @@ uint64_t core_batch_close(struct core *core);
 
 /* When EVENT_TICK is due, by the monotonic clock. */
 uint64_t core_next_deadline_ms(const struct core *core);
-/* The stamp to put on the next frame that leaves. */
+/* The stamp to put on the next frame that leaves, with HLC_IS_LED where it is. */
 uint64_t core_clock(struct core *core);
 /* By when messages were over beyond doubt: the store may forget them (engine_table.forget). 0: not
  * known yet. */

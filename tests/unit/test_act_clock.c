@@ -81,6 +81,30 @@ static void a_clock_that_was_put_right_is_not_kept_by_those_who_followed_it(void
     assert_true(clock_stamp_fastest(&core) == hlc_of_unix_ms(core.unix_ms));
 }
 
+static void a_fast_clock_that_follows_a_faster_one_is_kept(void **state)
+{
+    (void)state;
+    const uint64_t way_ms = HLC_LED_MS / 2;
+    core = (struct core){0};
+    time_is(1000);
+    hear(hlc_of_unix_ms(core.unix_ms + AHEAD_MS));
+    hear(hlc_of_unix_ms(core.unix_ms + AHEAD_MS + HLC_LED_MS - way_ms) | HLC_IS_LED);
+    time_is(60000);
+    assert_int_equal(hlc_unix_ms(clock_stamp_fastest(&core)), core.unix_ms + AHEAD_MS);
+}
+
+static void a_frame_says_when_its_stamp_leads_the_wall_clock_by_much(void **state)
+{
+    (void)state;
+    for (uint64_t over = 0; over <= 1; over++) {
+        core = (struct core){0};
+        time_is(1000);
+        const uint64_t heard = hlc_of_unix_ms(core.unix_ms + HLC_LED_MS + over);
+        hear(heard | HLC_IS_LED);
+        assert_int_equal(core_clock(&core), heard + 1 + over * HLC_IS_LED);
+    }
+}
+
 /* Clocks minutes apart are not followed, so no stamp that was heard would see to it. */
 static void a_message_is_stamped_above_the_act_before_it(void **state)
 {
@@ -120,6 +144,8 @@ int main(void)
         cmocka_unit_test(a_clock_that_all_follow_is_forgotten_all_the_same),
         cmocka_unit_test(a_clock_that_was_put_right_is_not_kept_by_those_who_followed_it),
         cmocka_unit_test(a_message_is_stamped_above_the_act_before_it),
+        cmocka_unit_test(a_fast_clock_that_follows_a_faster_one_is_kept),
+        cmocka_unit_test(a_frame_says_when_its_stamp_leads_the_wall_clock_by_much),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -68,10 +68,22 @@ static void an_act_lies_above_what_the_fastest_clock_says_by_now_and_below_what_
     done(N1, acting(ACT_ADD, "club", "", "cid"));
     const uint64_t version = world.notes[1].version;
     assert_int_equal(hlc_unix_ms(version), stage_unix_ms(world.stage) + 4 * SECOND);
-    assert_true(core_clock(stage_core(world.stage, N1)) > version);
+    assert_true(hlc_of_frame(core_clock(stage_core(world.stage, N1))) > version);
     stage_wait(world.stage, CALM_MS);
-    assert_int_equal(hlc_unix_ms(core_clock(stage_core(world.stage, N1))),
+    assert_int_equal(hlc_unix_ms(hlc_of_frame(core_clock(stage_core(world.stage, N1)))),
                      stage_unix_ms(world.stage));
+}
+
+/* Else new clients, who are told the time of day, would be behind all that nodes stamp. */
+static void a_fast_clock_is_forgotten_when_its_node_answers_by_a_right_one(void **state)
+{
+    (void)state;
+    club_begin();
+    n1_hears_a_clock(SECOND);
+    done(N1, acting(ACT_ADD, "club", "", "cid"));
+    stage_wait(world.stage, 2 * SECOND);
+    done(N1, acting(ACT_ADD, "club", "", "dan"));
+    assert_int_equal(hlc_unix_ms(world.notes[2].version), stage_unix_ms(world.stage));
 }
 
 static void who_left_by_a_clock_that_was_ahead_sees_no_later_change(void **state)
@@ -391,6 +403,7 @@ int test_coordinator_clocks(void)
 {
     const struct CMUnitTest tests[] = {
         WORLD_TEST(an_act_lies_above_what_the_fastest_clock_says_by_now_and_below_what_follows),
+        WORLD_TEST(a_fast_clock_is_forgotten_when_its_node_answers_by_a_right_one),
         WORLD_TEST(who_left_by_a_clock_that_was_ahead_sees_no_later_change),
         WORLD_TEST(
             members_of_a_clock_that_was_wrong_are_read_anew_for_each_message_and_for_nothing_else),

@@ -76,11 +76,11 @@ static void stamps_come_back_with_a_clock_that_is_put_right(void **state)
     (void)state;
     world_begin();
     clocks_jump(3600 * SECOND);
-    const uint64_t next = core_clock(n1()) + 1;
+    const uint64_t next = hlc_of_frame(core_clock(n1())) + 1;
     assert_true(clock_stamp_above(n1(), next) > next);
     clocks_jump(-3600 * (int64_t)SECOND);
     stage_clock_judged(world.stage, N1, true);
-    assert_true(hlc_unix_ms(core_clock(n1())) <=
+    assert_true(hlc_unix_ms(hlc_of_frame(core_clock(n1()))) <=
                 stage_unix_ms(world.stage) + CLOCK_NODE_DRAG_MAX_MS);
 }
 

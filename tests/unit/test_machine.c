@@ -272,7 +272,7 @@ static void a_node_is_followed_further_than_a_client_and_only_it_sets_the_pace(v
         }
         assert_int_equal(core->counters.clocks_refused, i + 1);
         clock_is(true, false);
-        assert_true(core_clock(core) > event.clock);
+        assert_true(hlc_of_frame(core_clock(core)) > event.clock);
         time_pass(0, 2000);
         assert_int_equal(hlc_unix_ms(clock_stamp_fastest(core)),
                          core->unix_ms + (i == 0 ? 0 : cases[i].most_ms));

@@ -80,7 +80,7 @@ static uint64_t ahead_after(uint16_t sender, uint64_t ahead_ms)
     event.request.message = &ping;
     core_step(core, &event);
     effects_skip();
-    return hlc_unix_ms(core_clock(core)) - UNIX_MS;
+    return hlc_unix_ms(hlc_of_frame(core_clock(core))) - UNIX_MS;
 }
 
 /* Stamps spread from node to node. */

@@ -7,9 +7,22 @@
 #include "node/core/machine/answer.h"
 #include "node/core/state.h"
 
-static bool is_from_node(const struct event *event)
+/* False: its stamp leads too far. */
+static bool node_follow(struct core *core, uint16_t node, uint64_t clock)
 {
-    return event->type == EVENT_ANSWER || event->request.node != NODE_NONE;
+    const uint64_t stamp = hlc_of_frame(clock);
+    if (!hlc_follow(&core->hlc, stamp, core->unix_ms, CLOCK_NODE_DRAG_MAX_MS)) {
+        return false;
+    }
+    if (clock & HLC_IS_LED) {
+        /* The other half is for the frame's time on the way. */
+        fastest_clock_bound(&core->fastest_clock, core->now_ms, node,
+                            hlc_unix_ms(stamp) - HLC_LED_MS / 2);
+    } else if (hlc_is_wall(stamp)) {
+        /* Not what others followed: it would be the fastest long after that clock was put right. */
+        fastest_clock_hear(&core->fastest_clock, core->now_ms, node, hlc_unix_ms(stamp));
+    }
+    return true;
 }
 
 void clock_follow(struct core *core, const struct event *event)
@@ -18,13 +31,11 @@ void clock_follow(struct core *core, const struct event *event)
         return;
     }
     COLUMBA_ASSERT(event->type == EVENT_REQUEST || event->type == EVENT_ANSWER);
-    uint64_t ahead_max_ms = is_from_node(event) ? CLOCK_NODE_DRAG_MAX_MS : CLOCK_CLIENT_DRAG_MAX_MS;
-    if (!hlc_follow(&core->hlc, event->clock, core->unix_ms, ahead_max_ms)) {
-        core->counters.clocks_refused++;
-    } else if (is_from_node(event) && hlc_is_wall(event->clock)) {
-        /* Not what others followed: it would be the fastest long after that clock was put right. */
-        fastest_clock_hear(&core->fastest_clock, core->now_ms, hlc_unix_ms(event->clock));
-    }
+    const uint16_t node = event->type == EVENT_ANSWER ? event->answer.node : event->request.node;
+    const bool is_followed = node == NODE_NONE ? hlc_follow(&core->hlc, event->clock, core->unix_ms,
+                                                            CLOCK_CLIENT_DRAG_MAX_MS)
+                                               : node_follow(core, node, event->clock);
+    core->counters.clocks_refused += !is_followed;
 }
 
 uint64_t clock_stamp_above(struct core *core, uint64_t seen)
@@ -189,7 +200,8 @@ bool clock_refuses(struct core *core, const struct event *event)
 
 uint64_t core_clock(struct core *core)
 {
-    return hlc_next(&core->hlc, core->unix_ms);
+    const uint64_t stamp = hlc_next(&core->hlc, core->unix_ms);
+    return hlc_unix_ms(stamp) > core->unix_ms + HLC_LED_MS ? stamp | HLC_IS_LED : stamp;
 }
 
 uint64_t core_forget_ms(const struct core *core)
