@@ -2,7 +2,7 @@
 if(NOT COLUMBA_ROCKSDB)
     return()
 endif()
-# An ordinary run has each of them once: with sanitizers (label once), or, these, as released (label
+# `test --twice` has each of them once: with sanitizers (label once), or, these, as released (label
 # heavy). They are large, long, or about scripts, and lighter ones go the same ways through the programs:
 #   chaos: crash, power_loss, drain     hints: repair, crash     complete: devices, listen
 #   real_zulip: import, import_files    script, quickstart, examples: each of the others
@@ -10,6 +10,9 @@ endif()
 #   full_disk: node_errors, and the store's own test of its room     grown: store
 set(heavy centres chaos complete examples factors full_disk grown hints quickstart real_zulip restore
     script together topology)
+# With sanitizers a program takes seven times as long to start, and these tests start ten thousand. So
+# the ordinary run has only a few that way, which take every program through its main work.
+set(sanitized bad_input crash endpoint five_devices live)
 function(columba_cluster_test name)
     cmake_parse_arguments(ARG "" "SCRIPT;TIMEOUT" "ARGUMENTS;LABELS" ${ARGN})
     if(NOT ARG_SCRIPT)
@@ -22,6 +25,11 @@ function(columba_cluster_test name)
         list(APPEND ARG_LABELS heavy)
     elseif(NOT "heavy" IN_LIST ARG_LABELS)
         list(APPEND ARG_LABELS once)
+    endif()
+    if(name IN_LIST sanitized)
+        list(APPEND ARG_LABELS sanitized)
+    else()
+        list(APPEND ARG_LABELS released)
     endif()
     add_test(NAME cluster_${name}
         COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${ARG_SCRIPT} ${ARG_ARGUMENTS})

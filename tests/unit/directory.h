@@ -6,13 +6,25 @@
 #include <ftw.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
+
+static inline const char *directory_temporary(void)
+{
+    const char *chosen = getenv("TMPDIR");
+    return chosen == NULL ? "/tmp" : chosen;
+}
+
+/* For paths in buffers of 64 bytes. */
+static inline const char *directory_temporary_short(void)
+{
+    return strlen(directory_temporary()) <= 32 ? directory_temporary() : "/tmp";
+}
 
 static inline char *directory_create(void)
 {
-    const char *parent = getenv("TMPDIR");
     char *path = NULL;
-    if (asprintf(&path, "%s/columba-test-XXXXXX", parent == NULL ? "/tmp" : parent) < 0) {
+    if (asprintf(&path, "%s/columba-test-XXXXXX", directory_temporary()) < 0) {
         abort();
     }
     if (mkdtemp(path) == NULL) {

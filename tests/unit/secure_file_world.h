@@ -5,6 +5,7 @@
 
 /* The world has this name for something of its own. */
 #define group_register device_group_register
+#include "tests/unit/directory.h"
 #include "client/secure/file.h"
 #include "client/secure/job.h"
 #undef group_register
@@ -45,7 +46,7 @@ static inline int begin_ann(void **state)
     char keys[96];
     struct columba_error_info error;
     (void)state;
-    snprintf(folder, sizeof(folder), "/tmp/columba-secure-file-XXXXXX");
+    snprintf(folder, sizeof(folder), "%s/columba-secure-file-XXXXXX", directory_temporary_short());
     assert_non_null(mkdtemp(folder));
     snprintf(keys, sizeof(keys), "%s/keys", folder);
     snprintf(plain, sizeof(plain), "%s/heron.jpg", folder);

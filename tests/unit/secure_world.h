@@ -19,6 +19,7 @@
 #include <cmocka.h>
 #include <sodium.h>
 
+#include "tests/unit/directory.h"
 #include "client/library.h"
 #include "client/secure/device.h"
 #include "client/secure/file.h"
@@ -38,7 +39,7 @@ static uint64_t ids;
 static inline void world_begin(void)
 {
     assert_true(sodium_init() >= 0);
-    snprintf(folder, sizeof(folder), "/tmp/columba-secure-XXXXXX");
+    snprintf(folder, sizeof(folder), "%s/columba-secure-XXXXXX", directory_temporary_short());
     assert_non_null(mkdtemp(folder));
     world_conversation = "garden";
     member_count = 0;

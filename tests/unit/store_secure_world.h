@@ -5,6 +5,7 @@
 #ifndef COLUMBA_TESTS_STORE_SECURE_WORLD_H
 #define COLUMBA_TESTS_STORE_SECURE_WORLD_H
 
+#include "tests/unit/directory.h"
 #include "group_node.h"
 
 #include "columba_secure.h"
@@ -84,7 +85,7 @@ static inline void node_catches_up(void)
 static inline int begin_both(void **state)
 {
     (void)state;
-    snprintf(folder, sizeof(folder), "/tmp/columba-store-secure-XXXXXX");
+    snprintf(folder, sizeof(folder), "%s/columba-store-secure-XXXXXX", directory_temporary_short());
     assert_non_null(mkdtemp(folder));
     group_node_begin();
     alice = person_of("alice");

@@ -2,6 +2,7 @@
 #ifndef COLUMBA_TESTS_UNIT_STORE_WORLD_H
 #define COLUMBA_TESTS_UNIT_STORE_WORLD_H
 
+#include "tests/unit/directory.h"
 #include "library_world.h"
 
 #include <sqlite3.h>
@@ -29,7 +30,7 @@ static inline struct columba_store *opened(struct columba_client *whose)
 
 static inline void file_begin(void)
 {
-    snprintf(folder, sizeof(folder), "/tmp/columba-store-XXXXXX");
+    snprintf(folder, sizeof(folder), "%s/columba-store-XXXXXX", directory_temporary_short());
     assert_non_null(mkdtemp(folder));
     snprintf(path, sizeof(path), "%s/alice", folder);
 }

@@ -6,6 +6,7 @@
  * The device is a process of its own: this program, started again with arguments. A run takes one
  * write in STEP, others each time; `test_store_crash all` takes every one.
  */
+#include "tests/unit/directory.h"
 #include "library_world.h"
 
 #include <errno.h>
@@ -247,7 +248,7 @@ static void world_begin(void)
     snprintf(node->inbox_names[0], sizeof(node->inbox_names[0]), "garden");
     node->inbox_count = 1;
     pthread_mutex_unlock(&node->lock);
-    snprintf(file, sizeof(file), "/tmp/columba-crash-%d", (int)getpid());
+    snprintf(file, sizeof(file), "%s/columba-crash-%d", directory_temporary_short(), (int)getpid());
 }
 
 static void world_end(void)

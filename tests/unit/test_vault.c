@@ -13,6 +13,7 @@
 #include <cmocka.h>
 #include <sodium.h>
 
+#include "tests/unit/directory.h"
 #include "client/include/columba_store.h"
 #include "client/store/database.h"
 #include "client/store/replacement.h"
@@ -44,7 +45,7 @@ static ssize_t pwrite_watched(int file, const void *bytes, size_t size, off_t at
 static int begin(void **state)
 {
     (void)state;
-    strcpy(folder, "/tmp/columba-vault-XXXXXX");
+    snprintf(folder, sizeof(folder), "%s/columba-vault-XXXXXX", directory_temporary_short());
     assert_non_null(mkdtemp(folder));
     snprintf(path, sizeof(path), "%s/file", folder);
     has_leaked = false;
