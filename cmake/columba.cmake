@@ -90,13 +90,10 @@ set(COLUMBA_UNITS_RELEASED
     # They play many histories, each of which takes sanitizers several times as long.
     allocation devices first_wins garbage living_page mls_crash reconcile registers removed_member
     request_bounds ring_gather row_changes row_growth secure_crowd streaming sync taken_back
+    # They make hundreds of nodes or processes, whose memory sanitizers map and mark anew each time.
+    backup coordinator programs secure shell_node solo stepped store_timed
     # They check what a build with sanitizers does not have.
     gossip_scale mls_records rocksdb_crc sandbox)
-
-# Of the tests with several threads, those in which the product's own meet: a node's, and callers of
-# the library, which starts none. The others have threads for the nodes that they talk to, or take
-# the same ways step by step. Only `cluster-scripts/test --twice` has the thread sanitizer watch them.
-set(COLUMBA_UNITS_RACING "^(shell_.*|library_.*|committer|engine|log_limit|memtable)$")
 
 # columba_unit_test(NOUN LIBS … [LABELS …] [TIMEOUT s]): tests/unit/test_NOUN.c as a cmocka program.
 function(columba_unit_test noun)
@@ -118,21 +115,16 @@ function(columba_unit_test noun)
     else()
         list(APPEND ARG_LABELS sanitized)
     endif()
-    if("threads" IN_LIST ARG_LABELS AND noun MATCHES "${COLUMBA_UNITS_RACING}")
-        list(APPEND ARG_LABELS racing)
-    endif()
     set_target_properties(test_${noun} PROPERTIES LABELS "${ARG_LABELS}")
     set_tests_properties(${noun} PROPERTIES LABELS "${ARG_LABELS}" TIMEOUT ${ARG_TIMEOUT}
         SKIP_RETURN_CODE 77)
     # All that the thread sanitizer's build needs.
-    foreach(label threads racing)
-        if(NOT TARGET ${label}_tests)
-            add_custom_target(${label}_tests)
-        endif()
-        if(label IN_LIST ARG_LABELS)
-            add_dependencies(${label}_tests test_${noun})
-        endif()
-    endforeach()
+    if(NOT TARGET threads_tests)
+        add_custom_target(threads_tests)
+    endif()
+    if("threads" IN_LIST ARG_LABELS)
+        add_dependencies(threads_tests test_${noun})
+    endif()
 endfunction()
 
 # columba_all_but(LABEL): the target all_but_LABEL, of everything but the unit tests with that label.
