@@ -268,6 +268,9 @@ static void stamps_follow_what_is_heard(void **state)
     world_warm(&world, 3);
     struct message ok = {.type = MESSAGE_STATUS};
     uint64_t heard = hlc_of_unix_ms(WORLD_UNIX_MS + world.now_ms + 900);
+    client_received(world.client, world.last_connection, 0, heard, &ok);
+    assert_true(client_clock(world.client) > heard);
+    heard += hlc_of_unix_ms(50);
     client_received(world.client, world.last_connection, 0, heard | HLC_IS_LED, &ok);
     assert_true(client_clock(world.client) > heard);
     uint64_t absurd = hlc_of_unix_ms(WORLD_UNIX_MS + world.now_ms + 500000);

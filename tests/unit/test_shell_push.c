@@ -12,6 +12,7 @@
 
 #include <cmocka.h>
 
+#include "tests/unit/directory.h"
 #include "tests/unit/shell_cluster.h"
 
 #define TRIES_MAX 4000u /* of 5 ms */
@@ -21,8 +22,7 @@ static char directory[64];
 static int begin(void **state)
 {
     (void)state;
-    snprintf(directory, sizeof directory, "%s/columba-push-XXXXXX",
-             getenv("TMPDIR") == NULL ? "/tmp" : getenv("TMPDIR"));
+    snprintf(directory, sizeof directory, "%s/columba-push-XXXXXX", directory_temporary());
     return mkdtemp(directory) == NULL ? -1 : 0;
 }
 
