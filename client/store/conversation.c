@@ -48,11 +48,39 @@ bool conversation_is_counted_at(struct database *database, const struct id *conv
     return is_counted;
 }
 
-void conversation_heard(struct database *database, const struct id *conversation,
+static void attempt_abandon(struct columba_future **attempt, struct retry *retry)
+{
+    if (*attempt != NULL) {
+        columba_future_destroy(*attempt);
+        *attempt = NULL;
+        retry_later(retry);
+    }
+}
+
+/* A call repeats itself until its time is over, whatever has become of the conversation. The next
+ * attempt asks for its way anew (way.c). */
+static void plain_attempts_abandon(struct columba_store *store, const struct id *conversation)
+{
+    for (unsigned i = 0; i < SENDERS_MAX; i++) {
+        struct sender *sender = &store->senders[i];
+        if (sender->is_plain && id_equal(&sender->conversation, conversation)) {
+            attempt_abandon(&sender->sending, &sender->retry);
+        }
+    }
+    if (id_equal(&store->choices.conversation, conversation)) {
+        attempt_abandon(&store->choices.sending, &store->choices.retry);
+    }
+}
+
+void conversation_heard(struct columba_store *store, const struct id *conversation,
                         enum secrecy secrecy)
 {
-    database_do(database, "UPDATE conversation SET secrecy = ?2 WHERE id = ?1 AND secrecy < ?2",
-                VALUES(of_id(conversation), of_number(secrecy)));
+    const int changed = database_do(
+        &store->database, "UPDATE conversation SET secrecy = ?2 WHERE id = ?1 AND secrecy < ?2",
+        VALUES(of_id(conversation), of_number(secrecy)));
+    if (changed > 0 && secrecy == SECRECY_ENCRYPTED && store->leaves_plain) {
+        plain_attempts_abandon(store, conversation);
+    }
 }
 
 /* Who reads along has no keys, and goes by what was said there. The keys may know more than the

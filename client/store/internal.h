@@ -73,6 +73,7 @@ struct sender {
     struct columba_store *store;
     struct columba_future *sending;
     bool is_busy;
+    bool is_plain; /* `sending` is a message or a change that is not sealed for devices */
     struct id conversation;
     uint64_t number; /* of the message */
     struct change {
@@ -448,7 +449,8 @@ bool conversation_is_counted_at(struct database *database, const struct id *conv
 /* What was said in a conversation, as far as this file has seen it. It only ever grows. */
 enum secrecy { SECRECY_NOTHING_SAID, SECRECY_PLAIN, SECRECY_ENCRYPTED };
 
-void conversation_heard(struct database *database, const struct id *conversation,
+/* Once it is ENCRYPTED, what is on its way there in the clear is not repeated. */
+void conversation_heard(struct columba_store *store, const struct id *conversation,
                         enum secrecy secrecy);
 /* Whether what is written there now is encrypted for devices. */
 bool conversation_encrypts(struct columba_store *store, const struct id *conversation);

@@ -228,7 +228,7 @@ static void post_insert(struct columba_store *store, const struct id *conversati
                        of_number(gone_ms(row)), of_number(is_sealed), sender_of(row),
                        of_number(row->is_undecided)));
     post.number = (uint64_t)sqlite3_last_insert_rowid(store->database.handle);
-    conversation_heard(&store->database, conversation, secrecy_of(row, is_sealed));
+    conversation_heard(store, conversation, secrecy_of(row, is_sealed));
     words_change(store, &post, true);
 }
 
@@ -253,7 +253,7 @@ static bool post_update(struct columba_store *store, const struct post *post,
                        of_number(!is_own(store, row) && !row->is_deleted), of_id(&now.id),
                        of_number(gone_ms(row)), of_number(is_sealed), sender_of(row),
                        of_number(row->is_undecided)));
-    conversation_heard(&store->database, &post->conversation, secrecy_of(row, is_sealed));
+    conversation_heard(store, &post->conversation, secrecy_of(row, is_sealed));
     if (row->is_deleted || row->edit_number > 0) {
         words_are_old(store);
     }

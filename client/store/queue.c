@@ -258,7 +258,7 @@ static void change_admit(struct columba_store *store, const struct post *post,
         change_queue(store, post, change->kind, change->value);
     }
     if (way == WAY_SEALED) {
-        conversation_heard(&store->database, &post->conversation, SECRECY_ENCRYPTED);
+        conversation_heard(store, &post->conversation, SECRECY_ENCRYPTED);
     }
 }
 
@@ -407,7 +407,7 @@ static void draft_admit(struct columba_store *store, const struct id *conversati
     const bool is_written = (choice->set & COLUMBA_INBOX_SET_DRAFT) != 0 && choice->draft != NULL &&
                             choice->draft[0] != '\0';
     if (is_written && conversation_encrypts(store, conversation)) {
-        conversation_heard(&store->database, conversation, SECRECY_ENCRYPTED);
+        conversation_heard(store, conversation, SECRECY_ENCRYPTED);
     }
 }
 

@@ -242,6 +242,7 @@ static struct columba_future *change_send(struct sender *sender)
     database_begin(&store->database, DATABASE_READ);
     bool is_found = target_find(sender, desk, &target);
     if (database_end(&store->database) == COLUMBA_OK && is_found) {
+        sender->is_plain = target.way == WAY_PLAIN;
         sending = change_of_kind(sender, &target);
     }
     columba_future_destroy(desk);
@@ -428,6 +429,7 @@ static void sender_go(struct sender *sender)
 {
     struct columba_store *store = sender->store;
     struct leaving leaving;
+    sender->is_plain = false;
     if (!client_is_connected(store->client->core)) {
         sender_wait(sender, columba_connect(store->client, NULL), node_reached);
         return;
@@ -443,6 +445,7 @@ static void sender_go(struct sender *sender)
     }
     if (store->database.error == COLUMBA_OK && message_take(sender, &leaving)) {
         sender->number = leaving.post.number;
+        sender->is_plain = leaving.way == WAY_PLAIN;
         sender_wait(sender, message_give(store, &leaving), sending_answered);
         return;
     }

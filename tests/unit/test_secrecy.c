@@ -185,8 +185,10 @@ static void a_client_with_the_keys_sends_nothing_plain_where_they_have_a_group(v
 
 /* ---- what was begun while the conversation was plain ---- */
 
+/* After what is on the wire has arrived. */
 static void node_forgets_what_it_heard(void)
 {
+    ENDS(columba_ping(alice.client, NULL, NULL), OK);
     pthread_mutex_lock(&node->lock);
     node->heard_bytes = 0;
     pthread_mutex_unlock(&node->lock);
@@ -205,10 +207,8 @@ static void garden_becomes_encrypted(void)
 {
     bob_says("secret");
     alice_comes_to_see("secret|");
-    alice_still_sees(strcpy((char[1000]){""}, shown(alice.garden)));
     node_forgets_what_it_heard();
     node->script = group_answer;
-    alice_begins_anew();
 }
 
 static void what_was_on_its_way_in_the_clear_is_not_repeated_so(void **state)
@@ -240,6 +240,7 @@ static void changes_that_have_waited_do_not_leave_in_the_clear(void **state)
     assert_int_equal(columba_store_edit(alice.store, own, "heron", 5), COLUMBA_ERROR_OK);
     assert_int_equal(columba_store_react(alice.store, own, "heron"), COLUMBA_ERROR_OK);
     garden_becomes_encrypted();
+    alice_begins_anew();
     const uint32_t failed = alice_comes_to_rest();
     assert_false(was_heard("heron"));
     assert_int_equal(failed, 3);
@@ -371,11 +372,28 @@ static void a_draft_that_was_written_under_the_lock_stays_there(void **state)
     assert_true(alice_encrypts("heron"));
 }
 
+static void a_draft_on_its_way_is_not_repeated_in_the_clear(void **state)
+{
+    (void)state;
+    bob_says_plainly("hello");
+    alice_sees("hello|");
+    node->script = choices_are_put_off;
+    assert_int_equal(columba_store_set_draft(alice.store, "garden", "heron"), COLUMBA_ERROR_OK);
+    for (unsigned turn = 0; !was_heard("heron"); turn++) {
+        assert_true(turn < 10000);
+        columba_dispatch(alice.client, 100);
+    }
+    garden_becomes_encrypted();
+    inbox_is_chosen_for();
+    assert_false(was_heard("heron"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(a_draft_stays_on_the_device),
         TEST_LEAVING_PLAIN(a_draft_of_a_plain_conversation_is_for_all_devices),
+        TEST_LEAVING_PLAIN(a_draft_on_its_way_is_not_repeated_in_the_clear),
         TEST_LEAVING_PLAIN(a_plain_message_is_not_changed_once_the_conversation_is_encrypted),
         TEST_LEAVING_PLAIN(what_has_waited_is_encrypted_if_the_conversation_is_by_then),
         TEST_LEAVING_PLAIN(a_reaction_to_what_could_not_be_read_is_encrypted),
