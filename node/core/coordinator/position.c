@@ -10,6 +10,12 @@ bool position_is(const struct session_position *a, const struct session_position
     return a->incarnation == b->incarnation && a->sequence == b->sequence && a->skip == b->skip;
 }
 
+bool position_is_beyond(const struct session_position *a, const struct session_position *b)
+{
+    return a->incarnation == b->incarnation &&
+           (a->sequence == b->sequence ? a->skip > b->skip : a->sequence > b->sequence);
+}
+
 const struct id *position_host(const struct cluster *cluster, const struct session_log *log,
                                unsigned i)
 {

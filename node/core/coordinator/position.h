@@ -16,6 +16,8 @@
 #define POSITION_BYTES (ID_BYTES + 8u + 8u + 4u)
 
 bool position_is(const struct session_position *a, const struct session_position *b);
+/* Has who is at `a` got more of the same log than who is at `b`? Incarnations have no order. */
+bool position_is_beyond(const struct session_position *a, const struct session_position *b);
 /* The log's i-th replica. */
 const struct id *position_host(const struct cluster *cluster, const struct session_log *log,
                                unsigned i);

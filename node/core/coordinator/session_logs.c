@@ -211,11 +211,8 @@ static bool channel_confirm(struct core *core, struct session *session,
 
 static bool is_beyond(const struct session_position *told, const struct session_position *read)
 {
-    if (told->incarnation == 0 || told->incarnation != read->incarnation) {
-        return told->incarnation != 0;
-    }
-    return told->sequence == read->sequence ? told->skip > read->skip
-                                            : told->sequence > read->sequence;
+    return told->incarnation != 0 &&
+           (told->incarnation != read->incarnation || position_is_beyond(told, read));
 }
 
 bool session_logs_are_passed(const struct core *core, const struct session *session,

@@ -11,8 +11,7 @@ static void page_read(struct core *core, struct op *op);
 
 static bool is_further(const struct session_position *told, const struct session_position *known)
 {
-    return known->incarnation == 0 ||
-           (told->incarnation == known->incarnation && told->sequence > known->sequence);
+    return known->incarnation == 0 || position_is_beyond(told, known);
 }
 
 static bool is_new(const struct sync *sync, const struct session *session)

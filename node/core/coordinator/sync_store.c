@@ -33,6 +33,7 @@ struct session *sync_session(struct core *core, const struct op *op)
 
 /* ---- read ---- */
 
+/* Rows go whole, so it does not matter how far into one the device is. */
 static bool is_behind(const struct session_position *told, const struct session_position *known)
 {
     return told->incarnation == known->incarnation && told->sequence < known->sequence;
