@@ -100,9 +100,9 @@ partition_end() { rules_end $rule_loss; }
 relay_start() {
     local device=columba$port setting
     setsid python3 "$parts/relay.py" "$device" "$1" "$2" </dev/null >"$dir/relay.log" 2>&1 9>&- &
-    echo "$! $(start_time $!)" >"$dir/relay"
+    process_note $! "$dir/relay"
     until ip link set "$device" up 2>/dev/null; do
-        [[ -n $(pid_in "$dir/relay") ]] || return 1
+        process_find "$dir/relay" || return 1
         sleep 0.05
     done
     # Addresses of this machine go out there, and come in.
@@ -115,7 +115,7 @@ relay_start() {
 # What nodes send to those of other data centres goes to the relay, if there is one.
 distance_route() {
     local a b
-    [[ -n $(pid_in "$dir/relay") ]] || return 0
+    process_find "$dir/relay" || return 0
     rules_remove $rule_far
     for a in $(members); do
         for b in $(members); do
@@ -126,12 +126,10 @@ distance_route() {
 }
 
 distance_end() {
-    local pid
     [[ -e $dir/relay ]] || return 0
     rules_end $rule_far
-    pid=$(pid_in "$dir/relay")
-    [[ -z $pid ]] || kill -s KILL "$pid"
-    while [[ -n $(pid_in "$dir/relay") ]]; do
+    ! process_find "$dir/relay" || kill -s KILL "$process_id"
+    while process_find "$dir/relay"; do
         sleep 0.05
     done
     rm -f "$dir/relay" "$dir/relay.log"
