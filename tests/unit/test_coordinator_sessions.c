@@ -460,6 +460,30 @@ static void a_device_brings_its_place_within_a_row_of_a_channels_log(void **stat
     assert_true(id_equal(&ben.heard[0].event.message, &sent[4]));
 }
 
+static void a_device_brings_its_place_in_a_channel_back_to_a_node_that_has_its_session(void **state)
+{
+    (void)state;
+    struct id sent[SESSION_QUEUE_MAX + 2];
+    struct message_position positions[2 * STAGE_NODES];
+    ben_pauses_in("news", "ann ben cid dan");
+    for (unsigned i = 0; i < COUNT_OF(sent); i++) {
+        sent[i] = done(N1, sending("news", "ann", "hello")).send.message;
+    }
+    ben.limit = 2;
+    assert_true(device_step(&ben));
+    /* As another node leaves it that has told of two more, and of nothing else. */
+    struct message_sync_events cursor = *ben.last;
+    assert_int_equal(cursor.position_count, COUNT_OF(positions));
+    cursor.positions = memcpy(positions, cursor.positions, sizeof positions);
+    for (unsigned i = STAGE_NODES; i < COUNT_OF(positions); i++) {
+        positions[i].skip += positions[i].skip > 0 ? 2 : 0;
+    }
+    ben.last = &cursor;
+    ben.count = 0;
+    assert_true(device_step(&ben));
+    assert_true(id_equal(&ben.heard[0].event.message, &sent[4]));
+}
+
 static void a_device_that_is_through_its_backlog_is_written_down_as_rarely_as_before(void **state)
 {
     (void)state;
@@ -574,6 +598,7 @@ int test_coordinator_sessions(void)
         WORLD_TEST(a_device_that_has_lost_an_answer_is_complete_only_when_it_has_that_again),
         WORLD_TEST(a_device_brings_its_place_in_a_channels_backlog_to_its_next_session),
         WORLD_TEST(a_device_brings_its_place_within_a_row_of_a_channels_log),
+        WORLD_TEST(a_device_brings_its_place_in_a_channel_back_to_a_node_that_has_its_session),
         WORLD_TEST(a_device_that_is_through_its_backlog_is_written_down_as_rarely_as_before),
         WORLD_TEST(a_session_that_found_no_room_to_be_answered_in_ends_in_its_time),
         WORLD_TEST(who_came_into_a_channel_later_is_not_told_of_deletions_of_before),

@@ -61,6 +61,23 @@ struct session_position position_told(const struct message_sync *request, const 
     return told;
 }
 
+bool position_advance(const struct cluster *cluster, struct session_log *channel,
+                      const struct message_sync *request)
+{
+    bool has_moved = false;
+    for (unsigned i = 0; i < channel->position_count; i++) {
+        struct session_position *known = &channel->positions[i];
+        const struct session_position brought =
+            position_told(request, &channel->owner, position_host(cluster, channel, i));
+        if (brought.incarnation != 0 &&
+            (known->incarnation == 0 || position_is_beyond(&brought, known))) {
+            *known = brought;
+            has_moved = true;
+        }
+    }
+    return has_moved;
+}
+
 void position_confirmed(struct slice confirmed, const struct id *host,
                         struct session_position *out_position)
 {

@@ -29,6 +29,10 @@ bool position_are_quorum(const struct cluster *cluster, const struct session_log
 /* What the device says of this host's log; zero: nothing. The channel is zero for the user's. */
 struct session_position position_told(const struct message_sync *request, const struct id *channel,
                                       const struct id *host);
+/* Moves a channel's positions to where the device says that it is, if that is further. True: one
+ * has moved. */
+bool position_advance(const struct cluster *cluster, struct session_log *channel,
+                      const struct message_sync *request);
 /* How far a row says that its device has got in this host's log. Untouched: not a word of it. */
 void position_confirmed(struct slice confirmed, const struct id *host,
                         struct session_position *out_position);

@@ -209,6 +209,28 @@ static bool channel_confirm(struct core *core, struct session *session,
     return is_stored;
 }
 
+/* Other nodes may have told the device of channels since it was here. It names those first that it
+ * was told of last, so one that has stayed costs a look at one. True: it has got further. */
+static bool channels_advance(const struct core *core, struct session *session,
+                             const struct message_sync *request)
+{
+    const struct id *advanced = NULL;
+    for (uint32_t i = 0; i < request->position_count; i++) {
+        const struct id *channel = &request->positions[i].channel;
+        if (id_is_zero(channel) || (advanced != NULL && id_equal(channel, advanced))) {
+            continue;
+        }
+        struct follow *named = follow_find(&session->follows, channel);
+        if (named == NULL || named->is_done ||
+            !position_advance(&core->cluster, &named->log, request)) {
+            break;
+        }
+        named->has_moved = true;
+        advanced = channel;
+    }
+    return advanced != NULL;
+}
+
 static bool is_beyond(const struct session_position *told, const struct session_position *read)
 {
     return told->incarnation != 0 &&
@@ -233,6 +255,7 @@ bool session_logs_confirm(struct core *core, struct session *session,
 {
     const struct id none = {{0}};
     bool is_known = channel_confirm(core, session, request);
+    is_known = !channels_advance(core, session, request) && is_known;
     for (unsigned i = 0; i < session->log.position_count; i++) {
         struct session_position told =
             position_told(request, &none, position_host(&core->cluster, &session->log, i));

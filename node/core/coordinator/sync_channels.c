@@ -9,11 +9,6 @@
 
 static void page_read(struct core *core, struct op *op);
 
-static bool is_further(const struct session_position *told, const struct session_position *known)
-{
-    return known->incarnation == 0 || position_is_beyond(told, known);
-}
-
 static bool is_new(const struct sync *sync, const struct session *session)
 {
     return session->must_store && !sync->has_cursor;
@@ -33,14 +28,14 @@ static void positions_take(struct core *core, const struct sync *sync, struct se
         const struct id *host = position_host(&core->cluster, &follow->log, i);
         const struct session_position first = {.sequence = session->must_store ? UINT64_MAX : 0};
         struct session_position known = first;
-        struct session_position told = position_told(&brought, &follow->log.owner, host);
         position_confirmed(confirmed, host, &known);
         /* It has left, and is in again; or that is of a first session that was never answered. */
         if (known.sequence == SESSION_POSITION_DONE ? follow->is_in : is_new(sync, session)) {
             known = first;
         }
-        follow->positions[i] = told.incarnation != 0 && is_further(&told, &known) ? told : known;
+        follow->positions[i] = known;
     }
+    position_advance(&core->cluster, &follow->log, &brought);
     if (!is_new(sync, session)) {
         const uint64_t from = position_from(confirmed);
         follow->from = from < follow->from ? from : follow->from;
