@@ -137,6 +137,8 @@ repair_without_places 200 0 a repaired inbox row is not noted among the newest
 later_end_is_taken scene new_device a device that was new while a log could not be read skips what is there later
 placed_without_row scene new_device_busy … or gets positions before its row is written, and hears of a gap elsewhere
 session_is_taken_up_as_it_was unit devices a node to which a device comes back goes on as if it had been nowhere else
+brought_place_is_ignored 400 0 … or tells again what it has got of a channel there
+places_compared_by_rows 400 0 … or what it has got of a row of the channel's log
 lives_by_arrival 200 0 lifetimes stand in an inbox row in the order in which they came
 expired_is_shown 20 0 a message is shown when its lifetime is over
 hidden_is_shown 50 0 a message is shown to who has deleted it for themselves

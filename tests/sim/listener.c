@@ -370,13 +370,35 @@ static void live(struct listener *listener, const struct message_sync_events *an
     rest(listener, random_chance(random, 100) ? SLOW_US : AGAIN_US / 8);
 }
 
-static bool is_at(const struct listener *listener, const struct message_position *place)
+/* Where it is in the same log. NULL: it has no place there. */
+static const struct message_position *place_in(const struct listener *listener,
+                                               const struct message_position *log)
 {
     for (uint32_t i = 0; i < listener->position_count; i++) {
         const struct message_position *its = &listener->positions[i];
-        if (id_equal(&its->host, &place->host) && id_equal(&its->channel, &place->channel)) {
-            return its->incarnation == place->incarnation && its->sequence == place->sequence &&
-                   its->skip == place->skip;
+        if (id_equal(&its->host, &log->host) && id_equal(&its->channel, &log->channel)) {
+            return its->incarnation == log->incarnation ? its : NULL;
+        }
+    }
+    return NULL;
+}
+
+static bool is_at(const struct listener *listener, const struct message_position *place)
+{
+    const struct message_position *its = place_in(listener, place);
+    return its != NULL && its->sequence == place->sequence && its->skip == place->skip;
+}
+
+/* It would be told again what it has said that it has. */
+static bool sets_back(const struct listener *listener, const struct message_sync_events *answer)
+{
+    for (uint32_t i = 0; i < answer->position_count; i++) {
+        const struct message_position *place = &answer->positions[i];
+        const struct message_position *its = place_in(listener, place);
+        if (its != NULL && its->incarnation != 0 &&
+            (its->sequence == place->sequence ? its->skip > place->skip
+                                              : its->sequence > place->sequence)) {
+            return true;
         }
     }
     return false;
@@ -413,6 +435,10 @@ static void answered(void *context, const struct message *answer)
         if (tells_without_moving(listener, &answer->sync_events)) {
             findings_add(&listener->world->findings,
                          "a device of user %u is told of events and stays where it was",
+                         listener->user);
+        }
+        if (sets_back(listener, &answer->sync_events)) {
+            findings_add(&listener->world->findings, "a device of user %u is set back in a log",
                          listener->user);
         }
         if (!listener->world->is_calm) {

@@ -215,6 +215,9 @@ static bool channels_advance(const struct core *core, struct session *session,
                              const struct message_sync *request)
 {
     const struct id *advanced = NULL;
+#ifdef COLUMBA_BUG_brought_place_is_ignored
+    return false;
+#endif
     for (uint32_t i = 0; i < request->position_count; i++) {
         const struct id *channel = &request->positions[i].channel;
         if (id_is_zero(channel) || (advanced != NULL && id_equal(channel, advanced))) {
