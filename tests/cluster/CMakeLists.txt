@@ -9,7 +9,7 @@ endif()
 #   topology, centres, together, factors: replace, keyspaces     restore: restore_until, backup
 #   full_disk: node_errors, and the store's own test of its room     grown: store
 set(heavy centres chaos complete examples factors full_disk grown hints quickstart real_zulip restore
-    script together topology)
+    script script_ring together topology)
 # With sanitizers a program takes seven times as long to start, and these tests start ten thousand. So
 # the ordinary run has only a few that way, which take every program through its main work.
 set(sanitized bad_input crash endpoint five_devices live)
@@ -50,6 +50,7 @@ if(NOT COLUMBA_SANITIZE)
     columba_cluster_test(secure_partition LABELS heavy)
     columba_cluster_test(stalled LABELS slow TIMEOUT 400) # nor is its memory a measure
 endif()
+columba_cluster_test(script_ring)
 columba_cluster_test(contacts)
 columba_cluster_test(grown)
 columba_cluster_test(devices)
@@ -103,6 +104,7 @@ columba_cluster_test(chaos ARGUMENTS --seed 1 --minutes 0.4)
 # The longest first: they are done when the others are.
 set_tests_properties(cluster_chaos cluster_hints cluster_backup cluster_rot cluster_restore cluster_push
                      cluster_topology cluster_tasks cluster_together cluster_replace cluster_centres
+                     cluster_script_ring
     PROPERTIES COST 60)
 # The judge is judged: what power loss takes from a cluster that does not sync is seen.
 if(NOT COLUMBA_SANITIZE)

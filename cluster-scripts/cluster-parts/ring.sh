@@ -1,0 +1,144 @@
+# Of columba-cluster: nodes that come into the ring and leave it.
+# shellcheck shell=bash disable=SC2154
+
+# ring FILTER: of jq, on who is in the ring. Fails if no node says.
+ring() {
+    local shown
+    shown=$("$bin/columbactl" --contact "$(contacts)" --format json topology show 2>/dev/null) &&
+        jq -r "$1" <<<"$shown"
+}
+
+# Who has left, as those say that are there: a command may have been cut off before it wrote it down.
+left_note() {
+    local name
+    for name in $(ring '.left[]'); do
+        [[ ! -d $dir/$name ]] || touch "$dir/$name/left"
+    done
+}
+
+# has_left I: it may have ended before the others have heard why.
+has_left() {
+    local deadline=$((SECONDS + news_seconds))
+    until left_note && [[ -e $dir/node$1/left ]]; do
+        ((SECONDS < deadline)) || return 1
+        sleep 0.2
+    done
+}
+
+# comes_to_rest [I…]: waits until no change of the ring is under way; fails if one of these nodes ends.
+comes_to_rest() {
+    "$bin/columbactl" --contact "$(contacts)" --timeout $((ring_seconds * 1000)) topology wait 9>&- &
+    local waiting=$! i
+    (
+        trap 'kill "$waiting" 2>/dev/null || true' EXIT
+        while kill -0 "$waiting" 2>/dev/null; do
+            for i; do
+                is_running "$i" || exit 1
+            done
+            sleep 0.1
+        done
+    ) || return 1
+    wait "$waiting" || die "the ring does not come to rest: columbactl topology show"
+}
+
+# at_rest [I…]: with these nodes in the ring.
+at_rest() {
+    local i
+    comes_to_rest "$@" || true
+    left_note
+    for i; do
+        [[ ! -e $dir/node$i/left ]] || die "the join of node $i was aborted: it has left"
+    done
+    must_run "$@"
+}
+
+# newcomer PLACE CONTACTS [GONE]: makes one node more, in that data centre and rack.
+newcomer() {
+    local i=$((nodes + 1))
+    ((i <= nodes_max)) || die "at most $nodes_max nodes"
+    must_be_free "$i"
+    "$bin/columbactl" keys node "node$i" --in "$dir/keys" >/dev/null || exit 2
+    mkdir -p "$dir/node$i"
+    echo "$1" >"$dir/node$i/place"
+    configure "$i" "${@:2}"
+    nodes_write "$i"
+    nodes=$i
+    distance_route
+}
+
+command_add() {
+    local n known dc=dc1 rack='' count=1 added=()
+    while (($# > 0)); do
+        [[ ${2:-} =~ ^[A-Za-z0-9_.-]{1,64}$ ]] || wrong_usage "add: $1 needs a name"
+        case $1 in
+        --dc) dc=$2 ;;
+        --rack) rack=$2 ;;
+        --count) count=$2 ;;
+        *) wrong_usage "add: what is '$1'?" ;;
+        esac
+        shift 2
+    done
+    [[ $count =~ ^[1-9][0-9]?$ ]] || wrong_usage "add: --count needs a number"
+    lock
+    left_note
+    for n in $(members); do
+        is_running "$n" ||
+            die "node $n is not running, and all have to take part: 'columba-cluster start $n', or" \
+                "'replace $n' or 'remove $n' if it is gone for good"
+        ! is_paused "$n" || die "node $n is paused, and all have to take part: 'columba-cluster resume $n'"
+    done
+    ((nodes + count <= nodes_max)) || die "at most $nodes_max nodes"
+    known=$(contacts)
+    while ((${#added[@]} < count)); do
+        newcomer "$dc ${rack:-rack$((nodes + 1))}" "$known"
+        added+=("$nodes")
+    done
+    for n in "${added[@]}"; do
+        spawn "$n"
+    done
+    settle "${added[@]}"
+    at_rest "${added[@]}"
+}
+
+command_replace() {
+    node_argument "${1:-}"
+    [[ ${2:---accept-data-loss} == --accept-data-loss ]] || wrong_usage "replace: what is '$2'?"
+    lock
+    left_note
+    ! is_running "$1" ||
+        die "node $1 is running: 'columba-cluster add' and 'remove $1' change one for another"
+    newcomer "$(place_of "$1")" "$(contacts "$1")" "$1"
+    spawn "$nodes" "${@:2}"
+    (settle "$nodes") || {
+        # One that was refused is none of the nodes; one that has died in its place is.
+        ! grep -q "start_failed: cannot join" "$dir/node$nodes/log" || touch "$dir/node$nodes/left"
+        exit 2
+    }
+    touch "$dir/node$1/left"
+    at_rest "$nodes"
+    echo "node $nodes has the place of node $1"
+}
+
+# decommission I: that it ends does not say that it has left.
+decommission() {
+    "$bin/columbactl" --contact "$(address "$1")" decommission || exit 2
+    comes_to_rest "$1" >/dev/null || true
+    if ! has_left "$1"; then
+        ! is_running "$1" || die "node $1 stays: its leaving was aborted"
+        die "node $1 ended before it had left: 'columba-cluster start $1' lets it go on"
+    fi
+    ended "$1" "$stop_seconds" || die "node $1 has left, and does not end: columba-cluster logs $1"
+}
+
+command_remove() {
+    node_argument "${1:-}"
+    lock
+    ! is_paused "$1" || die "node $1 is paused: 'columba-cluster resume $1' or 'kill $1' first"
+    if is_running "$1"; then
+        decommission "$1"
+    elif [[ $(ring "any(.nodes[]; .name == \"node$1\")") != false ]]; then # else it never got in
+        "$bin/columbactl" --contact "$(contacts)" removenode "node$1" || exit 2
+    fi
+    touch "$dir/node$1/left"
+    at_rest
+}
