@@ -50,17 +50,11 @@ target_include_directories(libcolumba
            $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)
 
 # Its manual pages, out of the headers.
+file(GLOB public_headers include/*.h)
 add_custom_command(OUTPUT manual.stamp
-    DEPENDS include/columba.h include/columba_cas.h include/columba_contact.h include/columba_identity.h include/columba_row.h include/columba_secure.h include/columba_session.h include/columba_store.h ${CMAKE_SOURCE_DIR}/packaging/library-manual
+    DEPENDS ${public_headers} ${CMAKE_SOURCE_DIR}/packaging/library-manual
     COMMAND ${CMAKE_SOURCE_DIR}/packaging/library-manual columba columba_ ${PROJECT_VERSION} man3
-            ${CMAKE_CURRENT_SOURCE_DIR}/include/columba.h
-            ${CMAKE_CURRENT_SOURCE_DIR}/include/columba_cas.h
-            ${CMAKE_CURRENT_SOURCE_DIR}/include/columba_contact.h
-            ${CMAKE_CURRENT_SOURCE_DIR}/include/columba_identity.h
-            ${CMAKE_CURRENT_SOURCE_DIR}/include/columba_row.h
-            ${CMAKE_CURRENT_SOURCE_DIR}/include/columba_secure.h
-            ${CMAKE_CURRENT_SOURCE_DIR}/include/columba_session.h
-            ${CMAKE_CURRENT_SOURCE_DIR}/include/columba_store.h
+            ${public_headers}
     COMMAND ${CMAKE_COMMAND} -E touch manual.stamp VERBATIM)
 add_custom_target(library_manual ALL DEPENDS manual.stamp)
 install(DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/man3

@@ -68,7 +68,7 @@ endif()
 
 # --- the library of MLS: one header, and the functions it declares
 set(mls_headers client/mls/mls.h client/mls/buffer.h client/mls/error.h client/mls/error_table.h
-    client/mls/limits.h client/mls/suite.h base/memory.h base/slice.h base/limits.h)
+    client/mls/limits.h client/mls/suite.h base/memory.h base/slice.h)
 list(TRANSFORM mls_headers PREPEND ${CMAKE_SOURCE_DIR}/)
 add_custom_command(OUTPUT columba_mls.h DEPENDS one-header ${mls_headers}
     WORKING_DIRECTORY ${CMAKE_SOURCE_DIR}

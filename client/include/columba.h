@@ -142,9 +142,9 @@ struct columba_future;
  *     NOT_SUPPORTED
  *   here: NO_MEMORY, WRONG_KEY, IO, INTERNAL */
 enum columba_error_code {
-#define X(name, number, retryable, text) COLUMBA_ERROR_##name = (number),
-    COLUMBA_ERROR_TABLE(X)
-#undef X
+#define COLUMBA_ERROR_ENTRY(name, number, retryable, text) COLUMBA_ERROR_##name = (number),
+    COLUMBA_ERROR_TABLE(COLUMBA_ERROR_ENTRY)
+#undef COLUMBA_ERROR_ENTRY
 };
 
 #define COLUMBA_ERROR_TEXT_BYTES 512

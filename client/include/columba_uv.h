@@ -1,5 +1,8 @@
 /*
- * libcolumba on a libuv loop, in a header: include it in one file of a program that links libuv.
+ * columba_uv: libcolumba on a libuv loop.
+ *
+ * All of it is in this header: include it in one file of a program that links libuv. The calls are
+ * in columba_adapter(3).
  *
  *     struct columba_uv adapter;
  *     columba_uv_start(&adapter, loop, client);
@@ -17,6 +20,8 @@
 
 #include "columba.h"
 
+/* --- adapter: a client on a libuv loop -------------------------------------------------------- */
+
 struct columba_uv {
     uv_poll_t poll;
     struct columba_client *client;
@@ -31,7 +36,7 @@ static inline void columba_uv_ready(uv_poll_t *poll, int status, int events)
     columba_dispatch(adapter->client, 0);
 }
 
-/* 0, or libuv's error. */
+/* From now on the loop dispatches the client. 0, or libuv's error. */
 static inline int columba_uv_start(struct columba_uv *adapter, uv_loop_t *loop,
                                    struct columba_client *client)
 {
@@ -50,6 +55,7 @@ static inline void columba_uv_closed(uv_handle_t *handle)
     }
 }
 
+/* `on_closed`, unless it is NULL, is called when the loop is done with the adapter. */
 static inline void columba_uv_stop(struct columba_uv *adapter,
                                    void (*on_closed)(struct columba_uv *adapter))
 {

@@ -15,9 +15,9 @@ extern "C" {
 #endif
 
 enum mls_error {
-#define X(name, text) MLS_ERR_##name,
-    MLS_ERROR_TABLE(X)
-#undef X
+#define MLS_ERROR_ENTRY(name, text) MLS_ERR_##name,
+    MLS_ERROR_TABLE(MLS_ERROR_ENTRY)
+#undef MLS_ERROR_ENTRY
 };
 
 #define MLS_OK MLS_ERR_OK

@@ -2,15 +2,15 @@
 #ifndef COLUMBA_MLS_LIMITS_H
 #define COLUMBA_MLS_LIMITS_H
 
-#include "base/limits.h"
+#include "base/limits.h" /* not exported: its names have no prefix */
 
 /* One protocol object. A welcome for 10,000 members with its tree is some 5 MB. */
-#define MLS_MESSAGE_MAX_BYTES (64u * MIB)
+#define MLS_MESSAGE_MAX_BYTES (64u * 1024 * 1024)
 /* The data and the authenticated data of a message of our own: the message has room for them,
  * whatever its padding, its group id and its signature. */
-#define MLS_CONTENT_MAX_BYTES (32u * MIB)
+#define MLS_CONTENT_MAX_BYTES (32u * 1024 * 1024)
 /* What parsing one message may allocate for its lists. */
-#define MLS_PARSE_ARENA_MAX_BYTES (64u * MIB)
+#define MLS_PARSE_ARENA_MAX_BYTES (64u * 1024 * 1024)
 /* Leaves of a tree, and so the depth of every walk: 2^20 leaves have 20 levels of parents. */
 #define MLS_LEAVES_MAX (1u << 20)
 #define MLS_DEPTH_MAX 20u
@@ -23,7 +23,7 @@
 #define MLS_PROPOSALS_MAX 16384u
 /* Pending proposals together: those 10,000 adds, and a member that sends large ones for nothing
  * takes no more memory and storage than this. */
-#define MLS_PENDING_MAX_BYTES (8u * MIB)
+#define MLS_PENDING_MAX_BYTES (8u * 1024 * 1024)
 /* Entries of one list of extensions; they are searched one by one. */
 #define MLS_EXTENSIONS_MAX 64u
 /* Entries of one list of capabilities; searched one by one too. */
@@ -52,7 +52,7 @@
 
 /* Content is padded to a multiple of this unless the group is told otherwise. */
 #define MLS_PADDING_DEFAULT_BYTES 32u
-#define MLS_PADDING_MAX_BYTES (64u * KIB)
+#define MLS_PADDING_MAX_BYTES (64u * 1024)
 
 #ifndef __cplusplus
 _Static_assert((1u << MLS_DEPTH_MAX) == MLS_LEAVES_MAX, "the depth is that of the largest tree");

@@ -214,7 +214,7 @@ static void a_past_epoch_knows_each_signer_that_was_replaced_with_its_type(void 
                     signer.identity.data[1] - (signer.type == 2 ? 0x20 : 0) == then[leaf]);
     }
     mls_buffer_clear(&past.signers);
-    mls_party_write(&(struct mls_party_view){MLS_FROM_NEW_MEMBER, 70000, {.type = 2}},
+    mls_party_write(&(struct mls_party_view){MLS_FROM_NEW_MEMBER, 70000, .credential = {.type = 2}},
                     &past.signers);
     const struct slice written = kept_of(&past.signers);
     const struct mls_party_view party = mls_party_read(written);
