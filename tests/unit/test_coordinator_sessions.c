@@ -484,6 +484,25 @@ static void a_device_brings_its_place_in_a_channel_back_to_a_node_that_has_its_s
     assert_true(id_equal(&ben.heard[0].event.message, &sent[4]));
 }
 
+static void an_earlier_place_within_a_row_gives_way_to_the_one_that_is_kept(void **state)
+{
+    (void)state;
+    struct id sent[SESSION_QUEUE_MAX + 2];
+    ben_pauses_in("news", "ann ben cid dan");
+    for (unsigned i = 0; i < SESSION_QUEUE_MAX + 2; i++) {
+        sent[i] = done(N1, sending("news", "ann", "hello")).send.message;
+    }
+    ben.limit = 2;
+    assert_true(device_step(&ben));
+    const struct message_sync_events *earlier = ben.last;
+    assert_true(device_step(&ben));
+    stage_wait(world.stage, SESSION_BACKLOG_STORE_MS);
+    assert_true(device_step(&ben));
+    ben.last = earlier;
+    ben_comes_back(N2, true);
+    assert_true(id_equal(&ben.heard[0].event.message, &sent[4]));
+}
+
 static void a_device_that_is_through_its_backlog_is_written_down_as_rarely_as_before(void **state)
 {
     (void)state;
@@ -599,6 +618,7 @@ int test_coordinator_sessions(void)
         WORLD_TEST(a_device_brings_its_place_in_a_channels_backlog_to_its_next_session),
         WORLD_TEST(a_device_brings_its_place_within_a_row_of_a_channels_log),
         WORLD_TEST(a_device_brings_its_place_in_a_channel_back_to_a_node_that_has_its_session),
+        WORLD_TEST(an_earlier_place_within_a_row_gives_way_to_the_one_that_is_kept),
         WORLD_TEST(a_device_that_is_through_its_backlog_is_written_down_as_rarely_as_before),
         WORLD_TEST(a_session_that_found_no_room_to_be_answered_in_ends_in_its_time),
         WORLD_TEST(who_came_into_a_channel_later_is_not_told_of_deletions_of_before),
