@@ -117,20 +117,47 @@ bool call_conversation(struct columba_future *future, const char *name, struct i
     return true;
 }
 
-bool call_may_be_plain(struct columba_future *future, struct slice user,
-                       const struct id *conversation)
+static bool is_guarded(const struct columba_future *future)
 {
     list_for_each(link, &future->client->guards)
     {
         struct text_guard *guard = container_of(link, struct text_guard, link);
-        if (guard->encrypts(guard, user, conversation)) {
-            future_refuse(future, ERR_NOT_ALLOWED,
-                          "this client's device encrypts in that conversation, and this call "
-                          "would not: use those of columba_secure.h");
-            return false;
+        if (guard->encrypts(guard, future->plain.user, &future->plain.conversation)) {
+            return true;
         }
     }
+    return false;
+}
+
+bool call_may_be_plain(struct columba_future *future, struct slice user,
+                       const struct id *conversation)
+{
+    const void *name = call_copy(future, user);
+    if (name == NULL) {
+        return false;
+    }
+    future->plain = (struct plain_text){slice_of(name, user.size), *conversation};
+    if (is_guarded(future)) {
+        future_refuse(future, ERR_NOT_ALLOWED,
+                      "this client's device encrypts in that conversation, and this call "
+                      "would not: use those of columba_secure.h");
+        return false;
+    }
     return true;
+}
+
+bool call_may_go_on(struct columba_future *future)
+{
+    static const struct client_error given_up = {
+        .code = ERR_NOT_ALLOWED,
+        .outcome_unknown = true,
+        .text = "this client's device encrypts in that conversation now, so the text is not "
+                "repeated in the clear; the nodes may have it"};
+    if (future->plain.user.size == 0 || !is_guarded(future)) {
+        return true;
+    }
+    future_fail(future, &given_up);
+    return false;
 }
 
 /* Callers may ask for several blocks before they look at any. */

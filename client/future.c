@@ -36,6 +36,7 @@ static void future_reset(struct columba_future *future, struct columba_client *c
     future->state = NULL;
     future->session = NULL;
     future->left = NULL;
+    future->plain.user = slice_of(NULL, 0);
     future->secret = NULL;
     future->public_key = NULL;
     future->message = (struct columba_id){{0}};

@@ -353,6 +353,14 @@ static void part_complete(struct client_request *request, const struct message *
     part->future->step(part, answer);
 }
 
+static void effect_send(struct columba_client *client, const struct client_effect *effect)
+{
+    struct client_request *request = effect->send.request;
+    if (request == NULL || call_may_go_on(container_of(request, struct part, request)->future)) {
+        socket_send(client, effect->connection, effect->send.request_id, effect->send.message);
+    }
+}
+
 void library_effects(struct columba_client *client)
 {
     struct client_effect effect;
@@ -365,7 +373,7 @@ void library_effects(struct columba_client *client)
             socket_open(client, effect.connection, effect.connect.host, effect.connect.port);
             break;
         case CLIENT_EFFECT_SEND:
-            socket_send(client, effect.connection, effect.send.request_id, effect.send.message);
+            effect_send(client, &effect);
             break;
         case CLIENT_EFFECT_CLOSE:
             socket_close(client, effect.connection);

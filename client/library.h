@@ -125,6 +125,12 @@ struct columba_future {
     struct columba_session *session;              /* that it is a page of, until it is done */
     void (*left)(struct columba_future *future);  /* hears that it is done, or destroyed before */
 
+    /* Of a text that is not sealed for devices: guards are asked before each attempt. */
+    struct plain_text {
+        struct slice user; /* empty: the call has none */
+        struct id conversation;
+    } plain;
+
     char *secret;     /* in the arena, and wiped with the future */
     char *public_key; /* in the arena */
     struct columba_id message;
@@ -308,6 +314,9 @@ struct text_guard {
  * guard encrypts. */
 bool call_may_be_plain(struct columba_future *future, struct slice user,
                        const struct id *conversation);
+/* Before each attempt of any call. False, and the future has failed, where it has such a text and a
+ * guard encrypts by now. */
+bool call_may_go_on(struct columba_future *future);
 /* A name, kept in the future's arena; NULL is nobody, and empty. */
 bool call_user(struct columba_future *future, const char *what, const char *name,
                struct slice *out_name);

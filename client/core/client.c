@@ -212,6 +212,7 @@ static bool queued_take(struct client *client, struct connection *connection,
     out->type = CLIENT_EFFECT_SEND;
     out->send.request_id = (uint64_t)client->slots[request->slot].attempt << 32 | request->slot;
     out->send.message = &request->message;
+    out->send.request = request;
     return true;
 }
 
@@ -233,6 +234,7 @@ static bool connection_effect(struct client *client, struct connection *connecti
         bool is_ping = mark_take(connection, MARK_PING);
         out->type = CLIENT_EFFECT_SEND;
         out->send.request_id = CONTROL_REQUEST_ID;
+        out->send.request = NULL;
         out->send.message = is_ping ? ping(client) : hello(client);
         return true;
     }

@@ -151,6 +151,8 @@ struct client_effect {
         struct {
             uint64_t request_id;
             const struct message *message;
+            /* NULL: the client's own message. The shell may cancel it instead of sending. */
+            struct client_request *request;
         } send;
         struct {
             struct client_request *request;

@@ -76,8 +76,9 @@
  *
  * Once a conversation is_encrypted no text leaves for it in the clear. What has never left is
  * sealed. A message that was on its way in the clear fails (NOT_ALLOWED): it turns to STORED if the
- * nodes have it, and columba_store_retry sends it encrypted. So do edits of plain messages and
- * reactions to them fail, for good.
+ * nodes have it, and columba_store_retry sends it encrypted, as a new message: should the first
+ * turn up after all, there are two. columba_store_delete deletes it at the nodes too, _cancel only
+ * here. Edits of plain messages and reactions to them fail for good.
  */
 #ifndef COLUMBA_STORE_H
 #define COLUMBA_STORE_H

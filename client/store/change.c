@@ -94,6 +94,17 @@ void change_leaves(struct database *database, const struct change *change)
     post_touch(database, change->post);
 }
 
+/* The nodes were asked to delete a message that has failed, in case they had it, and have it no
+ * more. */
+static bool ends_failed_post(struct columba_store *store, const struct change *change,
+                             enum columba_error_code code, struct post *out_post)
+{
+    return (change->kind == CHANGE_DELETION || change->kind == CHANGE_HIDING) &&
+           (code == COLUMBA_ERROR_OK || code == COLUMBA_ERROR_UNKNOWN_MESSAGE) &&
+           post_of_number(store, change->post, out_post) &&
+           out_post->state == COLUMBA_MESSAGE_FAILED;
+}
+
 void change_answered(struct columba_store *store, const struct change *change,
                      enum columba_message_state state, const struct columba_error_info *failure)
 {
@@ -104,7 +115,10 @@ void change_answered(struct columba_store *store, const struct change *change,
                 VALUES(of_number(change->number), of_number(state), of_number(failure->code),
                        of_text(failure->text)));
     post_touch(database, change->post);
-    if (is_stored && change->kind == CHANGE_HIDING) {
+    struct post failed;
+    if (ends_failed_post(store, change, failure->code, &failed)) {
+        post_remove(store, &failed);
+    } else if (is_stored && change->kind == CHANGE_HIDING) {
         post_forget(store, change->post);
     } else if (is_stored && change->kind == CHANGE_DELETION) {
         post_delete(store, change->post);

@@ -43,6 +43,9 @@ static enum columba_error page_keep(struct loader *loader, const struct message_
     struct columba_store *store = loader->retry.store;
     struct database *database = &store->database;
     database_begin(database, DATABASE_WRITE);
+    if (page->row_count > 0) { /* its row keeps whether they are encrypted */
+        conversation_know(database, &loader->want.conversation, "");
+    }
     for (uint32_t i = 0; i < page->row_count && database->error == COLUMBA_OK; i++) {
         row_keep(loader, &page->rows[i], arena);
     }

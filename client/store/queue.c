@@ -135,7 +135,7 @@ static enum columba_error_code post_changed(struct columba_store *store, const s
     return call_over(store, error, store->database.text);
 }
 
-/* It has not left, or it has failed and is stored nowhere. */
+/* It has not left, or it has failed and is not known to be stored. */
 static bool is_here_only(const struct post *post)
 {
     return post->state == COLUMBA_MESSAGE_QUEUED || post->state == COLUMBA_MESSAGE_FAILED;
@@ -262,6 +262,12 @@ static void change_admit(struct columba_store *store, const struct post *post,
     }
 }
 
+/* It was on its way in the clear when that was given up. */
+static bool may_have_arrived(struct columba_store *store, const struct post *post)
+{
+    return !post->is_sealed && way_of(store, post, NULL) == WAY_NONE;
+}
+
 static void change_accept(struct columba_store *store, const struct post *post,
                           enum change_kind kind, struct slice value)
 {
@@ -269,7 +275,7 @@ static void change_accept(struct columba_store *store, const struct post *post,
     enum columba_error problem = change_problem(store, post, kind);
     if (problem != COLUMBA_OK) {
         database_fail(&store->database, problem, error_text(problem));
-    } else if (is_here_only(post) && is_deletion) {
+    } else if (is_here_only(post) && is_deletion && !may_have_arrived(store, post)) {
         post_remove(store, post);
     } else if (is_here_only(post) && kind == CHANGE_EDIT) {
         rewrite(store, post, value);

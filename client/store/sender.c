@@ -133,7 +133,12 @@ static struct columba_future *message_give(struct columba_store *store,
         return way_refuse(store, NULL);
     }
     if (leaving->way == WAY_PLAIN) {
-        return send_sealed(store->client, &post->conversation, &post->id, content);
+        struct columba_future *sending =
+            send_sealed(store->client, &post->conversation, &post->id, content);
+        if (sending != NULL && store->secure != NULL) {
+            sending->plain = (struct plain_text){slice_of_text(store->user), post->conversation};
+        }
+        return sending;
     }
     database_begin(&store->database, DATABASE_READ);
     bool is_known = name_find(store, &post->conversation, name);

@@ -388,6 +388,197 @@ static void a_draft_on_its_way_is_not_repeated_in_the_clear(void **state)
     assert_false(was_heard("heron"));
 }
 
+static _Atomic unsigned held_count;
+
+/* For a minute: what comes again before that is of a new call. */
+static bool alice_is_held(struct fake_node *whose, const struct message *request,
+                          struct message *answer)
+{
+    const struct id user = id_of_name(ID_USER, slice_of_text("alice"));
+    const bool is_held =
+        request->type == MESSAGE_CHANGE ||
+        (request->type == MESSAGE_SEND && message_id_is_of_sender(&request->send.message, &user));
+    held_count += is_held;
+    *answer = (struct message){.type = MESSAGE_STATUS,
+                               .status = {.error = ERR_RATE_LIMITED, .retry_after_ms = 60000}};
+    return is_held || group_answer(whose, request, answer);
+}
+
+static void node_holds_alice(void)
+{
+    held_count = 0;
+    node->script = alice_is_held;
+}
+
+/* So many, and no more after the pause of a sender. */
+static void node_has_held(unsigned count)
+{
+    for (const time_t begun = time(NULL); held_count < count;) {
+        assert_true(time(NULL) < begun + 120);
+        columba_dispatch(alice.client, 100);
+    }
+    for (const uint64_t begun_ms = fake_unix_ms(); fake_unix_ms() < begun_ms + 300;) {
+        columba_dispatch(alice.client, 10);
+    }
+    assert_int_equal(held_count, count);
+}
+
+static void an_edit_on_its_way_is_given_up_and_another_conversations_message_is_not(void **state)
+{
+    (void)state;
+    struct columba_message_send send = {
+        .from = "bob", .to = "kitchen", .body = "tea", .body_bytes = 3};
+    bob_says_plainly("hello");
+    alice_sees("hello|");
+    const uint64_t own = alice_says("helo");
+    alice_has_sent();
+    alice_still_sees("hello|helo|");
+    pthread_mutex_lock(&node->lock);
+    strcpy(node->inbox_names[1], "kitchen");
+    node->inbox[1].conversation = id_of_name(ID_CONVERSATION, slice_of_text("kitchen"));
+    node->inbox_count = 2;
+    pthread_mutex_unlock(&node->lock);
+    assert_int_equal(columba_store_mark_read(alice.store, "kitchen", NULL), COLUMBA_ERROR_OK);
+    ENDS(columba_send(bob.client, &send, NULL), OK);
+    struct columba_list *kitchen = columba_store_messages(alice.store, "kitchen", 0);
+    for (unsigned turn = 0; strcmp(shown(kitchen), "tea|") != 0; turn++) {
+        assert_true(turn < 10000);
+        columba_dispatch(alice.client, 100);
+    }
+    columba_list_destroy(kitchen);
+    node_holds_alice();
+    send.from = "alice";
+    assert_int_equal(columba_store_send(alice.store, &send, NULL), COLUMBA_ERROR_OK);
+    assert_int_equal(columba_store_edit(alice.store, own, "heron", 5), COLUMBA_ERROR_OK);
+    node_has_held(2);
+    bob_says("secret");
+    struct columba_store_status status = {.failed = 0};
+    for (const time_t begun = time(NULL); status.failed == 0;) {
+        assert_true(time(NULL) < begun + 20);
+        columba_dispatch(alice.client, 100);
+        columba_store_status_get(alice.store, &status);
+    }
+    node_has_held(2);
+}
+
+/* Else it might never end in a busy conversation. */
+static void a_plain_deletion_is_not_given_up_for_each_encrypted_message(void **state)
+{
+    (void)state;
+    bob_says_plainly("hello");
+    alice_sees("hello|");
+    const uint64_t own = alice_says("helo");
+    alice_has_sent();
+    garden_becomes_encrypted();
+    node_holds_alice();
+    assert_int_equal(columba_store_delete(alice.store, own, false), COLUMBA_ERROR_OK);
+    node_has_held(1);
+    bob_says("more");
+    alice_comes_to_see("more|");
+    node_has_held(1);
+}
+
+/* It keeps the store from hearing of anything, too. */
+static bool plain_is_put_off(struct fake_node *whose, const struct message *request,
+                             struct message *answer)
+{
+    struct content content;
+    const bool is_plain = request->type == MESSAGE_SEND &&
+                          content_decode(request->send.content, &content) == COLUMBA_OK &&
+                          content.type != COLUMBA_TYPE_SECURE;
+    *answer = (struct message){.type = MESSAGE_STATUS, .status = {.error = ERR_OVERLOADED}};
+    return is_plain || request->type == MESSAGE_SYNC || group_answer(whose, request, answer);
+}
+
+static bool syncs_are_put_off(struct fake_node *whose, const struct message *request,
+                              struct message *answer)
+{
+    *answer = (struct message){.type = MESSAGE_STATUS, .status = {.error = ERR_OVERLOADED}};
+    return request->type == MESSAGE_SYNC || group_answer(whose, request, answer);
+}
+
+static void no_call_repeats_a_plain_text_once_the_device_has_a_group(void **state)
+{
+    (void)state;
+    const struct columba_message_send send = {
+        .from = "alice", .to = "garden", .body = "heron", .body_bytes = 5};
+    bob_says_plainly("hello");
+    alice_sees("hello|");
+    node->script = plain_is_put_off;
+    alice_says("heron");
+    struct columba_future *bare = columba_send(alice.client, &send, NULL);
+    alice_sends("secret");
+    node_forgets_what_it_heard();
+    node->script = syncs_are_put_off;
+    assert_int_equal(columba_future_wait(bare), COLUMBA_ERROR_NOT_ALLOWED);
+    assert_true(columba_future_error(bare)->outcome_unknown);
+    columba_future_destroy(bare);
+    assert_int_equal(alice_comes_to_rest(), 1);
+    assert_false(was_heard("heron"));
+}
+
+static void history_tells_that_a_conversation_is_encrypted_before_the_inbox_has_it(void **state)
+{
+    (void)state;
+    const struct id kitchen = id_of_name(ID_CONVERSATION, slice_of_text("kitchen"));
+    const struct columba_id old = columba_message_id_make(fake_unix_ms() - 1000, 1, "bob");
+    const struct id id = id_of(&old);
+    const struct bytes sealed = forged(COLUMBA_TYPE_SECURE, "?");
+    const struct columba_message_send tea = {
+        .from = "bob", .to = "kitchen", .body = "tea", .body_bytes = 3};
+    alice_still_sees("");
+    pthread_mutex_lock(&node->lock);
+    fake_store(node, &kitchen, &id, slice_of(sealed.data, sealed.size));
+    strcpy(node->inbox_names[1], "kitchen");
+    node->inbox[1].conversation = kitchen;
+    node->inbox_count = 2;
+    pthread_mutex_unlock(&node->lock);
+    free(sealed.data);
+    columba_list_destroy(alice.garden);
+    alice.garden = columba_store_messages(alice.store, "kitchen", 0);
+    alice_sees("|");
+    ENDS(columba_send(bob.client, &tea, NULL), OK);
+    alice_sees("|tea|");
+    assert_true(columba_list_conversation(alice.garden, 0)->is_encrypted);
+}
+
+static _Atomic enum columba_error change_outcome;
+
+static bool changes_end_so(struct fake_node *whose, const struct message *request,
+                           struct message *answer)
+{
+    *answer = (struct message){.type = MESSAGE_STATUS, .status = {.error = change_outcome}};
+    return request->type == MESSAGE_CHANGE || group_answer(whose, request, answer);
+}
+
+static void what_was_given_up_is_deleted(enum columba_error outcome)
+{
+    bob_says_plainly("hello");
+    alice_sees("hello|");
+    node->script = alice_is_put_off;
+    const uint64_t own = alice_says("heron");
+    garden_becomes_encrypted();
+    assert_int_equal(alice_comes_to_rest(), 1);
+    change_outcome = outcome;
+    node->script = changes_end_so;
+    assert_int_equal(columba_store_delete(alice.store, own, false), COLUMBA_ERROR_OK);
+    assert_int_equal(alice_comes_to_rest(), 0);
+    assert_true(node->asked[MESSAGE_CHANGE] > 0);
+    alice_sees("hello|secret|");
+}
+
+static void what_was_given_up_is_deleted_at_the_nodes_too(void **state)
+{
+    (void)state;
+    what_was_given_up_is_deleted(COLUMBA_OK);
+}
+
+static void what_was_given_up_is_deleted_though_the_nodes_never_got_it(void **state)
+{
+    (void)state;
+    what_was_given_up_is_deleted(ERR_UNKNOWN_MESSAGE);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -399,12 +590,18 @@ int main(void)
         TEST_LEAVING_PLAIN(a_reaction_to_what_could_not_be_read_is_encrypted),
         TEST(a_client_with_the_keys_sends_nothing_plain_where_they_have_a_group),
         TEST_LEAVING_PLAIN(what_was_on_its_way_in_the_clear_is_not_repeated_so),
+        TEST_LEAVING_PLAIN(an_edit_on_its_way_is_given_up_and_another_conversations_message_is_not),
+        TEST_LEAVING_PLAIN(a_plain_deletion_is_not_given_up_for_each_encrypted_message),
         TEST_LEAVING_PLAIN(changes_that_have_waited_do_not_leave_in_the_clear),
         TEST_LEAVING_PLAIN(what_the_nodes_say_of_a_failed_message_is_never_sent),
         TEST_LEAVING_PLAIN(an_edit_of_a_plain_message_is_never_sealed),
         TEST(an_unlinked_device_is_out_of_groups_that_the_other_has_not_joined),
         TEST_LEAVING_PLAIN(a_store_leaves_nothing_plain_where_its_device_has_a_group),
         TEST_LEAVING_PLAIN(a_draft_that_was_written_under_the_lock_stays_there),
+        TEST_LEAVING_PLAIN(no_call_repeats_a_plain_text_once_the_device_has_a_group),
+        TEST_LEAVING_PLAIN(history_tells_that_a_conversation_is_encrypted_before_the_inbox_has_it),
+        TEST_LEAVING_PLAIN(what_was_given_up_is_deleted_at_the_nodes_too),
+        TEST_LEAVING_PLAIN(what_was_given_up_is_deleted_though_the_nodes_never_got_it),
     };
     sqlite3_auto_extension((void (*)(void))file_watch);
     return cmocka_run_group_tests(tests, NULL, NULL);
