@@ -130,13 +130,18 @@ decommission() {
     ended "$1" "$stop_seconds" || die "node $1 has left, and does not end: columba-cluster logs $1"
 }
 
+is_outside() { [[ $(ring "any(.nodes[]; .name == \"node$1\")") == false ]]; }
+
+# never_got_in I: what it asked for just before its end may still be agreed on.
+never_got_in() { is_outside "$1" && sleep "$news_seconds" && is_outside "$1"; }
+
 command_remove() {
     node_argument "${1:-}"
     lock
     ! is_paused "$1" || die "node $1 is paused: 'columba-cluster resume $1' or 'kill $1' first"
     if is_running "$1"; then
         decommission "$1"
-    elif [[ $(ring "any(.nodes[]; .name == \"node$1\")") != false ]]; then # else it never got in
+    elif ! never_got_in "$1"; then
         "$bin/columbactl" --contact "$(contacts)" removenode "node$1" || exit 2
     fi
     touch "$dir/node$1/left"
