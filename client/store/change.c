@@ -55,11 +55,12 @@ void change_queue(struct columba_store *store, const struct post *post, enum cha
     post_touch(database, post->number);
 }
 
-bool change_deletes(struct database *database, uint64_t post)
+bool change_deletes(struct database *database, const struct post *post)
 {
-    sqlite3_stmt *found =
-        database_ask(database, "SELECT 1 FROM change WHERE post = ?1 AND kind = ?2 AND state != 6",
-                     VALUES(of_number(post), of_number(CHANGE_DELETION)));
+    sqlite3_stmt *found = database_ask(
+        database, "SELECT 1 FROM change WHERE post = ?1 AND kind = ?2 AND (state != 6 OR ?3)",
+        VALUES(of_number(post->number), of_number(CHANGE_DELETION),
+               of_number(post->state == COLUMBA_MESSAGE_FAILED)));
     bool is_found = database_row(database, found);
     database_enough(found);
     return is_found;
@@ -99,7 +100,7 @@ void change_leaves(struct database *database, const struct change *change)
 static bool ends_failed_post(struct columba_store *store, const struct change *change,
                              enum columba_error_code code, struct post *out_post)
 {
-    return (change->kind == CHANGE_DELETION || change->kind == CHANGE_HIDING) &&
+    return change->kind == CHANGE_DELETION &&
            (code == COLUMBA_ERROR_OK || code == COLUMBA_ERROR_UNKNOWN_MESSAGE) &&
            post_of_number(store, change->post, out_post) &&
            out_post->state == COLUMBA_MESSAGE_FAILED;

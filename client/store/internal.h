@@ -403,8 +403,9 @@ void post_state(struct columba_store *store, uint64_t number, enum columba_messa
 
 void change_queue(struct columba_store *store, const struct post *post, enum change_kind kind,
                   struct slice value);
-/* The user has deleted the message for everyone, whether the nodes know it yet or not. */
-bool change_deletes(struct database *database, uint64_t post);
+/* The user has deleted the message for everyone, whether the nodes know it yet or not. A deletion
+ * that has failed counts only if the message has too: that is never sent anew. */
+bool change_deletes(struct database *database, const struct post *post);
 /* The next one that leaves, if no message of the conversation goes before it. */
 bool change_next(struct columba_store *store, const struct id *conversation, struct arena *arena,
                  struct change *out_change);
@@ -523,6 +524,7 @@ struct want {
     struct id conversation;
     struct id before; /* the hole's newer end; zero: the newest messages */
     uint32_t rows;    /* that the list lacks */
+    const char *name; /* the conversation's, and the list's own; NULL: it is known */
 };
 
 /* Fetches it, a page at a time. */

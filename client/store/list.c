@@ -205,7 +205,8 @@ static bool hole_before(struct columba_list *list, struct id *begin, const struc
     bool is_whole = id_compare(begin, older) <= 0;
     if (!is_whole && !want->is_there) {
         bool is_top = id_equal(begin, &span_end);
-        *want = (struct want){true, list->conversation, is_top ? (struct id){{0}} : *begin, 0};
+        *want = (struct want){true, list->conversation, is_top ? (struct id){{0}} : *begin, 0,
+                              list->name};
     }
     if (!is_whole) {
         *begin = span_begin(&list->store->database, &list->conversation, older);

@@ -43,8 +43,9 @@ static enum columba_error page_keep(struct loader *loader, const struct message_
     struct columba_store *store = loader->retry.store;
     struct database *database = &store->database;
     database_begin(database, DATABASE_WRITE);
-    if (page->row_count > 0) { /* its row keeps whether they are encrypted */
-        conversation_know(database, &loader->want.conversation, "");
+    /* The conversation's row keeps whether it is encrypted, and the inbox may tell of it later. */
+    if (store->leaves_plain && page->row_count > 0 && loader->want.name != NULL) {
+        conversation_know(database, &loader->want.conversation, loader->want.name);
     }
     for (uint32_t i = 0; i < page->row_count && database->error == COLUMBA_OK; i++) {
         row_keep(loader, &page->rows[i], arena);

@@ -214,7 +214,8 @@ enum columba_error_code columba_store_retry(struct columba_store *store, uint64_
     }
     database_begin(&store->database, DATABASE_MAKE_SURE);
     bool is_found = post_of_number(store, number, &post);
-    bool has_failed = is_found && post.state == COLUMBA_MESSAGE_FAILED;
+    bool has_failed = is_found && post.state == COLUMBA_MESSAGE_FAILED &&
+                      !change_deletes(&store->database, &post);
     if (has_failed && needs_new_id(store, &post)) {
         renew(store, &post);
     } else if (has_failed) {
@@ -242,7 +243,7 @@ static enum columba_error change_problem(struct columba_store *store, const stru
         return ERR_NOT_THE_SENDER;
     }
     bool is_deleted = (post_row(store, post, &store->scratch, &row) && row.is_deleted) ||
-                      change_deletes(&store->database, post->number);
+                      change_deletes(&store->database, post);
     return is_deleted && kind != CHANGE_DELETION ? ERR_MESSAGE_DELETED : COLUMBA_OK;
 }
 
@@ -265,17 +266,19 @@ static void change_admit(struct columba_store *store, const struct post *post,
 /* It was on its way in the clear when that was given up. */
 static bool may_have_arrived(struct columba_store *store, const struct post *post)
 {
-    return !post->is_sealed && way_of(store, post, NULL) == WAY_NONE;
+    return post->failure == COLUMBA_ERROR_NOT_ALLOWED && !post->is_sealed &&
+           way_of(store, post, NULL) == WAY_NONE;
 }
 
 static void change_accept(struct columba_store *store, const struct post *post,
                           enum change_kind kind, struct slice value)
 {
-    bool is_deletion = kind == CHANGE_DELETION || kind == CHANGE_HIDING;
+    bool is_removal =
+        kind == CHANGE_HIDING || (kind == CHANGE_DELETION && !may_have_arrived(store, post));
     enum columba_error problem = change_problem(store, post, kind);
     if (problem != COLUMBA_OK) {
         database_fail(&store->database, problem, error_text(problem));
-    } else if (is_here_only(post) && is_deletion && !may_have_arrived(store, post)) {
+    } else if (is_here_only(post) && is_removal) {
         post_remove(store, post);
     } else if (is_here_only(post) && kind == CHANGE_EDIT) {
         rewrite(store, post, value);

@@ -537,6 +537,10 @@ static void history_tells_that_a_conversation_is_encrypted_before_the_inbox_has_
     columba_list_destroy(alice.garden);
     alice.garden = columba_store_messages(alice.store, "kitchen", 0);
     alice_sees("|");
+    struct columba_list *all = columba_store_conversations(alice.store, 0);
+    columba_list_update(all, NULL);
+    assert_string_equal(columba_list_conversation(all, 0)->name, "kitchen");
+    columba_list_destroy(all);
     ENDS(columba_send(bob.client, &tea, NULL), OK);
     alice_sees("|tea|");
     assert_true(columba_list_conversation(alice.garden, 0)->is_encrypted);
@@ -559,11 +563,16 @@ static void what_was_given_up_is_deleted(enum columba_error outcome)
     const uint64_t own = alice_says("heron");
     garden_becomes_encrypted();
     assert_int_equal(alice_comes_to_rest(), 1);
-    change_outcome = outcome;
+    change_outcome = ERR_NOT_ALLOWED;
     node->script = changes_end_so;
     assert_int_equal(columba_store_delete(alice.store, own, false), COLUMBA_ERROR_OK);
+    /* Nothing sends it anew, neither while the deletion waits nor when that has failed. */
+    assert_int_not_equal(columba_store_retry(alice.store, own), COLUMBA_ERROR_OK);
+    assert_int_equal(alice_comes_to_rest(), 2);
+    assert_int_equal(columba_store_edit(alice.store, own, "x", 1), COLUMBA_ERROR_MESSAGE_DELETED);
+    change_outcome = outcome;
+    assert_int_equal(columba_store_retry(alice.store, own), COLUMBA_ERROR_OK);
     assert_int_equal(alice_comes_to_rest(), 0);
-    assert_true(node->asked[MESSAGE_CHANGE] > 0);
     alice_sees("hello|secret|");
 }
 
