@@ -139,6 +139,7 @@ placed_without_row scene new_device_busy … or gets positions before its row is
 session_is_taken_up_as_it_was unit devices a node to which a device comes back goes on as if it had been nowhere else
 brought_place_is_ignored 400 0 … or tells again what it has got of a channel there
 places_compared_by_rows 400 0 … or what it has got of a row of the channel's log
+passed_over_is_told unit coordinator what a channel's log has passed over is not told from the user's either
 lives_by_arrival 200 0 lifetimes stand in an inbox row in the order in which they came
 expired_is_shown 20 0 a message is shown when its lifetime is over
 hidden_is_shown 50 0 a message is shown to who has deleted it for themselves

@@ -559,6 +559,30 @@ static void who_came_into_a_channel_later_is_not_told_of_deletions_of_before(voi
     assert_int_equal(world.reads_of[TABLE_MEMBER], 1); /* for the message, not for the record */
 }
 
+static bool counts_as_told_to_ben(const struct message *sent)
+{
+    const struct core *core = stage_core(world.stage, ben.node);
+    const struct message_sync his = asking(&ben).sync;
+    const struct session_event event = {.conversation = sent->send.conversation,
+                                        .message = sent->send.message,
+                                        .kind = HAPPENED_MESSAGE};
+    return session_has_told(core, session_find(&core->sessions, &his.user, &his.device), &event);
+}
+
+/* What was sent as a group became a channel is in both logs, and only the user's tells of it. */
+static void what_a_channels_log_passes_over_can_still_be_told_by_the_users(void **state)
+{
+    (void)state;
+    ben_pauses_in("club", "ann ben");
+    done(N1, creating("news", "", "ann cid dan eve"));
+    const struct message before = done(N1, sending("news", "ann", "before"));
+    done(N1, acting(ACT_ADD, "news", "", "ben"));
+    const struct message after = done(N1, sending("news", "ann", "after"));
+    device_listen(&ben);
+    assert_true(counts_as_told_to_ben(&after));
+    assert_false(counts_as_told_to_ben(&before));
+}
+
 static void a_message_that_a_quorum_has_is_told_before_the_devices_node_has_it_on_its_disk(
     void **state)
 {
@@ -621,6 +645,7 @@ int test_coordinator_sessions(void)
         WORLD_TEST(an_earlier_place_within_a_row_gives_way_to_the_one_that_is_kept),
         WORLD_TEST(a_device_that_is_through_its_backlog_is_written_down_as_rarely_as_before),
         WORLD_TEST(a_session_that_found_no_room_to_be_answered_in_ends_in_its_time),
+        WORLD_TEST(what_a_channels_log_passes_over_can_still_be_told_by_the_users),
         WORLD_TEST(who_came_into_a_channel_later_is_not_told_of_deletions_of_before),
         WORLD_TEST(a_message_that_a_quorum_has_is_told_before_the_devices_node_has_it_on_its_disk),
         WORLD_TEST(

@@ -108,7 +108,14 @@ static void sync_answer(struct core *core, struct op *op, struct session *sessio
         uint64_t its_ms = message_id_unix_ms(&sync->items[i].event.message);
         session->gap_since_ms = its_ms > session->gap_since_ms ? its_ms : session->gap_since_ms;
 #endif
-        session_tells(core, session, &sync->items[i].event);
+        /* What a channel's log passes over may be in the user's, from when it was a group. */
+        bool is_told = !sync->items[i].is_hidden;
+#ifdef COLUMBA_BUG_passed_over_is_told
+        is_told = true;
+#endif
+        if (is_told) {
+            session_tells(core, session, &sync->items[i].event);
+        }
     }
     message->sync_events = answer;
     acts_note(core, session, sync, count);
