@@ -574,6 +574,19 @@ static void who_wants_deleted_messages_jumps_over_those_that_are_over_alone(void
     assert_true(lasting_count() == 201 && rows_in_the_way == 201);
 }
 
+/* Pages show that it was deleted, whether the replica knew of the run or not. */
+static void a_deletion_cuts_a_run_of_what_is_over(void **state)
+{
+    (void)state;
+    const struct id club = CLUB;
+    struct dead_run run = {.unix_ms = 1, .passes = PASSES_OVER};
+    assert_true(id_from_slice(message_key(message_at(100)), &run.first));
+    assert_true(id_from_slice(message_key(message_at(1)), &run.last));
+    dead_runs_put(&solo.core->dead_runs, &club, &run);
+    deleted_put(50, 51);
+    assert_int_equal(lasting_count(), 1);
+}
+
 static void neither_a_deletion_in_a_run_nor_a_message_in_front_of_it_changes_it(void **state)
 {
     (void)state;
@@ -656,6 +669,7 @@ int test_solo_runs(void)
         TEST(who_wants_deleted_messages_jumps_over_those_that_are_over_alone),
         TEST(neither_a_deletion_in_a_run_nor_a_message_in_front_of_it_changes_it),
         TEST(a_run_is_as_late_as_the_clock_of_who_asked),
+        TEST(a_deletion_cuts_a_run_of_what_is_over),
         TEST(of_a_run_within_another_the_outer_one_is_met_first_either_way),
         TEST(a_run_over_all_that_are_known_leaves_their_places_to_others),
     };

@@ -74,8 +74,9 @@ static void run_cut(struct dead_runs_place *place, struct dead_run *run,
     }
 }
 
-void dead_runs_write(struct dead_runs *runs, const struct id *conversation,
-                     const struct id *clustering, uint64_t batch)
+/* Those that pass over no more than `passes`. */
+static void runs_cut(struct dead_runs *runs, const struct id *conversation,
+                     const struct id *clustering, uint64_t batch, uint8_t passes)
 {
     struct dead_runs_place *place = dead_runs_place(runs, conversation);
     COLUMBA_ASSERT(batch >= place->written);
@@ -88,10 +89,22 @@ void dead_runs_write(struct dead_runs *runs, const struct id *conversation,
     return;
 #endif
     for (unsigned i = 0; i < DEAD_RUN_WAYS; i++) {
-        if (run_has(&place->runs[i], clustering)) {
+        if (place->runs[i].passes <= passes && run_has(&place->runs[i], clustering)) {
             run_cut(place, &place->runs[i], clustering);
         }
     }
+}
+
+void dead_runs_write(struct dead_runs *runs, const struct id *conversation,
+                     const struct id *clustering, uint64_t batch)
+{
+    runs_cut(runs, conversation, clustering, batch, PASSES_DEAD);
+}
+
+void dead_runs_delete(struct dead_runs *runs, const struct id *conversation,
+                      const struct id *clustering, uint64_t batch)
+{
+    runs_cut(runs, conversation, clustering, batch, PASSES_OVER);
 }
 
 uint64_t dead_runs_written(const struct dead_runs *runs, const struct id *conversation)

@@ -58,6 +58,9 @@ struct dead_runs_place *dead_runs_place(struct dead_runs *runs, const struct id 
 /* A message, or a change that is no deletion, goes into this batch. */
 void dead_runs_write(struct dead_runs *runs, const struct id *conversation,
                      const struct id *clustering, uint64_t batch);
+/* … or a deletion, which only those pages show that want deleted messages. */
+void dead_runs_delete(struct dead_runs *runs, const struct id *conversation,
+                      const struct id *clustering, uint64_t batch);
 /* The last batch that a scan has to have seen. */
 uint64_t dead_runs_written(const struct dead_runs *runs, const struct id *conversation);
 /* Joined with those that it meets or follows. */

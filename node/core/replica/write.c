@@ -150,18 +150,20 @@ static void version_note(struct core *core, const struct id *conversation, struc
     }
 }
 
-/* A deletion brings nothing that could be read, and what is left of a message neither. True: the
- * row does. */
+/* True: some page would show the row. What is left of a message none does. */
 static bool message_note(struct core *core, const struct message_write *write,
                          const struct packed_row *row)
 {
     struct id clustering;
     struct cell cell;
-    if (!id_from_slice(row->clustering, &clustering) || message_is_left(row->row) ||
-        row_find(row->row, COLUMN_MESSAGE_DELETED, &cell)) {
+    if (!id_from_slice(row->clustering, &clustering) || message_is_left(row->row)) {
         return false;
     }
-    dead_runs_write(&core->dead_runs, &write->partition, &clustering, core->batch.open);
+    if (row_find(row->row, COLUMN_MESSAGE_DELETED, &cell)) {
+        dead_runs_delete(&core->dead_runs, &write->partition, &clustering, core->batch.open);
+    } else {
+        dead_runs_write(&core->dead_runs, &write->partition, &clustering, core->batch.open);
+    }
     return true;
 }
 
