@@ -90,6 +90,7 @@ struct host_request {
     uint64_t connection;
     uint64_t request_id;
     uint64_t awake_us; /* how long the host had been awake when it came */
+    bool is_serial;    /* on an application's row, by its register */
 };
 
 /* What a machine has that outlives its processes. */
@@ -256,7 +257,8 @@ uint64_t host_told_unix_ms(const struct host *host);
 uint64_t host_awake_us(const struct host *host);
 
 /* host_requests.c: no client waits longer for an answer than the core's timeouts add up to. */
-void host_request_came(struct host *host, uint64_t connection, uint64_t request_id);
+void host_request_came(struct host *host, uint64_t connection, uint64_t request_id,
+                       const struct message *request);
 void host_request_answered(struct host *host, uint64_t connection, uint64_t request_id);
 void host_requests_check(struct host *host);
 

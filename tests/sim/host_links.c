@@ -289,7 +289,7 @@ static void step_request(struct host *host, struct host_link *link, const struct
     }
     /* SYNC waits for something to tell. */
     if (link->node == NODE_NONE && frame->type != MESSAGE_SYNC) {
-        host_request_came(host, link->connection, frame->request_id);
+        host_request_came(host, link->connection, frame->request_id, message);
     }
     struct event event = {.type = EVENT_REQUEST, .clock = frame->clock};
     event.request.connection = link->connection;

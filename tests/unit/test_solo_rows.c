@@ -273,6 +273,20 @@ static void who_is_outdone_again_and_again_gives_up(void **state)
     assert_nothing_was_done(ask(read), "others kept changing the row: nothing was done");
 }
 
+/* Others wait for the row behind it. */
+static void who_is_outdone_slowly_gives_up_when_the_client_has(void **state)
+{
+    (void)state;
+    const struct message *read =
+        READ(.from = TEXT("home"), .to = BEHIND("home"), .consistency = CONSISTENCY_SERIAL);
+    solo.before_read = rival_comes_between;
+    solo.read_takes_ms = solo.config.write_timeout_ms / 2;
+    revision = 0;
+    rivals = LOOKS - 1;
+    assert_nothing_was_done(ask(read), "it has taken too long: nothing was done");
+    assert_true(rivals > 0);
+}
+
 static void a_doubt_about_the_change_of_another_is_none_about_this_one(void **state)
 {
     (void)state;
@@ -401,6 +415,7 @@ int test_solo_rows(void)
         TEST(a_change_whose_client_has_gone_is_not_made),
         TEST(so_many_wait_for_a_row_and_no_more),
         TEST(who_is_outdone_again_and_again_gives_up),
+        TEST(who_is_outdone_slowly_gives_up_when_the_client_has),
         TEST(a_doubt_about_the_change_of_another_is_none_about_this_one),
         TEST(a_stamp_is_neither_of_the_future_nor_older_than_removals_are_kept),
         TEST(a_change_goes_by_its_own_row_and_tells_it_as_it_is_then),

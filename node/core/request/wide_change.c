@@ -82,6 +82,18 @@ static void change_refuse(struct core *core, struct op *op, enum columba_error e
     change_fail(core, op);
 }
 
+/* True: its client has gone, and it has ended. */
+static bool change_gives_up(struct core *core, struct op *op)
+{
+    const struct change *change = op->request;
+    if (core->now_ms - change->began_ms >
+        PATIENCE_WRITES * (uint64_t)core->config.write_timeout_ms) {
+        change_refuse(core, op, ERR_TIMEOUT, "it has taken too long: nothing was done");
+        return true;
+    }
+    return false;
+}
+
 static void change_answer(struct core *core, struct op *op)
 {
     const struct change *change = op->request;
@@ -270,9 +282,7 @@ static void change_propose(struct core *core, struct op *op)
 {
     const struct change *change = op->request;
     uint64_t newest = wide_row_newest(change->row);
-    if (core->now_ms - change->began_ms >
-        PATIENCE_WRITES * (uint64_t)core->config.write_timeout_ms) {
-        change_refuse(core, op, ERR_TIMEOUT, "it has taken too long: nothing was done");
+    if (change_gives_up(core, op)) {
         return;
     }
     if (hlc_unix_ms(newest) > core->unix_ms + CLOCK_AHEAD_MAX_MS) {
@@ -340,6 +350,9 @@ static void register_heard(struct core *core, struct op *op)
     }
     if (++change->looks > LOOKS_MAX) {
         change_refuse(core, op, ERR_TIMEOUT, "others kept changing the row: nothing was done");
+        return;
+    }
+    if (change_gives_up(core, op)) { /* others wait for the row behind it */
         return;
     }
     change->revision = change->wish.told.revision;
