@@ -57,8 +57,8 @@ static void attempt_abandon(struct columba_future **attempt, struct retry *retry
     }
 }
 
-/* A call repeats itself until its time is over, whatever has become of the conversation. The next
- * attempt asks for its way anew (way.c). */
+/* A call stops repeating itself once the keys have a group (call_may_go_on), but the file may know
+ * of encryption before them. The next attempt asks for its way anew (way.c). */
 static void plain_attempts_abandon(struct columba_store *store, const struct id *conversation)
 {
     for (unsigned i = 0; i < SENDERS_MAX; i++) {
