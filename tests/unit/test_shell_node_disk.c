@@ -148,6 +148,7 @@ static struct node *pair_start(void)
 
 static bool stops_now(struct node *node)
 {
+    turn_begin(node); /* else it goes by the time of its last turn */
     mending_look(node);
     return node_needs_mending(node);
 }
