@@ -23,7 +23,7 @@ static struct mls_identity *identity_of(const char *name)
 {
     struct mls_identity *identity;
     must(mls_identity_create(NULL, MLS_SUITE_X25519_CHACHA20POLY1305_SHA256_ED25519,
-                             slice_of_text(name), &identity));
+                             mls_slice_of_text(name), &identity));
     return identity;
 }
 
@@ -33,7 +33,7 @@ static struct mls_group *add(struct mls_group *group, struct mls_identity *bob)
 {
     struct mls_key_package *package;
     must(mls_key_package_create(bob, NULL, &package));
-    const struct slice published = mls_key_package_message(package);
+    const struct mls_slice published = mls_key_package_message(package);
     const struct mls_commit_options adding = {.add = &published, .add_count = 1};
     struct mls_commit_bundle bundle;
     must(mls_group_commit(group, &adding, &bundle));
@@ -49,7 +49,7 @@ static void talk(struct mls_group *from, struct mls_group *to, const char *text)
 {
     struct mls_buffer message;
     struct mls_event event;
-    must(mls_group_encrypt(from, slice_of_text(text), slice_of(NULL, 0), &message));
+    must(mls_group_encrypt(from, mls_slice_of_text(text), mls_slice_of(NULL, 0), &message));
     must(mls_group_process(to, mls_buffer_done(&message), &event));
     if (event.type == MLS_EVENT_APPLICATION) {
         printf("%.*s: %.*s\n", (int)event.credential.identity.size,

@@ -70,9 +70,10 @@ endif()
 set(mls_headers client/mls/mls.h client/mls/buffer.h client/mls/error.h client/mls/error_table.h
     client/mls/limits.h client/mls/suite.h base/memory.h base/slice.h)
 list(TRANSFORM mls_headers PREPEND ${CMAKE_SOURCE_DIR}/)
-add_custom_command(OUTPUT columba_mls.h DEPENDS one-header ${mls_headers}
+add_custom_command(OUTPUT columba_mls.h DEPENDS one-header mls-names.sed ${mls_headers}
     WORKING_DIRECTORY ${CMAKE_SOURCE_DIR}
-    COMMAND packaging/one-header client/mls/mls.h > ${made}/columba_mls.h VERBATIM)
+    COMMAND packaging/one-header client/mls/mls.h > ${made}/columba_mls.h
+    COMMAND sed -i -f packaging/mls-names.sed ${made}/columba_mls.h VERBATIM)
 add_custom_command(OUTPUT columba_mls.map DEPENDS exports ${made}/columba_mls.h
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/exports columba_mls.h mls_ > columba_mls.map VERBATIM)
 file(CONFIGURE OUTPUT mls_version.c CONTENT "extern int mls_nothing;\n" @ONLY)
@@ -93,7 +94,8 @@ set_target_properties(libcolumba_mls PROPERTIES
 install(TARGETS libcolumba_mls
     LIBRARY DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT mls)
 install(FILES ${made}/columba_mls.h DESTINATION ${CMAKE_INSTALL_INCLUDEDIR} COMPONENT mls)
-add_custom_command(OUTPUT mls_manual.stamp DEPENDS mls-manual library-manual ${mls_headers}
+add_custom_command(OUTPUT mls_manual.stamp
+    DEPENDS mls-manual library-manual mls-names.sed ${mls_headers}
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/mls-manual ${PROJECT_VERSION} man3
     COMMAND ${CMAKE_COMMAND} -E touch mls_manual.stamp VERBATIM)
 add_custom_target(mls_manual ALL DEPENDS mls_manual.stamp)
