@@ -4,7 +4,7 @@
   $ terminal() { tmux -u -S "$HOME/tmux" -f /dev/null "$@"; }
   $ trap 'terminal kill-server; nodes_end' EXIT
   $ export SHELL=/bin/bash; terminal new-session -d -x 120 -y 24 cat
-  $ chat() { terminal respawn-pane -k "TERM=xterm-256color columba chat $* 2>said; echo ended with \$?; cat"; }
+  $ chat() { terminal respawn-pane -k "ulimit -t 30; TERM=xterm-256color columba chat $* 2>said; echo ended with \$?; cat"; }
   $ keys() { terminal send-keys "$@"; }
   $ shows() { eventually says "$1" tmux -u -S "$HOME/tmux" capture-pane -p || terminal capture-pane -p; }
   $ ends() { shows 'ended with'; terminal capture-pane -p | grep 'ended with'; steady said; }
