@@ -50,7 +50,7 @@ target_include_directories(libcolumba
            $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)
 
 # Its manual pages, out of the headers.
-file(GLOB public_headers include/*.h)
+file(GLOB public_headers CONFIGURE_DEPENDS include/*.h)
 add_custom_command(OUTPUT manual.stamp
     DEPENDS ${public_headers} ${CMAKE_SOURCE_DIR}/packaging/library-manual
     COMMAND ${CMAKE_SOURCE_DIR}/packaging/library-manual columba columba_ ${PROJECT_VERSION} man3
