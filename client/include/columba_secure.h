@@ -119,7 +119,9 @@ COLUMBA_API struct columba_session *columba_secure_session(struct columba_secure
  * not in the conversation's group, or a restore of the nodes has brought a removed device back into
  * it (the text says whose: remove that again, or agree by columba_secure_add); TOO_LARGE;
  * STALE_MEMBERS: this device was away while the group changed often, and sending would cost it the
- * keys of what it has not read: read until a page is_complete, then repeat. */
+ * keys of what it has not read: read until a page is_complete, then repeat. Where nobody has
+ * written since the changes, each such round takes it eight changes further, and more may be
+ * needed. */
 COLUMBA_API struct columba_future *columba_secure_send(struct columba_secure *secure,
                                                        const struct columba_message_send *send,
                                                        const struct columba_call *call);

@@ -606,7 +606,7 @@ void commit_offer(struct device *device, uint64_t epoch, struct mls_commit_bundl
 
 #define READ_FIRST_TEXT                                                                            \
     "who can read the conversation has changed so often since this device read it that it has "    \
-    "to read first: until a page of its session is_complete"
+    "to read first: until a page of its session is_complete, and again if this is said again"
 #define TOO_MANY_FORMAT "an encrypted conversation has %u devices at most: remove some members"
 #define LET_IN_TEXT "a member's devices are let in with the next message that another member sends"
 #define NOT_IN_TEXT                                                                                \

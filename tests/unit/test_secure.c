@@ -203,6 +203,23 @@ static void whoever_sends_before_reading_loses_nothing(void **state)
     assert_string_equal(hear(ann, say(bob, "now")), "now");
 }
 
+static void in_a_silent_group_each_reading_brings_a_sender_eight_changes_further(void **state)
+{
+    (void)state;
+    assert_string_equal(hear(bob, say(ann, "0")), "0");
+    for (unsigned i = 1; i < 20; i++) {
+        assert_string_equal(change(ann, i % 2 ? members_add : members_remove, "carl"), "");
+    }
+    for (unsigned round = 0; round < 2; round++) {
+        struct doing doing = say_begin(bob, "too early");
+        doing_begin(bob, &doing, message_send);
+        doing_end(bob, &doing);
+        assert_int_equal(doing.code, COLUMBA_ERROR_STALE_MEMBERS);
+        assert_int_equal(file_all_read(bob), COLUMBA_OK);
+    }
+    assert_string_equal(hear(ann, say(bob, "now")), "now");
+}
+
 /* The program ends instead of getting an answer, at each question in turn, before or after the
  * nodes have done it. */
 static struct device *reopened(struct device *device)
@@ -716,6 +733,7 @@ int main(void)
         TEST(a_second_device_comes_in_by_the_first),
         TEST(a_device_that_was_away_reads_all),
         TEST(whoever_sends_before_reading_loses_nothing),
+        TEST(in_a_silent_group_each_reading_brings_a_sender_eight_changes_further),
         TEST(whenever_a_program_ends_nothing_is_lost),
         TEST(a_device_that_ends_while_it_joins_joins_again),
         TEST(what_was_read_is_not_sure_before_the_disk_says_so),
