@@ -81,12 +81,18 @@ void fleet_turn(struct fleet *fleet, int timeout_ms)
     }
 }
 
-bool fleet_wait(struct fleet *fleet, struct columba_future *future, const char *doing)
+bool fleet_settle(struct fleet *fleet, struct columba_future *future)
 {
     while (!fleet->has_failed && !columba_future_is_done(future)) {
         fleet_turn(fleet, TURN_MS);
     }
-    fleet->has_failed = fleet->has_failed || !tool_wait(fleet->tool, future, "%s", doing);
+    return !fleet->has_failed;
+}
+
+bool fleet_wait(struct fleet *fleet, struct columba_future *future, const char *doing)
+{
+    fleet->has_failed =
+        !fleet_settle(fleet, future) || !tool_wait(fleet->tool, future, "%s", doing);
     return !fleet->has_failed;
 }
 
@@ -141,6 +147,17 @@ void fleet_close(struct fleet_device *device)
     *device = (struct fleet_device){.secure = NULL};
 }
 
+void fleet_catch_up(struct fleet_device *device)
+{
+    struct columba_session *session = columba_secure_session(device->secure);
+    for (bool has_more = true; has_more;) {
+        struct columba_future *next = columba_session_next(session, NULL);
+        has_more = fleet_wait(device->fleet, next, "catching up") &&
+                   !columba_future_session(next)->is_complete;
+        columba_future_destroy(next);
+    }
+}
+
 static void page_came(struct columba_future *next, void *user)
 {
     struct fleet_device *device = user;
@@ -182,7 +199,7 @@ void fleet_await(struct fleet_device *device, uint64_t texts)
     }
 }
 
-void fleet_send(struct fleet_device *device, const char *conversation)
+struct columba_future *fleet_send_begin(struct fleet_device *device, const char *conversation)
 {
     char body[BODY_BYTES];
     memset(body, 'x', sizeof(body));
@@ -191,5 +208,10 @@ void fleet_send(struct fleet_device *device, const char *conversation)
     uint64_t began_ns = cpu_now_ns();
     struct columba_future *sent = columba_secure_send(device->secure, &send, NULL);
     device->fleet->cpu_ns[device->side] += cpu_now_ns() - began_ns;
-    fleet_finish(device->fleet, sent, "sending");
+    return sent;
+}
+
+void fleet_send(struct fleet_device *device, const char *conversation)
+{
+    fleet_finish(device->fleet, fleet_send_begin(device, conversation), "sending");
 }

@@ -41,6 +41,8 @@ void fleet_clear(struct fleet *fleet);
 struct fleet_name fleet_name(const struct fleet *fleet, const char *kind, size_t number);
 /* Lets all devices do what they have to. */
 void fleet_turn(struct fleet *fleet, int timeout_ms);
+/* True: it is done, well or not. */
+bool fleet_settle(struct fleet *fleet, struct columba_future *future);
 /* True: it is done, and all is well. */
 bool fleet_wait(struct fleet *fleet, struct columba_future *future, const char *doing);
 /* The same, and it is destroyed. */
@@ -52,11 +54,15 @@ void fleet_conversation(struct fleet *fleet, const char *name, const char *kind,
 void fleet_open(struct fleet *fleet, struct fleet_device *device, enum fleet_side side,
                 const char *user, const char *name);
 void fleet_close(struct fleet_device *device);
+/* It reads all that has come so far. Not one that listens. */
+void fleet_catch_up(struct fleet_device *device);
 /* It reads all that comes from now on. */
 void fleet_listen(struct fleet_device *device);
 /* Until it has read so many in all. */
 void fleet_await(struct fleet_device *device, uint64_t texts);
 /* 256 bytes, until the nodes have them. */
 void fleet_send(struct fleet_device *device, const char *conversation);
+/* The same, and the caller waits. */
+struct columba_future *fleet_send_begin(struct fleet_device *device, const char *conversation);
 
 #endif

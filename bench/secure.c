@@ -184,6 +184,33 @@ static double nodes_cpu_ms(struct fleet *fleet)
     return ms;
 }
 
+/* A racer adds its guest. The guest sends, which is refused unless it is in the group. */
+static struct columba_future *race_begin(struct fleet_device *device, const char *race,
+                                         size_t number)
+{
+    return device->side == FLEET_SENDERS ? add_begin(device, race, "guest", number)
+                                         : fleet_send_begin(device, race);
+}
+
+/* A race can take more epochs than a device keeps keys of: then it reads and repeats. It opens a
+ * new session for that, whose first page does not wait for news. */
+static void race_finish(struct run *run, struct fleet_device *device, const char *race,
+                        size_t number, struct columba_future *call)
+{
+    const enum fleet_side side = device->side;
+    const bool is_racer = side == FLEET_SENDERS;
+    for (size_t i = 0; i < run->racers && fleet_settle(&run->fleet, call) &&
+                       columba_future_error(call)->code == COLUMBA_ERROR_STALE_MEMBERS;
+         i++) {
+        columba_future_destroy(call);
+        fleet_close(device);
+        phone_open(run, device, side, is_racer ? "member" : "guest", number);
+        fleet_catch_up(device);
+        call = race_begin(device, race, number);
+    }
+    fleet_finish(&run->fleet, call, is_racer ? "adding in a race" : "sending");
+}
+
 static void race_run(struct run *run)
 {
     struct fleet *fleet = &run->fleet;
@@ -200,16 +227,16 @@ static void race_run(struct run *run)
     double nodes_ms = nodes_cpu_ms(fleet);
     uint64_t began_us = load_now_us(), cpu_us = node_cpu_own_us();
     for (size_t i = 0; i < count; i++) {
-        adds[i] = add_begin(&racers[i], race.text, "guest", i);
+        adds[i] = race_begin(&racers[i], race.text, i);
     }
     for (size_t i = 0; i < count; i++) {
-        fleet_finish(fleet, adds[i], "adding in a race");
+        race_finish(run, &racers[i], race.text, i, adds[i]);
     }
     figure(run, "race_ms", ms_since(began_us), "ms until all racers have added their guests");
     figure(run, "race_cpu_ms", cpu_ms_since(cpu_us), "ms of CPU, all of them on one thread");
     figure(run, "race_nodes_cpu_ms", nodes_cpu_ms(fleet) - nodes_ms, "ms of CPU, all nodes");
     for (size_t i = 0; i < count; i++) {
-        fleet_send(&guests[i], race.text); /* refused unless it is in the group */
+        race_finish(run, &guests[i], race.text, i, race_begin(&guests[i], race.text, i));
         fleet_close(&guests[i]);
         fleet_close(&racers[i]);
     }
