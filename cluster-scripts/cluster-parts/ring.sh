@@ -135,6 +135,13 @@ is_outside() { [[ $(ring "any(.nodes[]; .name == \"node$1\")") == false ]]; }
 # never_got_in I: what it asked for just before its end may still be agreed on.
 never_got_in() { is_outside "$1" && sleep "$news_seconds" && is_outside "$1"; }
 
+# dead_remove I: a join is taken back; what a member had is copied from the other replicas.
+dead_remove() {
+    local how=(removenode)
+    [[ $(ring ".nodes[] | select(.name == \"node$1\") | .state") != joining ]] || how=(topology abort)
+    "$bin/columbactl" --contact "$(contacts)" "${how[@]}" "node$1" || exit 2
+}
+
 command_remove() {
     node_argument "${1:-}"
     lock
@@ -142,7 +149,7 @@ command_remove() {
     if is_running "$1"; then
         decommission "$1"
     elif ! never_got_in "$1"; then
-        "$bin/columbactl" --contact "$(contacts)" removenode "node$1" || exit 2
+        dead_remove "$1"
     fi
     touch "$dir/node$1/left"
     at_rest
