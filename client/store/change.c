@@ -55,12 +55,17 @@ void change_queue(struct columba_store *store, const struct post *post, enum cha
     post_touch(database, post->number);
 }
 
-bool change_deletes(struct database *database, const struct post *post)
+void changes_forget_edits(struct database *database, uint64_t post)
+{
+    database_do(database, "DELETE FROM change WHERE post = ?1 AND kind = ?2",
+                VALUES(of_number(post), of_number(CHANGE_EDIT)));
+}
+
+bool change_deletes(struct database *database, uint64_t post, bool even_if_refused)
 {
     sqlite3_stmt *found = database_ask(
         database, "SELECT 1 FROM change WHERE post = ?1 AND kind = ?2 AND (state != 6 OR ?3)",
-        VALUES(of_number(post->number), of_number(CHANGE_DELETION),
-               of_number(post->state == COLUMBA_MESSAGE_FAILED)));
+        VALUES(of_number(post), of_number(CHANGE_DELETION), of_number(even_if_refused)));
     bool is_found = database_row(database, found);
     database_enough(found);
     return is_found;
@@ -96,12 +101,12 @@ void change_leaves(struct database *database, const struct change *change)
 }
 
 /* The nodes were asked to delete a message that has failed, in case they had it, and have it no
- * more. */
+ * more. One that the user hides goes whatever they say. */
 static bool ends_failed_post(struct columba_store *store, const struct change *change,
                              enum columba_error_code code, struct post *out_post)
 {
-    return change->kind == CHANGE_DELETION &&
-           (code == COLUMBA_ERROR_OK || code == COLUMBA_ERROR_UNKNOWN_MESSAGE) &&
+    const bool is_gone = code == COLUMBA_ERROR_OK || code == COLUMBA_ERROR_UNKNOWN_MESSAGE;
+    return (change->kind == CHANGE_HIDING || (change->kind == CHANGE_DELETION && is_gone)) &&
            post_of_number(store, change->post, out_post) &&
            out_post->state == COLUMBA_MESSAGE_FAILED;
 }
@@ -117,7 +122,8 @@ void change_answered(struct columba_store *store, const struct change *change,
                        of_text(failure->text)));
     post_touch(database, change->post);
     struct post failed;
-    if (ends_failed_post(store, change, failure->code, &failed)) {
+    if (state != COLUMBA_MESSAGE_SENDING &&
+        ends_failed_post(store, change, failure->code, &failed)) {
         post_remove(store, &failed);
     } else if (is_stored && change->kind == CHANGE_HIDING) {
         post_forget(store, change->post);

@@ -373,6 +373,10 @@ bool post_show(struct columba_store *store, struct columba_future *page, const s
 /* Puts a message into the file, or what is new of it. False: nothing was. */
 bool post_put(struct columba_store *store, const struct id *conversation,
               const struct message_history_row *row, enum row_origin origin);
+/* What was said in a conversation, as far as this file has seen it. It only ever grows. */
+enum secrecy { SECRECY_NOTHING_SAID, SECRECY_PLAIN, SECRECY_ENCRYPTED };
+/* What a message shows of its conversation. */
+enum secrecy secrecy_of(const struct message_history_row *row, bool is_sealed);
 /* One that waits to be sent; its number. */
 uint64_t post_queue(struct columba_store *store, const struct id *conversation,
                     struct slice content);
@@ -403,9 +407,10 @@ void post_state(struct columba_store *store, uint64_t number, enum columba_messa
 
 void change_queue(struct columba_store *store, const struct post *post, enum change_kind kind,
                   struct slice value);
-/* The user has deleted the message for everyone, whether the nodes know it yet or not. A deletion
- * that has failed counts only if the message has too: that is never sent anew. */
-bool change_deletes(struct database *database, const struct post *post);
+/* The edits of a message that gets another text, however far they have come. */
+void changes_forget_edits(struct database *database, uint64_t post);
+/* The user has deleted the message for everyone, whether the nodes know it yet or not. */
+bool change_deletes(struct database *database, uint64_t post, bool even_if_refused);
 /* The next one that leaves, if no message of the conversation goes before it. */
 bool change_next(struct columba_store *store, const struct id *conversation, struct arena *arena,
                  struct change *out_change);
@@ -446,9 +451,6 @@ bool conversation_is_listed(struct database *database, const struct id *conversa
 /* Whether the message lies in the stretch of unread ones that the nodes have counted. */
 bool conversation_is_counted_at(struct database *database, const struct id *conversation,
                                 const struct id *message);
-
-/* What was said in a conversation, as far as this file has seen it. It only ever grows. */
-enum secrecy { SECRECY_NOTHING_SAID, SECRECY_PLAIN, SECRECY_ENCRYPTED };
 
 /* Once it is ENCRYPTED, what is on its way there in the clear is not repeated. */
 void conversation_heard(struct columba_store *store, const struct id *conversation,

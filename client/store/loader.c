@@ -31,6 +31,12 @@ static void row_keep(struct loader *loader, const struct message_history_row *ro
     struct columba_store *store = loader->retry.store;
     const struct id *conversation = &loader->want.conversation;
     struct message_history_row own;
+    /* The conversation's row keeps whether it is encrypted, also for a later run that leaves plain
+     * ones so. The inbox may not have told of it yet. */
+    if (loader->want.name != NULL &&
+        (store->leaves_plain || secrecy_of(row, false) == SECRECY_ENCRYPTED)) {
+        conversation_know(&store->database, conversation, loader->want.name);
+    }
     post_put(store, conversation, row, ROW_OF_NODES);
     if (store->secure != NULL && secure_own_row(store->secure, conversation, row, arena, &own)) {
         post_put(store, conversation, &own, ROW_OPENED);
@@ -43,10 +49,6 @@ static enum columba_error page_keep(struct loader *loader, const struct message_
     struct columba_store *store = loader->retry.store;
     struct database *database = &store->database;
     database_begin(database, DATABASE_WRITE);
-    /* The conversation's row keeps whether it is encrypted, and the inbox may tell of it later. */
-    if (store->leaves_plain && page->row_count > 0 && loader->want.name != NULL) {
-        conversation_know(database, &loader->want.conversation, loader->want.name);
-    }
     for (uint32_t i = 0; i < page->row_count && database->error == COLUMBA_OK; i++) {
         row_keep(loader, &page->rows[i], arena);
     }

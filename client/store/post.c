@@ -178,7 +178,7 @@ static struct value sender_of(const struct message_history_row *row)
     return sender;
 }
 
-static enum secrecy secrecy_of(const struct message_history_row *row, bool is_sealed)
+enum secrecy secrecy_of(const struct message_history_row *row, bool is_sealed)
 {
     struct content content;
     if (is_sealed) {

@@ -215,7 +215,7 @@ enum columba_error_code columba_store_retry(struct columba_store *store, uint64_
     database_begin(&store->database, DATABASE_MAKE_SURE);
     bool is_found = post_of_number(store, number, &post);
     bool has_failed = is_found && post.state == COLUMBA_MESSAGE_FAILED &&
-                      !change_deletes(&store->database, &post);
+                      !change_deletes(&store->database, number, true);
     if (has_failed && needs_new_id(store, &post)) {
         renew(store, &post);
     } else if (has_failed) {
@@ -242,8 +242,10 @@ static enum columba_error change_problem(struct columba_store *store, const stru
     if ((kind == CHANGE_EDIT || kind == CHANGE_DELETION) && !is_own) {
         return ERR_NOT_THE_SENDER;
     }
+    /* One that has failed is never sent anew once the user has deleted it. */
+    bool could_revive = post->state == COLUMBA_MESSAGE_FAILED && kind != CHANGE_HIDING;
     bool is_deleted = (post_row(store, post, &store->scratch, &row) && row.is_deleted) ||
-                      change_deletes(&store->database, post);
+                      change_deletes(&store->database, post->number, could_revive);
     return is_deleted && kind != CHANGE_DELETION ? ERR_MESSAGE_DELETED : COLUMBA_OK;
 }
 
@@ -263,7 +265,8 @@ static void change_admit(struct columba_store *store, const struct post *post,
     }
 }
 
-/* It was on its way in the clear when that was given up. */
+/* It was on its way in the clear when that was given up. The nodes' own NOT_ALLOWED looks the same,
+ * which costs a request. */
 static bool may_have_arrived(struct columba_store *store, const struct post *post)
 {
     return post->failure == COLUMBA_ERROR_NOT_ALLOWED && !post->is_sealed &&
@@ -281,6 +284,7 @@ static void change_accept(struct columba_store *store, const struct post *post,
     } else if (is_here_only(post) && is_removal) {
         post_remove(store, post);
     } else if (is_here_only(post) && kind == CHANGE_EDIT) {
+        changes_forget_edits(&store->database, post->number);
         rewrite(store, post, value);
     } else {
         change_admit(store, post, &(struct change){.kind = kind, .value = value});

@@ -517,15 +517,12 @@ static void no_call_repeats_a_plain_text_once_the_device_has_a_group(void **stat
     assert_false(was_heard("heron"));
 }
 
-static void history_tells_that_a_conversation_is_encrypted_before_the_inbox_has_it(void **state)
+static void kitchen_has_a_secret_in_its_history(void)
 {
-    (void)state;
     const struct id kitchen = id_of_name(ID_CONVERSATION, slice_of_text("kitchen"));
     const struct columba_id old = columba_message_id_make(fake_unix_ms() - 1000, 1, "bob");
     const struct id id = id_of(&old);
     const struct bytes sealed = forged(COLUMBA_TYPE_SECURE, "?");
-    const struct columba_message_send tea = {
-        .from = "bob", .to = "kitchen", .body = "tea", .body_bytes = 3};
     alice_still_sees("");
     pthread_mutex_lock(&node->lock);
     fake_store(node, &kitchen, &id, slice_of(sealed.data, sealed.size));
@@ -537,6 +534,14 @@ static void history_tells_that_a_conversation_is_encrypted_before_the_inbox_has_
     columba_list_destroy(alice.garden);
     alice.garden = columba_store_messages(alice.store, "kitchen", 0);
     alice_sees("|");
+}
+
+static void history_tells_that_a_conversation_is_encrypted_before_the_inbox_has_it(void **state)
+{
+    (void)state;
+    const struct columba_message_send tea = {
+        .from = "bob", .to = "kitchen", .body = "tea", .body_bytes = 3};
+    kitchen_has_a_secret_in_its_history();
     struct columba_list *all = columba_store_conversations(alice.store, 0);
     columba_list_update(all, NULL);
     assert_string_equal(columba_list_conversation(all, 0)->name, "kitchen");
@@ -588,6 +593,127 @@ static void what_was_given_up_is_deleted_though_the_nodes_never_got_it(void **st
     what_was_given_up_is_deleted(ERR_UNKNOWN_MESSAGE);
 }
 
+static _Atomic enum columba_error refusal;
+
+static bool writes_are_refused(struct fake_node *whose, const struct message *request,
+                               struct message *answer)
+{
+    *answer = (struct message){.type = MESSAGE_STATUS, .status = {.error = refusal}};
+    return request->type == MESSAGE_SEND || request->type == MESSAGE_CHANGE ||
+           group_answer(whose, request, answer);
+}
+
+static uint64_t alice_is_refused(enum columba_error why)
+{
+    bob_says_plainly("hello");
+    alice_sees("hello|");
+    refusal = why;
+    node->script = writes_are_refused;
+    const uint64_t own = alice_says("heron");
+    assert_int_equal(alice_comes_to_rest(), 1);
+    node->script = group_answer;
+    return own;
+}
+
+/* The nodes would refuse that too. */
+static void alice_deletes_without_the_nodes(uint64_t own)
+{
+    node->script = writes_are_refused;
+    assert_int_equal(columba_store_delete(alice.store, own, false), COLUMBA_ERROR_OK);
+    assert_int_equal(alice_comes_to_rest(), 0);
+    assert_null(strstr(shown(alice.garden), "heron"));
+    assert_int_equal(columba_store_retry(alice.store, own), COLUMBA_ERROR_NOT_QUEUED);
+}
+
+static void what_the_nodes_refused_is_deleted_here_alone(void **state)
+{
+    (void)state;
+    alice_deletes_without_the_nodes(alice_is_refused(ERR_NOT_ALLOWED));
+}
+
+static void what_the_nodes_refused_is_deleted_here_alone_once_encrypted_too(void **state)
+{
+    (void)state;
+    const uint64_t own = alice_is_refused(ERR_NOT_A_MEMBER);
+    garden_becomes_encrypted();
+    alice_deletes_without_the_nodes(own);
+}
+
+static uint64_t alice_has_one_on_its_way(void)
+{
+    bob_says_plainly("hello");
+    alice_sees("hello|");
+    node->script = alice_is_put_off;
+    return alice_says("heron");
+}
+
+static void what_cannot_be_deleted_at_the_nodes_can_be_hidden(void **state)
+{
+    (void)state;
+    const uint64_t own = alice_has_one_on_its_way();
+    garden_becomes_encrypted();
+    assert_int_equal(alice_comes_to_rest(), 1);
+    change_outcome = ERR_NOT_A_MEMBER;
+    node->script = changes_end_so;
+    assert_int_equal(columba_store_delete(alice.store, own, false), COLUMBA_ERROR_OK);
+    assert_int_equal(alice_comes_to_rest(), 2);
+    assert_string_equal(shown(alice.garden), "hello|heron|secret|");
+    assert_int_equal(columba_store_delete(alice.store, own, true), COLUMBA_ERROR_OK);
+    alice_sees("hello|secret|");
+}
+
+static bool alice_never_arrives(struct fake_node *whose, const struct message *request,
+                                struct message *answer)
+{
+    *answer = (struct message){.type = MESSAGE_STATUS, .status = {.error = ERR_UNKNOWN_MESSAGE}};
+    return request->type == MESSAGE_CHANGE || alice_is_put_off(whose, request, answer);
+}
+
+static void what_was_hidden_on_its_way_stays_so_when_it_is_given_up(void **state)
+{
+    (void)state;
+    const uint64_t own = alice_has_one_on_its_way();
+    node->script = alice_never_arrives;
+    assert_int_equal(columba_store_delete(alice.store, own, true), COLUMBA_ERROR_OK);
+    alice_sees("hello|");
+    bob_says("secret");
+    alice_comes_to_see("secret|");
+    alice_comes_to_rest();
+    assert_string_equal(shown(alice.garden), "hello|secret|");
+}
+
+static void an_edit_that_was_given_up_does_not_undo_a_later_one(void **state)
+{
+    (void)state;
+    const uint64_t own = alice_has_one_on_its_way();
+    assert_int_equal(columba_store_edit(alice.store, own, "older", 5), COLUMBA_ERROR_OK);
+    garden_becomes_encrypted();
+    assert_int_equal(alice_comes_to_rest(), 2);
+    assert_int_equal(columba_store_edit(alice.store, own, "newer", 5), COLUMBA_ERROR_OK);
+    if (alice_comes_to_rest() > 0) {
+        assert_int_equal(columba_store_retry(alice.store, own), COLUMBA_ERROR_OK);
+        alice_comes_to_rest();
+    }
+    assert_string_equal(first_message_shown()->body, "newer");
+}
+
+static void what_history_told_counts_when_the_store_leaves_plain_later(void **state)
+{
+    (void)state;
+    struct columba_message_send send = {
+        .from = "bob", .to = "kitchen", .body = "tea", .body_bytes = 3};
+    kitchen_has_a_secret_in_its_history();
+    alice_begins_anew();
+    columba_list_destroy(alice.garden);
+    alice.garden = columba_store_messages(alice.store, "kitchen", 0);
+    ENDS(columba_send(bob.client, &send, NULL), OK);
+    alice_sees("|tea|");
+    send = (struct columba_message_send){.to = "kitchen", .body = "heron", .body_bytes = 5};
+    assert_int_equal(columba_store_send(alice.store, &send, NULL), COLUMBA_ERROR_OK);
+    alice_comes_to_rest();
+    assert_false(was_heard("heron"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -611,6 +737,12 @@ int main(void)
         TEST_LEAVING_PLAIN(history_tells_that_a_conversation_is_encrypted_before_the_inbox_has_it),
         TEST_LEAVING_PLAIN(what_was_given_up_is_deleted_at_the_nodes_too),
         TEST_LEAVING_PLAIN(what_was_given_up_is_deleted_though_the_nodes_never_got_it),
+        TEST_LEAVING_PLAIN(what_the_nodes_refused_is_deleted_here_alone),
+        TEST_LEAVING_PLAIN(what_the_nodes_refused_is_deleted_here_alone_once_encrypted_too),
+        TEST_LEAVING_PLAIN(what_cannot_be_deleted_at_the_nodes_can_be_hidden),
+        TEST_LEAVING_PLAIN(what_was_hidden_on_its_way_stays_so_when_it_is_given_up),
+        TEST_LEAVING_PLAIN(an_edit_that_was_given_up_does_not_undo_a_later_one),
+        TEST(what_history_told_counts_when_the_store_leaves_plain_later),
     };
     sqlite3_auto_extension((void (*)(void))file_watch);
     return cmocka_run_group_tests(tests, NULL, NULL);
