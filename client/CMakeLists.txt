@@ -128,7 +128,7 @@ columba_unit_test(store_news LIBS libcolumba columba_proto PkgConfig::SQLITE LAB
 columba_unit_test(store_channels LIBS libcolumba columba_proto PkgConfig::SQLITE LABELS threads)
 columba_unit_test(store_crash LIBS libcolumba columba_proto PkgConfig::SQLITE LABELS threads)
 columba_unit_test(store_secure LIBS libcolumba columba_proto PkgConfig::SQLITE LABELS threads)
-foreach(noun secrecy authorship keeping)
+foreach(noun secrecy authorship keeping failed)
     columba_unit_test(${noun} LIBS libcolumba columba_proto PkgConfig::SQLITE LABELS threads)
 endforeach()
 columba_unit_test(secure_file LIBS columba_client ${COLUMBA_FAULTY_CALLS} LABELS threads

@@ -10,8 +10,8 @@
  *   QUEUED, SENDING, FAILED   as messages (sender.c)
  *   STORED    a quorum has it. It is shown until the message comes from the nodes as it is now
  *
- * A change that has not left gives way to a later one of the same kind, and all give way to a
- * deletion.
+ * A change that has not left, or has failed, gives way to a later one of the same kind, and all
+ * give way to a deletion.
  */
 
 #define COLUMNS " number, post, kind, id, value, at_ms, state, failure, failure_text "
@@ -39,14 +39,18 @@ static void post_touch(struct database *database, uint64_t post)
                 VALUES(of_number(post), of_number(CHANGE_HIDING)));
 }
 
+static bool is_removal(enum change_kind kind)
+{
+    return kind == CHANGE_DELETION || kind == CHANGE_HIDING;
+}
+
 void change_queue(struct columba_store *store, const struct post *post, enum change_kind kind,
                   struct slice value)
 {
     struct database *database = &store->database;
-    bool is_last = kind == CHANGE_DELETION || kind == CHANGE_HIDING;
     database_do(database,
                 "DELETE FROM change WHERE post = ?1 AND state IN (1, 6) AND (kind = ?2 OR ?3)",
-                VALUES(of_number(post->number), of_number(kind), of_number(is_last)));
+                VALUES(of_number(post->number), of_number(kind), of_number(is_removal(kind))));
     database_do(database,
                 "INSERT INTO change (post, conversation, behind, kind, value, at_ms, state)"
                 " VALUES (?1, ?2, (SELECT max(number) FROM message), ?3, ?4, ?5, 1)",
@@ -61,14 +65,22 @@ void changes_forget_edits(struct database *database, uint64_t post)
                 VALUES(of_number(post), of_number(CHANGE_EDIT)));
 }
 
-bool change_deletes(struct database *database, uint64_t post, bool even_if_refused)
+struct removal changes_removal(struct database *database, uint64_t post)
 {
-    sqlite3_stmt *found = database_ask(
-        database, "SELECT 1 FROM change WHERE post = ?1 AND kind = ?2 AND (state != 6 OR ?3)",
-        VALUES(of_number(post), of_number(CHANGE_DELETION), of_number(even_if_refused)));
-    bool is_found = database_row(database, found);
-    database_enough(found);
-    return is_found;
+    struct removal removal = {.is_wanted = false};
+    sqlite3_stmt *next =
+        database_ask(database, "SELECT" COLUMNS "FROM change WHERE post = ?1 ORDER BY number",
+                     VALUES(of_number(post)));
+    while (database_row(database, next)) {
+        const struct change change = change_read(next);
+        if (is_removal(change.kind)) {
+            removal.is_wanted = true;
+            removal.is_refused = change.state == COLUMBA_MESSAGE_FAILED;
+            removal.deletes |= change.kind == CHANGE_DELETION && !removal.is_refused;
+        }
+    }
+    database_enough(next);
+    return removal;
 }
 
 bool change_next(struct columba_store *store, const struct id *conversation, struct arena *arena,
@@ -100,14 +112,13 @@ void change_leaves(struct database *database, const struct change *change)
     post_touch(database, change->post);
 }
 
-/* The nodes were asked to delete a message that has failed, in case they had it, and have it no
- * more. One that the user hides goes whatever they say. */
+/* The nodes were asked to remove a message that has failed, in case they had it, and will not tell
+ * of it. */
 static bool ends_failed_post(struct columba_store *store, const struct change *change,
                              enum columba_error_code code, struct post *out_post)
 {
     const bool is_gone = code == COLUMBA_ERROR_OK || code == COLUMBA_ERROR_UNKNOWN_MESSAGE;
-    return (change->kind == CHANGE_HIDING || (change->kind == CHANGE_DELETION && is_gone)) &&
-           post_of_number(store, change->post, out_post) &&
+    return is_removal(change->kind) && is_gone && post_of_number(store, change->post, out_post) &&
            out_post->state == COLUMBA_MESSAGE_FAILED;
 }
 
@@ -120,10 +131,15 @@ void change_answered(struct columba_store *store, const struct change *change,
                 "UPDATE change SET state = ?2, failure = ?3, failure_text = ?4 WHERE number = ?1",
                 VALUES(of_number(change->number), of_number(state), of_number(failure->code),
                        of_text(failure->text)));
+    if (state == COLUMBA_MESSAGE_FAILED) { /* a retry would undo the one that waits behind it */
+        database_do(database,
+                    "DELETE FROM change AS c WHERE number = ?1 AND EXISTS (SELECT 1 FROM change"
+                    " WHERE post = c.post AND kind = c.kind AND number > ?1)",
+                    VALUES(of_number(change->number)));
+    }
     post_touch(database, change->post);
     struct post failed;
-    if (state != COLUMBA_MESSAGE_SENDING &&
-        ends_failed_post(store, change, failure->code, &failed)) {
+    if (ends_failed_post(store, change, failure->code, &failed)) {
         post_remove(store, &failed);
     } else if (is_stored && change->kind == CHANGE_HIDING) {
         post_forget(store, change->post);

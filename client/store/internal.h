@@ -409,8 +409,13 @@ void change_queue(struct columba_store *store, const struct post *post, enum cha
                   struct slice value);
 /* The edits of a message that gets another text, however far they have come. */
 void changes_forget_edits(struct database *database, uint64_t post);
-/* The user has deleted the message for everyone, whether the nodes know it yet or not. */
-bool change_deletes(struct database *database, uint64_t post, bool even_if_refused);
+/* What the user has done to be rid of a message, whether the nodes know it yet or not. */
+struct removal {
+    bool is_wanted;  /* it was deleted or hidden */
+    bool is_refused; /* … and that has failed */
+    bool deletes;    /* for everyone, and that has not failed */
+};
+struct removal changes_removal(struct database *database, uint64_t post);
 /* The next one that leaves, if no message of the conversation goes before it. */
 bool change_next(struct columba_store *store, const struct id *conversation, struct arena *arena,
                  struct change *out_change);

@@ -215,7 +215,7 @@ enum columba_error_code columba_store_retry(struct columba_store *store, uint64_
     database_begin(&store->database, DATABASE_MAKE_SURE);
     bool is_found = post_of_number(store, number, &post);
     bool has_failed = is_found && post.state == COLUMBA_MESSAGE_FAILED &&
-                      !change_deletes(&store->database, number, true);
+                      !changes_removal(&store->database, number).is_wanted;
     if (has_failed && needs_new_id(store, &post)) {
         renew(store, &post);
     } else if (has_failed) {
@@ -242,10 +242,11 @@ static enum columba_error change_problem(struct columba_store *store, const stru
     if ((kind == CHANGE_EDIT || kind == CHANGE_DELETION) && !is_own) {
         return ERR_NOT_THE_SENDER;
     }
-    /* One that has failed is never sent anew once the user has deleted it. */
+    const struct removal removal = changes_removal(&store->database, post->number);
+    /* One that has failed is never sent anew once the user has removed it. */
     bool could_revive = post->state == COLUMBA_MESSAGE_FAILED && kind != CHANGE_HIDING;
     bool is_deleted = (post_row(store, post, &store->scratch, &row) && row.is_deleted) ||
-                      change_deletes(&store->database, post->number, could_revive);
+                      removal.deletes || (could_revive && removal.is_wanted);
     return is_deleted && kind != CHANGE_DELETION ? ERR_MESSAGE_DELETED : COLUMBA_OK;
 }
 
@@ -273,15 +274,23 @@ static bool may_have_arrived(struct columba_store *store, const struct post *pos
            way_of(store, post, NULL) == WAY_NONE;
 }
 
+/* Where the nodes have refused, the user can still be rid of it by hiding it. */
+static bool is_removed_here(struct columba_store *store, const struct post *post,
+                            enum change_kind kind)
+{
+    if (kind == CHANGE_HIDING && changes_removal(&store->database, post->number).is_refused) {
+        return true;
+    }
+    return (kind == CHANGE_HIDING || kind == CHANGE_DELETION) && !may_have_arrived(store, post);
+}
+
 static void change_accept(struct columba_store *store, const struct post *post,
                           enum change_kind kind, struct slice value)
 {
-    bool is_removal =
-        kind == CHANGE_HIDING || (kind == CHANGE_DELETION && !may_have_arrived(store, post));
     enum columba_error problem = change_problem(store, post, kind);
     if (problem != COLUMBA_OK) {
         database_fail(&store->database, problem, error_text(problem));
-    } else if (is_here_only(post) && is_removal) {
+    } else if (is_here_only(post) && is_removed_here(store, post, kind)) {
         post_remove(store, post);
     } else if (is_here_only(post) && kind == CHANGE_EDIT) {
         changes_forget_edits(&store->database, post->number);
