@@ -135,10 +135,12 @@ is_outside() { [[ $(ring "any(.nodes[]; .name == \"node$1\")") == false ]]; }
 # never_got_in I: what it asked for just before its end may still be agreed on.
 never_got_in() { is_outside "$1" && sleep "$news_seconds" && is_outside "$1"; }
 
+joiners() { ring '.nodes[] | select(.state == "joining") | .name | ltrimstr("node")'; }
+
 # dead_remove I: a join is taken back; what a member had is copied from the other replicas.
 dead_remove() {
     local how=(removenode)
-    [[ $(ring ".nodes[] | select(.name == \"node$1\") | .state") != joining ]] || how=(topology abort)
+    ! grep -qx "$1" <<<"$(joiners)" || how=(topology abort)
     "$bin/columbactl" --contact "$(contacts)" "${how[@]}" "node$1" || exit 2
 }
 
@@ -152,5 +154,11 @@ command_remove() {
         dead_remove "$1"
     fi
     touch "$dir/node$1/left"
+    local i
+    for i in $(joiners); do
+        ((i == $1)) || is_running "$i" ||
+            die "node $1 is taken out, but the ring waits for node $i, which has ended while it" \
+                "joined: 'columba-cluster start $i', or in a minute 'remove $i'"
+    done
     at_rest
 }
