@@ -140,6 +140,7 @@ session_is_taken_up_as_it_was unit devices a node to which a device comes back g
 brought_place_is_ignored 400 0 … or tells again what it has got of a channel there
 places_compared_by_rows 400 0 … or what it has got of a row of the channel's log
 passed_over_is_told unit coordinator what a channel's log has passed over is not told from the user's either
+group_follows_from_the_change unit coordinator … or passes over what was first sent to the group, and repeated to the channel
 lives_by_arrival 200 0 lifetimes stand in an inbox row in the order in which they came
 expired_is_shown 20 0 a message is shown when its lifetime is over
 hidden_is_shown 50 0 a message is shown to who has deleted it for themselves

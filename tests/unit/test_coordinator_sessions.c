@@ -4,6 +4,7 @@
 #include "node/core/coordinator/position.h"
 #include "node/core/coordinator/session_logs.h"
 #include "node/core/state.h"
+#include "node/store/key.h"
 #include "ring/token.h"
 
 static struct device ben;
@@ -569,7 +570,37 @@ static bool counts_as_told_to_ben(const struct message *sent)
     return session_has_told(core, session_find(&core->sessions, &his.user, &his.device), &event);
 }
 
-/* What was sent as a group became a channel is in both logs, and only the user's tells of it. */
+/* Its first attempt was to the group, and reached a replica that nobody asked; that stamp wins. */
+static void repeated_in_a_channel(bool has_new_session)
+{
+    ben_pauses_in("club", "ann ben");
+    const uint64_t of_group = conversation_get("club", true)->membership_version + 1;
+    stage_wait(world.stage, 10);
+    done(N1, acting(ACT_ADD, "club", "", "cid dan eve"));
+    const struct message sent = done(N1, sending("club", "ann", "again"));
+    uint8_t key[ID_BYTES];
+    clustering_of_id(TABLE_MESSAGE, &sent.send.message, key);
+    const struct cell first = {
+        .column = COLUMN_MESSAGE_CONTENT, .timestamp = of_group, .value = sent.send.content};
+    rows_put(PARTITION_CONVERSATION, sent.send.conversation,
+             packed_of(TABLE_MESSAGE, slice_of(key, ID_BYTES), first));
+    if (has_new_session) {
+        assert_true(device_step(&ben)); /* that it is a channel now */
+        assert_null(device_heard(&ben, HAPPENED_MESSAGE, &sent.send.message));
+        ben.node = N3;
+    }
+    device_listen(&ben);
+    assert_non_null(device_heard(&ben, HAPPENED_MESSAGE, &sent.send.message));
+}
+
+static void who_was_in_the_group_is_told_all_of_the_channels_log(void **state)
+{
+    (void)state;
+    repeated_in_a_channel(false);
+    world_renew();
+    repeated_in_a_channel(true);
+}
+
 static void what_a_channels_log_passes_over_can_still_be_told_by_the_users(void **state)
 {
     (void)state;
@@ -645,6 +676,7 @@ int test_coordinator_sessions(void)
         WORLD_TEST(an_earlier_place_within_a_row_gives_way_to_the_one_that_is_kept),
         WORLD_TEST(a_device_that_is_through_its_backlog_is_written_down_as_rarely_as_before),
         WORLD_TEST(a_session_that_found_no_room_to_be_answered_in_ends_in_its_time),
+        WORLD_TEST(who_was_in_the_group_is_told_all_of_the_channels_log),
         WORLD_TEST(what_a_channels_log_passes_over_can_still_be_told_by_the_users),
         WORLD_TEST(who_came_into_a_channel_later_is_not_told_of_deletions_of_before),
         WORLD_TEST(a_message_that_a_quorum_has_is_told_before_the_devices_node_has_it_on_its_disk),

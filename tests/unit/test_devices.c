@@ -298,10 +298,10 @@ static void an_older_act_takes_nobody_out_of_a_channel(void **state)
     assert_true(device_ask(&phone, 0, false));
     struct session *session = session_find(&core->sessions, &scene.user, &phone.id);
     assert_non_null(session);
-    assert_true(session_follow(core, session, &channel, 20, true));
-    assert_true(session_follow(core, session, &channel, 10, false));
+    assert_true(session_follow(core, session, &channel, 20, 20, true));
+    assert_true(session_follow(core, session, &channel, 10, 10, false));
     assert_true(follow_find(&session->follows, &channel)->is_in);
-    assert_true(session_follow(core, session, &channel, 30, false));
+    assert_true(session_follow(core, session, &channel, 30, 30, false));
     assert_false(follow_find(&session->follows, &channel)->is_in);
 }
 

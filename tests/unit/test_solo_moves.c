@@ -709,7 +709,7 @@ static void while_replicas_are_added_each_takes_the_share_of_a_row_and_a_channel
     assert_peer_asked(write_of(PARTITION_WIDE, ann, packed_of(TABLE_WIDE, TEXT("a"), city)),
                       ERR_TOO_LARGE);
     struct session *session = session_create(solo.core, &ann, &ann, 1);
-    assert_true(session_follow(solo.core, session, &ann, 1, true));
+    assert_true(session_follow(solo.core, session, &ann, 1, 1, true));
     assert_int_equal(follow_find(&session->follows, &ann)->log.position_count, REPLICAS_MAX);
 }
 

@@ -26,7 +26,7 @@ static struct session *session_of(struct id user, unsigned device)
 static struct follow *follow(struct session *session, struct id channel, uint64_t version,
                              bool is_in)
 {
-    assert_true(session_follow(solo.core, session, &channel, version, is_in));
+    assert_true(session_follow(solo.core, session, &channel, version, version, is_in));
     return follow_find(&session->follows, &channel);
 }
 
@@ -401,7 +401,7 @@ static void a_channel_that_is_left_or_finds_no_memory_is_not_one_too_many(void *
     struct session *session = session_of(ANN, 0);
     for (unsigned at = 1; at <= 2; at++) {
         solo.failing_allocation = at;
-        assert_false(session_follow(solo.core, session, &club, 5, true));
+        assert_false(session_follow(solo.core, session, &club, 5, 5, true));
     }
     session->told = follow(session, club, 5, true);
     assert_null(follow(session, ANN, 5, false));

@@ -69,13 +69,14 @@ static void acts_note(struct core *core, struct session *session, const struct s
     COLUMBA_ASSERT(count <= sync->item_count);
     for (uint32_t i = 0; i < count; i++) {
         const struct session_event *event = &sync->items[i].event;
+        const uint64_t version = bytes_get_u64_be(event->message.bytes);
+        const uint64_t from = event->kind == HAPPENED_CHANNEL ? 0 : version;
         bool is_in = event->begins_following;
         /* Of the others that it leaves, it follows none. */
         bool is_left = event->kind == HAPPENED_LEFT &&
                        follow_find(&session->follows, &event->conversation) != NULL;
         if ((is_in || is_left) && !event->is_of_channel &&
-            !session_follow(core, session, &event->conversation,
-                            bytes_get_u64_be(event->message.bytes), is_in)) {
+            !session_follow(core, session, &event->conversation, version, from, is_in)) {
             session->is_known = false;
         }
     }

@@ -62,7 +62,8 @@ static bool row_take(struct core *core, const struct sync *sync, struct session 
                      const struct followed_row *row)
 {
     bool is_users = id_is_zero(&row->device);
-    if (is_users && !session_follow(core, session, &row->channel, row->version, row->is_in)) {
+    if (is_users &&
+        !session_follow(core, session, &row->channel, row->version, row->reads_from, row->is_in)) {
         return false;
     }
     struct follow *follow = is_users || id_equal(&row->device, &session->device)

@@ -273,8 +273,12 @@ static bool user_may_follow(const struct sessions *sessions, const struct id *us
 }
 
 bool session_follow(struct core *core, struct session *session, const struct id *channel,
-                    uint64_t version, bool is_in)
+                    uint64_t version, uint64_t from, bool is_in)
 {
+    COLUMBA_ASSERT(from == version || from == 0);
+#ifdef COLUMBA_BUG_group_follows_from_the_change
+    from = version;
+#endif
     struct follow *follow = follow_find(&session->follows, channel);
     if (follow == NULL && !follow_room_make(core, session)) {
         session->has_unfollowed = session->has_unfollowed || is_in;
@@ -290,13 +294,13 @@ bool session_follow(struct core *core, struct session *session, const struct id 
         if (follow == NULL) {
             return false;
         }
-        follow->from = version;
+        follow->from = from;
         session->follow_count++;
         COLUMBA_ASSERT(session->follow_count <= FOLLOWED_MAX);
         COLUMBA_ASSERT(session->follow_count <= core->sessions.follows.count);
     }
-    if (is_in && (follow->is_done ? version > follow->version : version < follow->from)) {
-        follow->from = version;
+    if (is_in && (follow->is_done ? version > follow->version : from < follow->from)) {
+        follow->from = from;
         follow->has_moved = true;
     }
     if (version > follow->version) {

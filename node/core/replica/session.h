@@ -171,9 +171,11 @@ void sessions_reread(struct core *core, const struct id *owner);
 struct session_log *session_log_of(struct session *session, const struct session_event *event);
 void session_follows_forget(struct core *core, struct session *session);
 /* The user has come into a channel, or has left it, by this act. One that is too many of the user's
- * is not followed, and the session says that there are such. False: no room to follow it. */
+ * is not followed, and the session says that there are such. False: no room to follow it. `from` is
+ * the version, or 0 if the user was there when it became a channel: then all of the log is for it.
+ */
 bool session_follow(struct core *core, struct session *session, const struct id *channel,
-                    uint64_t version, bool is_in);
+                    uint64_t version, uint64_t from, bool is_in);
 void session_unfollow(struct core *core, struct session *session, struct follow *follow);
 /* The batch is closed; and it is durable. */
 void sessions_batch_closed(struct core *core);
