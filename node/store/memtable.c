@@ -17,6 +17,9 @@
 /* A quarter of each level is in the next: enough for 16 million records. */
 #define LEVELS 12u
 #define VERSION_BYTES 8u
+#define CACHE_LINE_BYTES 64u
+/* A usual message, with its link and key. */
+#define PREFETCH_BYTES (8u * CACHE_LINE_BYTES)
 
 typedef _Atomic(const uint8_t *) record_link;
 
@@ -209,13 +212,22 @@ static struct memtable_cursor prefix_last_before(const uint8_t *prefix,
         .prefix = prefix};
 }
 
+/* Records lie in the order in which they came, so a page's are far apart. To ask for the size would
+ * be to wait for it. */
+static void record_prefetch(const uint8_t *record)
+{
+    for (size_t at = 0; record != NULL && at < PREFETCH_BYTES; at += CACHE_LINE_BYTES) {
+        prefetch((const void *)((uintptr_t)link_of(record, 0) + at));
+    }
+}
+
 /* Where a prefix's records have ended, the next one's begin. */
 static struct memtable_cursor cursor_at(const uint8_t *prefix, const uint8_t *record)
 {
     if (record == NULL) {
         return prefix_first(record_next(prefix, 0));
     }
-    prefetch(record_next(record, 0));
+    record_prefetch(record_next(record, 0));
     return (struct memtable_cursor){.record = record, .prefix = prefix};
 }
 
