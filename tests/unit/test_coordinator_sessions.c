@@ -601,6 +601,28 @@ static void who_was_in_the_group_is_told_all_of_the_channels_log(void **state)
     repeated_in_a_channel(true);
 }
 
+static unsigned member_reads_for_reactions(bool was_group)
+{
+    ben_pauses_in("club", was_group ? "ann ben" : "ann ben fay gus");
+    done(N1, acting(ACT_ADD, "club", "", "cid dan eve"));
+    const struct message sent = done(N1, sending("club", "ann", "hello"));
+    ben_listens_for(2 * SECOND);
+    counts_reset();
+    for (unsigned i = 0; i < 10; i++) {
+        done(N1, changing(CHANGE_REACTION, &sent, "ann"));
+        device_listen(&ben);
+    }
+    return world.reads_of[TABLE_MEMBER];
+}
+
+static void a_change_costs_no_more_for_who_was_in_the_group(void **state)
+{
+    (void)state;
+    const unsigned of_channel = member_reads_for_reactions(false);
+    world_renew();
+    assert_int_equal(member_reads_for_reactions(true), of_channel);
+}
+
 static void what_a_channels_log_passes_over_can_still_be_told_by_the_users(void **state)
 {
     (void)state;
@@ -677,6 +699,7 @@ int test_coordinator_sessions(void)
         WORLD_TEST(a_device_that_is_through_its_backlog_is_written_down_as_rarely_as_before),
         WORLD_TEST(a_session_that_found_no_room_to_be_answered_in_ends_in_its_time),
         WORLD_TEST(who_was_in_the_group_is_told_all_of_the_channels_log),
+        WORLD_TEST(a_change_costs_no_more_for_who_was_in_the_group),
         WORLD_TEST(what_a_channels_log_passes_over_can_still_be_told_by_the_users),
         WORLD_TEST(who_came_into_a_channel_later_is_not_told_of_deletions_of_before),
         WORLD_TEST(a_message_that_a_quorum_has_is_told_before_the_devices_node_has_it_on_its_disk),

@@ -324,6 +324,22 @@ static bool are_since(const struct sync *sync, struct slice packed)
     return are;
 }
 
+/* Of these changes. Only the member's row says when it was there before. */
+static bool may_be_of_earlier_stay(const struct sync *sync, struct slice packed)
+{
+    struct packed_reader reader;
+    struct packed_row row;
+    struct cell cell;
+    packed_reader_init(&reader, packed);
+    while (packed_reader_next(&reader, &row)) {
+        if (row_find(row.row, COLUMN_CHANGE_RECORD, &cell) && cell.timestamp >= sync->from &&
+            cell.timestamp < sync->came) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* While a channel's members are the same as when the user was seen among them, nobody has to look
  * for each of those who are told of a message. */
 static void members_version_read(struct core *core, struct op *op)
@@ -346,7 +362,7 @@ static void members_version_read(struct core *core, struct op *op)
     }
     bool is_in = follow != NULL && sync->members_version != 0 &&
                  follow->seen_version == sync->members_version;
-    if (is_in && group.table == TABLE_CHANGE && sync->from == sync->came) {
+    if (is_in && group.table == TABLE_CHANGE && !may_be_of_earlier_stay(sync, sync->packed)) {
         rows_take(core, op, &group, sync->packed, sync->packed_more);
         return;
     }
