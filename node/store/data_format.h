@@ -14,7 +14,7 @@
 #include "base/error.h"
 #include "node/store/engine.h"
 
-#define DATA_FORMAT 18u
+#define DATA_FORMAT 19u
 #define DATA_FORMAT_FILE "FORMAT"
 /* The end of every sentence about a store that lacks what it had acknowledged. */
 #define DATA_LOSS_ADVICE                                                                           \

@@ -1,6 +1,7 @@
 /* Where a device is, beside other devices and in a backlog, and what one answer has room for. */
 #include "coordinator_world.h"
 
+#include "node/core/coordinator/device_row.h"
 #include "node/core/coordinator/position.h"
 #include "node/core/coordinator/session_logs.h"
 #include "node/core/state.h"
@@ -560,6 +561,27 @@ static void who_came_into_a_channel_later_is_not_told_of_deletions_of_before(voi
     assert_int_equal(world.reads_of[TABLE_MEMBER], 1); /* for the message, not for the record */
 }
 
+static void who_comes_and_goes_in_one_millisecond_is_gone(void **state)
+{
+    (void)state;
+    const struct message read = {.type = MESSAGE_PRESENCE_READ, .presence_read.user = user("ben")};
+    world_begin();
+    ben = (struct device){.user = "ben", .node = N2};
+    assert_true(device_step(&ben));
+    struct message goodbye = asking(&ben);
+    goodbye.sync.is_last = true;
+    assert_done(N2, goodbye);
+    uint8_t bytes[DEVICE_SEEN_BYTES];
+    struct writer came = writer_of(bytes, sizeof(bytes));
+    writer_u64(&came, told(N1, read)->presence.seen_ms);
+    writer_u64(&came, goodbye.sync.session);
+    writer_u8(&came, DEVICE_IS_THERE);
+    const struct cell seen = {.column = COLUMN_POSITION_SEEN, .value = writer_done(&came)};
+    rows_put(PARTITION_USER, user("ben"),
+             packed_of(TABLE_POSITION, slice_of(goodbye.sync.device.bytes, ID_BYTES), seen));
+    assert_false(told(N1, read)->presence.is_online);
+}
+
 static bool counts_as_told_to_ben(const struct message *sent)
 {
     const struct core *core = stage_core(world.stage, ben.node);
@@ -700,6 +722,7 @@ int test_coordinator_sessions(void)
         WORLD_TEST(a_session_that_found_no_room_to_be_answered_in_ends_in_its_time),
         WORLD_TEST(who_was_in_the_group_is_told_all_of_the_channels_log),
         WORLD_TEST(a_change_costs_no_more_for_who_was_in_the_group),
+        WORLD_TEST(who_comes_and_goes_in_one_millisecond_is_gone),
         WORLD_TEST(what_a_channels_log_passes_over_can_still_be_told_by_the_users),
         WORLD_TEST(who_came_into_a_channel_later_is_not_told_of_deletions_of_before),
         WORLD_TEST(a_message_that_a_quorum_has_is_told_before_the_devices_node_has_it_on_its_disk),

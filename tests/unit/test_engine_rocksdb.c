@@ -58,7 +58,7 @@ static void a_new_directory_gets_this_format_file(void **state)
     struct engine *engine = opened();
     engine->table->close(engine);
     assert_file("FORMAT",
-                "columba data directory\nformat 18\nwritten by columba " COLUMBA_VERSION "\n");
+                "columba data directory\nformat 19\nwritten by columba " COLUMBA_VERSION "\n");
     engine = opened();
     engine->table->close(engine);
 }
@@ -67,9 +67,9 @@ static void a_newer_format_is_refused_and_the_writer_named(void **state)
 {
     (void)state;
     struct engine *engine = NULL;
-    file_write("FORMAT", "columba data directory\nformat 19\nwritten by columba 9.8.7\n");
+    file_write("FORMAT", "columba data directory\nformat 20\nwritten by columba 9.8.7\n");
     assert_int_equal(open_engine(&engine), ERR_NEWER_FORMAT);
-    assert_non_null(strstr(text, "by columba 9.8.7 in format 19;"));
+    assert_non_null(strstr(text, "by columba 9.8.7 in format 20;"));
     assert_non_null(strstr(text, directory));
     assert_int_not_equal(access(file_path("CURRENT"), F_OK), 0);
 }
@@ -95,7 +95,7 @@ static void a_damaged_format_file_is_refused(void **state)
         "columba data directory\nformat 1\nwritten by \n",
         "columba data directory\nformat 1\nwritten by half a li",
         "columba data directory\nformal 17\nwritten by x\n",
-        "columba data directory\nformat 18\nwritten at x\n",
+        "columba data directory\nformat 19\nwritten at x\n",
         "something else\n",
     };
     for (size_t i = 0; i < COUNT_OF(damaged); i++) {

@@ -14,7 +14,7 @@ static void cell_show(const struct cell *cell, struct device_row *row)
     case COLUMN_POSITION_SEEN:
         row->seen_ms = reader_u64(&reader);
         (void)reader_u64(&reader); /* of two in one millisecond the later session wins */
-        row->is_there = reader_u8(&reader) != 0;
+        row->is_there = reader_u8(&reader) == DEVICE_IS_THERE;
         break;
     case COLUMN_POSITION_NAME:
         row->name = cell->value;

@@ -2,7 +2,7 @@
  * A device as its row knows it, in the partition of its user: its name, how far it has got, when it
  * was heard last, and whether it was unlinked.
  *
- *   seen       [unix ms u64][session u64][there u8]: the latest wins, which its first bytes say
+ *   seen       [unix ms u64][session u64][presence u8]: the latest wins, by its first bytes
  *   confirmed  coordinator/position.h
  *   unlinked   [unix ms u64]: when; it is for good, so no session can write itself back in
  */
@@ -16,6 +16,9 @@
  * a word. */
 #define DEVICE_AWAY_MS 150000u
 #define DEVICE_SEEN_BYTES 17u
+
+/* The greater cell stays: a session that began and ended in one millisecond has ended. */
+enum device_presence { DEVICE_IS_THERE = 1, DEVICE_HAS_GONE = 2 };
 
 struct device_row {
     struct id device;

@@ -170,7 +170,7 @@ static struct slice seen_make(const struct core *core, const struct session *ses
     struct writer writer = writer_of(buffer, DEVICE_SEEN_BYTES);
     writer_u64(&writer, core->unix_ms);
     writer_u64(&writer, session->number);
-    writer_u8(&writer, is_there ? 1 : 0);
+    writer_u8(&writer, is_there ? DEVICE_IS_THERE : DEVICE_HAS_GONE);
     COLUMBA_ASSERT(!writer.failed);
     return writer_done(&writer);
 }
