@@ -39,7 +39,7 @@ static void post_touch(struct database *database, uint64_t post)
                 VALUES(of_number(post), of_number(CHANGE_HIDING)));
 }
 
-static bool is_removal(enum change_kind kind)
+bool change_removes(enum change_kind kind)
 {
     return kind == CHANGE_DELETION || kind == CHANGE_HIDING;
 }
@@ -50,7 +50,7 @@ void change_queue(struct columba_store *store, const struct post *post, enum cha
     struct database *database = &store->database;
     database_do(database,
                 "DELETE FROM change WHERE post = ?1 AND state IN (1, 6) AND (kind = ?2 OR ?3)",
-                VALUES(of_number(post->number), of_number(kind), of_number(is_removal(kind))));
+                VALUES(of_number(post->number), of_number(kind), of_number(change_removes(kind))));
     database_do(database,
                 "INSERT INTO change (post, conversation, behind, kind, value, at_ms, state)"
                 " VALUES (?1, ?2, (SELECT max(number) FROM message), ?3, ?4, ?5, 1)",
@@ -73,7 +73,7 @@ struct removal changes_removal(struct database *database, uint64_t post)
                      VALUES(of_number(post)));
     while (database_row(database, next)) {
         const struct change change = change_read(next);
-        if (is_removal(change.kind)) {
+        if (change_removes(change.kind)) {
             removal.is_wanted = true;
             removal.is_refused = change.state == COLUMBA_MESSAGE_FAILED;
             removal.deletes |= change.kind == CHANGE_DELETION && !removal.is_refused;
@@ -118,7 +118,8 @@ static bool ends_failed_post(struct columba_store *store, const struct change *c
                              enum columba_error_code code, struct post *out_post)
 {
     const bool is_gone = code == COLUMBA_ERROR_OK || code == COLUMBA_ERROR_UNKNOWN_MESSAGE;
-    return is_removal(change->kind) && is_gone && post_of_number(store, change->post, out_post) &&
+    return change_removes(change->kind) && is_gone &&
+           post_of_number(store, change->post, out_post) &&
            out_post->state == COLUMBA_MESSAGE_FAILED;
 }
 

@@ -409,6 +409,8 @@ void change_queue(struct columba_store *store, const struct post *post, enum cha
                   struct slice value);
 /* The edits of a message that gets another text, however far they have come. */
 void changes_forget_edits(struct database *database, uint64_t post);
+/* It deletes or hides. */
+bool change_removes(enum change_kind kind);
 /* What the user has done to be rid of a message, whether the nodes know it yet or not. */
 struct removal {
     bool is_wanted;  /* it was deleted or hidden */

@@ -31,16 +31,23 @@ static void row_keep(struct loader *loader, const struct message_history_row *ro
     struct columba_store *store = loader->retry.store;
     const struct id *conversation = &loader->want.conversation;
     struct message_history_row own;
-    /* The conversation's row keeps whether it is encrypted, also for a later run that leaves plain
-     * ones so. The inbox may not have told of it yet. */
-    if (loader->want.name != NULL &&
-        (store->leaves_plain || secrecy_of(row, false) == SECRECY_ENCRYPTED)) {
-        conversation_know(&store->database, conversation, loader->want.name);
-    }
     post_put(store, conversation, row, ROW_OF_NODES);
     if (store->secure != NULL && secure_own_row(store->secure, conversation, row, arena, &own)) {
         post_put(store, conversation, &own, ROW_OPENED);
     }
+}
+
+/* The conversation's row keeps whether it is encrypted, also for a later run that leaves plain ones
+ * so. The inbox may not have told of it yet. */
+static bool needs_conversation(const struct columba_store *store,
+                               const struct message_history *page)
+{
+    for (uint32_t i = 0; i < page->row_count; i++) {
+        if (store->leaves_plain || secrecy_of(&page->rows[i], false) == SECRECY_ENCRYPTED) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static enum columba_error page_keep(struct loader *loader, const struct message_history *page,
@@ -49,6 +56,9 @@ static enum columba_error page_keep(struct loader *loader, const struct message_
     struct columba_store *store = loader->retry.store;
     struct database *database = &store->database;
     database_begin(database, DATABASE_WRITE);
+    if (loader->want.name != NULL && needs_conversation(store, page)) {
+        conversation_know(database, &loader->want.conversation, loader->want.name);
+    }
     for (uint32_t i = 0; i < page->row_count && database->error == COLUMBA_OK; i++) {
         row_keep(loader, &page->rows[i], arena);
     }

@@ -281,7 +281,7 @@ static bool is_removed_here(struct columba_store *store, const struct post *post
     if (kind == CHANGE_HIDING && changes_removal(&store->database, post->number).is_refused) {
         return true;
     }
-    return (kind == CHANGE_HIDING || kind == CHANGE_DELETION) && !may_have_arrived(store, post);
+    return change_removes(kind) && !may_have_arrived(store, post);
 }
 
 static void change_accept(struct columba_store *store, const struct post *post,

@@ -195,4 +195,12 @@ static inline void laptop_is_linked(void)
 int test_secure_calls_pages(void);
 int test_secure_calls_people(void);
 
+static inline void alice_begins_anew(void)
+{
+    alice_closes();
+    leaves_plain = true;
+    store_open(&alice);
+    leaves_plain = false;
+}
+
 #endif

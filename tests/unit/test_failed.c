@@ -194,14 +194,6 @@ static void cancels(void)
     }
 }
 
-static void reopens(void)
-{
-    alice_closes();
-    leaves_plain = true;
-    store_open(&alice);
-    leaves_plain = false;
-}
-
 static void rests(void)
 {
     comes_to_rest();
@@ -213,7 +205,7 @@ static void (*const steps[128])(void) = {['e'] = edits,
                                          ['h'] = hides,
                                          ['t'] = retries,
                                          ['c'] = cancels,
-                                         ['o'] = reopens,
+                                         ['o'] = alice_begins_anew,
                                          ['.'] = rests,
                                          ['G'] = encrypts,
                                          ['F'] = refuses,

@@ -194,14 +194,6 @@ static void node_forgets_what_it_heard(void)
     pthread_mutex_unlock(&node->lock);
 }
 
-static void alice_begins_anew(void)
-{
-    alice_closes();
-    leaves_plain = true;
-    store_open(&alice);
-    leaves_plain = false;
-}
-
 /* What alice has on her way stays there while bob encrypts. */
 static void garden_becomes_encrypted(void)
 {
