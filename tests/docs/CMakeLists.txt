@@ -1,0 +1,19 @@
+# The manual as tests: label docs. One build is enough, so only that of the release preset has them.
+if(COLUMBA_SANITIZE OR NOT COLUMBA_ROCKSDB OR CMAKE_BUILD_TYPE STREQUAL Debug
+        OR NOT CMAKE_C_COMPILER_ID STREQUAL GNU)
+    return()
+endif()
+
+function(columba_docs_test name)
+    add_test(NAME docs_${name} COMMAND ${ARGN} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
+    set_tests_properties(docs_${name} PROPERTIES LABELS docs TIMEOUT 450 SKIP_RETURN_CODE 77
+        ENVIRONMENT COLUMBA_BUILD_DIR=${CMAKE_BINARY_DIR})
+endfunction()
+
+columba_docs_test(runner ${CMAKE_CURRENT_SOURCE_DIR}/self-test)
+file(GLOB pages CONFIGURE_DEPENDS RELATIVE ${CMAKE_SOURCE_DIR}
+    ${CMAKE_SOURCE_DIR}/docs/tutorial.md ${CMAKE_SOURCE_DIR}/docs/how-to/*.md)
+foreach(page IN LISTS pages)
+    cmake_path(GET page STEM name)
+    columba_docs_test(page_${name} ${CMAKE_CURRENT_SOURCE_DIR}/run ${page})
+endforeach()
