@@ -14,9 +14,9 @@
 #include "base/histogram.h"
 #include "base/limits.h"
 #include "base/random.h"
-#include "node/store/engine.h"
-#include "node/store/key.h"
-#include "node/store/row.h"
+#include "node/store/engine/engine.h"
+#include "node/store/row/key.h"
+#include "node/store/row/row.h"
 
 #define REPLICAS 3u
 #define BODY_BYTES_MAX (16u * KIB)

@@ -13,8 +13,8 @@
 #include "base/assert.h"
 #include "bench/mls_cost.h"
 #include "bench/mls_store.h"
-#include "client/mls/group.h"
-#include "client/mls/tree_hash.h"
+#include "client/mls/group/group.h"
+#include "client/mls/tree/tree_hash.h"
 
 #define SUITE MLS_SUITE_X25519_CHACHA20POLY1305_SHA256_ED25519
 #define MESSAGE_BYTES 256u

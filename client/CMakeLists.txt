@@ -8,28 +8,12 @@ add_subdirectory(mls)
 
 add_subdirectory(core)
 
-# A device in encrypted conversations (columba_secure.h).
-set(secure_sources secure/attachment.c secure/change.c secure/commit.c secure/deletion.c secure/device.c secure/enter.c secure/event.c secure/file.c secure/group.c
-    secure/known.c secure/members.c secure/message.c secure/packages.c secure/people.c secure/person.c secure/roster.c secure/secure.c
-    secure/endpoint.c secure/parts.c secure/question.c secure/task.c secure/transfer.c)
-list(APPEND secure_sources secure/alert.c secure/handover.c secure/own_text.c secure/refusal.c secure/rollback.c secure/setback.c secure/trail.c)
-list(APPEND secure_sources secure/backlog.c secure/notice.c secure/store_session.c secure/upload.c secure/withheld.c)
-# The device's store (columba_store.h).
-set(store_sources store/blocked.c store/change.c store/changes.c store/choices.c store/conversation.c store/database.c store/direct.c store/follower.c
-    store/inbox.c store/list.c store/loader.c store/markers.c store/post.c store/queue.c
-    store/receipts.c store/retry.c store/row.c store/schema.c store/sender.c store/span.c
-    store/store.c store/titles.c store/trim.c store/typing.c store/undecided.c store/way.c
-    store/archive.c store/archive_entry.c store/archive_file.c store/file_key.c store/replacement.c store/reseal.c store/vault.c)
-set(library_sources ${secure_sources} ${store_sources} alarm.c call.c call_admin.c call_around.c call_change.c call_conversation.c
-    call_device.c call_envelope.c call_history.c call_import.c call_inbox.c call_inbox_set.c call_members.c
-    call_cas.c call_contact.c call_push.c call_receipts.c call_row.c call_send.c
-    call_session.c call_token.c clocks.c contacts.c delivered.c future.c identity.c key_file.c library.c name_cache.c options.c places.c public.c
-    http.c resolver.c lookups.c seen.c session_item.c watched.c socket.c socket_buffer.c socket_channel.c)
-set(library_parts columba_client_core columba_mls columba_trust columba_proto columba_ring columba_base PkgConfig::SODIUM PkgConfig::CARES
+set(library_parts columba_client_core columba_mls columba_trust columba_proto columba_ring
+    columba_base PkgConfig::SODIUM PkgConfig::CARES
     PkgConfig::SQLITE ${CMAKE_DL_LIBS})
 
 # For unit tests, which reach what the library does not export.
-columba_library(columba_client SOURCES ${library_sources} LIBS ${library_parts} columba_api)
+columba_library(columba_client FOLDERS calls runtime secure store LIBS ${library_parts} columba_api)
 
 # libcolumba.so.0 exports what columba.h declares and nothing else.
 add_library(libcolumba SHARED $<TARGET_OBJECTS:columba_client>)
@@ -70,7 +54,9 @@ write_basic_package_version_file(${CMAKE_CURRENT_BINARY_DIR}/columba-config-vers
     COMPATIBILITY SameMinorVersion)
 install(TARGETS libcolumba EXPORT columba
     LIBRARY DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT library)
-install(FILES include/columba.h include/columba_cas.h include/columba_contact.h include/columba_identity.h include/columba_row.h include/columba_secure.h include/columba_session.h include/columba_store.h include/columba_uv.h
+install(FILES include/columba.h include/columba_cas.h include/columba_contact.h
+    include/columba_identity.h include/columba_row.h include/columba_secure.h
+    include/columba_session.h include/columba_store.h include/columba_uv.h
         ${CMAKE_BINARY_DIR}/include/columba_error_table.h
     DESTINATION ${CMAKE_INSTALL_INCLUDEDIR} COMPONENT library)
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/columba.pc
@@ -90,12 +76,13 @@ foreach(noun messages members envelope history futures nodes arguments rows sess
         LABELS threads)
 endforeach()
 if(COLUMBA_TESTS)
-    target_sources(test_library_arguments PRIVATE ${CMAKE_SOURCE_DIR}/tests/unit/test_library_requests.c)
+    target_sources(test_library_arguments PRIVATE
+        ${CMAKE_SOURCE_DIR}/tests/unit/client/calls/test_library_requests.c)
 endif()
 # These stand between the library's files, or between it and the system.
 columba_unit_test(library_calls LIBS columba_client LABELS threads
-    SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/test_library_guard.c
-            ${CMAKE_SOURCE_DIR}/tests/unit/test_library_inside.c)
+    SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/client/calls/test_library_guard.c
+            ${CMAKE_SOURCE_DIR}/tests/unit/client/calls/test_library_inside.c)
 columba_unit_test(library_sockets LIBS columba_client LABELS threads)
 if(COLUMBA_TESTS)
     target_link_options(test_library_calls PRIVATE
@@ -112,15 +99,15 @@ if(COLUMBA_TESTS)
     # Not by --wrap, which would also meet a sanitizer while that starts.
     target_compile_definitions(test_http PRIVATE dlopen=test_dlopen dlsym=test_dlsym)
     foreach(noun messages members envelope history futures nodes rows session calls)
-        target_sources(test_library_${noun} PRIVATE ${CMAKE_SOURCE_DIR}/tests/unit/leftovers.c
-            ${CMAKE_SOURCE_DIR}/tests/unit/library_leftovers.c)
+        target_sources(test_library_${noun} PRIVATE ${CMAKE_SOURCE_DIR}/tests/unit/support/leftovers.c
+            ${CMAKE_SOURCE_DIR}/tests/unit/client/support/library_leftovers.c)
     endforeach()
-    target_sources(test_http PRIVATE http.c ${CMAKE_SOURCE_DIR}/tests/unit/leftovers.c)
+    target_sources(test_http PRIVATE runtime/http.c ${CMAKE_SOURCE_DIR}/tests/unit/support/leftovers.c)
 endif()
 if(TARGET columba_shell)
     columba_unit_test(library_sealed LIBS libcolumba columba_shell LABELS threads
-        SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/shell_cluster.c
-                ${CMAKE_SOURCE_DIR}/tests/unit/shell_sealed.c)
+        SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/support/shell_cluster.c
+                ${CMAKE_SOURCE_DIR}/tests/unit/support/shell_sealed.c)
 endif()
 columba_unit_test(store LIBS libcolumba columba_proto PkgConfig::SQLITE LABELS threads)
 columba_unit_test(store_file LIBS libcolumba columba_proto PkgConfig::SQLITE LABELS threads)
@@ -132,8 +119,8 @@ foreach(noun secrecy authorship keeping failed)
     columba_unit_test(${noun} LIBS libcolumba columba_proto PkgConfig::SQLITE LABELS threads)
 endforeach()
 columba_unit_test(secure_file LIBS columba_client ${COLUMBA_FAULTY_CALLS} LABELS threads
-    SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/call_faults.c
-        ${CMAKE_SOURCE_DIR}/tests/unit/test_secure_file_faults.c)
+    SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/support/call_faults.c
+        ${CMAKE_SOURCE_DIR}/tests/unit/client/secure/test_secure_file_faults.c)
 if(COLUMBA_TESTS)
     add_test(NAME store_crash_all COMMAND test_store_crash all)
     set_tests_properties(store_crash_all PROPERTIES LABELS "slow;threads" TIMEOUT 600)
@@ -144,28 +131,28 @@ columba_unit_test(any_answer LIBS libcolumba columba_proto LABELS threads)
 columba_unit_test(archive LIBS columba_client LABELS threads)
 columba_unit_test(seen LIBS columba_client)
 columba_unit_test(vault LIBS columba_client ${COLUMBA_FAULTY_CALLS}
-    SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/call_faults.c)
+    SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/support/call_faults.c)
 columba_unit_test(rollback LIBS columba_client)
 columba_unit_test(setback LIBS columba_client)
 columba_unit_test(places LIBS columba_client)
 columba_unit_test(store_changes LIBS columba_client
-    SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/test_store_rows.c)
+    SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/client/store/test_store_rows.c)
 # The chat's objects, as its libraries would bring the shared libcolumba with them.
 columba_unit_test(store_timed LIBS columba_client PkgConfig::NCURSES ${UNISTRING_LIBRARY}
     SOURCES $<TARGET_OBJECTS:columba_chat> $<TARGET_OBJECTS:columba_screen>
-        ${CMAKE_SOURCE_DIR}/tests/unit/store_ground.c
-        ${CMAKE_SOURCE_DIR}/tests/unit/test_store_timed_chat.c
-        ${CMAKE_SOURCE_DIR}/tests/unit/test_store_timed_news.c
-        ${CMAKE_SOURCE_DIR}/tests/unit/test_store_timed_calls.c
-        ${CMAKE_SOURCE_DIR}/tests/unit/test_store_timed_lists.c
-        ${CMAKE_SOURCE_DIR}/tests/unit/test_store_timed_limits.c
-        ${CMAKE_SOURCE_DIR}/tests/unit/test_store_timed_secrets.c
-        ${CMAKE_SOURCE_DIR}/tests/unit/test_store_timed_disk.c
-        ${CMAKE_SOURCE_DIR}/tests/unit/test_store_timed_meanwhile.c
-        ${CMAKE_SOURCE_DIR}/tests/unit/test_store_timed_client.c
-        ${CMAKE_SOURCE_DIR}/tests/unit/test_store_timed_keys.c
-        ${CMAKE_SOURCE_DIR}/tests/unit/test_store_timed_trouble.c
-        ${CMAKE_SOURCE_DIR}/tests/unit/test_store_timed_archive.c)
+        ${CMAKE_SOURCE_DIR}/tests/unit/client/store/store_ground.c
+        ${CMAKE_SOURCE_DIR}/tests/unit/client/store/test_store_timed_chat.c
+        ${CMAKE_SOURCE_DIR}/tests/unit/client/store/test_store_timed_news.c
+        ${CMAKE_SOURCE_DIR}/tests/unit/client/store/test_store_timed_calls.c
+        ${CMAKE_SOURCE_DIR}/tests/unit/client/store/test_store_timed_lists.c
+        ${CMAKE_SOURCE_DIR}/tests/unit/client/store/test_store_timed_limits.c
+        ${CMAKE_SOURCE_DIR}/tests/unit/client/store/test_store_timed_secrets.c
+        ${CMAKE_SOURCE_DIR}/tests/unit/client/store/test_store_timed_disk.c
+        ${CMAKE_SOURCE_DIR}/tests/unit/client/store/test_store_timed_meanwhile.c
+        ${CMAKE_SOURCE_DIR}/tests/unit/client/store/test_store_timed_client.c
+        ${CMAKE_SOURCE_DIR}/tests/unit/client/store/test_store_timed_keys.c
+        ${CMAKE_SOURCE_DIR}/tests/unit/client/store/test_store_timed_trouble.c
+        ${CMAKE_SOURCE_DIR}/tests/unit/client/store/test_store_timed_archive.c)
 if(COLUMBA_TESTS)
     foreach(name clock_gettime connect malloc calloc realloc strdup arena_allocate arena_copy
             future_create sqlite3_step strndup asprintf free sodium_malloc sodium_free
@@ -180,21 +167,21 @@ if(COLUMBA_TESTS)
 endif()
 columba_unit_test(roster LIBS columba_client)
 columba_unit_test(secure LIBS columba_client
-    SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/test_secure_rosters.c
-        ${CMAKE_SOURCE_DIR}/tests/unit/test_secure_apart.c
-        ${CMAKE_SOURCE_DIR}/tests/unit/test_secure_commits.c
-        ${CMAKE_SOURCE_DIR}/tests/unit/test_secure_keeping.c
-        ${CMAKE_SOURCE_DIR}/tests/unit/test_secure_lies.c
-        ${CMAKE_SOURCE_DIR}/tests/unit/test_secure_questions.c
-        ${CMAKE_SOURCE_DIR}/tests/unit/test_secure_tables.c
-        ${CMAKE_SOURCE_DIR}/tests/unit/test_secure_turns.c
-        ${CMAKE_SOURCE_DIR}/tests/unit/test_secure_withheld.c)
+    SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/client/secure/test_secure_rosters.c
+        ${CMAKE_SOURCE_DIR}/tests/unit/client/secure/test_secure_apart.c
+        ${CMAKE_SOURCE_DIR}/tests/unit/client/secure/test_secure_commits.c
+        ${CMAKE_SOURCE_DIR}/tests/unit/client/secure/test_secure_keeping.c
+        ${CMAKE_SOURCE_DIR}/tests/unit/client/secure/test_secure_lies.c
+        ${CMAKE_SOURCE_DIR}/tests/unit/client/secure/test_secure_questions.c
+        ${CMAKE_SOURCE_DIR}/tests/unit/client/secure/test_secure_tables.c
+        ${CMAKE_SOURCE_DIR}/tests/unit/client/secure/test_secure_turns.c
+        ${CMAKE_SOURCE_DIR}/tests/unit/client/secure/test_secure_withheld.c)
 columba_unit_test(secure_calls LIBS columba_client LABELS threads
-    SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/test_secure_calls_people.c
-        ${CMAKE_SOURCE_DIR}/tests/unit/test_secure_calls_pages.c)
+    SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/client/secure/test_secure_calls_people.c
+        ${CMAKE_SOURCE_DIR}/tests/unit/client/secure/test_secure_calls_pages.c)
 columba_unit_test(secure_mishaps LIBS columba_client LABELS threads
-    SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/test_secure_mishaps_calls.c
-        ${CMAKE_SOURCE_DIR}/tests/unit/mishap.c)
+    SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/client/secure/test_secure_mishaps_calls.c
+        ${CMAKE_SOURCE_DIR}/tests/unit/client/secure/mishap.c)
 if(COLUMBA_TESTS)
     foreach(name malloc calloc realloc free strdup asprintf future_create
             arena_allocate arena_allocate_zero arena_allocate_array arena_copy arena_clear
@@ -206,7 +193,7 @@ endif()
 columba_unit_test(secure_crowd LIBS columba_client)
 columba_unit_test(secure_random LIBS columba_client)
 columba_unit_test(store_retry SOURCES store/retry.c LIBS columba_client)
-columba_unit_test(alarm SOURCES alarm.c LIBS columba_client)
+columba_unit_test(alarm SOURCES runtime/alarm.c LIBS columba_client)
 columba_fuzz_target(archive_entry LIBS columba_client)
 columba_fuzz_target(file_key LIBS columba_client)
 columba_fuzz_target(attachment LIBS columba_client)

@@ -44,6 +44,27 @@ function(columba_bug_define)
     endforeach()
 endfunction()
 
+# columba_sources(OUT FOLDER…): the C files that lie directly in these folders.
+function(columba_sources out)
+    list(TRANSFORM ARGN APPEND /*.c OUTPUT_VARIABLE patterns)
+    file(GLOB found CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} ${patterns})
+    set(${out} ${found} PARENT_SCOPE)
+endfunction()
+
+# columba_unit_sources(OUT NAME…): the files of these names, in whichever folder of tests/unit.
+function(columba_unit_sources out)
+    set(paths)
+    foreach(name IN LISTS ARGN)
+        file(GLOB_RECURSE found ${CMAKE_SOURCE_DIR}/tests/unit/${name})
+        list(LENGTH found count)
+        if(NOT count EQUAL 1)
+            message(FATAL_ERROR "tests/unit must have exactly one ${name}, but has ${count}")
+        endif()
+        list(APPEND paths ${found})
+    endforeach()
+    set(${out} ${paths} PARENT_SCOPE)
+endfunction()
+
 # To optimise code that is full of a sanitizer's checks takes longer than all the rest of compiling it.
 # That pays only for what the simulator and the long tests compute with.
 function(columba_optimisation_choose target)
@@ -53,9 +74,13 @@ function(columba_optimisation_choose target)
     endif()
 endfunction()
 
-# columba_library(NAME SOURCES … LIBS …): a static library of one folder.
+# columba_library(NAME [FOLDERS …] [SOURCES …] LIBS …): a static library.
 function(columba_library name)
-    cmake_parse_arguments(ARG "" "" "SOURCES;LIBS" ${ARGN})
+    cmake_parse_arguments(ARG "" "" "FOLDERS;SOURCES;LIBS" ${ARGN})
+    if(ARG_FOLDERS)
+        columba_sources(found ${ARG_FOLDERS})
+        list(APPEND ARG_SOURCES ${found})
+    endif()
     add_library(${name} STATIC ${ARG_SOURCES})
     columba_bug_define(${ARG_SOURCES})
     columba_optimisation_choose(${name})
@@ -63,9 +88,13 @@ function(columba_library name)
     target_include_directories(${name} PUBLIC ${CMAKE_SOURCE_DIR})
 endfunction()
 
-# columba_program(NAME SOURCES … LIBS …)
+# columba_program(NAME [FOLDERS …] [SOURCES …] LIBS …)
 function(columba_program name)
-    cmake_parse_arguments(ARG "" "" "SOURCES;LIBS" ${ARGN})
+    cmake_parse_arguments(ARG "" "" "FOLDERS;SOURCES;LIBS" ${ARGN})
+    if(ARG_FOLDERS)
+        columba_sources(found ${ARG_FOLDERS})
+        list(APPEND ARG_SOURCES ${found})
+    endif()
     add_executable(${name} ${ARG_SOURCES})
     columba_bug_define(${ARG_SOURCES})
     columba_optimisation_choose(${name})
@@ -79,7 +108,7 @@ if(COLUMBA_HAS_MOLD)
     set(COLUMBA_TEST_LINKER -fuse-ld=mold)
 endif()
 
-# What tests/unit/call_faults.c stands in front of: among the LIBS of each test that has it.
+# What tests/unit/support/call_faults.c stands in front of: among the LIBS of each test that has it.
 set(COLUMBA_FAULTY_CALLS calloc close fdopen fopen fsync ftruncate malloc mkdir open open_memstream
     pwrite read realloc remove rename renameat2 scandir statvfs symlink write)
 list(TRANSFORM COLUMBA_FAULTY_CALLS PREPEND -Wl,--wrap=)
@@ -95,7 +124,7 @@ set(COLUMBA_UNITS_RELEASED
     # They check what a build with sanitizers does not have.
     gossip_scale mls_records rocksdb_crc sandbox)
 
-# columba_unit_test(NOUN LIBS … [LABELS …] [TIMEOUT s]): tests/unit/test_NOUN.c as a cmocka program.
+# columba_unit_test(NOUN LIBS … [LABELS …] [TIMEOUT s]): test_NOUN.c of tests/unit as a cmocka program.
 function(columba_unit_test noun)
     if(NOT COLUMBA_TESTS)
         return()
@@ -104,7 +133,8 @@ function(columba_unit_test noun)
     if(NOT ARG_TIMEOUT)
         set(ARG_TIMEOUT 240)
     endif()
-    add_executable(test_${noun} ${CMAKE_SOURCE_DIR}/tests/unit/test_${noun}.c ${ARG_SOURCES})
+    columba_unit_sources(main test_${noun}.c)
+    add_executable(test_${noun} ${main} ${ARG_SOURCES})
     target_link_libraries(test_${noun} PRIVATE columba_options ${ARG_LIBS} PkgConfig::CMOCKA)
     target_link_options(test_${noun} PRIVATE ${COLUMBA_TEST_LINKER})
     # Most of a test's own lines run once: to optimise them takes longer than all their runs.

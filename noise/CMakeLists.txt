@@ -5,6 +5,6 @@ columba_library(columba_noise
 columba_unit_test(noise LIBS columba_noise PkgConfig::JANSSON)
 if(COLUMBA_TESTS)
     target_compile_definitions(test_noise PRIVATE
-        NOISE_VECTORS="${CMAKE_SOURCE_DIR}/tests/unit/noise_vectors.json"
+        NOISE_VECTORS="${CMAKE_SOURCE_DIR}/tests/unit/noise/noise_vectors.json"
         NOISE_PUBLISHED="${CMAKE_SOURCE_DIR}/../shared/vectors")
 endif()

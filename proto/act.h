@@ -1,6 +1,6 @@
 /*
  * What is stored of an act: a change of who is in a conversation, of a member's role, or of what is
- * set for all. One cell (node/store/schema.h: CHANGE.ACT), so that devices can be told who did
+ * set for all. One cell (node/store/row/schema.h: CHANGE.ACT), so that devices can be told who did
  * what, and whoever takes the telling over knows whom it concerns.
  *
  *   act  [format u8 = 1][kind u8][role u8][actor's name sized][count varint] user 16 * count

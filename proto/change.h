@@ -73,7 +73,7 @@ enum columba_error edit_decode(struct slice bytes, struct edit *out_edit);
  *   [kind u8: 4 reaction, 5 column][flags u8 = 1][stamp u64][key sized][mark sized]
  *
  * The key is the user's id (16 bytes) or the column's name. These are the stored cells as they are
- * (node/store/row.h); the stamp is of no concern to a reader.
+ * (node/store/row/row.h); the stamp is of no concern to a reader.
  */
 enum mark_kind { MARK_REACTION = 4, MARK_COLUMN = 5 };
 

@@ -1,8 +1,9 @@
 /*
  * What happens to a user: in outboxes, in users' logs, and in what devices are told. From this
  * table follow whether it is stored, what a node reads before it tells a device
- * (node/core/coordinator/sync_content.c) and what the library calls it (client/call_session.c): a
- * new kind is a line here, and a line for its event in the public header.
+ * (node/core/coordinator/sync/sync_content.c) and what the library calls it
+ * (client/calls/call_session.c): a new kind is a line here, and a line for its event in the public
+ * header.
  *
  * X(NAME, number, ABOUT, EVENT)
  *   number  on the wire and on disk; a kind that is not known is carried along, shown in no inbox,
@@ -63,7 +64,7 @@ enum happening_about {
     ABOUT_CHANGE,      /* a change: its record, and the message that the record names, are told */
     ABOUT_RECORD,      /* a change whose record names no message, and is told alone */
     /* A message or nothing, of which just the id is told. It is no event but a signal: handed to
-     * the devices that listen now, and never stored (node/core/replica/signal.h). */
+     * the devices that listen now, and never stored (node/core/replica/session/signal.h). */
     ABOUT_SIGNAL,
 };
 

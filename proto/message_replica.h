@@ -55,7 +55,7 @@ struct message_write {
     uint64_t topology_version;
     uint32_t partition_kind; /* ring/token.h */
     struct id partition;
-    struct slice packed; /* node/store/row.h */
+    struct slice packed; /* node/store/row/row.h */
     /* A message that has to be fanned out: the replica notes it in its outbox. */
     bool has_outbox;
     /* enum happening. Without an outbox, in a user's partition: the user's devices are told, of the
@@ -121,7 +121,7 @@ enum {
     READ_BACKWARDS = 2, /* from the end of the range down */
     READ_FOLD = 4,      /* fold the user's log into the inbox first */
     /* Of TABLE_INBOX: not a range, but the rows that come first in order of activity
-     * (node/store/activity.h); `begin` is empty or the place behind which they begin. */
+     * (node/store/row/activity.h); `begin` is empty or the place behind which they begin. */
     READ_BY_ACTIVITY = 8,
     /* To make all replicas that are alive alike: one that is being rebuilt answers, too. */
     READ_FROM_ALL = 16,
@@ -162,7 +162,7 @@ struct message_read {
 struct message_rows {
     enum columba_error error;
     struct slice text;
-    struct slice packed; /* node/store/row.h; empty for a digest */
+    struct slice packed; /* node/store/row/row.h; empty for a digest */
     struct slice digest; /* 16 bytes, for a digest */
     uint32_t row_count;
     bool more;
@@ -216,13 +216,13 @@ struct message_listening {
 /* As many rows as one COLLECT names. */
 #define COLLECT_MAX 256u
 
-/* These rows go for good, if nobody needed them any more by then (node/store/garbage_row.h). */
+/* These rows go for good, if nobody needed them any more by then (node/store/row/garbage_row.h). */
 struct message_collect {
     uint64_t topology_version;
     struct id conversation;
     struct slice ids; /* of messages or changes, 16 bytes each; of wide rows [key sized]* */
     uint64_t unix_ms;
-    uint32_t table; /* node/store/schema.h */
+    uint32_t table; /* node/store/row/schema.h */
 };
 #define COLLECT_FIELDS(F)                                                                          \
     F(U64, topology_version)                                                                       \
@@ -231,7 +231,7 @@ struct message_collect {
 /* Which rows does a replica have in a range of keys? Both must be replicas of all of it. */
 struct message_compare {
     uint64_t topology_version;
-    struct slice begin; /* keys: node/store/key.h */
+    struct slice begin; /* keys: node/store/row/key.h */
     struct slice end;
     bool is_bounded;
     struct slice
@@ -258,7 +258,7 @@ struct message_compare {
 struct message_compared {
     enum columba_error error;
     struct slice text;
-    struct slice summary; /* node/store/summary.h, or chunk.h */
+    struct slice summary; /* node/store/scan/summary.h, or chunk.h */
     bool is_rebuilding;   /* who answers has lost its data, and not all is back yet */
     bool is_busy;         /* … has many writes waiting: it is to be asked less often */
 };
@@ -279,7 +279,8 @@ struct message_logs_read {
 struct message_logs {
     enum columba_error error;
     struct slice text;
-    struct slice packed; /* [key sized][value sized]*: node/store/key.h, core/replica/user_log.h */
+    struct slice
+        packed; /* [key sized][value sized]*: node/store/row/key.h, core/replica/user_log.h */
     bool more;
     bool is_rebuilding; /* as in COMPARED */
 };

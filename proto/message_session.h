@@ -33,11 +33,12 @@ struct message_hello {
     struct id host_id;         /* nodes only */
     struct slice software;     /* "columba 0.1.0" */
     uint64_t features;         /* bits; none defined yet */
-    struct id directory_id;    /* nodes only: whose data it has (node/store/data_identity.h) */
-    bool accepts_loss; /* nodes only: that directory was put in another's place on purpose */
+    struct id directory_id; /* nodes only: whose data it has (node/store/files/data_identity.h) */
+    bool accepts_loss;      /* nodes only: that directory was put in another's place on purpose */
     uint64_t topology_version; /* nodes only: that they work by */
     struct slice keyspace;     /* clients only: its name; empty: the default one */
-    uint64_t progress; /* nodes only: how far that directory has come (node/shell/progress.h) */
+    uint64_t
+        progress; /* nodes only: how far that directory has come (node/shell/storage/progress.h) */
 };
 #define HELLO_FIELDS(F)                                                                            \
     F(U32, protocol_min)                                                                           \

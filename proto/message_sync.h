@@ -202,7 +202,7 @@ struct message_log {
     uint64_t incarnation;
     uint64_t up_to; /* nothing is missing up to this sequence */
     bool more;
-    struct slice packed; /* node/core/replica/log_rows.h */
+    struct slice packed; /* node/core/replica/log/log_rows.h */
 };
 #define LOG_FIELDS(F)                                                                              \
     F(ERROR, error) F(BYTES, text) F(U64, incarnation) F(U64, up_to) F(BOOL, more) F(BYTES, packed)

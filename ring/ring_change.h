@@ -13,7 +13,7 @@
  *
  * REPLACE is one version: who is gone for good has left, and a new one has its tokens. No range has
  * a replica more for it, so as many answer as did before; the new one lacks everything, and counts
- * when it has been rebuilt (node/core/task/rebuild.h).
+ * when it has been rebuilt (node/core/task/streaming/rebuild.h).
  *
  * While it changes, ranges that move have their replicas from before and from afterwards
  * (moving.h). Of three versions in a row the first and the last may have no replicas in common, so

@@ -9,4 +9,4 @@ columba_unit_test(client_clock LIBS columba_client_core)
 columba_unit_test(client_connection LIBS columba_client_core)
 columba_unit_test(client_request LIBS columba_client_core)
 columba_unit_test(client_routing LIBS columba_client_core
-    SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/test_client_nodes.c)
+    SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/client/core/test_client_nodes.c)

@@ -1,12 +1,5 @@
 columba_library(columba_mls
-    SOURCES blob.c codec.c commit.c commit_make.c commit_member.c commit_take.c environment.c epoch_next.c
-            error.c extension.c frame.c group.c group_context.c hpke.c identity.c info.c join.c
-            join_external.c join_info.c key_index.c key_package.c key_package_view.c label.c
-            leaf_check.c leaf_node.c merge.c party.c peek.c pending.c private_message.c process.c proposal.c
-            proposal_list.c proposal_view.c propose.c protect.c psk.c psk_store.c record.c restore.c
-            resumption.c schedule.c secret_heap.c secret_pool.c secret_tree.c signers.c state.c
-            successor.c suite.c transaction.c tree.c tree_hash.c tree_node.c treekem.c
-            welcome.c welcome_make.c
+    FOLDERS . crypto group tree wire
     LIBS columba_base PkgConfig::SODIUM)
 
 set(checker tools/vectors.c tools/vectors_crypto.c tools/vectors_message.c tools/vectors_passive.c
@@ -52,11 +45,11 @@ if(COLUMBA_TESTS)
         RESOURCE_LOCK peers)
 endif()
 
-set(MLS_WORLD ${CMAKE_SOURCE_DIR}/tests/unit/mls_world.c)
+set(MLS_WORLD ${CMAKE_SOURCE_DIR}/tests/unit/client/mls/mls_world.c)
 columba_unit_test(mls_group LIBS columba_mls SOURCES ${MLS_WORLD})
 columba_unit_test(mls_storage LIBS columba_mls
-    SOURCES ${MLS_WORLD} ${CMAKE_SOURCE_DIR}/tests/unit/test_mls_storage_damage.c
-            ${CMAKE_SOURCE_DIR}/tests/unit/test_mls_storage_wiping.c TIMEOUT 300)
+    SOURCES ${MLS_WORLD} ${CMAKE_SOURCE_DIR}/tests/unit/client/mls/test_mls_storage_damage.c
+            ${CMAKE_SOURCE_DIR}/tests/unit/client/mls/test_mls_storage_wiping.c TIMEOUT 300)
 if(COLUMBA_TESTS)
     foreach(name arena_allocate arena_allocate_zero arena_allocate_array arena_copy
             mls_write_bytes mls_write_vector sodium_memzero crypto_scalarmult crypto_scalarmult_base
@@ -69,7 +62,7 @@ columba_unit_test(mls_records LIBS columba_mls SOURCES ${MLS_WORLD} TIMEOUT 300)
 columba_unit_test(mls_crash LIBS columba_mls SOURCES ${MLS_WORLD} TIMEOUT 300)
 columba_unit_test(mls_reads LIBS columba_mls SOURCES ${MLS_WORLD})
 columba_unit_test(mls_misuse LIBS columba_mls
-    SOURCES ${MLS_WORLD} ${CMAKE_SOURCE_DIR}/tests/unit/test_mls_misuse_limits.c)
+    SOURCES ${MLS_WORLD} ${CMAKE_SOURCE_DIR}/tests/unit/client/mls/test_mls_misuse_limits.c)
 columba_unit_test(mls_random LIBS columba_mls SOURCES ${MLS_WORLD} TIMEOUT 300)
 if(COLUMBA_TESTS)
     add_test(NAME mls_random_long COMMAND test_mls_random)
@@ -78,21 +71,22 @@ if(COLUMBA_TESTS)
 endif()
 columba_unit_test(mls_attacks LIBS columba_mls SOURCES ${MLS_WORLD})
 columba_unit_test(mls_views LIBS columba_mls
-    SOURCES ${MLS_WORLD} ${CMAKE_SOURCE_DIR}/tests/unit/test_mls_views_proposals.c
-            ${CMAKE_SOURCE_DIR}/tests/unit/test_mls_views_members.c
-            ${CMAKE_SOURCE_DIR}/tests/unit/test_mls_views_large.c
-            ${CMAKE_SOURCE_DIR}/tests/unit/test_mls_views_trees.c)
+    SOURCES ${MLS_WORLD} ${CMAKE_SOURCE_DIR}/tests/unit/client/mls/test_mls_views_proposals.c
+            ${CMAKE_SOURCE_DIR}/tests/unit/client/mls/test_mls_views_members.c
+            ${CMAKE_SOURCE_DIR}/tests/unit/client/mls/test_mls_views_large.c
+            ${CMAKE_SOURCE_DIR}/tests/unit/client/mls/test_mls_views_trees.c)
 columba_unit_test(mls_rules LIBS columba_mls
-    SOURCES ${MLS_WORLD} ${CMAKE_SOURCE_DIR}/tests/unit/test_mls_rules_forms.c
-            ${CMAKE_SOURCE_DIR}/tests/unit/test_mls_rules_edges.c
-            ${CMAKE_SOURCE_DIR}/tests/unit/test_mls_rules_lists.c)
+    SOURCES ${MLS_WORLD} ${CMAKE_SOURCE_DIR}/tests/unit/client/mls/test_mls_rules_forms.c
+            ${CMAKE_SOURCE_DIR}/tests/unit/client/mls/test_mls_rules_edges.c
+            ${CMAKE_SOURCE_DIR}/tests/unit/client/mls/test_mls_rules_lists.c)
 columba_unit_test(mls_rules_join LIBS columba_mls SOURCES ${MLS_WORLD})
 
 # Under valgrind, which cannot run what is built with sanitizers.
 find_program(VALGRIND valgrind)
 find_path(VALGRIND_HEADERS valgrind/memcheck.h)
 if(COLUMBA_TESTS AND NOT COLUMBA_SANITIZE)
-    add_executable(test_mls_constant_time ${CMAKE_SOURCE_DIR}/tests/unit/test_mls_constant_time.c)
+    add_executable(test_mls_constant_time
+        ${CMAKE_SOURCE_DIR}/tests/unit/client/mls/test_mls_constant_time.c)
     target_link_libraries(test_mls_constant_time PRIVATE columba_options columba_mls
         PkgConfig::CMOCKA)
     target_link_options(test_mls_constant_time PRIVATE

@@ -7,7 +7,7 @@
  *
  * An alert is advice, and not signed: it is believed no further than to look.
  */
-#include "client/library.h"
+#include "client/runtime/library.h"
 #include "client/secure/device.h"
 
 /* The user's conversations, a page of the inbox each. */

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "client/library.h"
+#include "client/runtime/library.h"
 
 #define SCHEME "columba-file:"
 

@@ -3,7 +3,7 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/name.h"
-#include "client/library.h"
+#include "client/runtime/library.h"
 #include "client/secure/device.h"
 #include "proto/content.h"
 

@@ -5,7 +5,7 @@
  */
 #include <sodium.h>
 
-#include "client/library.h"
+#include "client/runtime/library.h"
 #include "client/secure/device.h"
 #include "client/secure/file.h"
 #include "client/secure/known.h"

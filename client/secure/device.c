@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "client/library.h"
+#include "client/runtime/library.h"
 
 static uint64_t now_s(void *context)
 {

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "client/http.h"
+#include "client/runtime/http.h"
 
 #define PIECE_CHUNKS 16u
 #define PIECE_BYTES (PIECE_CHUNKS * CHUNK_SEALED_BYTES)

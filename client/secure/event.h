@@ -5,7 +5,7 @@
 #ifndef COLUMBA_CLIENT_SECURE_EVENT_H
 #define COLUMBA_CLIENT_SECURE_EVENT_H
 
-#include "client/library.h"
+#include "client/runtime/library.h"
 #include "client/secure/device.h"
 
 struct sealed {

@@ -10,7 +10,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-#include "client/library.h"
+#include "client/runtime/library.h"
 #include "client/secure/device.h"
 #include "client/secure/file.h"
 #include "client/secure/trail.h"

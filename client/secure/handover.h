@@ -2,7 +2,7 @@
 #ifndef COLUMBA_CLIENT_SECURE_HANDOVER_H
 #define COLUMBA_CLIENT_SECURE_HANDOVER_H
 
-#include "client/library.h"
+#include "client/runtime/library.h"
 
 #define HANDOVER_MAX_BYTES 128u
 

@@ -6,7 +6,7 @@
 #define COLUMBA_CLIENT_SECURE_JOB_H
 
 #include "client/include/columba_secure.h"
-#include "client/library.h"
+#include "client/runtime/library.h"
 #include "client/secure/device.h"
 
 /* Questions of a series that are on their way at once: enough to share the nodes' writes to disk,

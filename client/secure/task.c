@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "base/assert.h"
-#include "client/library.h"
+#include "client/runtime/library.h"
 #include "client/secure/device.h"
 
 /* ---- memory of tasks: it holds texts and stored keys, and is wiped ---- */

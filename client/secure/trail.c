@@ -4,7 +4,7 @@
  */
 #include <sodium.h>
 
-#include "client/mls/codec.h"
+#include "client/mls/crypto/codec.h"
 #include "client/secure/device.h"
 #include "client/secure/trail.h"
 

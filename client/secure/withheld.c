@@ -15,7 +15,7 @@
  */
 #include <stdio.h>
 
-#include "client/library.h"
+#include "client/runtime/library.h"
 #include "client/secure/device.h"
 #include "client/secure/refusal.h"
 #include "client/secure/withheld.h"

@@ -1,7 +1,7 @@
 #include "client/store/internal.h"
 
 #include "base/assert.h"
-#include "client/places.h"
+#include "client/calls/places.h"
 
 /*
  * What comes for the user, into the file: a node is found, a session goes on from where the file

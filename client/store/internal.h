@@ -38,7 +38,7 @@
 #define COLUMBA_CLIENT_STORE_INTERNAL_H
 
 #include "client/include/columba_store.h"
-#include "client/library.h"
+#include "client/runtime/library.h"
 #include "client/store/database.h"
 #include "proto/change.h"
 

@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "client/include/columba_store.h"
-#include "client/library.h"
+#include "client/runtime/library.h"
 #include "client/store/database.h"
 #include "client/store/replacement.h"
 

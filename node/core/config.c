@@ -1,5 +1,5 @@
 /* What a core goes by unless it is told otherwise (struct core_config in core.h). */
-#include "node/core/coordinator/fanout.h"
+#include "node/core/coordinator/members/fanout.h"
 #include "node/core/core.h"
 #include "node/core/replica/compare.h"
 #include "node/core/state.h"

@@ -36,7 +36,7 @@
 #include "node/core/effect.h"
 #include "node/core/event.h"
 #include "node/core/machine/quota.h"
-#include "node/store/engine.h"
+#include "node/store/engine/engine.h"
 #include "proto/message.h"
 #include "ring/topology.h"
 

@@ -9,7 +9,7 @@
 
 #include "base/id.h"
 #include "base/slice.h"
-#include "node/store/scan.h"
+#include "node/store/scan/scan.h"
 #include "proto/act.h"
 #include "proto/message.h"
 

@@ -2,7 +2,7 @@
 #include "node/core/state.h"
 
 #include "base/assert.h"
-#include "node/core/coordinator/fanout.h"
+#include "node/core/coordinator/members/fanout.h"
 
 /* All are tried, so that all can be cleared. */
 static bool core_parts_init(struct core *core, const struct topology *topology)

@@ -1,6 +1,6 @@
 #include "node/shell/drain.h"
 
-#include "node/shell/job.h"
+#include "node/shell/maintenance/job.h"
 #include "node/shell/node.h"
 
 static void poll_fired(uv_timer_t *timer);

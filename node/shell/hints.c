@@ -1,7 +1,7 @@
 #include "node/shell/hints.h"
 
 #include "node/shell/node.h"
-#include "node/shell/report.h"
+#include "node/shell/report/report.h"
 
 static json_t *hinted_report(const struct topology *topology, uint16_t index,
                              const struct hinted *hinted)

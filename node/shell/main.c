@@ -22,16 +22,16 @@
 #include <string.h>
 
 #include "base/utf8.h"
-#include "node/shell/account.h"
-#include "node/shell/audit_chain.h"
-#include "node/shell/check_data.h"
-#include "node/shell/key_source.h"
-#include "node/shell/log_stderr.h"
+#include "node/shell/os/account.h"
+#include "node/shell/audit/audit_chain.h"
+#include "node/shell/maintenance/check_data.h"
+#include "node/shell/storage/key_source.h"
+#include "node/shell/os/log_stderr.h"
 #include "node/shell/node.h"
-#include "node/shell/ring_join.h"
-#include "node/shell/restore.h"
-#include "node/shell/sandbox.h"
-#include "node/shell/units.h"
+#include "node/shell/topology/ring_join.h"
+#include "node/shell/backup/restore.h"
+#include "node/shell/os/sandbox.h"
+#include "node/shell/config/units.h"
 
 struct arguments {
     char *config_path;

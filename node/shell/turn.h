@@ -16,7 +16,7 @@
 #include <uv.h>
 
 #include "node/core/core.h"
-#include "node/shell/pace.h"
+#include "node/shell/storage/pace.h"
 
 /* Room for the results of reads from memory that the core has not seen yet; beyond it a read goes
  * to the pool. Only pages that are used cost anything. */

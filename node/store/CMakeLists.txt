@@ -1,25 +1,31 @@
 find_package(Threads REQUIRED)
 
 columba_library(columba_store
-    SOURCES cell.c check.c chunk.c damage.c data_identity.c schema.c key.c row.c merge.c growth.c id_bound.c inbox.c message_end.c newest.c packed.c salvage.c
-            scan.c summary.c union.c activity.c sorted_map.c batch_memory.c engine_memory.c
-            garbage_row.c file_header.c memtable.c
+    FOLDERS row scan
+    SOURCES engine/batch_memory.c engine/damage.c engine/engine_memory.c engine/id_bound.c
+            engine/sorted_map.c files/data_identity.c files/file_header.c rocksdb/memtable.c
     LIBS columba_base)
 columba_library(columba_store_locked
-    SOURCES engine_locked.c
+    SOURCES engine/engine_locked.c
     LIBS columba_store Threads::Threads)
 columba_library(columba_store_files
-    SOURCES disk_space.c file_cipher.c log_frames.c store_files.c
+    SOURCES files/disk_space.c files/file_cipher.c files/log_frames.c files/store_files.c
     LIBS columba_store)
 if(COLUMBA_ROCKSDB)
-    include(rocksdb.cmake)
+    include(rocksdb/rocksdb.cmake)
     columba_library(columba_store_rocksdb
-        SOURCES engine_rocksdb.c rocksdb_compact.c rocksdb_options.c rocksdb_gap.c rocksdb_log.c rocksdb_merge.c rocksdb_reader.c rocksdb_snapshot.c rocksdb_status.c rocksdb_waits.c data_format.c
-                deep_rows.c durable_mark.c rocksdb_files.cc rocksdb_memtable.cc rocksdb_replay.c rocksdb_room.c rocksdb_sums.c rocksdb_upkeep.cc write_rate.c
+        SOURCES files/data_format.c rocksdb/deep_rows.c rocksdb/durable_mark.c
+            rocksdb/engine_rocksdb.c rocksdb/rocksdb_compact.c rocksdb/rocksdb_files.cc
+            rocksdb/rocksdb_gap.c rocksdb/rocksdb_log.c rocksdb/rocksdb_memtable.cc
+            rocksdb/rocksdb_merge.c rocksdb/rocksdb_options.c rocksdb/rocksdb_reader.c
+            rocksdb/rocksdb_replay.c rocksdb/rocksdb_room.c rocksdb/rocksdb_snapshot.c
+            rocksdb/rocksdb_status.c rocksdb/rocksdb_sums.c rocksdb/rocksdb_upkeep.cc
+            rocksdb/rocksdb_waits.c rocksdb/write_rate.c
         LIBS columba_store_files columba_rocksdb)
     # These checks need a library which clang does not give to programs that are linked as C.
     if(CMAKE_CXX_COMPILER_ID MATCHES Clang)
-        set_property(SOURCE rocksdb_files.cc rocksdb_memtable.cc rocksdb_upkeep.cc PROPERTY COMPILE_OPTIONS -fno-sanitize=vptr,function)
+        set_property(SOURCE rocksdb/rocksdb_files.cc rocksdb/rocksdb_memtable.cc
+            rocksdb/rocksdb_upkeep.cc PROPERTY COMPILE_OPTIONS -fno-sanitize=vptr,function)
     endif()
     target_compile_definitions(columba_store_rocksdb INTERFACE COLUMBA_HAS_ROCKSDB)
     set(engine_libs columba_store_locked columba_store_rocksdb)
@@ -35,7 +41,7 @@ columba_unit_test(activity LIBS columba_store)
 columba_unit_test(union LIBS columba_store)
 columba_unit_test(memtable LIBS columba_store Threads::Threads LABELS threads)
 columba_unit_test(scan LIBS columba_store_locked
-    SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/test_scan_edges.c)
+    SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/node/store/scan/test_scan_edges.c)
 columba_unit_test(file_cipher LIBS columba_store_files)
 columba_unit_test(engine_memory LIBS columba_store_locked
     -Wl,--wrap=pthread_rwlock_init,--wrap=pthread_rwlock_rdlock,--wrap=pthread_rwlock_wrlock
@@ -61,9 +67,9 @@ if(COLUMBA_ROCKSDB)
     columba_unit_test(engine_room LIBS columba_store_rocksdb
         -Wl,--wrap=rocksdb_upkeep_use,--wrap=rocksdb_upkeep_allow,--wrap=rocksdb_upkeep_compact)
     columba_unit_test(engine_unreadable LIBS columba_store_rocksdb ${COLUMBA_FAULTY_CALLS}
-        SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/call_faults.c
-            ${CMAKE_SOURCE_DIR}/tests/unit/test_engine_edges.c
-            ${CMAKE_SOURCE_DIR}/tests/unit/test_engine_faults.c)
+        SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/support/call_faults.c
+            ${CMAKE_SOURCE_DIR}/tests/unit/node/store/rocksdb/test_engine_edges.c
+            ${CMAKE_SOURCE_DIR}/tests/unit/node/store/rocksdb/test_engine_faults.c)
 endif()
 
 columba_fuzz_target(chunk LIBS columba_store)

@@ -15,7 +15,7 @@
 #include "tests/chaos/ledger.h"
 #include "tests/chaos/record.h"
 #include "tests/chaos/watermark.h"
-#include "tests/sim/linearity.h"
+#include "tests/sim/model/linearity.h"
 
 #define VERDICT_FAULTS(X)                                                                          \
     X(LOST, "lost", "acknowledged or shown, and not there in the end")                             \

@@ -31,14 +31,16 @@ function(columba_cluster_test name)
     else()
         list(APPEND ARG_LABELS released)
     endif()
-    add_test(NAME cluster_${name}
-        COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${ARG_SCRIPT} ${ARG_ARGUMENTS})
+    file(GLOB_RECURSE script ${CMAKE_CURRENT_SOURCE_DIR}/${ARG_SCRIPT})
+    add_test(NAME cluster_${name} COMMAND ${script} ${ARG_ARGUMENTS})
     set_tests_properties(cluster_${name} PROPERTIES
         LABELS "cluster;${ARG_LABELS}" TIMEOUT ${ARG_TIMEOUT} SKIP_RETURN_CODE 77 COST 10
         ENVIRONMENT COLUMBA_BUILD_DIR=${CMAKE_BINARY_DIR})
 endfunction()
 
-foreach(test script quickstart keyspaces changes cas rows secure retention complete channels members inbox receipts listen push import import_files programs bad_input availability administration crash drain
+foreach(test script quickstart keyspaces changes cas rows secure retention complete channels members
+    inbox receipts listen push import import_files programs bad_input availability administration
+    crash drain
         node_errors failed_sync power_loss lost_data store device_files secure_restore)
     columba_cluster_test(${test})
 endforeach()
@@ -74,8 +76,10 @@ columba_cluster_test(live SCRIPT real_live ARGUMENTS ncar-zulip 1500 --rate 400)
 columba_cluster_test(live_zulip SCRIPT real_live ARGUMENTS ncar-zulip LABELS slow TIMEOUT 900)
 columba_cluster_test(live_threads SCRIPT real_live ARGUMENTS irc-threads LABELS slow TIMEOUT 1800)
 # All of its 18,659 users would be told of four billion messages: so its start for all, and all of it for some.
-columba_cluster_test(live_channels SCRIPT real_live ARGUMENTS irc-channels 2000 LABELS slow TIMEOUT 1800)
-columba_cluster_test(live_channels_whole SCRIPT real_live ARGUMENTS irc-channels 236313 --devices 10 LABELS slow TIMEOUT 3600)
+columba_cluster_test(live_channels SCRIPT real_live ARGUMENTS irc-channels 2000 LABELS slow TIMEOUT
+    1800)
+columba_cluster_test(live_channels_whole SCRIPT real_live ARGUMENTS irc-channels 236313 --devices 10
+    LABELS slow TIMEOUT 3600)
 columba_cluster_test(periodic_sync)
 columba_cluster_test(repair)
 columba_cluster_test(together)

@@ -4,7 +4,7 @@
  * end whose turn it is. The seeds are the true messages. The stranger has no key, so whatever else
  * he says shows nobody, and proves nobody who was shown.
  */
-#include "tests/unit/channel_line.h"
+#include "tests/unit/support/channel_line.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

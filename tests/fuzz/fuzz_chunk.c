@@ -4,8 +4,8 @@
  */
 #include <stdlib.h>
 
-#include "node/store/chunk.h"
-#include "node/store/key.h"
+#include "node/store/scan/chunk.h"
+#include "node/store/row/key.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -13,7 +13,7 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "client/socket.h"
+#include "client/runtime/socket.h"
 #include "tests/fuzz/client_calls.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -32,7 +32,8 @@ static bool is_open[CONNECTIONS_MAX];
 static bool is_new[CONNECTIONS_MAX];
 static bool greets;
 
-/* --- in the place of client/socket.c --------------------------------------------------------- */
+/* --- in the place of client/runtime/socket.c
+ * --------------------------------------------------------- */
 
 void socket_open(struct columba_client *client, uint32_t number, struct slice host, uint16_t port)
 {

@@ -15,11 +15,11 @@
 #include "base/limits.h"
 #include "node/core/core.h"
 #include "node/core/machine/tasks.h"
-#include "node/store/engine.h"
-#include "node/store/schema.h"
+#include "node/store/engine/engine.h"
+#include "node/store/row/schema.h"
 #include "proto/codec.h"
 #include "proto/content.h"
-#include "tests/sim/found.h"
+#include "tests/sim/model/found.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

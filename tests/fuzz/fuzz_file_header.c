@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "node/store/file_header.h"
+#include "node/store/files/file_header.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -6,9 +6,9 @@
 #include <unistd.h>
 
 #include "base/assert.h"
-#include "node/shell/backup.h"
-#include "node/shell/backup_set.h"
-#include "node/shell/manifest.h"
+#include "node/shell/backup/backup.h"
+#include "node/shell/backup/backup_set.h"
+#include "node/shell/backup/manifest.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -5,10 +5,10 @@
 #include <stdlib.h>
 
 #include "base/assert.h"
-#include "client/mls/group.h"
+#include "client/mls/group/group.h"
 #include "client/mls/limits.h"
-#include "client/mls/tree_hash.h"
-#include "client/mls/welcome.h"
+#include "client/mls/tree/tree_hash.h"
+#include "client/mls/wire/welcome.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 
 #include "base/assert.h"
-#include "client/mls/group.h"
+#include "client/mls/group/group.h"
 #include "tests/fuzz/mls_pair.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -10,7 +10,7 @@
 
 #include "base/assert.h"
 #include "base/cursor.h"
-#include "client/mls/codec.h"
+#include "client/mls/crypto/codec.h"
 #include "client/mls/mls.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -4,7 +4,7 @@
  * bytes][changed by]. Whatever it says, the comparison with a thousand rows ends, and names keys of
  * the range only.
  */
-#include "tests/unit/key_set.h"
+#include "tests/unit/support/key_set.h"
 
 #define ROWS 1000u
 

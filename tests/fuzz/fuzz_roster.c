@@ -3,7 +3,7 @@
 
 #include "base/assert.h"
 #include "client/secure/roster.h"
-#include "tests/unit/trust_cast.h"
+#include "tests/unit/support/trust_cast.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -8,8 +8,8 @@
 #include "base/bytes.h"
 #include "base/limits.h"
 #include "base/memory.h"
-#include "node/store/key.h"
-#include "node/store/row.h"
+#include "node/store/row/key.h"
+#include "node/store/row/row.h"
 
 static void row_read(struct slice row)
 {

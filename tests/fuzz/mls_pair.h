@@ -6,7 +6,7 @@
 #include <sodium.h>
 
 #include "base/assert.h"
-#include "client/mls/group.h"
+#include "client/mls/group/group.h"
 
 #define SUITE MLS_SUITE_X25519_CHACHA20POLY1305_SHA256_ED25519
 

@@ -1,12 +1,12 @@
 /* Seeds of fuzz_core and fuzz_reconcile, where it stands what the bytes say. */
 #include "base/assert.h"
-#include "node/store/key.h"
-#include "node/store/schema.h"
+#include "node/store/row/key.h"
+#include "node/store/row/schema.h"
 #include "proto/codec.h"
 #include "proto/request.h"
 #include "proto/wide.h"
 #include "tests/fuzz/seed.h"
-#include "tests/unit/message_samples.h"
+#include "tests/unit/support/message_samples.h"
 
 enum { ASK, SETTLE, ECHO, ANSWER, REQUEST, FALSE_ANSWER, COMMIT, READ, TIME, PEER };
 enum { RESTART = PEER + 1, SPOIL, REPAIR, RELAYED, REBUILD, HINTS = LOCAL_HINT - LOCAL_OUTBOX };

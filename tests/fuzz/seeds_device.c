@@ -9,7 +9,7 @@
 #include "client/store/archive_entry.h"
 #include "client/store/file_key.h"
 #include "tests/fuzz/seed.h"
-#include "tests/unit/trust_cast.h"
+#include "tests/unit/support/trust_cast.h"
 
 /* archive_entry: what is behind the cipher, and all of it sealed. */
 static void seeds_of_archives(void)

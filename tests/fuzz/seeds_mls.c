@@ -1,7 +1,7 @@
 /* Seeds of fuzz_mls_decode, fuzz_mls_process and fuzz_mls_records. Where the published vectors are
  * at hand, tests/fuzz/mls_seeds adds what other implementations write. */
 #include "client/mls/limits.h"
-#include "client/mls/welcome.h"
+#include "client/mls/wire/welcome.h"
 #include "tests/fuzz/mls_pair.h"
 #include "tests/fuzz/seed.h"
 

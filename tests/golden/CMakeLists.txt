@@ -9,15 +9,16 @@ columba_program(columba-golden
     SOURCES abuse.c main.c rows.c scene.c
     LIBS columba_stage)
 columba_unit_test(request_bounds LIBS columba_stage
-    SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/test_request_bounds_memory.c
-            ${CMAKE_SOURCE_DIR}/tests/unit/test_request_bounds_pushes.c)
+    SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/node/core/request/test_request_bounds_memory.c
+            ${CMAKE_SOURCE_DIR}/tests/unit/node/core/request/test_request_bounds_pushes.c)
 columba_unit_test(inbox_import LIBS columba_stage)
 columba_unit_test(signals LIBS columba_stage)
 columba_unit_test(any_request LIBS columba_stage)
 columba_unit_test(channels LIBS columba_stage)
-file(GLOB parts CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/tests/unit/test_coordinator_*.c)
+file(GLOB parts CONFIGURE_DEPENDS
+    ${CMAKE_SOURCE_DIR}/tests/unit/node/core/coordinator/test_coordinator_*.c)
 columba_unit_test(coordinator LIBS columba_stage columba_client_core
-    SOURCES mishap.c ${CMAKE_SOURCE_DIR}/tests/unit/coordinator_world.c ${parts})
+    SOURCES mishap.c ${CMAKE_SOURCE_DIR}/tests/unit/node/core/coordinator/coordinator_world.c ${parts})
 columba_unit_test(outsiders LIBS columba_stage)
 file(GLOB scenes CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/scenes/*.txt)
 add_test(NAME golden_counters COMMAND columba-golden --counters ${scenes})

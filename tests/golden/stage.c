@@ -7,8 +7,8 @@
 #include "base/list.h"
 #include "node/core/core.h"
 #include "node/core/machine/tasks.h"
-#include "node/store/engine.h"
-#include "node/store/id_bound.h"
+#include "node/store/engine/engine.h"
+#include "node/store/engine/id_bound.h"
 #include "ring/topology.h"
 #include "tests/golden/stage_parts.h"
 

@@ -9,7 +9,7 @@
 
 #include "base/list.h"
 #include "node/core/core.h"
-#include "node/store/engine.h"
+#include "node/store/engine/engine.h"
 #include "ring/topology.h"
 #include "tests/golden/stage.h"
 

@@ -6,8 +6,8 @@
 #include "proto/codec.h"
 #include "proto/keyspace.h"
 #include "tests/golden/stage_parts.h"
-#include "tests/sim/found.h"
-#include "tests/sim/transcript.h"
+#include "tests/sim/model/found.h"
+#include "tests/sim/model/transcript.h"
 
 #define START_UNIX_MS 1767225600000u
 #define ROUNDS_MAX 10000u

@@ -12,7 +12,7 @@
 #include <sodium.h>
 #include <stdlib.h>
 
-#include "client/library.h"
+#include "client/runtime/library.h"
 #include "client/secure/device.h"
 #include "proto/content.h"
 

@@ -7,15 +7,15 @@
 
 #include <dirent.h>
 
-#include "client/mls/frame.h"
-#include "client/mls/hpke.h"
-#include "client/mls/label.h"
+#include "client/mls/wire/frame.h"
+#include "client/mls/crypto/hpke.h"
+#include "client/mls/crypto/label.h"
 #include "client/mls/mls.h"
-#include "client/mls/schedule.h"
-#include "client/mls/secret_tree.h"
-#include "client/mls/tree.h"
-#include "client/mls/treekem.h"
-#include "client/mls/welcome.h"
+#include "client/mls/crypto/schedule.h"
+#include "client/mls/tree/secret_tree.h"
+#include "client/mls/tree/tree.h"
+#include "client/mls/group/treekem.h"
+#include "client/mls/wire/welcome.h"
 
 void fault_next_case(void);
 bool fault_comes(const char *call);

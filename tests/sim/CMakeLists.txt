@@ -1,7 +1,7 @@
 # What needs no cluster: chance, time, network, model.
 columba_library(columba_sim_parts
-    SOURCES counted_memory.c findings.c found.c linearity.c model.c model_change.c model_marks.c model_reads.c network.c random.c register_history.c row_history.c schedule.c shrink.c trace.c
-            transcript.c wide_history.c
+    FOLDERS model
+    SOURCES counted_memory.c network.c random.c schedule.c shrink.c trace.c
     LIBS columba_proto columba_base m PkgConfig::XXHASH)
 target_link_libraries(columba_sim_parts PUBLIC columba_ring columba_store)
 
@@ -17,11 +17,8 @@ if(NOT TARGET columba_core)
 endif()
 
 columba_program(columba-sim
-    SOURCES actor.c actor_change.c actor_content.c actor_create.c actor_put.c actor_read.c actor_send.c agent.c audit.c caller.c channels.c club.c club_check.c actor_mark.c
-            diagnosis.c forgery.c host_clock.c host_directory.c host_disk.c host_effects.c host_gossip.c host_intake.c host_life.c host_links.c host_log.c host_requests.c
-            host_turn.c importer.c impostor.c lies.c listener.c main.c
-            circle.c circle_audit.c circle_end.c deceit.c handset.c member.c plaintext.c
-            nemesis.c orders.c pests.c plan.c pushes.c receipts.c registers.c replicas.c retention.c ring_wishes.c rest.c rings.c told.c wide.c world.c
+    FOLDERS faults host workload
+    SOURCES audit.c diagnosis.c main.c plan.c replicas.c rest.c world.c
     LIBS columba_sim_parts columba_client columba_client_core columba_core columba_gossip columba_store
          columba_proto columba_ring columba_base PkgConfig::POPT PkgConfig::JANSSON
          PkgConfig::SODIUM)
@@ -36,7 +33,8 @@ else()
         $<TARGET_FILE:columba-sim> ${CMAKE_CURRENT_SOURCE_DIR}/seeds.txt)
     add_test(NAME sim_secure_determinism
         COMMAND columba-sim --seed 49 --with secure --check-determinism)
-    set_tests_properties(sim_determinism sim_secure_determinism sim_seeds PROPERTIES LABELS sim TIMEOUT 300)
+    set_tests_properties(sim_determinism sim_secure_determinism sim_seeds PROPERTIES LABELS sim
+        TIMEOUT 300)
 endif()
 # columba_sim_test(NAME FIRST SEEDS SLOWED_SEEDS [OPTION…])
 function(columba_sim_test name first seeds slowed_seeds)

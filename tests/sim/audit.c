@@ -5,11 +5,11 @@
 
 #include "base/assert.h"
 #include "base/limits.h"
-#include "tests/sim/caller.h"
-#include "tests/sim/channels.h"
+#include "tests/sim/workload/caller.h"
+#include "tests/sim/workload/channels.h"
 #include "tests/sim/diagnosis.h"
 #include "proto/change.h"
-#include "tests/sim/model.h"
+#include "tests/sim/model/model.h"
 
 #define AUDIT_PAGE_ROWS 200u
 /* Short: ends of pages are where an order goes wrong. */

@@ -1,11 +1,11 @@
 #include "tests/sim/diagnosis.h"
 
 #include "base/arena.h"
-#include "node/store/key.h"
-#include "node/store/row.h"
+#include "node/store/row/key.h"
+#include "node/store/row/row.h"
 #include "ring/placement.h"
 #include "ring/token.h"
-#include "tests/sim/host.h"
+#include "tests/sim/host/host.h"
 
 /* A set of the inbox row that a host has stored; empty: no row, or nothing in it. */
 static struct slice set_of_host(const struct host *host, const struct id *conversation,

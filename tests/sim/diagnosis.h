@@ -5,7 +5,7 @@
 #ifndef COLUMBA_SIM_DIAGNOSIS_H
 #define COLUMBA_SIM_DIAGNOSIS_H
 
-#include "tests/sim/model.h"
+#include "tests/sim/model/model.h"
 #include "tests/sim/world.h"
 
 /* `ids`: the messages that should be unread for the user. Adds one finding for each that some

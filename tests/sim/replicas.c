@@ -2,14 +2,14 @@
 
 #include "base/arena.h"
 #include "base/hlc.h"
-#include "node/store/activity.h"
-#include "node/store/key.h"
-#include "node/store/message_end.h"
-#include "node/store/row.h"
+#include "node/store/row/activity.h"
+#include "node/store/row/key.h"
+#include "node/store/row/message_end.h"
+#include "node/store/row/row.h"
 #include "ring/placement.h"
 #include "ring/token.h"
-#include "tests/sim/host.h"
-#include "tests/sim/model.h"
+#include "tests/sim/host/host.h"
+#include "tests/sim/model/model.h"
 
 /* Which rows are compared: those that the audit has read, of them those of conversations, or all.
  */

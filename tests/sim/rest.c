@@ -1,15 +1,15 @@
 #include "tests/sim/rest.h"
 
-#include "tests/sim/actor.h"
-#include "tests/sim/circle.h"
-#include "tests/sim/club.h"
-#include "tests/sim/host.h"
-#include "tests/sim/importer.h"
-#include "tests/sim/pests.h"
-#include "tests/sim/pushes.h"
-#include "tests/sim/registers.h"
-#include "tests/sim/rings.h"
-#include "tests/sim/wide.h"
+#include "tests/sim/workload/actor.h"
+#include "tests/sim/workload/circle.h"
+#include "tests/sim/workload/club.h"
+#include "tests/sim/host/host.h"
+#include "tests/sim/workload/importer.h"
+#include "tests/sim/workload/pests.h"
+#include "tests/sim/workload/pushes.h"
+#include "tests/sim/workload/registers.h"
+#include "tests/sim/faults/rings.h"
+#include "tests/sim/workload/wide.h"
 
 static bool host_is_settled(const struct host *host, enum rest rest)
 {

@@ -9,7 +9,7 @@
 
 #include <stdio.h>
 
-#include "tests/sim/fault_list.h"
+#include "tests/sim/faults/fault_list.h"
 
 /* One run with the list. True: it found something. */
 typedef bool shrink_trial(const void *context, struct fault_list *list);

@@ -5,7 +5,7 @@
 
 #include "base/limits.h"
 #include "proto/codec.h"
-#include "tests/sim/transcript.h"
+#include "tests/sim/model/transcript.h"
 
 #define TRACE_LINE_MAX_BYTES 512u
 

@@ -20,8 +20,8 @@
 #include "node/core/core.h"
 #include "node/core/machine/intake.h"
 #include "ring/topology.h"
-#include "tests/sim/fault_list.h"
-#include "tests/sim/findings.h"
+#include "tests/sim/faults/fault_list.h"
+#include "tests/sim/model/findings.h"
 #include "tests/sim/network.h"
 #include "tests/sim/random.h"
 #include "tests/sim/schedule.h"
@@ -131,17 +131,17 @@ struct world_plan {
     uint32_t guest_listeners; /* behind those: 0 or GUEST_LISTENERS, of the club */
     bool has_lone_logs;       /* one replica, and slow commits */
     uint32_t lies;            /* permille of the answers between nodes that are altered */
-    bool has_club;            /* tests/sim/club.h */
+    bool has_club;            /* tests/sim/workload/club.h */
     bool has_mentions;
     bool has_repair;  /* replicas become alike without a reader */
     bool has_rebuild; /* the host that loses its disk is rebuilt, whatever the weather */
     enum rebuild_kind rebuild_kind;
     uint32_t doubles;   /* permille of the frames between nodes that come twice */
-    bool has_registers; /* tests/sim/registers.h */
-    bool has_wide;      /* tests/sim/wide.h */
-    bool has_pests;     /* tests/sim/pests.h */
-    bool has_circle;    /* tests/sim/circle.h */
-    bool has_ring;      /* tests/sim/rings.h */
+    bool has_registers; /* tests/sim/workload/registers.h */
+    bool has_wide;      /* tests/sim/workload/wide.h */
+    bool has_pests;     /* tests/sim/workload/pests.h */
+    bool has_circle;    /* tests/sim/workload/circle.h */
+    bool has_ring;      /* tests/sim/faults/rings.h */
     bool has_successor; /* … in which a host takes the place of one that is gone for good */
     bool has_several;   /* … or several join, leave and move at once */
     /* Endpoints with an odd number, hosts among them, are in another data centre. */

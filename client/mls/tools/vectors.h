@@ -9,7 +9,7 @@
 #include <stdbool.h>
 
 #include "base/arena.h"
-#include "client/mls/codec.h"
+#include "client/mls/crypto/codec.h"
 #include "client/mls/suite.h"
 
 struct vector_case {

@@ -1,10 +1,10 @@
 /* Vectors of the primitives, the codec, the key schedule and its hashes. */
 #include "base/bytes.h"
-#include "client/mls/frame.h"
-#include "client/mls/group_context.h"
-#include "client/mls/hpke.h"
-#include "client/mls/label.h"
-#include "client/mls/schedule.h"
+#include "client/mls/wire/frame.h"
+#include "client/mls/wire/group_context.h"
+#include "client/mls/crypto/hpke.h"
+#include "client/mls/crypto/label.h"
+#include "client/mls/crypto/schedule.h"
 #include "client/mls/tools/vectors.h"
 
 #define EXPORT_MAX_BYTES 256u

@@ -1,13 +1,13 @@
 /* Vectors of the secret tree, message protection, welcomes, and the encoding of every message. */
 #include <sodium.h>
 
-#include "client/mls/frame.h"
-#include "client/mls/label.h"
-#include "client/mls/schedule.h"
-#include "client/mls/secret_tree.h"
+#include "client/mls/wire/frame.h"
+#include "client/mls/crypto/label.h"
+#include "client/mls/crypto/schedule.h"
+#include "client/mls/tree/secret_tree.h"
 #include "client/mls/tools/vectors.h"
-#include "client/mls/tree.h"
-#include "client/mls/welcome.h"
+#include "client/mls/tree/tree.h"
+#include "client/mls/wire/welcome.h"
 
 static bool key_is(struct vector_case *v, const json_t *o, const struct mls_secret_step *step,
                    const char *key_name, const char *nonce_name)

@@ -1,12 +1,12 @@
 /* Vectors of the ratchet tree and TreeKEM. */
 #include <sodium.h>
 
-#include "client/mls/frame.h"
-#include "client/mls/group_context.h"
-#include "client/mls/hpke.h"
-#include "client/mls/label.h"
+#include "client/mls/wire/frame.h"
+#include "client/mls/wire/group_context.h"
+#include "client/mls/crypto/hpke.h"
+#include "client/mls/crypto/label.h"
 #include "client/mls/tools/vectors.h"
-#include "client/mls/treekem.h"
+#include "client/mls/group/treekem.h"
 
 static const uint8_t hash_key[16];
 

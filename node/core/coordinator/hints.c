@@ -5,7 +5,7 @@
 #include "base/cursor.h"
 #include "node/core/machine/recovery.h"
 #include "node/core/state.h"
-#include "node/store/key.h"
+#include "node/store/row/key.h"
 #include "proto/codec.h"
 
 #define ROW_FIRST_CAPACITY (4u * KIB)

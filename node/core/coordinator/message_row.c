@@ -1,7 +1,7 @@
 #include "node/core/coordinator/message_row.h"
 
-#include "node/store/key.h"
-#include "node/store/message_end.h"
+#include "node/store/row/key.h"
+#include "node/store/row/message_end.h"
 #include "proto/change.h"
 #include "proto/content.h"
 

@@ -4,14 +4,14 @@
  *
  * A message may have a lifetime, in seconds from the time in its id: its sender's, which is part of
  * the content, or the conversation's retention as it was when it was sent; the shorter one counts,
- * and stands beside the content for the store (node/store/message_end.h). When it is over the
+ * and stands beside the content for the store (node/store/row/message_end.h). When it is over the
  * message is shown to nobody, though its row stays: replicas go on holding the same, whatever their
  * clocks say, and whoever shows a row judges it by one time (clock_message_ms).
  */
 #ifndef COLUMBA_NODE_CORE_COORDINATOR_MESSAGE_ROW_H
 #define COLUMBA_NODE_CORE_COORDINATOR_MESSAGE_ROW_H
 
-#include "node/store/row.h"
+#include "node/store/row/row.h"
 #include "proto/message.h"
 
 /* Of a message's row; 0: for ever. */

@@ -5,10 +5,10 @@
 #include "base/limits.h"
 #include "node/core/coordinator/register_state.h"
 #include "node/core/machine/peer_status.h"
-#include "node/core/replica/log_rows.h"
-#include "node/store/activity.h"
-#include "node/store/key.h"
-#include "node/store/row.h"
+#include "node/core/replica/log/log_rows.h"
+#include "node/store/row/activity.h"
+#include "node/store/row/key.h"
+#include "node/store/row/row.h"
 
 #define DIGEST_BYTES 16u
 

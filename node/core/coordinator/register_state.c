@@ -3,7 +3,7 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/cursor.h"
-#include "node/store/schema.h"
+#include "node/store/row/schema.h"
 
 #define FLAG_IS_SET 1u
 #define HEAD_BYTES (8u + 1u + 1u)

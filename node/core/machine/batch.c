@@ -2,7 +2,7 @@
 
 #include "base/assert.h"
 #include "node/core/state.h"
-#include "node/store/key.h"
+#include "node/store/row/key.h"
 
 #define WAITERS_FIRST_CAPACITY 1024u
 _Static_assert((WAITERS_FIRST_CAPACITY & (WAITERS_FIRST_CAPACITY - 1)) == 0 &&

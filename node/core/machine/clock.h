@@ -8,7 +8,7 @@
 #define COLUMBA_NODE_CORE_MACHINE_CLOCK_H
 
 #include "node/core/core.h"
-#include "node/store/row.h"
+#include "node/store/row/row.h"
 
 /* Versions of a conversation's members follow each other upwards from a hybrid time, so one from
  * the end of time would be the last. None is believed that is further ahead than any clock in use

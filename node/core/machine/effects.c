@@ -2,7 +2,7 @@
 
 #include "base/assert.h"
 #include "base/limits.h"
-#include "node/store/key.h"
+#include "node/store/row/key.h"
 
 struct effect_node {
     struct effect effect;

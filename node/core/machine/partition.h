@@ -5,7 +5,7 @@
 #define COLUMBA_NODE_CORE_MACHINE_PARTITION_H
 
 #include "node/core/machine/cluster.h"
-#include "node/store/key.h"
+#include "node/store/row/key.h"
 #include "ring/token.h"
 
 struct partition {

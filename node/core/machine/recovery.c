@@ -3,7 +3,7 @@
 #include "base/assert.h"
 #include "base/cursor.h"
 #include "node/core/state.h"
-#include "node/store/key.h"
+#include "node/store/row/key.h"
 
 static bool rows_query(struct core *core, struct op *op)
 {

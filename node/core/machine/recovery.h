@@ -9,7 +9,7 @@
 #include <stdbool.h>
 
 #include "base/slice.h"
-#include "node/store/schema.h"
+#include "node/store/row/schema.h"
 
 /* The start counter is in a sequence's high bits, a count in this many low ones. */
 #define SEQUENCE_COUNT_BITS 40

@@ -6,7 +6,7 @@
 #include "base/cursor.h"
 #include "node/core/machine/batch.h"
 #include "node/core/state.h"
-#include "node/store/key.h"
+#include "node/store/row/key.h"
 
 static const struct task_spec {
     uint8_t kind;

@@ -1,6 +1,6 @@
 /*
  * Tasks: whatever takes long on a node, so that an operator can see how far it is, wait for it and
- * stop it. One table, for the core's own work and for the shell's (node/shell/job.h).
+ * stop it. One table, for the core's own work and for the shell's (node/shell/maintenance/job.h).
  *
  *     struct task *task = task_begin(tasks, TASK_REPAIR, unix_ms);   NULL: too many are under way
  *     task_advance(task, done, total);           as often as one likes: it costs nothing

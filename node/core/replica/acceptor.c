@@ -5,8 +5,8 @@
 #include "node/core/machine/mail.h"
 #include "node/core/machine/partition.h"
 #include "node/core/state.h"
-#include "node/store/key.h"
-#include "node/store/row.h"
+#include "node/store/row/key.h"
+#include "node/store/row/row.h"
 
 /* A ballot that this node judges. */
 struct judging {

@@ -7,8 +7,8 @@
 #include "node/core/machine/answer.h"
 #include "node/core/machine/partition.h"
 #include "node/core/state.h"
-#include "node/store/garbage_row.h"
-#include "node/store/key.h"
+#include "node/store/row/garbage_row.h"
+#include "node/store/row/key.h"
 
 struct collecting {
     struct answer_to to;

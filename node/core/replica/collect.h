@@ -7,7 +7,7 @@
 #define COLUMBA_NODE_CORE_REPLICA_COLLECT_H
 
 #include "node/core/machine/op.h"
-#include "node/store/schema.h"
+#include "node/store/row/schema.h"
 #include "ring/token.h"
 
 /* Are there rows in this table that may go? */

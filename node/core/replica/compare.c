@@ -3,10 +3,10 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "node/core/machine/mail.h"
-#include "node/core/replica/fold_for.h"
+#include "node/core/replica/log/fold_for.h"
 #include "node/core/state.h"
-#include "node/store/chunk.h"
-#include "node/store/summary.h"
+#include "node/store/scan/chunk.h"
+#include "node/store/scan/summary.h"
 
 /* So many writes wait for their commit: what nobody waits for can wait. */
 #define BUSY_WAITERS 64u

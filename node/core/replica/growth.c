@@ -7,8 +7,8 @@
 #include "node/core/machine/latch.h"
 #include "node/core/machine/partition.h"
 #include "node/core/state.h"
-#include "node/store/key.h"
-#include "node/store/row.h"
+#include "node/store/row/key.h"
+#include "node/store/row/row.h"
 
 /* A fragment that waits for its row: the state of its operation. */
 struct growth {

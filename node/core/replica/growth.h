@@ -12,7 +12,7 @@
 #define COLUMBA_NODE_CORE_REPLICA_GROWTH_H
 
 #include "node/core/machine/op.h"
-#include "node/store/row.h"
+#include "node/store/row/row.h"
 
 /* Gathers the fragment into the open batch, which answers when it is durable; or says why not. */
 typedef enum columba_error growth_gather(struct core *core, const struct message_write *write,

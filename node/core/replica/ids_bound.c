@@ -2,7 +2,7 @@
 
 #include "base/assert.h"
 #include "node/core/state.h"
-#include "node/store/id_bound.h"
+#include "node/store/engine/id_bound.h"
 
 /* Cannot fail: right after the effects were taken. */
 void ids_bound_close(struct core *core)

@@ -3,9 +3,9 @@
 #include "base/assert.h"
 #include "node/core/machine/partition.h"
 #include "node/core/state.h"
-#include "node/store/key.h"
-#include "node/store/message_end.h"
-#include "node/store/row.h"
+#include "node/store/row/key.h"
+#include "node/store/row/message_end.h"
+#include "node/store/row/row.h"
 
 /* The messages of a fragment, one by one. */
 struct message_reader {

@@ -6,7 +6,7 @@
 #include "base/prefetch.h"
 #include "node/core/machine/partition.h"
 #include "node/core/state.h"
-#include "node/store/key.h"
+#include "node/store/row/key.h"
 
 struct outbox_chunk {
     struct outbox_chunk *older;

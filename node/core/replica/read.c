@@ -5,12 +5,12 @@
 #include "base/hash.h"
 #include "node/core/machine/answer.h"
 #include "node/core/machine/partition.h"
-#include "node/core/replica/fold.h"
-#include "node/core/replica/inbox_page.h"
-#include "node/core/replica/living_page.h"
+#include "node/core/replica/log/fold.h"
+#include "node/core/replica/page/inbox_page.h"
+#include "node/core/replica/page/living_page.h"
 #include "node/core/state.h"
-#include "node/store/key.h"
-#include "node/store/row.h"
+#include "node/store/row/key.h"
+#include "node/store/row/row.h"
 
 /* A read that this node serves. */
 struct replica_read {

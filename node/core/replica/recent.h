@@ -24,7 +24,7 @@
 #include "base/id.h"
 #include "base/memory.h"
 #include "base/slice.h"
-#include "node/store/id_bound.h"
+#include "node/store/engine/id_bound.h"
 
 /* Of a generation. Some seconds of the most that a node takes; 16 MiB. */
 #define RECENT_MESSAGES 131072u

@@ -6,16 +6,16 @@
 #include "node/core/machine/answer.h"
 #include "node/core/machine/clock.h"
 #include "node/core/machine/partition.h"
-#include "node/core/replica/dead_runs_kept.h"
-#include "node/core/replica/fold.h"
+#include "node/core/replica/page/dead_runs_kept.h"
+#include "node/core/replica/log/fold.h"
 #include "node/core/replica/growth.h"
 #include "node/core/replica/hint_entry.h"
 #include "node/core/replica/look.h"
-#include "node/core/replica/newest.h"
+#include "node/core/replica/page/newest.h"
 #include "node/core/state.h"
-#include "node/store/key.h"
-#include "node/store/message_end.h"
-#include "node/store/row.h"
+#include "node/store/row/key.h"
+#include "node/store/row/message_end.h"
+#include "node/store/row/row.h"
 
 static void write_refuse(struct core *core, const struct answer_to *to, enum columba_error error)
 {

@@ -10,8 +10,8 @@
  */
 #include "base/assert.h"
 #include "base/name.h"
-#include "node/core/coordinator/act.h"
-#include "node/core/coordinator/contact.h"
+#include "node/core/coordinator/members/act.h"
+#include "node/core/coordinator/members/contact.h"
 #include "node/core/coordinator/levels.h"
 #include "node/core/coordinator/write.h"
 #include "node/core/machine/answer.h"

@@ -1,9 +1,9 @@
 /*
  * CONTACTS_READ: a page of those for whom a user has set something (coordinator/contact.h).
  */
-#include "node/core/coordinator/contact.h"
+#include "node/core/coordinator/members/contact.h"
 #include "node/core/coordinator/levels.h"
-#include "node/core/coordinator/read.h"
+#include "node/core/coordinator/read/read.h"
 #include "node/core/request/begin.h"
 #include "node/core/request/page.h"
 #include "node/core/request/table.h"

@@ -3,11 +3,11 @@
  * those that the user is in, or was; and no title that was set since it left.
  */
 #include "base/assert.h"
-#include "node/core/coordinator/admission.h"
+#include "node/core/coordinator/members/admission.h"
 #include "node/core/coordinator/levels.h"
-#include "node/core/coordinator/members.h"
-#include "node/core/coordinator/reader.h"
-#include "node/core/coordinator/reading.h"
+#include "node/core/coordinator/members/members.h"
+#include "node/core/coordinator/members/reader.h"
+#include "node/core/coordinator/members/reading.h"
 #include "node/core/machine/answer.h"
 #include "node/core/request/begin.h"
 #include "node/core/request/table.h"

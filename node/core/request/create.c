@@ -4,8 +4,8 @@
  */
 #include "base/assert.h"
 #include "base/name.h"
-#include "node/core/coordinator/act.h"
-#include "node/core/coordinator/members.h"
+#include "node/core/coordinator/members/act.h"
+#include "node/core/coordinator/members/members.h"
 #include "node/core/machine/answer.h"
 #include "node/core/request/begin.h"
 #include "node/core/request/table.h"

@@ -5,8 +5,8 @@
  * online who was heard within DEVICE_AWAY_MS and has not said goodbye since, and was seen last when
  * that row was written: both are a quorum's word, and good to a minute or two.
  */
-#include "node/core/coordinator/device_row.h"
-#include "node/core/coordinator/read_page.h"
+#include "node/core/coordinator/sync/device_row.h"
+#include "node/core/coordinator/read/read_page.h"
 #include "node/core/machine/answer.h"
 #include "node/core/request/begin.h"
 #include "node/core/request/table.h"

@@ -2,12 +2,12 @@
 
 #include "base/assert.h"
 #include "base/hlc.h"
-#include "node/core/coordinator/admission.h"
+#include "node/core/coordinator/members/admission.h"
 #include "node/core/coordinator/message_row.h"
 #include "node/core/machine/clock.h"
 #include "node/core/state.h"
-#include "node/store/key.h"
-#include "node/store/message_end.h"
+#include "node/store/row/key.h"
+#include "node/store/row/message_end.h"
 #include "proto/content.h"
 
 /* Beside the content: row and cell headers, lengths, key. */

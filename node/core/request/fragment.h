@@ -5,7 +5,7 @@
 #define COLUMBA_NODE_CORE_REQUEST_FRAGMENT_H
 
 #include "node/core/machine/op.h"
-#include "node/store/row.h"
+#include "node/store/row/row.h"
 
 struct admission;
 

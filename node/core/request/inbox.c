@@ -8,18 +8,18 @@
  */
 #include "base/assert.h"
 #include "base/bytes.h"
-#include "node/core/coordinator/channel_rows.h"
+#include "node/core/coordinator/members/channel_rows.h"
 #include "node/core/coordinator/levels.h"
-#include "node/core/coordinator/previews.h"
-#include "node/core/coordinator/read.h"
-#include "node/core/coordinator/read_activity.h"
+#include "node/core/coordinator/messages/previews.h"
+#include "node/core/coordinator/read/read.h"
+#include "node/core/coordinator/read/read_activity.h"
 #include "node/core/machine/answer.h"
 #include "node/core/machine/clock.h"
 #include "node/core/request/begin.h"
 #include "node/core/request/page.h"
 #include "node/core/request/table.h"
 #include "node/core/state.h"
-#include "node/store/row.h"
+#include "node/store/row/row.h"
 
 /* What is asked for when no limit is said. */
 #define INBOX_ROWS_DEFAULT 100u

@@ -8,16 +8,16 @@
  */
 #include "base/assert.h"
 #include "base/bytes.h"
-#include "node/core/coordinator/admission.h"
+#include "node/core/coordinator/members/admission.h"
 #include "node/core/coordinator/levels.h"
-#include "node/core/coordinator/read.h"
+#include "node/core/coordinator/read/read.h"
 #include "node/core/coordinator/write.h"
 #include "node/core/machine/answer.h"
 #include "node/core/request/begin.h"
 #include "node/core/request/fragment.h"
 #include "node/core/request/table.h"
 #include "node/core/state.h"
-#include "node/store/row.h"
+#include "node/store/row/row.h"
 #include "proto/happening.h"
 
 #define CHOICES 6u

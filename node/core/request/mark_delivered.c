@@ -5,10 +5,10 @@
  * only forward, up to the newest message at most; what was delivered is not read.
  */
 #include "base/assert.h"
-#include "node/core/coordinator/admission.h"
+#include "node/core/coordinator/members/admission.h"
 #include "node/core/coordinator/levels.h"
-#include "node/core/coordinator/receipt.h"
-#include "node/core/coordinator/watermark.h"
+#include "node/core/coordinator/messages/receipt.h"
+#include "node/core/coordinator/messages/watermark.h"
 #include "node/core/coordinator/write.h"
 #include "node/core/machine/answer.h"
 #include "node/core/request/begin.h"

@@ -3,17 +3,17 @@
  * Neither may lie ahead of the conversation's newest message (coordinator/watermark.h).
  */
 #include "base/assert.h"
-#include "node/core/coordinator/admission.h"
+#include "node/core/coordinator/members/admission.h"
 #include "node/core/coordinator/levels.h"
-#include "node/core/coordinator/receipt.h"
-#include "node/core/coordinator/watermark.h"
+#include "node/core/coordinator/messages/receipt.h"
+#include "node/core/coordinator/messages/watermark.h"
 #include "node/core/coordinator/write.h"
 #include "node/core/machine/answer.h"
 #include "node/core/request/begin.h"
 #include "node/core/request/fragment.h"
 #include "node/core/request/table.h"
 #include "node/core/state.h"
-#include "node/store/row.h"
+#include "node/store/row/row.h"
 
 struct mark {
     struct id user;

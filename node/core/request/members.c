@@ -3,10 +3,10 @@
  * it has to be one of them.
  */
 #include "base/assert.h"
-#include "node/core/coordinator/admission.h"
+#include "node/core/coordinator/members/admission.h"
 #include "node/core/coordinator/levels.h"
-#include "node/core/coordinator/member_row.h"
-#include "node/core/coordinator/read_page.h"
+#include "node/core/coordinator/members/member_row.h"
+#include "node/core/coordinator/read/read_page.h"
 #include "node/core/machine/answer.h"
 #include "node/core/request/begin.h"
 #include "node/core/request/page.h"

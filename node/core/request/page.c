@@ -1,7 +1,7 @@
 #include "node/core/request/page.h"
 
 #include "base/assert.h"
-#include "node/core/coordinator/read.h"
+#include "node/core/coordinator/read/read.h"
 #include "node/core/machine/answer.h"
 #include "node/core/state.h"
 

@@ -6,7 +6,7 @@
 #define COLUMBA_NODE_CORE_REQUEST_PAGE_H
 
 #include "node/core/machine/op.h"
-#include "node/store/row.h"
+#include "node/store/row/row.h"
 
 /* Shows a stored row; false: it is not part of the page. */
 typedef bool (*page_row)(const struct packed_row *packed, void *out_row);

@@ -3,7 +3,7 @@
  * (coordinator/registers.h).
  */
 #include "base/assert.h"
-#include "node/core/coordinator/registers.h"
+#include "node/core/coordinator/rows/registers.h"
 #include "node/core/machine/answer.h"
 #include "node/core/request/begin.h"
 #include "node/core/request/shared.h"

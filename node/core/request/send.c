@@ -10,13 +10,13 @@
  */
 #include "base/assert.h"
 #include "base/hlc.h"
-#include "node/core/coordinator/admission.h"
+#include "node/core/coordinator/members/admission.h"
 #include "node/core/coordinator/attempts.h"
-#include "node/core/coordinator/fanout.h"
+#include "node/core/coordinator/members/fanout.h"
 #include "node/core/coordinator/levels.h"
 #include "node/core/coordinator/message_row.h"
-#include "node/core/coordinator/read.h"
-#include "node/core/coordinator/throttle.h"
+#include "node/core/coordinator/read/read.h"
+#include "node/core/coordinator/members/throttle.h"
 #include "node/core/coordinator/write.h"
 #include "node/core/machine/answer.h"
 #include "node/core/machine/clock.h"
@@ -24,8 +24,8 @@
 #include "node/core/request/fragment.h"
 #include "node/core/request/table.h"
 #include "node/core/state.h"
-#include "node/store/key.h"
-#include "node/store/row.h"
+#include "node/store/row/key.h"
+#include "node/store/row/row.h"
 #include "proto/content.h"
 
 struct send {

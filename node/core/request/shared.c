@@ -1,8 +1,8 @@
 #include "node/core/request/shared.h"
 
 #include "base/assert.h"
-#include "node/core/coordinator/admission.h"
-#include "node/core/coordinator/throttle.h"
+#include "node/core/coordinator/members/admission.h"
+#include "node/core/coordinator/members/throttle.h"
 #include "node/core/machine/answer.h"
 
 void shared_write_admit(struct core *core, struct op *op, const struct event *event,

@@ -2,8 +2,8 @@
  * SYNC: what a device has not got yet, now or as soon as there is something. The device says what
  * it has; nothing moves its positions but that.
  */
-#include "node/core/coordinator/position.h"
-#include "node/core/coordinator/sync.h"
+#include "node/core/coordinator/sync/position.h"
+#include "node/core/coordinator/sync/sync.h"
 #include "node/core/machine/partition.h"
 #include "node/core/request/begin.h"
 #include "node/core/request/table.h"

@@ -4,8 +4,8 @@
  */
 #include "base/assert.h"
 #include "base/name.h"
-#include "node/core/coordinator/admission.h"
-#include "node/core/coordinator/fanout.h"
+#include "node/core/coordinator/members/admission.h"
+#include "node/core/coordinator/members/fanout.h"
 #include "node/core/machine/answer.h"
 #include "node/core/request/begin.h"
 #include "node/core/request/table.h"

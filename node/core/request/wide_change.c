@@ -18,9 +18,9 @@
 #include <xxhash.h>
 
 #include "base/assert.h"
-#include "node/core/coordinator/read.h"
-#include "node/core/coordinator/registers.h"
-#include "node/core/coordinator/wide_row.h"
+#include "node/core/coordinator/read/read.h"
+#include "node/core/coordinator/rows/registers.h"
+#include "node/core/coordinator/rows/wide_row.h"
 #include "node/core/coordinator/write.h"
 #include "node/core/machine/answer.h"
 #include "node/core/machine/clock.h"
@@ -29,7 +29,7 @@
 #include "node/core/request/table.h"
 #include "node/core/request/wide.h"
 #include "node/core/state.h"
-#include "node/store/row.h"
+#include "node/store/row/row.h"
 #include "proto/sharing.h"
 #include "proto/wide.h"
 

@@ -6,8 +6,8 @@
  */
 #include "base/assert.h"
 #include "node/core/coordinator/levels.h"
-#include "node/core/coordinator/read.h"
-#include "node/core/coordinator/wide_row.h"
+#include "node/core/coordinator/read/read.h"
+#include "node/core/coordinator/rows/wide_row.h"
 #include "node/core/coordinator/write.h"
 #include "node/core/machine/answer.h"
 #include "node/core/machine/clock.h"
@@ -16,8 +16,8 @@
 #include "node/core/request/table.h"
 #include "node/core/request/wide.h"
 #include "node/core/state.h"
-#include "node/store/key.h"
-#include "node/store/row.h"
+#include "node/store/row/key.h"
+#include "node/store/row/row.h"
 #include "proto/wide.h"
 
 /* A removal: its row, key, table and lengths. */

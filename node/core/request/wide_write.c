@@ -3,7 +3,7 @@
  * everything that is written; who repeats it gives the same stamp, and changes nothing.
  */
 #include "node/core/coordinator/levels.h"
-#include "node/core/coordinator/wide_row.h"
+#include "node/core/coordinator/rows/wide_row.h"
 #include "node/core/coordinator/write.h"
 #include "node/core/machine/answer.h"
 #include "node/core/machine/clock.h"

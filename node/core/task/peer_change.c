@@ -2,7 +2,7 @@
 
 #include "base/assert.h"
 #include "node/core/state.h"
-#include "node/core/task/hint_replay.h"
+#include "node/core/task/repair/hint_replay.h"
 
 void peer_changed(struct core *core, const struct event *event)
 {

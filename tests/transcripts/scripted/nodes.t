@@ -1,4 +1,4 @@
-What columbactl shows of nodes. `?` is before what it asks; node/shell/admin.h has the answers.
+What columbactl shows of nodes. `?` is before what it asks; node/shell/admin/admin.h has the answers.
 
   $ . "$TRANSCRIPTS/ctl.sh"
   $ node() { echo "{name:\"$1\", address:\"$1:7411\", host_id:\"id-$1\", rack:\"r-$1\", datacenter:\"$2\", state:\"$3\", $4}"; }

@@ -1,0 +1,460 @@
+#include <string.h>
+
+#include "base/name.h"
+#include "client/runtime/library.h"
+#include "ring/consistency.h"
+#include "proto/content.h"
+
+/* No struct of arguments ever grows to this; more is a size that was never set. */
+#define ARGUMENTS_MAX_BYTES 4096u
+/* What a message takes beside its texts; for the count of bytes under way. */
+#define CALL_OVERHEAD_BYTES 256u
+
+struct columba_future *call_begin(struct columba_client *client, const struct columba_call *call,
+                                  part_done step)
+{
+    struct columba_future *future = future_create(client);
+    if (future == NULL) {
+        return NULL;
+    }
+    future->step = step;
+    const char *refusal = library_refusal(client);
+    if (refusal != NULL) {
+        future_refuse(future, ERR_INVALID, "%s", refusal);
+        return future;
+    }
+    struct columba_call own = {.size = 0};
+    enum consistency known;
+    if (call != NULL && !call_arguments(future, call, &own, sizeof(own))) {
+        return call_end(future);
+    }
+    if (own.consistency != COLUMBA_CONSISTENCY_DEFAULT &&
+        (!consistency_from_number((uint32_t)own.consistency, &known) ||
+         known == CONSISTENCY_SERIAL)) {
+        future_refuse(future, ERR_INVALID, "there is no consistency level %d",
+                      (int)own.consistency);
+        return call_end(future);
+    }
+    future->deadline_ms =
+        library_now(client) + (own.timeout_ms > 0 ? own.timeout_ms : client->timeout_ms);
+    future->consistency = own.consistency != 0 ? (uint32_t)own.consistency : client->consistency;
+    return future;
+}
+
+static bool is_all_zero(const uint8_t *bytes, size_t size)
+{
+    for (size_t i = 0; i < size; i++) {
+        if (bytes[i] != 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
+const char *arguments_take(const void *given, void *out, size_t size)
+{
+    size_t said;
+    if (given == NULL) {
+        return "the call's arguments are missing (NULL)";
+    }
+    memcpy(&said, given, sizeof(said));
+    said = said == 0 ? size : said;
+    bool is_known = said >= sizeof(said) && said <= ARGUMENTS_MAX_BYTES &&
+                    (said <= size || is_all_zero((const uint8_t *)given + size, said - size));
+    if (!is_known) {
+        return "the call's arguments say something that version " COLUMBA_VERSION
+               " of the library does not know";
+    }
+    memset(out, 0, size);
+    memcpy(out, given, said < size ? said : size);
+    return NULL;
+}
+
+bool call_arguments(struct columba_future *future, const void *given, void *out, size_t size)
+{
+    const char *problem = arguments_take(given, out, size);
+    if (problem != NULL) {
+        future_refuse(future, ERR_INVALID, "%s", problem);
+    }
+    return problem == NULL;
+}
+
+bool call_time(struct columba_future *future, uint64_t created_at_ms)
+{
+    if (created_at_ms > (uint64_t)COLUMBA_TIME_MAX_MS) {
+        future_refuse(future, ERR_INVALID,
+                      "created_at lies after the year 9999; it is in milliseconds since 1970");
+        return false;
+    }
+    return true;
+}
+
+bool call_name(struct columba_future *future, const char *what, const char *name,
+               struct slice *out_name)
+{
+    size_t size = name == NULL ? 0 : strnlen(name, COLUMBA_NAME_MAX_BYTES + 1);
+    if (size > COLUMBA_NAME_MAX_BYTES) {
+        future_refuse(future, ERR_TOO_LARGE, "the name of the %s has more than %u bytes", what,
+                      COLUMBA_NAME_MAX_BYTES);
+        return false;
+    }
+    const char *problem = name_problem(slice_of(name, size));
+    if (problem != NULL) {
+        future_refuse(future, ERR_INVALID, "the name of the %s %s", what, problem);
+        return false;
+    }
+    *out_name = slice_of(name, size);
+    return true;
+}
+
+bool call_conversation(struct columba_future *future, const char *name, struct id *out_id)
+{
+    struct slice conversation;
+    if (!call_name(future, "conversation", name, &conversation)) {
+        return false;
+    }
+    *out_id = id_of_name(ID_CONVERSATION, conversation);
+    return true;
+}
+
+static bool is_guarded(const struct columba_future *future)
+{
+    list_for_each(link, &future->client->guards)
+    {
+        struct text_guard *guard = container_of(link, struct text_guard, link);
+        if (guard->encrypts(guard, future->plain.user, &future->plain.conversation)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool call_may_be_plain(struct columba_future *future, struct slice user,
+                       const struct id *conversation)
+{
+    const void *name = call_copy(future, user);
+    if (name == NULL) {
+        return false;
+    }
+    future->plain = (struct plain_text){slice_of(name, user.size), *conversation};
+    if (is_guarded(future)) {
+        future_refuse(future, ERR_NOT_ALLOWED,
+                      "this client's device encrypts in that conversation, and this call "
+                      "would not: use those of columba_secure.h");
+        return false;
+    }
+    return true;
+}
+
+bool call_may_go_on(struct columba_future *future)
+{
+    static const struct client_error given_up = {
+        .code = ERR_NOT_ALLOWED,
+        .outcome_unknown = true,
+        .text = "this client's device encrypts in that conversation now, so the text is not "
+                "repeated in the clear; the nodes may have it"};
+    if (future->plain.user.size == 0 || !is_guarded(future)) {
+        return true;
+    }
+    future_fail(future, &given_up);
+    return false;
+}
+
+/* Callers may ask for several blocks before they look at any. */
+static void refuse_no_memory(struct columba_future *future)
+{
+    if (!future->is_done) {
+        future_refuse(future, ERR_NO_MEMORY, "%s", error_text(ERR_NO_MEMORY));
+    }
+}
+
+void *call_copy(struct columba_future *future, struct slice bytes)
+{
+    uint8_t *copy = arena_allocate(&future->arena, bytes.size + 1);
+    if (copy == NULL) {
+        refuse_no_memory(future);
+        return NULL;
+    }
+    if (bytes.size > 0) {
+        memcpy(copy, bytes.data, bytes.size);
+    }
+    copy[bytes.size] = '\0';
+    return copy;
+}
+
+bool call_user(struct columba_future *future, const char *what, const char *name,
+               struct slice *out_name)
+{
+    struct slice given;
+    if (name == NULL) {
+        *out_name = slice_of(NULL, 0);
+        return true;
+    }
+    if (!call_name(future, what, name, &given)) {
+        return false;
+    }
+    *out_name = slice_of(call_copy(future, given), given.size);
+    return out_name->data != NULL;
+}
+
+bool call_reader(struct columba_future *future, const char *name, struct id *out_reader)
+{
+    struct slice reader;
+    if (name == NULL) {
+        *out_reader = (struct id){{0}};
+        return true;
+    }
+    if (!call_name(future, "reader", name, &reader)) {
+        return false;
+    }
+    *out_reader = id_of_name(ID_USER, reader);
+    return true;
+}
+
+bool call_members(struct columba_future *future, const char *const *names, size_t count,
+                  const struct message_member **out_members)
+{
+    if (count > COLUMBA_MEMBERS_MAX) {
+        future_refuse(future, ERR_TOO_LARGE,
+                      "a conversation is given at most %u members at a time; repeat the call for "
+                      "more",
+                      COLUMBA_MEMBERS_MAX);
+        return false;
+    }
+    if (names == NULL && count > 0) {
+        future_refuse(future, ERR_INVALID, "%zu members at NULL", count);
+        return false;
+    }
+    struct message_member *members = call_allocate(future, count, sizeof(members[0]));
+    for (size_t i = 0; members != NULL && i < count; i++) {
+        /* NULL among them is no name. */
+        if (!call_user(future, "member", names[i] == NULL ? "" : names[i], &members[i].name)) {
+            return false;
+        }
+    }
+    *out_members = members;
+    return members != NULL;
+}
+
+void *call_allocate(struct columba_future *future, size_t count, size_t size)
+{
+    void *block = arena_allocate_array(&future->arena, count, size);
+    if (block == NULL) {
+        refuse_no_memory(future);
+    }
+    return block;
+}
+
+struct id call_id_beside(struct id id, int step)
+{
+    for (unsigned i = ID_BYTES; i-- > 0;) {
+        int sum = id.bytes[i] + step;
+        id.bytes[i] = (uint8_t)sum;
+        if (sum >= 0 && sum <= UINT8_MAX) {
+            break;
+        }
+    }
+    return id;
+}
+
+void call_route(struct part *part, enum partition_kind kind, const struct id *partition)
+{
+    part->request.has_partition = true;
+    part->request.partition_kind = kind;
+    part->request.partition = *partition;
+}
+
+static bool call_has_room(struct columba_future *future)
+{
+    struct columba_client *client = future->client;
+    size_t bytes = future->arena.used_bytes + CALL_OVERHEAD_BYTES;
+    if (future->bytes == 0 && client->call_bytes + bytes > CALL_BYTES_MAX) {
+        future_refuse(future, ERR_OVERLOADED,
+                      "%zu MiB of calls are under way; wait for some of them",
+                      client->call_bytes >> 20);
+        return false;
+    }
+    if (future->bytes == 0) {
+        future->bytes = bytes;
+        client->call_bytes += bytes;
+    }
+    return true;
+}
+
+void call_submit(struct columba_future *future, struct part *part)
+{
+    struct columba_client *client = future->client;
+    uint64_t now_ms = library_now(client);
+    if (future->is_done || !call_has_room(future)) {
+        return;
+    }
+    if (now_ms >= future->deadline_ms) {
+        future_refuse(future, ERR_TIMEOUT, "the time for the call was over before its last step");
+        return;
+    }
+    part->future = future;
+    part->is_under_way = true;
+    part->request.timeout_ms = (uint32_t)(future->deadline_ms - now_ms);
+    client_submit(client->core, &part->request);
+}
+
+struct columba_future *call_end(struct columba_future *future)
+{
+    if (future != NULL && library_is_own(future->client)) {
+        library_effects(future->client);
+        library_wake(future->client);
+    }
+    return future;
+}
+
+bool call_part_ok(struct part *part)
+{
+    if (part->request.error.code == COLUMBA_OK) {
+        return true;
+    }
+    future_fail(part->future, &part->request.error);
+    return false;
+}
+
+bool call_history_goes_on(struct part *part, const struct message_history *page)
+{
+    if (page->row_count > 0 || !page->more) {
+        return false;
+    }
+    part->request.message.history_read.before = page->next;
+    call_submit(part->future, part);
+    return true;
+}
+
+void call_parts_begin(struct columba_future *future, uint32_t count, part_done step,
+                      void (*next)(struct columba_future *future, struct part *part))
+{
+    future->more = call_allocate(future, count, sizeof(future->more[0]));
+    if (future->more == NULL) {
+        return;
+    }
+    future->more_count = count;
+    future->step = step;
+    for (uint32_t i = 0; i < count; i++) {
+        future->more[i].is_under_way = false;
+    }
+    for (uint32_t i = 0; i < count && !future->is_done; i++) {
+        next(future, &future->more[i]);
+    }
+}
+
+void call_done_plain(struct part *part, const struct message *answer)
+{
+    (void)answer;
+    if (call_part_ok(part)) {
+        future_done(part->future);
+    }
+}
+
+/* --- contents -------------------------------------------------------------------------------- */
+
+bool call_content_check(struct columba_future *future, const struct call_content *content,
+                        struct slice *out_from)
+{
+    if (!call_name(future, "sender", content->from, out_from) ||
+        !call_time(future, content->created_at_ms)) {
+        return false;
+    }
+    if (content->body == NULL && content->body_bytes > 0) {
+        future_refuse(future, ERR_INVALID, "a body of %zu bytes at NULL", content->body_bytes);
+        return false;
+    }
+    if (content->body_bytes > COLUMBA_BODY_MAX_BYTES) {
+        future_refuse(future, ERR_TOO_LARGE,
+                      "a body of %zu bytes; at most %u fit: split it, or store it elsewhere and "
+                      "send its URL",
+                      content->body_bytes, COLUMBA_BODY_MAX_BYTES);
+        return false;
+    }
+    if (content->media_url != NULL && strlen(content->media_url) > COLUMBA_MEDIA_URL_MAX_BYTES) {
+        future_refuse(future, ERR_TOO_LARGE, "a media URL has at most %u bytes",
+                      COLUMBA_MEDIA_URL_MAX_BYTES);
+        return false;
+    }
+    return call_envelope_check(future, content->envelope, content->media_url, content->use);
+}
+
+static bool body_seal(struct columba_future *future, const struct seal_place *place,
+                      struct content *content)
+{
+    size_t size = content->body.size + SEAL_OVERHEAD_BYTES;
+    uint8_t *sealed = call_allocate(future, size, 1);
+    if (sealed == NULL) {
+        return false;
+    }
+    content->is_encrypted = true;
+    seal_body(future->client->key, place, content->body, sealed);
+    content->body = slice_of(sealed, size);
+    return true;
+}
+
+bool call_content_put(struct columba_future *future, const struct content *content,
+                      struct slice *out_bytes)
+{
+    size_t size = content_size(content);
+    uint8_t *bytes = call_allocate(future, size, 1);
+    if (bytes == NULL) {
+        return false;
+    }
+    content_encode(content, bytes);
+    *out_bytes = slice_of(bytes, size);
+    return true;
+}
+
+bool call_content_encode(struct columba_future *future, const struct call_content *from,
+                         struct slice *out_bytes)
+{
+    struct content content = {
+        .type = from->type != 0 ? from->type : COLUMBA_TYPE_TEXT,
+        .created_at_ms =
+            from->created_at_ms != 0 ? from->created_at_ms : message_id_unix_ms(&from->message),
+        .body = slice_of(from->body, from->body_bytes),
+        .media_url = slice_of_text(from->media_url != NULL ? from->media_url : ""),
+    };
+    const struct seal_place place = {&from->conversation_id, &from->message, &content, from->use};
+    bool is_sealed = future->client->key != NULL && !from->is_plain;
+    return call_content_check(future, from, &content.sender) &&
+           call_envelope_put(future, from->envelope, &content) &&
+           (!is_sealed || body_seal(future, &place, &content)) &&
+           call_content_put(future, &content, out_bytes);
+}
+
+bool call_content_seal(struct columba_future *future, const struct id *conversation,
+                       const struct id *message, enum seal_use use, struct content *content,
+                       struct slice *out_bytes)
+{
+    const struct seal_place place = {conversation, message, content, use};
+    return (future->client->key == NULL || body_seal(future, &place, content)) &&
+           call_content_put(future, content, out_bytes);
+}
+
+/* --- ids ------------------------------------------------------------------------------------- */
+
+static void time_told(struct part *part, const struct message *answer)
+{
+    struct columba_future *future = part->future;
+    (void)answer;
+    if (call_part_ok(part)) {
+        future->step = future->timed_step;
+        future->timed(future);
+    }
+}
+
+void call_when_timed(struct columba_future *future, void (*timed)(struct columba_future *future))
+{
+    if (client_time_is_known(future->client->core)) {
+        timed(future);
+        return;
+    }
+    future->timed = timed;
+    future->timed_step = future->step;
+    future->step = time_told;
+    future->first.request =
+        (struct client_request){.node = CLIENT_NODE_ANY, .wait_for_connection = true};
+    call_submit(future, &future->first);
+}

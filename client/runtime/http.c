@@ -1,0 +1,306 @@
+#include "client/runtime/http.h"
+
+#define CURL_DISABLE_TYPECHECK /* its macros stand in the way of pointers to its functions */
+#include <curl/curl.h>
+#include <dlfcn.h>
+#include <errno.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/epoll.h>
+#include <unistd.h>
+
+#define AUTHORIZATION_MAX_BYTES 8192u
+#define NAME_ROOM_BYTES 64u
+/* Slower than this for the time of a call is stalled. */
+#define SLOWEST_BYTES_PER_S 1000L
+/* What a server may say beside what was asked for: a page about an error. */
+#define CHATTER_MAX_BYTES (64u * KIB)
+/* Where libcurl names no time at which it wants a turn. */
+#define TURN_MS 1000L
+/* One request has a resolver's and a socket for each family of addresses. */
+#define SOCKETS_MAX 4
+
+#define CURL_FUNCTIONS(X)                                                                          \
+    X(easy_init)                                                                                   \
+    X(easy_cleanup)                                                                                \
+    X(easy_setopt)                                                                                 \
+    X(easy_getinfo)                                                                                \
+    X(easy_strerror)                                                                               \
+    X(multi_init)                                                                                  \
+    X(multi_cleanup)                                                                               \
+    X(multi_setopt)                                                                                \
+    X(multi_add_handle)                                                                            \
+    X(multi_remove_handle)                                                                         \
+    X(multi_socket_action)                                                                         \
+    X(multi_timeout)                                                                               \
+    X(multi_info_read)
+
+struct curl {
+#define X(name) __typeof__(curl_##name) *name;
+    CURL_FUNCTIONS(X)
+#undef X
+};
+
+struct http {
+    struct columba_client *client;
+    struct curl curl;
+    CURLM *multi;
+    CURL *easy;
+    int sockets; /* an epoll of libcurl's, within the client's */
+    struct alarm turn;
+    struct curl_slist headers[3];
+    char lines[3][AUTHORIZATION_MAX_BYTES + sizeof("Authorization: ")];
+    char url[HTTP_URL_MAX_BYTES + NAME_ROOM_BYTES];
+    size_t name_at;
+    void *user;
+
+    /* The request under way: */
+    enum http_method method;
+    uint8_t *body;
+    size_t room;
+    size_t came;
+    bool is_begun;
+    http_done done;
+};
+
+/* ---- libcurl ---- */
+
+static bool function_find(void *library, const char *name, void *out_function)
+{
+    void *found = dlsym(library, name);
+    memcpy(out_function, &found, sizeof(found));
+    return found != NULL;
+}
+
+/* It stays loaded: a thread of its resolver may outlive the request. */
+static bool curl_load(struct curl *curl)
+{
+    void *library = dlopen("libcurl.so.4", RTLD_NOW);
+    library = library != NULL ? library : dlopen("libcurl-gnutls.so.4", RTLD_NOW);
+    bool is_loaded = library != NULL;
+#define X(name) is_loaded = is_loaded && function_find(library, "curl_" #name, &curl->name);
+    CURL_FUNCTIONS(X)
+#undef X
+    return is_loaded;
+}
+
+static int socket_watch(CURL *easy, curl_socket_t fd, int what, void *user, void *of_socket)
+{
+    const struct http *http = user;
+    struct epoll_event event = {.events = (what & CURL_POLL_IN ? EPOLLIN : 0u) |
+                                          (what & CURL_POLL_OUT ? EPOLLOUT : 0u),
+                                .data.fd = fd};
+    (void)easy;
+    (void)of_socket;
+    epoll_ctl(http->sockets, EPOLL_CTL_DEL, fd, NULL);
+    if (what != CURL_POLL_REMOVE) {
+        epoll_ctl(http->sockets, EPOLL_CTL_ADD, fd, &event); /* else the request stalls, and ends */
+    }
+    return 0;
+}
+
+static long status_of(const struct http *http)
+{
+    long status = 0;
+    http->curl.easy_getinfo(http->easy, CURLINFO_RESPONSE_CODE, &status);
+    return status;
+}
+
+static size_t body_take(char *bytes, size_t one, size_t size, void *user)
+{
+    struct http *http = user;
+    bool is_wanted = http->method == HTTP_GET && status_of(http) == 200;
+    (void)one;
+    if (http->came + size > (is_wanted ? http->room : CHATTER_MAX_BYTES)) {
+        return 0;
+    }
+    if (is_wanted) {
+        memcpy(http->body + http->came, bytes, size);
+    }
+    http->came += size;
+    return size;
+}
+
+/* ---- a request ---- */
+
+static void status_judge(const struct http *http, struct columba_error_info *out_error)
+{
+    long status = status_of(http);
+    enum columba_error code = ERR_BAD_ANSWER;
+    const char *text = "an endpoint answers PUT, HEAD and GET itself, without redirects";
+    if (status == 200 || (http->method == HTTP_PUT && (status == 201 || status == 204))) {
+        code = COLUMBA_OK;
+    } else if (status == 404 || status == 410) {
+        code = ERR_NOT_FOUND;
+        text = "it is not there, or not at this endpoint";
+    } else if (status == 401 || status == 403) {
+        code = ERR_FORBIDDEN;
+        text = "it takes another authorization";
+    } else if (status == 413) {
+        code = ERR_TOO_LARGE;
+        text = "the server has to take bodies of 1 MiB";
+    } else if (status == 429 || status >= 500) {
+        code = ERR_UNAVAILABLE;
+        text = "try again later";
+    }
+    error_fill(out_error, code, "HTTP %ld for %.160s: %s", status, http->url, text);
+}
+
+static void request_end(struct http *http, CURLcode result)
+{
+    struct columba_error_info error;
+    curl_off_t said = 0;
+    if (result == CURLE_OK) {
+        status_judge(http, &error);
+    } else if (result == CURLE_WRITE_ERROR) {
+        error_fill(&error, ERR_BAD_ANSWER, "%.160s: the answer is longer than it can be",
+                   http->url);
+    } else {
+        error_fill(&error,
+                   result == CURLE_OPERATION_TIMEDOUT         ? ERR_TIMEOUT
+                   : result == CURLE_PEER_FAILED_VERIFICATION ? ERR_UNTRUSTED
+                                                              : ERR_UNAVAILABLE,
+                   "%.160s: %s", http->url, http->curl.easy_strerror(result));
+    }
+    http->curl.easy_getinfo(http->easy, CURLINFO_CONTENT_LENGTH_DOWNLOAD_T, &said);
+    http->curl.multi_remove_handle(http->multi, http->easy);
+    http->done(http->user, &error,
+               http->method == HTTP_HEAD && said > 0 ? (size_t)said : http->came);
+}
+
+static void turn_ring(struct alarm *alarm)
+{
+    struct http *http = container_of(alarm, struct http, turn);
+    struct epoll_event ready[SOCKETS_MAX];
+    long due_ms = -1;
+    int ignored, count = epoll_wait(http->sockets, ready, SOCKETS_MAX, 0);
+    for (int i = 0; i < count; i++) {
+        http->curl.multi_socket_action(http->multi, ready[i].data.fd, 0, &ignored);
+    }
+    http->curl.multi_socket_action(http->multi, CURL_SOCKET_TIMEOUT, 0, &ignored);
+    const CURLMsg *ended = http->curl.multi_info_read(http->multi, &ignored);
+    if (ended != NULL || !http->is_begun) {
+        request_end(http, ended != NULL ? ended->data.result : CURLE_OUT_OF_MEMORY);
+        return;
+    }
+    http->curl.multi_timeout(http->multi, &due_ms);
+    alarm_set(http->client, alarm, (uint64_t)(due_ms < 0 ? TURN_MS : due_ms));
+}
+
+#define SET(option, value) (http->curl.easy_setopt(http->easy, CURLOPT_##option, value) == CURLE_OK)
+
+void http_ask(struct http *http, enum http_method method, const char *name, uint8_t *body,
+              size_t body_bytes, http_done done)
+{
+    snprintf(http->url + http->name_at, NAME_ROOM_BYTES, "/%s", name);
+    http->method = method;
+    http->body = body;
+    http->room = body_bytes;
+    http->came = 0;
+    http->done = done;
+    http->is_begun =
+        SET(URL, http->url) && SET(HTTPGET, 1L) && SET(NOBODY, (long)(method == HTTP_HEAD)) &&
+        SET(CUSTOMREQUEST, method == HTTP_PUT ? "PUT" : NULL) &&
+        (method != HTTP_PUT || (SET(POSTFIELDSIZE, (long)body_bytes) && SET(POSTFIELDS, body))) &&
+        http->curl.multi_add_handle(http->multi, http->easy) == CURLM_OK;
+    alarm_set(http->client, &http->turn, 0);
+}
+
+/* ---- create, destroy ---- */
+
+static const char *server_problem(const struct columba_endpoint *server)
+{
+    const char *url = server->url, *authorization = server->authorization;
+    size_t host_at = url == NULL                        ? 0
+                     : strncmp(url, "https://", 8) == 0 ? 8
+                     : strncmp(url, "http://", 7) == 0  ? 7
+                                                        : 0;
+    if (host_at == 0 || url[host_at] == '\0' || url[host_at] == '/') {
+        return "an endpoint's URL begins with https:// or http:// and a host";
+    }
+    if (strlen(url) > HTTP_URL_MAX_BYTES || strpbrk(url, "@?# \t\r\n") != NULL) {
+        return "an endpoint's URL is a host and a path, of 2,048 bytes at most: no password, query "
+               "or spaces";
+    }
+    if (authorization != NULL && (strlen(authorization) > AUTHORIZATION_MAX_BYTES ||
+                                  strpbrk(authorization, "\r\n") != NULL)) {
+        return "an endpoint's authorization is one line of 8,192 bytes at most";
+    }
+    return NULL;
+}
+
+/* One without a value is not sent. */
+static void header_set(struct http *http, size_t index, const char *name, const char *value)
+{
+    snprintf(http->lines[index], sizeof(http->lines[index]), "%s: %s", name, value ? value : "");
+    http->headers[index] = (struct curl_slist){
+        .data = http->lines[index], .next = index > 0 ? &http->headers[index - 1] : NULL};
+}
+
+static bool handles_make(struct http *http, const struct columba_endpoint *server)
+{
+    const long timeout_ms = (long)http->client->timeout_ms;
+    header_set(http, 0, "Authorization", server->authorization);
+    header_set(http, 1, "Content-Type", "application/octet-stream");
+    header_set(http, 2, "Expect", NULL);
+    http->easy = http->curl.easy_init();
+    http->multi = http->easy == NULL ? NULL : http->curl.multi_init();
+    return http->multi != NULL &&
+           http->curl.multi_setopt(http->multi, CURLMOPT_SOCKETFUNCTION, socket_watch) ==
+               CURLM_OK &&
+           http->curl.multi_setopt(http->multi, CURLMOPT_SOCKETDATA, http) == CURLM_OK &&
+           SET(NOSIGNAL, 1L) && SET(FOLLOWLOCATION, 0L) && SET(HTTPHEADER, &http->headers[2]) &&
+           SET(WRITEFUNCTION, body_take) && SET(WRITEDATA, http) &&
+           SET(QUICK_EXIT, 1L) /* who gives up does not wait for a name server */ &&
+           SET(CONNECTTIMEOUT_MS, timeout_ms) && SET(LOW_SPEED_LIMIT, SLOWEST_BYTES_PER_S) &&
+           SET(LOW_SPEED_TIME, (timeout_ms + 999) / 1000) &&
+           (server->ca_file == NULL || (SET(CAINFO, server->ca_file) && SET(CAPATH, NULL)));
+}
+
+struct http *http_create(struct columba_client *client, const struct columba_endpoint *server,
+                         void *user, struct columba_error_info *out_error)
+{
+    const char *problem = server_problem(server);
+    struct http *http = problem == NULL ? calloc(1, sizeof(*http)) : NULL;
+    if (http == NULL) {
+        error_fill(out_error, problem != NULL ? ERR_INVALID : ERR_NO_MEMORY, "%s",
+                   problem != NULL ? problem : error_text(ERR_NO_MEMORY));
+        return NULL;
+    }
+    http->client = client;
+    http->user = user;
+    http->name_at = (size_t)snprintf(http->url, sizeof(http->url), "%s", server->url);
+    http->name_at -= http->url[http->name_at - 1] == '/';
+    alarm_init(&http->turn, turn_ring);
+    http->sockets = epoll_create1(EPOLL_CLOEXEC);
+    if (http->sockets < 0 || !alarm_watch(client, &http->turn, http->sockets)) {
+        error_fill(out_error, ERR_IO, "cannot make file descriptors: %s", strerror(errno));
+    } else if (!curl_load(&http->curl) || !handles_make(http, server)) {
+        error_fill(out_error, ERR_NOT_SUPPORTED,
+                   "an endpoint takes libcurl 7.87 or later (libcurl.so.4): install it");
+    } else {
+        return http;
+    }
+    http_destroy(http);
+    return NULL;
+}
+
+void http_destroy(struct http *http)
+{
+    if (http == NULL) {
+        return;
+    }
+    alarm_clear(&http->turn);
+    /* A child of fork would end its parent's connections. */
+    if (http->easy != NULL && library_is_own(http->client)) {
+        http->curl.multi_remove_handle(http->multi, http->easy);
+        http->curl.easy_cleanup(http->easy);
+        http->curl.multi_cleanup(http->multi);
+    }
+    if (http->sockets >= 0) {
+        close(http->sockets);
+    }
+    sodium_memzero(http, sizeof(*http));
+    free(http);
+}

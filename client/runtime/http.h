@@ -1,0 +1,33 @@
+/*
+ * Requests to one HTTP server, one at a time, by libcurl within the client's dispatches.
+ *
+ * The server is not believed: it gets no more room than was given, redirects nobody, and is given
+ * up when it stalls. libcurl is loaded when it is first needed, so that programs without HTTP
+ * neither load nor carry it and the libraries behind it.
+ */
+#ifndef COLUMBA_CLIENT_HTTP_H
+#define COLUMBA_CLIENT_HTTP_H
+
+#include "client/runtime/library.h"
+
+#define HTTP_URL_MAX_BYTES 2048u
+
+enum http_method { HTTP_HEAD, HTTP_GET, HTTP_PUT };
+
+struct http;
+
+/* Within a dispatch; it may destroy the http. `bytes`: that a GET has brought, or a HEAD was told
+ * of. The errors are those of struct columba_endpoint. */
+typedef void (*http_done)(void *user, const struct columba_error_info *error, size_t bytes);
+
+/* All of `server` is copied. NULL: INVALID, NOT_SUPPORTED, NO_MEMORY, IO. */
+struct http *http_create(struct columba_client *client, const struct columba_endpoint *server,
+                         void *user, struct columba_error_info *out_error);
+/* What is under way ends without a word. Takes NULL. */
+void http_destroy(struct http *http);
+/* For `name` below the server's URL. `body` is what is put, or room for what is got, until `done`.
+ */
+void http_ask(struct http *http, enum http_method method, const char *name, uint8_t *body,
+              size_t body_bytes, http_done done);
+
+#endif

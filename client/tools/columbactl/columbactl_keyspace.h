@@ -1,0 +1,15 @@
+/* `columbactl keyspace`: what a cluster is divided into. */
+#ifndef COLUMBA_CLIENT_TOOLS_COLUMBACTL_KEYSPACE_H
+#define COLUMBA_CLIENT_TOOLS_COLUMBACTL_KEYSPACE_H
+
+#include <jansson.h>
+
+#include "client/tools/common/tool.h"
+
+#define KEYSPACE_ARGUMENTS "list | keyspace create|alter|describe|drop NAME "
+
+enum tool_exit keyspace_run(struct tool *tool, int argc, const char **argv);
+/* Each a line: of `keyspace list` and `describecluster`. */
+void show_keyspaces(const json_t *keyspaces);
+
+#endif

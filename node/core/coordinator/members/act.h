@@ -1,0 +1,103 @@
+/*
+ * An act: one change of who is in a conversation, or of a member's role, with one version, which
+ * every send after it meets (coordinator/write.h).
+ *
+ *   members loaded -> rows of those it concerns read -> judged -> written, with its record and an
+ *   outbox entry in one batch -> answered -> told to those it concerns, then to the other members
+ *     |-> all of it is so already: OK, and nothing is written, but for a new version where others
+ *         may not know it yet
+ *
+ * An act is made on the newest members: a replica that knows of a later version than that on which
+ * it was judged takes nothing, and it is judged anew. So of two acts at the same time one comes
+ * after the other, and one that was held up cannot undo what was done since. What a replica took of
+ * an act that was refused may come through (its outcome is unknown); then the greater version wins,
+ * whole, for everybody. No two acts have one version.
+ *
+ * The acts of one conversation that a coordinator has to judge anew take turns: side by side all
+ * but one would be refused again, each having read all members.
+ *
+ * An act that makes a conversation larger than what is fanned out to makes it a channel, for good:
+ * the row says since which version, and every member's inbox is told so. Members who come later are
+ * told in the same way. Messages that were sent to the group still reach those who were in it
+ * (coordinator/fanout.h). In a channel an act is told to those whom it concerns.
+ */
+#ifndef COLUMBA_NODE_CORE_COORDINATOR_ACT_H
+#define COLUMBA_NODE_CORE_COORDINATOR_ACT_H
+
+#include "node/core/coordinator/members/member_row.h"
+#include "node/core/machine/latch.h"
+#include "proto/act.h"
+
+/* Somebody whom the act concerns. */
+struct act_subject {
+    struct id user;
+    struct slice name;
+    struct member_row was; /* its slices lie in the operation's arena */
+    bool is_willing;       /* to be added by the actor (invitation.h) */
+};
+
+/* What is set for all; zero: it stays as it is. */
+struct act_settings {
+    bool has_title;
+    struct slice title; /* empty: none any more */
+    uint8_t history;    /* enum history_from */
+    uint8_t may_send;   /* enum who_may */
+    uint8_t may_add;
+    uint32_t retention_s; /* RETENTION_FOREVER: none any more */
+};
+
+struct act {
+    struct id conversation;
+    uint8_t kind;    /* enum act_kind */
+    uint8_t role;    /* ADD, ROLE: enum member_role */
+    struct slice by; /* empty: an administrator of the cluster, who may do everything */
+    struct id actor;
+    uint64_t asked;               /* the stamp of the asker's frame; 0: it had none */
+    struct act_subject *subjects; /* ascending by user, each once */
+    uint32_t subject_count;
+    /* ADD may make the conversation, too. */
+    bool creates;
+    bool has_rivals; /* for its name, who would own it: maker.h */
+    struct slice name;
+    uint32_t conversation_kind; /* 0: by the number of members */
+    uint64_t created_at_ms;     /* 0: now */
+    struct id owner;            /* of the conversation it makes; zero: none */
+    struct act_settings settings;
+    /* Nothing but a new version, if the conversation exists: everybody reads the members anew. */
+    bool only_confirms;
+
+    /* Of the conversation as it was. */
+    bool is_pair;        /* a direct conversation of two users, for good (proto/pair.h) */
+    uint8_t may_add;     /* enum who_may */
+    uint64_t reads_from; /* of who is added */
+
+    uint64_t version;
+    bool is_told;
+    bool was_channel; /* or is a new one: of it those are told whom the act brought in */
+    uint8_t tries;
+    struct latch_claim turn; /* among those that are judged anew */
+    uint64_t waits_until_ms; /* for it */
+    struct invitations *invitations;
+    /* An owner goes (heir.h). */
+    bool takes_owner; /* by this attempt, or by an earlier one that may have come through */
+    bool has_owner;   /* somebody else is one */
+    struct act_subject heir;
+    op_next *look_done;
+    op_next *owner_known; /* after the write: there is one, or nobody is left */
+    struct member_row actor_was;
+    struct id rows_after; /* the last row that was read */
+};
+
+struct message_member;
+/* Who does it, into the operation's arena; empty: an administrator. False: no memory. */
+bool act_actor_keep(struct op *op, struct act *act, struct slice by);
+/* Names into the operation's arena, ascending by user, each once. False: no memory. */
+bool act_subjects_keep(struct op *op, struct act *act, const struct message_member *members,
+                       uint32_t count);
+/* Carries out op->act, answers the asker, and ends the operation. */
+void act_begin(struct core *core, struct op *op);
+/* For whoever takes over an act by which an owner went: if none is left, an heir is made one by an
+ * act that is told from the outboxes. `next` is called with op->status. */
+void act_owner_seek(struct core *core, struct op *op, const struct id *conversation, op_next *next);
+
+#endif

@@ -1,0 +1,164 @@
+#include "node/core/coordinator/members/act_rules.h"
+
+#include "base/assert.h"
+#include "node/core/machine/answer.h"
+
+struct act_subject *act_subject_find(const struct act *act, const struct id *user)
+{
+    for (uint32_t low = 0, high = act->subject_count; low < high;) {
+        uint32_t middle = low + (high - low) / 2;
+        int order = id_compare(&act->subjects[middle].user, user);
+        if (order == 0) {
+            return &act->subjects[middle];
+        }
+        low = order < 0 ? middle + 1 : low;
+        high = order < 0 ? high : middle;
+    }
+    return NULL;
+}
+
+/* An import says who was there at some time, and so undoes nobody's going. */
+static bool is_of_the_past(const struct act *act)
+{
+    return act->created_at_ms != 0 && act->by.size == 0;
+}
+
+bool act_changes(const struct act *act, const struct act_subject *subject)
+{
+    const struct member_row *was = &subject->was;
+    switch ((enum act_kind)act->kind) {
+    case ACT_ADD:
+        return is_of_the_past(act) ? !was->is_known : !was->is_in;
+    case ACT_REMOVE:
+        return was->is_in;
+    case ACT_ROLE:
+        return was->is_in && was->role != act->role;
+    case ACT_SET:
+        break;
+    }
+    return false;
+}
+
+static struct act_verdict verdict(enum columba_error error, const char *text,
+                                  const struct act_subject *about)
+{
+    return (struct act_verdict){.error = error, .text = text, .about = about};
+}
+
+/* Whom the act names has to be there; whoever left may be removed again. */
+static struct act_verdict subjects_judge(const struct act *act)
+{
+    struct act_verdict found = {.error = COLUMBA_OK, .changes = act->kind == ACT_SET};
+    for (uint32_t i = 0; i < act->subject_count; i++) {
+        const struct act_subject *subject = &act->subjects[i];
+        bool is_there = act->kind == ACT_ADD ||
+                        (act->kind == ACT_REMOVE ? subject->was.is_known : subject->was.is_in);
+        if (!is_there) {
+            return verdict(ERR_NOT_A_MEMBER, "is not in the conversation", subject);
+        }
+        found.changes = found.changes || act_changes(act, subject);
+    }
+    return found;
+}
+
+static bool is_actor(const struct act *act, const struct act_subject *subject)
+{
+    return id_equal(&act->actor, &subject->user);
+}
+
+static bool may_remove(const struct act *act, const struct act_subject *subject)
+{
+    uint8_t role = act->actor_was.role;
+    return is_actor(act, subject) || role == MEMBER_OWNER ||
+           (role == MEMBER_ADMIN && subject->was.role == MEMBER_PLAIN);
+}
+
+static struct act_verdict actor_judge(const struct act *act)
+{
+    COLUMBA_ASSERT(act->by.size > 0 && act->actor_was.is_in);
+    bool is_owner = act->actor_was.role == MEMBER_OWNER;
+    bool is_admin = is_owner || act->actor_was.role == MEMBER_ADMIN;
+    if (act->actor_was.is_blocked) {
+        return verdict(ERR_NOT_ALLOWED, MEMBER_BLOCKED_TEXT, NULL);
+    }
+    switch ((enum act_kind)act->kind) {
+    case ACT_ADD:
+        if (act->role != MEMBER_PLAIN && !is_owner) {
+            return verdict(ERR_NOT_ALLOWED, "only an owner gives roles", NULL);
+        }
+        if (act->may_add == ADMINS_MAY && !is_admin) {
+            return verdict(ERR_NOT_ALLOWED, "only admins and owners add members here", NULL);
+        }
+        break;
+    case ACT_REMOVE:
+        for (uint32_t i = 0; i < act->subject_count; i++) {
+            if (act->subjects[i].was.is_in && !may_remove(act, &act->subjects[i])) {
+                return verdict(ERR_NOT_ALLOWED,
+                               "can be removed by an owner only; plain members by admins, too",
+                               &act->subjects[i]);
+            }
+        }
+        break;
+    case ACT_ROLE:
+        if (!is_owner) {
+            return verdict(ERR_NOT_ALLOWED, "only an owner gives roles", NULL);
+        }
+        break;
+    case ACT_SET:
+        if (!is_admin && !act->is_pair) {
+            return verdict(ERR_NOT_ALLOWED, "only admins and owners set what holds for all", NULL);
+        }
+        break;
+    }
+    return (struct act_verdict){.error = COLUMBA_OK, .changes = true};
+}
+
+/* It removes only such as had gone by the time the actor left: a call that is repeated. */
+static bool repeats_leaving(const struct act *act)
+{
+    bool repeats = act->kind == ACT_REMOVE && act->actor_was.is_known;
+    for (uint32_t i = 0; repeats && i < act->subject_count; i++) {
+        const struct member_row *was = &act->subjects[i].was;
+        repeats = was->is_known && !was->is_in && was->newest <= act->actor_was.newest;
+    }
+    return repeats;
+}
+
+struct act_verdict act_judge(const struct act *act)
+{
+    /* First: every other verdict tells who is in the conversation, and with which role. */
+    if (act->by.size > 0 && !act->actor_was.is_in && !repeats_leaving(act)) {
+        return act->is_pair /* as in admission.h */
+                   ? verdict(ERR_UNKNOWN_CONVERSATION, NULL, NULL)
+                   : verdict(ERR_NOT_A_MEMBER, "who does it is not in the conversation", NULL);
+    }
+    struct act_verdict found = subjects_judge(act);
+    if (found.error != COLUMBA_OK || !found.changes) {
+        return found;
+    }
+    if (act->is_pair && act->kind != ACT_SET) {
+        return verdict(ERR_INVALID, "a direct conversation keeps its two members", NULL);
+    }
+    if (act->by.size == 0) {
+        return found;
+    }
+    return actor_judge(act);
+}
+
+void act_refuse(struct core *core, struct op *op, const struct act_verdict *verdict)
+{
+    COLUMBA_ASSERT(verdict->error != COLUMBA_OK);
+    struct slice text = slice_of_text(verdict->text == NULL ? "" : verdict->text);
+    if (verdict->about != NULL) {
+        struct slice name = verdict->about->name;
+        uint8_t *said = op_allocate(op, name.size + 1 + text.size);
+        if (said != NULL) {
+            memcpy(said, name.data, name.size);
+            said[name.size] = ' ';
+            memcpy(said + name.size + 1, text.data, text.size);
+            text = slice_of(said, name.size + 1 + text.size);
+        }
+    }
+    op->status = (struct message_status){.error = verdict->error, .text = text};
+    op_finish(core, op);
+}

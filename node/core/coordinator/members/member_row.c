@@ -1,0 +1,55 @@
+#include "node/core/coordinator/members/member_row.h"
+
+#include "base/bytes.h"
+#include "proto/act.h"
+
+static uint64_t cell_u64(const struct cell *cell)
+{
+    return cell->value.size == 8 ? bytes_get_u64_be(cell->value.data) : 0;
+}
+
+static void cell_take(struct member_row *member, const struct cell *cell)
+{
+    switch (cell->column) {
+    case COLUMN_MEMBER_NAME:
+        member->name = cell->value;
+        break;
+    case COLUMN_MEMBER_ROLE:
+        member->role = cell->value.size == 1 ? cell->value.data[0] : MEMBER_PLAIN;
+        break;
+    case COLUMN_MEMBER_JOINED_AT:
+        member->joined_at_ms = cell_u64(cell);
+        member->act = cell->timestamp;
+        break;
+    case COLUMN_MEMBER_LEFT_AT:
+        member->is_in = cell_u64(cell) == 0;
+        break;
+    case COLUMN_MEMBER_BLOCKED:
+        member->is_blocked = cell->value.size == 1 && cell->value.data[0] != 0;
+        break;
+    case COLUMN_MEMBER_READS:
+        member->reads = cell->value;
+        break;
+    default:
+        break;
+    }
+}
+
+struct member_row member_row_read(struct slice row)
+{
+    struct member_row member = {.role = MEMBER_PLAIN};
+    struct row_reader reader;
+    struct cell cell;
+    if (!row_reader_init(&reader, row)) {
+        return member;
+    }
+    member.is_in = true;
+    while (row_reader_next(&reader, &cell)) {
+        cell_take(&member, &cell);
+        member.newest = cell.timestamp > member.newest ? cell.timestamp : member.newest;
+    }
+    /* A replica that missed the act may have just a marker of the member's. */
+    member.is_known = member.name.size > 0;
+    member.is_in = member.is_in && member.is_known;
+    return member;
+}

@@ -1,0 +1,28 @@
+/*
+ * A member's stored row, as acts, admissions and readers see it.
+ */
+#ifndef COLUMBA_NODE_CORE_COORDINATOR_MEMBER_ROW_H
+#define COLUMBA_NODE_CORE_COORDINATOR_MEMBER_ROW_H
+
+#include <stdbool.h>
+
+#include "node/store/row/row.h"
+
+#define MEMBER_BLOCKED_TEXT "the other user takes no messages from this one"
+
+struct member_row {
+    bool is_known; /* there is a row: it is in, or was */
+    bool is_in;
+    bool is_blocked; /* by the other user of a direct conversation */
+    uint8_t role;    /* enum member_role */
+    struct slice name;
+    uint64_t joined_at_ms;
+    uint64_t act;       /* the version that brought it in */
+    uint64_t newest;    /* the highest stamp of its cells */
+    struct slice reads; /* coordinator/reading.h */
+};
+
+/* Views into the row. An empty row is that of nobody. */
+struct member_row member_row_read(struct slice row);
+
+#endif

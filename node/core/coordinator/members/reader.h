@@ -1,0 +1,45 @@
+/*
+ * What a user is shown of messages that were read: those that were sent while it was in the
+ * conversation (reading.h), with what was added to them until it left. Deleted ones are shown as
+ * such by the time in their ids, for nothing else is left of them.
+ */
+#ifndef COLUMBA_NODE_CORE_COORDINATOR_READER_H
+#define COLUMBA_NODE_CORE_COORDINATOR_READER_H
+
+#include "node/core/machine/op.h"
+#include "node/store/row/row.h"
+
+/* A message that came later than this after the time in its id is not looked for before the time at
+ * which the reader joined. */
+#define READER_LATE_MAX_MS (24ull * 3600 * 1000)
+
+/* When a user was in a conversation. */
+struct reader_times {
+    struct id conversation; /* zero: not looked up yet */
+    bool is_known;          /* it is a member, or was */
+    bool is_in;
+    struct slice windows; /* coordinator/reading.h */
+};
+
+/* Looks them up; next with op->status. Then reader_times_take has them. */
+void reader_times_load(struct core *core, struct op *op, const struct id *conversation,
+                       const struct id *user, op_next *next);
+/* Into the operation's arena; false: no memory. */
+bool reader_times_take(struct op *op, const struct id *conversation,
+                       struct reader_times *out_times);
+/* Nothing was added to the messages since they were sent: whoever was told of them then may see
+ * all of it. */
+bool reader_rows_are_as_sent(struct slice packed);
+
+/* When the message was taken; where its content does not say so, the time in its id. */
+uint64_t reader_message_stamp(const struct packed_row *row);
+/* OK: the reader is shown the message, and *row is left with what it may see of it.
+ * UNKNOWN_MESSAGE: it is not. NO_MEMORY: that is no reason to pass over the message. */
+enum columba_error reader_sees(struct op *op, struct slice windows, struct packed_row *row);
+/* The same, of somebody who may never have been there. */
+enum columba_error reader_may_see(struct op *op, const struct reader_times *times,
+                                  struct packed_row *row);
+/* No message that the windows include has an id outside of these; zero: no bound. */
+void reader_bounds(struct slice windows, struct id *out_after, struct id *out_before);
+
+#endif

@@ -1,0 +1,68 @@
+#include "node/core/coordinator/members/throttle.h"
+
+#include <xxhash.h>
+
+#include "node/core/coordinator/members/admission.h"
+#include "node/core/machine/answer.h"
+#include "node/core/state.h"
+
+static const char *const refusals[QUOTA_KINDS] = {
+    [QUOTA_CONVERSATION] = "more is sent to this conversation than the node takes for one "
+                           "(limits.conversation_sends_per_s)",
+    [QUOTA_MEMBER] = "this user sends more to one conversation than the node takes "
+                     "(limits.member_sends_per_min)",
+    [QUOTA_CREATED] = "this user makes more conversations than one may in an hour "
+                      "(limits.user_conversations_per_h)",
+    [QUOTA_INVITED] =
+        "this user adds more members than one may in an hour (limits.user_invitations_per_h)",
+    [QUOTA_CLAIMED] =
+        "this user claims more key packages than one may in an hour (limits.user_claims_per_h)",
+};
+
+static bool costs_take(struct core *core, struct op *op, const struct quota_cost *costs,
+                       unsigned count)
+{
+    enum quota_of lacking = costs[0].of;
+    uint32_t wait_ms = quota_take_all(&core->quota, costs, count, core->now_ms, &lacking);
+    if (wait_ms == QUOTA_NEVER) {
+        op_refuse(core, op, ERR_TOO_LARGE, refusals[lacking]);
+    } else if (wait_ms > 0) {
+        core->counters.rate_limited++;
+        op->status = (struct message_status){.error = ERR_RATE_LIMITED,
+                                             .text = slice_of_text(refusals[lacking]),
+                                             .retry_after_ms = wait_ms};
+        op_finish(core, op);
+    }
+    return wait_ms == 0;
+}
+
+/* Users choose the names of conversations: they must not be able to choose whose entry they meet.
+ */
+static uint64_t key_of(const struct id *id, uint64_t seed)
+{
+    return XXH3_64bits_withSeed(id->bytes, ID_BYTES, seed);
+}
+
+bool throttle_lets_send(struct core *core, struct op *op)
+{
+    uint64_t conversation = key_of(&op->admission->conversation, core->config.seed);
+    const struct quota_cost costs[] = {
+        {QUOTA_CONVERSATION, conversation, 1},
+        {QUOTA_MEMBER, key_of(&op->admission->user, conversation), 1}};
+    return costs_take(core, op, costs, 2);
+}
+
+bool throttle_lets_invite(struct core *core, struct op *op, const struct id *user, uint32_t created,
+                          uint32_t invited)
+{
+    uint64_t who = key_of(user, core->config.seed);
+    const struct quota_cost costs[] = {{QUOTA_CREATED, who, created},
+                                       {QUOTA_INVITED, who, invited}};
+    return costs_take(core, op, costs, 2);
+}
+
+bool throttle_lets_claim(struct core *core, struct op *op, const struct id *user)
+{
+    const struct quota_cost cost = {QUOTA_CLAIMED, key_of(user, core->config.seed), 1};
+    return costs_take(core, op, &cost, 1);
+}

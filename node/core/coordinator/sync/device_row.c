@@ -1,0 +1,51 @@
+#include "node/core/coordinator/sync/device_row.h"
+
+#include "base/bytes.h"
+#include "base/cursor.h"
+#include "node/store/row/schema.h"
+
+static void cell_show(const struct cell *cell, struct device_row *row)
+{
+    struct reader reader = reader_of(cell->value);
+    switch (cell->column) {
+    case COLUMN_POSITION_CONFIRMED:
+        row->confirmed = cell->value;
+        break;
+    case COLUMN_POSITION_SEEN:
+        row->seen_ms = reader_u64(&reader);
+        (void)reader_u64(&reader); /* of two in one millisecond the later session wins */
+        row->is_there = reader_u8(&reader) == DEVICE_IS_THERE;
+        break;
+    case COLUMN_POSITION_NAME:
+        row->name = cell->value;
+        break;
+    case COLUMN_POSITION_UNLINKED:
+        row->unlinked_ms = reader_u64(&reader);
+        break;
+    case COLUMN_POSITION_CAUGHT_UP:
+        row->caught_up_ms = reader_u64(&reader);
+        break;
+    default:
+        break;
+    }
+}
+
+bool device_row_show(const struct packed_row *packed, struct device_row *out_row)
+{
+    struct device_row row = {.seen_ms = 0};
+    struct row_reader reader;
+    struct cell cell;
+    if (!id_from_slice(packed->clustering, &row.device) || !row_reader_init(&reader, packed->row)) {
+        return false;
+    }
+    while (row_reader_next(&reader, &cell)) {
+        cell_show(&cell, &row);
+    }
+    *out_row = row;
+    return true;
+}
+
+bool device_is_linked(const struct device_row *row)
+{
+    return row->confirmed.size > 0 && row->unlinked_ms == 0;
+}

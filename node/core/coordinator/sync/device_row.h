@@ -1,0 +1,38 @@
+/*
+ * A device as its row knows it, in the partition of its user: its name, how far it has got, when it
+ * was heard last, and whether it was unlinked.
+ *
+ *   seen       [unix ms u64][session u64][presence u8]: the latest wins, by its first bytes
+ *   confirmed  coordinator/position.h
+ *   unlinked   [unix ms u64]: when; it is for good, so no session can write itself back in
+ */
+#ifndef COLUMBA_NODE_CORE_COORDINATOR_DEVICE_ROW_H
+#define COLUMBA_NODE_CORE_COORDINATOR_DEVICE_ROW_H
+
+#include "base/id.h"
+#include "node/store/row/row.h"
+
+/* A device that is there is heard at least this often, twice over: one that is not has gone without
+ * a word. */
+#define DEVICE_AWAY_MS 150000u
+#define DEVICE_SEEN_BYTES 17u
+
+/* The greater cell stays: a session that began and ended in one millisecond has ended. */
+enum device_presence { DEVICE_IS_THERE = 1, DEVICE_HAS_GONE = 2 };
+
+struct device_row {
+    struct id device;
+    struct slice name;
+    struct slice confirmed; /* positions */
+    uint64_t seen_ms;
+    uint64_t caught_up_ms; /* when it had everything last; 0: never */
+    uint64_t unlinked_ms;  /* 0: never */
+    bool is_there;         /* it said no goodbye */
+};
+
+/* Views into the row. False: it is none. */
+bool device_row_show(const struct packed_row *packed, struct device_row *out_row);
+/* Known, and not unlinked. */
+bool device_is_linked(const struct device_row *row);
+
+#endif

@@ -1,0 +1,275 @@
+/*
+ * A device's row: read when its session begins here, written when it has moved and when it goes; in
+ * the same way one for each channel that it was told of. Of several positions the latest win, which
+ * is what their first bytes say.
+ */
+#include "base/assert.h"
+#include "base/bytes.h"
+#include "base/cursor.h"
+#include "base/hlc.h"
+#include "node/core/coordinator/sync/device_row.h"
+#include "node/core/coordinator/read/read.h"
+#include "node/core/coordinator/sync/sync.h"
+#include "node/core/coordinator/write.h"
+#include "node/core/state.h"
+#include "node/store/row/row.h"
+
+#define CONFIRMED_MAX_BYTES (8u + REPLICAS_MAX * POSITION_BYTES + 8u)
+/* Beside the values: what packing a row of so few cells takes. */
+#define ROW_BYTES 256u
+_Static_assert(FOLLOWED_MAX + 1u <= WRITE_MAX_ROWS &&
+                   (FOLLOWED_MAX + 2u) * (CONFIRMED_MAX_BYTES + ROW_BYTES) + NAME_MAX_BYTES <=
+                       WRITE_MAX_BYTES,
+               "where a device is, in all channels that it follows, fits a write");
+
+struct session *sync_session(struct core *core, const struct op *op)
+{
+    const struct sync *sync = op->request;
+    struct session *session = session_find(&core->sessions, &sync->user, &sync->device);
+    bool is_its = session != NULL && session->number == sync->number &&
+                  op_find_running(core, session->asking) == op;
+    return is_its ? session : NULL;
+}
+
+/* ---- read ---- */
+
+/* Rows go whole, so it does not matter how far into one the device is. */
+static bool is_behind(const struct session_position *told, const struct session_position *known)
+{
+    return told->incarnation == known->incarnation && told->sequence < known->sequence;
+}
+
+/* A device that comes without positions is where it confirmed to be; one that is new has nothing of
+ * what came before. True: it brought its own, and what lies behind them may be gone: it had
+ * confirmed more, or nobody knows it. Each event is in the logs of a quorum, so a quorum of logs
+ * that it is not behind in has all of it.
+ *
+ * A session that began without a cursor is behind nothing: what the device confirmed in one before
+ * may have been written down only after this one had been told where to begin, and it has all that.
+ */
+static bool positions_take(struct core *core, struct session *session, const struct sync *sync,
+                           struct slice confirmed)
+{
+    unsigned behind = 0;
+    const unsigned all = (1u << session->log.position_count) - 1;
+    for (unsigned i = 0; i < session->log.position_count; i++) {
+        struct session_position known = {.sequence = confirmed.size == 0 ? UINT64_MAX : 0};
+        position_confirmed(confirmed, position_host(&core->cluster, &session->log, i), &known);
+        if (!sync->has_cursor) {
+            session->positions[i] = known;
+        } else if (confirmed.size > 0 && is_behind(&session->positions[i], &known)) {
+            behind |= 1u << i;
+        }
+    }
+    bool is_old = behind != 0 && !sync->was_placed &&
+                  !position_are_quorum(&core->cluster, &session->log, (uint16_t)(all & ~behind));
+    return sync->has_cursor && (confirmed.size == 0 || is_old);
+}
+
+static bool has_everything(const struct session *session)
+{
+    return session->is_complete && !session->is_behind;
+}
+
+void sync_gap_find(const struct core *core, struct session *session)
+{
+    uint64_t kept_ms = session->caught_up_ms + core->config.log_retention_ms;
+    if (has_everything(session)) {
+        session->caught_up_ms = core->unix_ms;
+    } else if (session->caught_up_ms != 0 && core->unix_ms > kept_ms) {
+        /* One that it may not have heard of yet stays as long as it was. */
+        session->gap_since_ms = session->has_gap ? session->gap_since_ms : session->caught_up_ms;
+        session->has_gap = true;
+        session->caught_up_ms = core->unix_ms;
+    }
+}
+
+static void device_read(struct core *core, struct op *op)
+{
+    struct sync *sync = op->request;
+    struct session *session = sync_session(core, op); /* what a later question knows stays */
+    struct packed_reader reader;
+    struct packed_row packed;
+    struct device_row row = {.seen_ms = 0};
+    if (op->status.error == COLUMBA_OK && session != NULL) {
+        packed_reader_init(&reader, op->read->packed);
+        bool is_there = packed_reader_next(&reader, &packed) && device_row_show(&packed, &row);
+        bool is_linked = is_there && device_is_linked(&row);
+#ifdef COLUMBA_BUG_unlinked_comes_back
+        row.unlinked_ms = sync->number >> SESSION_MS_SHIFT > row.unlinked_ms ? 0 : row.unlinked_ms;
+#endif
+        if (row.unlinked_ms != 0) {
+            op->status = (struct message_status){.error = ERR_UNLINKED};
+        }
+        session->has_gap =
+            positions_take(core, session, sync, is_linked ? row.confirmed : slice_of(NULL, 0));
+        session->gap_since_ms = 0;
+        session->caught_up_ms = is_linked ? row.caught_up_ms : core->unix_ms;
+        session->must_store = !is_linked;
+        session->had_cursor = sync->has_cursor;
+    }
+    sync->stored(core, op);
+}
+
+static void device_ask(struct core *core, struct op *op)
+{
+    const struct sync *sync = op->request;
+    uint8_t key[1 + ID_BYTES] = {ID_BYTES};
+    memcpy(key + 1, sync->device.bytes, ID_BYTES);
+    struct message_read query = {.table = TABLE_POSITION,
+                                 .keys = slice_of(key, sizeof(key)),
+                                 .limit_rows = 1,
+                                 .limit_bytes = PAGE_MAX_BYTES};
+    struct partition user = partition_user(&core->cluster, &sync->user);
+    read_start(core, op, &user, &query, cluster_device_level(&core->cluster, &sync->user),
+               device_read);
+}
+
+/* An unlinking that has passed by before the session was there is found when it is durable. */
+void sync_device_load(struct core *core, struct op *op, op_next *done)
+{
+    struct sync *sync = op->request;
+    sync->stored = done;
+    if (core->sessions.unlink_batch <= core->batch.durable) {
+        device_ask(core, op);
+    } else if (core->mode == NODE_SERVING && batch_has_room(&core->batch)) {
+        batch_wait_op(&core->batch, op, device_ask);
+    } else {
+        op->status = (struct message_status){.error = ERR_OVERLOADED};
+        done(core, op);
+    }
+}
+
+/* ---- written ---- */
+
+/* `follow`: NULL: the log is the user's. */
+static struct slice confirmed_make(struct core *core, const struct session_log *log,
+                                   const struct follow *follow, uint8_t *buffer)
+{
+    COLUMBA_ASSERT(log->position_count <= REPLICAS_MAX);
+    const bool is_done = follow != NULL && follow->is_done;
+    struct writer writer = writer_of(buffer, CONFIRMED_MAX_BYTES);
+    writer_u64(&writer, hlc_next(&core->hlc, core->unix_ms));
+    for (unsigned i = 0; i < log->position_count; i++) {
+        const struct session_position *position = &log->positions[i];
+        writer_id(&writer, position_host(&core->cluster, log, i));
+        writer_u64(&writer, position->incarnation);
+        writer_u64(&writer, is_done ? SESSION_POSITION_DONE : position->sequence);
+        writer_u32(&writer, position->skip);
+    }
+    if (follow != NULL && !is_done) {
+        writer_u64(&writer, follow->from);
+    }
+    COLUMBA_ASSERT(!writer.failed);
+    return writer_done(&writer);
+}
+
+static struct slice seen_make(const struct core *core, const struct session *session, bool is_there,
+                              uint8_t buffer[DEVICE_SEEN_BYTES])
+{
+    struct writer writer = writer_of(buffer, DEVICE_SEEN_BYTES);
+    writer_u64(&writer, core->unix_ms);
+    writer_u64(&writer, session->number);
+    writer_u8(&writer, is_there ? DEVICE_IS_THERE : DEVICE_HAS_GONE);
+    COLUMBA_ASSERT(!writer.failed);
+    return writer_done(&writer);
+}
+
+static struct slice row_make(struct core *core, const struct session *session, struct slice name,
+                             bool is_there, uint8_t *buffer, size_t size)
+{
+    uint8_t confirmed[CONFIRMED_MAX_BYTES];
+    uint8_t seen[DEVICE_SEEN_BYTES];
+    uint8_t caught_up[8];
+    struct row_writer row;
+    row_writer_init(&row, buffer, size);
+    row_writer_cell(&row,
+                    &(struct cell){.column = COLUMN_POSITION_CONFIRMED,
+                                   .value = confirmed_make(core, &session->log, NULL, confirmed)});
+    row_writer_cell(&row, &(struct cell){.column = COLUMN_POSITION_SEEN,
+                                         .value = seen_make(core, session, is_there, seen)});
+    if (name.size > 0) {
+        row_writer_cell(&row, &(struct cell){.column = COLUMN_POSITION_NAME, .value = name});
+    }
+    /* One that is new lacks nothing either; it may never be stored again. */
+    bool is_caught_up = has_everything(session) || (session->must_store && is_there);
+#ifdef COLUMBA_BUG_short_visit_has_no_gap
+    is_caught_up = has_everything(session);
+#endif
+    if (is_caught_up) {
+        bytes_put_u64_be(caught_up, core->unix_ms);
+        row_writer_cell(&row, &(struct cell){.column = COLUMN_POSITION_CAUGHT_UP,
+                                             .value = slice_of(caught_up, sizeof(caught_up))});
+    }
+    COLUMBA_ASSERT(!row.writer.failed);
+    return row_writer_done(&row);
+}
+
+static void channel_pack(struct core *core, const struct session *session,
+                         const struct follow *follow, struct writer *packed)
+{
+    COLUMBA_ASSERT(follow->session == session);
+    uint8_t clustering[2 * ID_BYTES];
+    uint8_t confirmed[CONFIRMED_MAX_BYTES];
+    uint8_t buffer[CONFIRMED_MAX_BYTES + ROW_BYTES];
+    struct row_writer row;
+    memcpy(clustering, follow->log.owner.bytes, ID_BYTES);
+    memcpy(clustering + ID_BYTES, session->device.bytes, ID_BYTES);
+    row_writer_init(&row, buffer, sizeof(buffer));
+    row_writer_cell(&row,
+                    &(struct cell){.column = COLUMN_FOLLOWED_CONFIRMED,
+                                   .value = confirmed_make(core, &follow->log, follow, confirmed)});
+    COLUMBA_ASSERT(!row.writer.failed);
+    packed_row_write(packed, &(struct packed_row){.table = TABLE_FOLLOWED,
+                                                  .clustering = slice_of(clustering, 2 * ID_BYTES),
+                                                  .row = row_writer_done(&row)});
+}
+
+/* How many rows they take, and whether they are written, or taken to be. */
+static uint32_t channels_pack(struct core *core, struct session *session, struct writer *packed)
+{
+    uint32_t count = 0;
+    list_for_each(at, &session->follows)
+    {
+        struct follow *follow = container_of(at, struct follow, in_session);
+        if (follow->has_moved && packed != NULL) {
+            channel_pack(core, session, follow, packed);
+        }
+        count += follow->has_moved ? 1 : 0;
+        follow->has_moved = follow->has_moved && packed == NULL;
+    }
+    return count;
+}
+
+void sync_device_store(struct core *core, struct op *op, struct session *session, bool is_there,
+                       op_next *done)
+{
+    const struct sync *sync = op->request;
+    struct slice name = sync == NULL ? slice_of(NULL, 0) : sync->name;
+    size_t size = CONFIRMED_MAX_BYTES + ROW_BYTES + name.size;
+    size_t room = size + ROW_BYTES +
+                  channels_pack(core, session, NULL) * (size_t)(CONFIRMED_MAX_BYTES + ROW_BYTES);
+    uint8_t *row = effects_allocate(&core->effects, size);
+    uint8_t *buffer = effects_allocate(&core->effects, room);
+    struct message_write write = {.packed = slice_of(NULL, 0)};
+    if (row != NULL && buffer != NULL) {
+        struct writer packed = writer_of(buffer, room);
+        packed_row_write(&packed, &(struct packed_row){
+                                      .table = TABLE_POSITION,
+                                      .clustering = slice_of(session->device.bytes, ID_BYTES),
+                                      .row = row_make(core, session, name, is_there, row, size)});
+        (void)channels_pack(core, session, &packed);
+        COLUMBA_ASSERT(!packed.failed);
+        write.packed = writer_done(&packed);
+    }
+    if (write.packed.size == 0) {
+        op->status.error = ERR_NO_MEMORY;
+        done(core, op);
+        return;
+    }
+    session->stored_ms = core->now_ms;
+    session->has_moved = false;
+    struct partition user = partition_user(&core->cluster, &session->user);
+    write_start(core, op, &user, &write, cluster_device_level(&core->cluster, &session->user),
+                done);
+}

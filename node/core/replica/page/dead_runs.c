@@ -1,0 +1,190 @@
+#include "node/core/replica/page/dead_runs.h"
+
+#include "base/assert.h"
+#include "base/bytes.h"
+#include "base/limits.h"
+
+static size_t place_number(const struct id *conversation)
+{
+    return bytes_get_u32_be(conversation->bytes) % DEAD_RUN_PLACES;
+}
+
+struct dead_runs_place *dead_runs_place(struct dead_runs *runs, const struct id *conversation)
+{
+    return &runs->places[place_number(conversation)];
+}
+
+/* By a clock that is further ahead than those of healthy nodes are? */
+static bool is_ahead_of(const struct dead_run *run, uint64_t unix_ms)
+{
+    return run->unix_ms > unix_ms + CLOCK_WRONG_MS;
+}
+
+static bool run_has(const struct dead_run *run, const struct id *clustering)
+{
+    return run->passes != PASSES_NOTHING && id_compare(&run->first, clustering) <= 0 &&
+           id_compare(clustering, &run->last) <= 0;
+}
+
+struct id clustering_step(struct id clustering, bool is_up)
+{
+    for (unsigned i = ID_BYTES; i > 0; i--) {
+        uint8_t before = clustering.bytes[i - 1];
+        clustering.bytes[i - 1] = (uint8_t)(is_up ? before + 1 : before - 1);
+        if (before != (is_up ? UINT8_MAX : 0)) {
+            break;
+        }
+    }
+    return clustering;
+}
+
+static void run_keep(struct dead_runs_place *place, const struct dead_run *run)
+{
+    COLUMBA_ASSERT(run->passes != PASSES_NOTHING);
+    if (id_compare(&run->first, &run->last) > 0) {
+        return;
+    }
+    for (unsigned i = 0; i < DEAD_RUN_WAYS; i++) {
+        if (place->runs[i].passes == PASSES_NOTHING) {
+            place->runs[i] = *run;
+            return;
+        }
+    }
+    place->runs[place->next++ % DEAD_RUN_WAYS] = *run;
+}
+
+/* What lies before and behind it stays. */
+static void run_cut(struct dead_runs_place *place, struct dead_run *run,
+                    const struct id *clustering)
+{
+    COLUMBA_ASSERT(run_has(run, clustering));
+    struct dead_run before = *run;
+    struct dead_run behind = *run;
+    bool has_before = id_compare(&run->first, clustering) < 0;
+    bool has_behind = id_compare(clustering, &run->last) < 0;
+    run->passes = PASSES_NOTHING;
+    place->is_changed = true;
+    before.last = clustering_step(*clustering, false);
+    behind.first = clustering_step(*clustering, true);
+    if (has_before) {
+        run_keep(place, &before);
+    }
+    if (has_behind) {
+        run_keep(place, &behind);
+    }
+}
+
+/* Those that pass over no more than `passes`. */
+static void runs_cut(struct dead_runs *runs, const struct id *conversation,
+                     const struct id *clustering, uint64_t batch, uint8_t passes)
+{
+    struct dead_runs_place *place = dead_runs_place(runs, conversation);
+    COLUMBA_ASSERT(batch >= place->written);
+    place->written = batch;
+    place->is_met = true;
+    if (!id_equal(&place->conversation, conversation)) {
+        return;
+    }
+#ifdef COLUMBA_BUG_dead_run_stays
+    return;
+#endif
+    for (unsigned i = 0; i < DEAD_RUN_WAYS; i++) {
+        if (place->runs[i].passes <= passes && run_has(&place->runs[i], clustering)) {
+            run_cut(place, &place->runs[i], clustering);
+        }
+    }
+}
+
+void dead_runs_write(struct dead_runs *runs, const struct id *conversation,
+                     const struct id *clustering, uint64_t batch)
+{
+    runs_cut(runs, conversation, clustering, batch, PASSES_DEAD);
+}
+
+void dead_runs_delete(struct dead_runs *runs, const struct id *conversation,
+                      const struct id *clustering, uint64_t batch)
+{
+    runs_cut(runs, conversation, clustering, batch, PASSES_OVER);
+}
+
+uint64_t dead_runs_written(const struct dead_runs *runs, const struct id *conversation)
+{
+    return runs->places[place_number(conversation)].written;
+}
+
+/* Nothing lies between them. */
+static bool runs_meet(const struct dead_run *a, const struct dead_run *b)
+{
+    const struct dead_run *lower = id_compare(&a->first, &b->first) <= 0 ? a : b;
+    const struct dead_run *upper = lower == a ? b : a;
+    struct id behind = clustering_step(lower->last, true);
+    return id_compare(&upper->first, &lower->last) <= 0 || id_equal(&upper->first, &behind);
+}
+
+static void run_join(struct dead_run *run, const struct dead_run *other)
+{
+    COLUMBA_ASSERT(run->passes == other->passes);
+    if (id_compare(&other->first, &run->first) < 0) {
+        run->first = other->first;
+    }
+    if (id_compare(&other->last, &run->last) > 0) {
+        run->last = other->last;
+    }
+    run->unix_ms = other->unix_ms > run->unix_ms ? other->unix_ms : run->unix_ms;
+}
+
+void dead_runs_put(struct dead_runs *runs, const struct id *conversation,
+                   const struct dead_run *run)
+{
+    COLUMBA_ASSERT(run->passes != PASSES_NOTHING && id_compare(&run->first, &run->last) <= 0);
+    COLUMBA_ASSERT(run->passes <= PASSES_DEAD);
+    struct dead_runs_place *place = dead_runs_place(runs, conversation);
+    if (!id_equal(&place->conversation, conversation)) {
+        *place = (struct dead_runs_place){.conversation = *conversation, .written = place->written};
+    }
+    place->is_met = true;
+    place->is_changed = true;
+    struct dead_run joined = *run;
+    for (unsigned i = 0; i < DEAD_RUN_WAYS; i++) {
+        struct dead_run *known = &place->runs[i];
+        if (known->passes == run->passes && runs_meet(known, &joined)) {
+            if (!is_ahead_of(known, run->unix_ms)) {
+                run_join(&joined, known);
+            }
+            known->passes = PASSES_NOTHING;
+        }
+    }
+    run_keep(place, &joined);
+}
+
+static struct slice id_slice(const struct id *id)
+{
+    return slice_of(id->bytes, ID_BYTES);
+}
+
+const struct dead_run *dead_runs_ahead(const struct dead_runs *runs, const struct id *conversation,
+                                       const struct dead_runs_view *view, struct slice begin,
+                                       struct slice end)
+{
+    COLUMBA_ASSERT(view->passes != PASSES_NOTHING);
+    COLUMBA_ASSERT(begin.size == 0 || begin.size == ID_BYTES);
+    COLUMBA_ASSERT(end.size == 0 || end.size == ID_BYTES);
+    const struct dead_runs_place *place = &runs->places[place_number(conversation)];
+    const struct dead_run *ahead = NULL;
+    if (!id_equal(&place->conversation, conversation)) {
+        return NULL;
+    }
+    for (unsigned i = 0; i < DEAD_RUN_WAYS; i++) {
+        const struct dead_run *run = &place->runs[i];
+        bool is_usable = run->passes != PASSES_NOTHING && run->passes <= (uint8_t)view->passes &&
+                         !is_ahead_of(run, view->unix_ms) &&
+                         slice_compare(id_slice(&run->last), begin) >= 0 &&
+                         (end.size == 0 || slice_compare(id_slice(&run->first), end) < 0);
+        if (is_usable &&
+            (ahead == NULL || (view->backwards ? id_compare(&run->last, &ahead->last) > 0
+                                               : id_compare(&run->first, &ahead->first) < 0))) {
+            ahead = run;
+        }
+    }
+    return ahead;
+}

@@ -1,0 +1,81 @@
+/*
+ * Where in a conversation nothing is to be read: runs of messages that are deleted or over, so that
+ * a page jumps over a million of them as over one. This replica's own memory of pages it has looked
+ * for; nothing rests on it, and what it has forgotten is found again by the next page. It outlives
+ * the process (dead_runs_kept.h).
+ *
+ * A run is true as long as no message is written into it, so a write cuts the runs that it meets. A
+ * scan may have missed a write that was under way: a run that it found is only taken if nothing was
+ * written to the conversation (or to one that shares its place here) since the last commit before
+ * the scan.
+ *
+ * What is over is so by a coordinator's clock. A run is of no use to whoever's clock is further
+ * behind that one than those of healthy nodes are: else one that was wrong would hide messages.
+ */
+#ifndef COLUMBA_NODE_CORE_REPLICA_DEAD_RUNS_H
+#define COLUMBA_NODE_CORE_REPLICA_DEAD_RUNS_H
+
+#include <stdbool.h>
+
+#include "base/id.h"
+#include "node/store/scan/scan.h"
+
+/* Conversations with such runs in which pages are read now. 104 KiB. */
+#define DEAD_RUN_PLACES 256u
+#define DEAD_RUN_WAYS 8u
+/* Shorter ones are passed over row by row. */
+#define DEAD_RUN_MIN 64u
+
+/* The next clustering, or the one before. */
+struct id clustering_step(struct id clustering, bool is_up);
+
+/* From one clustering to another, both among them; no message need be there. */
+struct dead_run {
+    struct id first;
+    struct id last;
+    uint64_t unix_ms; /* they were over by then */
+    uint8_t passes;   /* enum scan_passes; 0: free */
+};
+
+struct dead_runs_place {
+    struct id conversation;
+    uint64_t written; /* the last batch with a message of a conversation of this place */
+    bool is_met;      /* since the start: what was stored before it counts no more */
+    bool is_changed;  /* since it was stored */
+    uint8_t next;     /* to be pushed out */
+    struct dead_run runs[DEAD_RUN_WAYS]; /* last: every message meets what stands above */
+};
+
+struct dead_runs {
+    struct dead_runs_place places[DEAD_RUN_PLACES];
+    uint64_t keep_at_ms; /* what has changed is stored then */
+    bool is_read;        /* what was stored before the start */
+    bool is_reading;
+};
+
+struct dead_runs_place *dead_runs_place(struct dead_runs *runs, const struct id *conversation);
+
+/* A message, or a change that is no deletion, goes into this batch. */
+void dead_runs_write(struct dead_runs *runs, const struct id *conversation,
+                     const struct id *clustering, uint64_t batch);
+/* … or a deletion, which only those pages show that want deleted messages. */
+void dead_runs_delete(struct dead_runs *runs, const struct id *conversation,
+                      const struct id *clustering, uint64_t batch);
+/* The last batch that a scan has to have seen. */
+uint64_t dead_runs_written(const struct dead_runs *runs, const struct id *conversation);
+/* Joined with those that it meets or follows. */
+void dead_runs_put(struct dead_runs *runs, const struct id *conversation,
+                   const struct dead_run *run);
+/* Whom a page is for: what it passes over, and by which time. */
+struct dead_runs_view {
+    enum scan_passes passes;
+    uint64_t unix_ms;
+    bool backwards;
+};
+/* The first run with nothing to be read for such a page, of those that begin before `end` and end
+ * behind `begin` (clusterings; `end` may be empty). NULL: none is known. */
+const struct dead_run *dead_runs_ahead(const struct dead_runs *runs, const struct id *conversation,
+                                       const struct dead_runs_view *view, struct slice begin,
+                                       struct slice end);
+
+#endif

@@ -1,0 +1,233 @@
+#include "node/core/replica/page/inbox_page.h"
+
+#include "base/assert.h"
+#include "base/cursor.h"
+#include "node/core/machine/partition.h"
+#include "node/core/state.h"
+#include "node/store/row/key.h"
+#include "node/store/row/newest.h"
+#include "node/store/row/row.h"
+
+struct inbox_page {
+    struct message_read query;
+    struct activity_place after; /* query.begin, which goes with its frame */
+    uint64_t token;
+    op_next *done;
+    struct activity_page page;
+    bool has_channels;
+    uint8_t scanned[ID_BYTES + 1]; /* where the next scan of all rows begins … */
+    bool has_scanned;              /* … if there was one */
+};
+
+static void all_scan(struct core *core, struct op *op);
+
+bool inbox_page_is_askable(const struct message_read *query)
+{
+    return query->partition_kind == PARTITION_USER && query->table == TABLE_INBOX &&
+           query->table_last == 0 && query->end.size == 0 && query->keys.size == 0 &&
+           (query->begin.size == 0 || query->begin.size == ACTIVITY_PLACE_BYTES) &&
+           query->list < ACTIVITY_LISTS && (query->flags & READ_BACKWARDS) == 0;
+}
+
+struct message_rows inbox_page_rows(const struct op *op)
+{
+    COLUMBA_ASSERT(op->status.error == COLUMBA_OK);
+    const struct activity_page *page = &op->inbox_page->page;
+    return (struct message_rows){.packed = page->packed,
+                                 .row_count = page->row_count,
+                                 .more = page->more,
+                                 .has_channels = op->inbox_page->has_channels};
+}
+
+static void page_done(struct core *core, struct op *op, enum columba_error error)
+{
+    op->status = (struct message_status){.error = error};
+    op->inbox_page->done(core, op);
+}
+
+static void page_clear(struct op *op)
+{
+    COLUMBA_ASSERT(op->inbox_page->query.limit_rows > 0); /* read_check */
+    struct inbox_page *read = op->inbox_page;
+    const struct message_read *query = &read->query;
+    const bool has_after = query->begin.size > 0;
+    activity_page_init(&read->page, &op->arena, (enum activity_list)query->list,
+                       has_after ? &read->after : NULL, query->limit_rows, query->limit_bytes);
+}
+
+static struct row_key key_in(const struct inbox_page *read, enum table table)
+{
+    return (struct row_key){
+        .token = read->token, .partition = read->query.partition, .table = (uint8_t)table};
+}
+
+/* --- all rows: any of them may be the newest ---------------------------------------------------
+ */
+
+/* The next scan begins behind the last row of this one; false: there is none, or no inbox's. */
+static bool all_go_on(struct inbox_page *read, struct slice packed)
+{
+    struct packed_reader reader;
+    struct packed_row row = {.table = 0};
+    packed_reader_init(&reader, packed);
+    while (packed_reader_next(&reader, &row)) {
+    }
+    if (row.clustering.size != ID_BYTES) {
+        return false;
+    }
+    memcpy(read->scanned, row.clustering.data, ID_BYTES);
+    read->has_scanned = true;
+    return true;
+}
+
+static void all_scanned(struct core *core, struct op *op, const struct event *event)
+{
+    struct inbox_page *read = op->inbox_page;
+    enum columba_error error = event->read_done.error;
+    if (error == COLUMBA_OK) {
+        error = activity_page_add(&read->page, event->read_done.packed);
+    }
+    if (error == COLUMBA_OK && event->read_done.more) {
+        if (all_go_on(read, event->read_done.packed)) {
+            all_scan(core, op);
+            return;
+        }
+        error = ERR_CORRUPT;
+    }
+    page_done(core, op, error);
+}
+
+static void all_scan(struct core *core, struct op *op)
+{
+    const struct inbox_page *read = op->inbox_page;
+    struct row_key key = key_in(read, TABLE_INBOX);
+    struct row_key behind = key;
+    behind.table++;
+    if (read->has_scanned) {
+        key.clustering_size = sizeof(read->scanned);
+        memcpy(key.clustering, read->scanned, sizeof(read->scanned));
+    }
+    struct key_bytes begin = row_key_encode(&key);
+    struct key_bytes end = row_key_encode(&behind);
+    struct read_query scan = {.space = SPACE_ROWS,
+                              .begin = key_slice(&begin),
+                              .end = key_slice(&end),
+                              .limit_rows = PAGE_MAX_ROWS,
+                              .limit_bytes = PAGE_MAX_BYTES};
+    op->read_done = all_scanned;
+    if (!effects_read(&core->effects, op_reference(op), &scan)) {
+        page_done(core, op, ERR_NO_MEMORY);
+    }
+}
+
+/* --- the newest ones ---------------------------------------------------------------------------
+ */
+
+static void rows_read(struct core *core, struct op *op, const struct event *event)
+{
+    struct inbox_page *read = op->inbox_page;
+    enum columba_error error = event->read_done.error;
+    if (error == COLUMBA_OK && !event->read_done.more) {
+        error = activity_page_add(&read->page, event->read_done.packed);
+        if (error == COLUMBA_OK && read->page.more) {
+            page_done(core, op, COLUMBA_OK);
+            return;
+        }
+    }
+    if (error != COLUMBA_OK) {
+        page_done(core, op, error);
+        return;
+    }
+    page_clear(op);
+    all_scan(core, op);
+}
+
+/* The keys of the rows that the page may list, and one more: it tells that there are others. Empty:
+ * they are too few to fill it. */
+static struct slice keys_of(struct core *core, const struct inbox_page *read, struct slice places,
+                            uint32_t *out_count)
+{
+    const struct activity_page *page = &read->page;
+    const size_t wanted =
+        read->query.list == ACTIVITY_ALL ? read->query.limit_rows + 1u : NEWEST_PLACES_MAX;
+    size_t room = places.size / ACTIVITY_PLACE_BYTES * (1 + KEY_MAX_BYTES);
+    uint8_t *buffer = effects_allocate(&core->effects, room);
+    struct writer keys = writer_of(buffer, buffer == NULL ? 0 : room);
+    struct row_key key = key_in(read, TABLE_INBOX);
+    uint32_t count = 0;
+    key.clustering_size = ID_BYTES;
+    for (size_t at = 0; at < places.size && count < wanted; at += ACTIVITY_PLACE_BYTES) {
+        struct activity_place place;
+        memcpy(place.bytes, places.data + at, sizeof(place.bytes));
+        if (page->has_after && !activity_is_behind(&place, &page->after)) {
+            continue;
+        }
+        memcpy(key.clustering, place.bytes + ID_BYTES, ID_BYTES);
+        struct key_bytes bytes = row_key_encode(&key);
+        writer_sized(&keys, key_slice(&bytes));
+        count++;
+    }
+    COLUMBA_ASSERT(buffer == NULL || !keys.failed);
+    *out_count = count;
+    return count > read->query.limit_rows ? writer_done(&keys) : slice_of(NULL, 0);
+}
+
+static void newest_read(struct core *core, struct op *op, const struct event *event)
+{
+    struct inbox_page *read = op->inbox_page;
+    struct packed_reader reader;
+    struct packed_row row;
+    struct slice places = slice_of(NULL, 0);
+    uint32_t count;
+    read->has_channels = event->read_done.error != COLUMBA_OK; /* it may: whoever asked looks */
+    packed_reader_init(&reader, event->read_done.packed);
+    while (event->read_done.error == COLUMBA_OK && packed_reader_next(&reader, &row)) {
+        places = row.table == TABLE_NEWEST ? newest_places(row.row) : places;
+        read->has_channels = read->has_channels || row.table == TABLE_FOLLOWED;
+    }
+    struct read_query scan = {.space = SPACE_ROWS,
+                              .keys = keys_of(core, read, places, &count),
+                              .limit_bytes = PAGE_MAX_BYTES};
+    if (scan.keys.size == 0) {
+        all_scan(core, op);
+        return;
+    }
+    scan.limit_rows = count;
+    op->read_done = rows_read;
+    if (!effects_read(&core->effects, op_reference(op), &scan)) {
+        page_done(core, op, ERR_NO_MEMORY);
+    }
+}
+
+void inbox_page_begin(struct core *core, struct op *op, uint64_t token,
+                      const struct message_read *query, op_next *done)
+{
+    struct inbox_page *read = op_allocate(op, sizeof(*read));
+    COLUMBA_ASSERT(inbox_page_is_askable(query));
+    COLUMBA_ASSERT(done != NULL);
+    if (read == NULL) {
+        op->status = (struct message_status){.error = ERR_NO_MEMORY};
+        done(core, op);
+        return;
+    }
+    *read = (struct inbox_page){.query = *query, .token = token, .done = done};
+    if (query->begin.size > 0) {
+        memcpy(read->after.bytes, query->begin.data, sizeof(read->after.bytes));
+    }
+    op->inbox_page = read;
+    page_clear(op);
+    /* The row of places, and behind it the first channel that the user follows. */
+    struct row_key places = key_in(read, TABLE_NEWEST);
+    struct row_key behind = key_in(read, TABLE_FOLLOWED + 1);
+    struct key_bytes begin = row_key_encode(&places);
+    struct key_bytes end = row_key_encode(&behind);
+    struct read_query scan = {.space = SPACE_ROWS,
+                              .begin = key_slice(&begin),
+                              .end = key_slice(&end),
+                              .limit_rows = 2,
+                              .limit_bytes = PAGE_MAX_BYTES};
+    op->read_done = newest_read;
+    if (!effects_read(&core->effects, op_reference(op), &scan)) {
+        page_done(core, op, ERR_NO_MEMORY);
+    }
+}

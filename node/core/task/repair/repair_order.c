@@ -1,0 +1,117 @@
+#include "node/core/task/repair/repair_order.h"
+
+#include "base/assert.h"
+#include "node/core/state.h"
+
+/* Nodes that cannot be reached are waited for so long. */
+#define REACH_MS 10000u
+
+/* The pieces of which some lies behind one token and up to the other one, around the ring. */
+static void pieces_between(uint64_t after, uint64_t up_to, struct changes *out_pieces)
+{
+    uint64_t first = after + 1;
+    uint32_t last_piece = piece_of(up_to) + (first > up_to ? CHANGES_PIECES : 0);
+    memset(out_pieces, 0, sizeof(*out_pieces));
+    for (uint32_t piece = piece_of(first); piece <= last_piece; piece++) {
+        changes_set(out_pieces, piece % CHANGES_PIECES);
+    }
+}
+
+static void order_set(struct core *core, uint64_t task, uint64_t after, uint64_t up_to,
+                      uint64_t tables)
+{
+    struct repair *repair = &core->repair;
+    struct changes pieces;
+    pieces_between(after, up_to, &pieces);
+    if (tables == 0) {
+        repair_map_order(&repair->map, &pieces, core->unix_ms);
+    } else {
+        repair_map_order_tables(&repair->map, &pieces, tables);
+    }
+    if (repair->order.task != task) {
+        repair->order = (struct repair_order){.task = task,
+                                              .found = core->counters.comparison_differences,
+                                              .mended = core->counters.comparison_repairs};
+    }
+    repair->order.reached_ms = repair->due_ms = core->now_ms;
+}
+
+void repair_order_begin(struct core *core, uint64_t after, uint64_t up_to, uint64_t tables)
+{
+    const struct task *task = task_running(&core->tasks, TASK_REPAIR);
+    task = task != NULL ? task : task_begin(&core->tasks, TASK_REPAIR, core->unix_ms);
+    order_set(core, task == NULL ? 0 : task->id, after, up_to, tables);
+}
+
+/* How many pieces are to be compared because of it. */
+static uint32_t order_left(const struct core *core, bool is_reachable)
+{
+    const struct repair_map *map = &core->repair.map;
+    uint32_t left = 0;
+    for (uint16_t node = 0; node < map->peer_count; node++) {
+        bool is_up = core->cluster.peers[node].state == PEER_UP;
+        left += is_up == is_reachable ? repair_map_ordered(map, node) : 0;
+    }
+    return left;
+}
+
+/* The first node that cannot be reached, and is to be compared with. */
+static struct slice awaited_name(const struct core *core)
+{
+    const struct repair_map *map = &core->repair.map;
+    for (uint16_t node = 0; node < map->peer_count; node++) {
+        const struct peer *peer = &core->cluster.peers[node];
+        if (peer->state != PEER_UP && peer->position != POSITION_NONE &&
+            repair_map_ordered(map, node) > 0) {
+            return core->cluster.topology->nodes[peer->position].name;
+        }
+    }
+    return slice_of(NULL, 0);
+}
+
+static void order_end(struct core *core, struct task *task, enum columba_error error,
+                      const char *text)
+{
+    /* 0: from before this start, and not begun anew. */
+    COLUMBA_ASSERT(core->repair.order.task == task->id || core->repair.order.task == 0);
+    core->repair.order.task = 0;
+    repair_map_order_drop(&core->repair.map);
+    task_end(&core->tasks, task, core->unix_ms, error, text);
+}
+
+void repair_order_rest(struct core *core)
+{
+    struct task *task = task_running(&core->tasks, TASK_REPAIR);
+    if (task != NULL && task->is_aborted) {
+        order_end(core, task, ERR_CANCELLED, NULL);
+    } else if (task != NULL && core->config.repair_bytes_per_s == 0) {
+        order_end(core, task, ERR_CONFIGURATION, "repair_rate is 0 now: nothing is compared");
+    }
+}
+
+void repair_order_look(struct core *core)
+{
+    struct repair_order *order = &core->repair.order;
+    struct task *task = task_running(&core->tasks, TASK_REPAIR);
+    if (task == NULL) {
+        return;
+    }
+    if (order->task != task->id) {
+        order_set(core, task->id, 0, 0, 0);
+    }
+    uint32_t reachable = order_left(core, true) + (core->repair.is_comparing ? 1 : 0);
+    uint32_t left = reachable + order_left(core, false);
+    order->reached_ms = reachable > 0 ? core->now_ms : order->reached_ms;
+    task->found = core->counters.comparison_differences - order->found;
+    task->mended = core->counters.comparison_repairs - order->mended;
+    task->awaited = awaited_name(core);
+    uint64_t total = left > task->total ? left : task->total;
+    task_advance(task, total - left, total);
+    if (task->is_aborted) {
+        order_end(core, task, ERR_CANCELLED, NULL);
+    } else if (left == 0) {
+        order_end(core, task, COLUMBA_OK, NULL);
+    } else if (core->now_ms >= order->reached_ms + REACH_MS) {
+        order_end(core, task, ERR_UNAVAILABLE, "some nodes cannot be reached");
+    }
+}

@@ -1,0 +1,347 @@
+/* `topology`: how the ring is, and changes of it (ring_watch.h, ring_proposal.h). */
+
+#include "node/shell/report/admin_call.h"
+#include "node/shell/node.h"
+#include "node/shell/storage/ring_history.h"
+#include "node/shell/topology/ring_plan.h"
+
+/* ---- who is there ---- */
+
+static bool is_there(const struct node *node, uint16_t index)
+{
+    return index == node->self ||
+           (index != TOPOLOGY_NODE_NONE && gossiper_view_of(node, index) == VIEW_UP);
+}
+
+/* What only a node that is gone for good may be done to. False: it was refused. */
+static bool must_be_gone(const struct call *call, uint16_t index, const char *advice)
+{
+    struct node *node = call->node;
+    enum gossiper_view view = gossiper_view_of(node, index);
+    bool is_new = uv_hrtime() - node->started_ns < KEEPER_GONE_MS * UINT64_C(1000000);
+    /* The connection to one that has just died is lost before gossip says anything. */
+    if (index == node->self || (view == VIEW_UP && peer_is_ready(node, index))) {
+        request_refuse(node, call->request, ERR_INVALID, advice);
+        return false;
+    }
+    if (view == VIEW_UP || view == VIEW_SUSPECT || (view == VIEW_UNKNOWN && is_new)) {
+        request_refuse(node, call->request, ERR_UNAVAILABLE,
+                       "whether the node is gone is not known yet: try again in some seconds");
+        return false;
+    }
+    return true;
+}
+
+/* What has to be done before the ring may change, as far as `views` say. False: it was answered. */
+static bool is_ready(const struct call *call, const struct member_view *views)
+{
+    struct node *node = call->node;
+    char text[NODE_FILE_TEXT_BYTES];
+    char said[2 * NODE_FILE_TEXT_BYTES];
+    if (node->topology->is_changing || node->topology->is_parting ||
+        !ring_awaits(node, views, text, sizeof text)) {
+        return true; /* what changes says so itself */
+    }
+    snprintf(said, sizeof said, "the ring cannot be changed now: %s", text);
+    request_refuse(node, call->request, ERR_UNAVAILABLE, said);
+    return false;
+}
+
+static struct member_view all_done(const struct node *node)
+{
+    uint64_t version = node->topology->version;
+    return (struct member_view){
+        .is_there = true, .version = version, .refuses = version, .settled = version};
+}
+
+/* Who leaves without being there need not have done anything. */
+static bool is_settled(const struct call *call, const struct slice *names, uint32_t count)
+{
+    struct member_view views[NODES_MAX];
+    ring_views(call->node, views);
+    for (uint32_t i = 0; i < count; i++) {
+        uint16_t index = topology_node_by_name(call->node->topology, names[i]);
+        if (index != TOPOLOGY_NODE_NONE && !views[index].is_there) {
+            views[index] = all_done(call->node);
+        }
+    }
+    return is_ready(call, views);
+}
+
+/* No range moves when a node takes another one's place. So it is enough that nobody who is there
+ * uses an older version: several that are gone are replaced one after the other. */
+static bool is_known_to_all(const struct call *call)
+{
+    struct member_view views[NODES_MAX];
+    ring_views(call->node, views);
+    for (uint16_t i = 0; i < call->node->topology->node_count; i++) {
+        views[i].settled = call->node->topology->version;
+        if (!views[i].is_there) {
+            views[i] = all_done(call->node);
+        }
+    }
+    return is_ready(call, views);
+}
+
+/* Its last argument says that it is only to be told what would be. */
+static bool is_dry(const struct call *call)
+{
+    return call_says(call, call->argument_count - 1, "--dry-run");
+}
+
+uint32_t call_given_count(const struct call *call)
+{
+    return call->argument_count - (is_dry(call) ? 1 : 0);
+}
+
+static void change_make(const struct call *call, const struct ring_change *change)
+{
+    const struct topology *topology = call->node->topology;
+    /* While another change is under way the plan says so: nobody else need be asked, again and
+     * again by those that wait for their turn. */
+    if (is_dry(call) || topology->is_changing || topology->is_parting) {
+        ring_plan(call->node, change, call->request);
+    } else {
+        ring_propose(call->node, change, call->request);
+    }
+}
+
+void ring_change_run(const struct call *call, const struct ring_change *change)
+{
+    if (is_settled(call, NULL, 0)) {
+        change_make(call, change);
+    }
+}
+
+void ring_note_run(const struct call *call, const struct ring_change *change)
+{
+    if (!is_known_to_all(call)) {
+        return;
+    }
+    if (is_dry(call)) {
+        ring_plan(call->node, change, call->request);
+    } else {
+        ring_propose(call->node, change, call->request);
+    }
+}
+
+/* ---- joining ---- */
+
+static bool is_at(const struct topology_node *known, const struct topology_node_spec *joining)
+{
+    return known->port == joining->port && slice_equal(known->address, joining->address);
+}
+
+static void ring_tell(const struct call *call)
+{
+    const struct node *node = call->node;
+    answer_json(call->node, call->request,
+                ring_record_tell(node->topology->version, node->ring.record.document));
+}
+
+static void join(const struct call *call, const struct topology_node_spec *joining)
+{
+    const struct ring_change change = {.kind = RING_JOIN, .node = joining};
+    const struct topology *topology = call->node->topology;
+    uint16_t index = topology_node_by_host(topology, &joining->host_id);
+    const struct topology_node *known =
+        index == TOPOLOGY_NODE_NONE ? NULL : &topology->nodes[index];
+    if (!is_settled(call, &joining->name, 1)) {
+        return; /* whose name is in use is told so, though the others wait for that node */
+    }
+    if (known != NULL && topology_node_joins(known) && is_at(known, joining)) {
+        ring_tell(call); /* it was taken in already, and has not heard of it, or lost that again */
+    } else {
+        change_make(call, &change);
+    }
+}
+
+/* It has its place already, but not the data, nor who else is in the ring. */
+static void come_back(const struct call *call, const struct topology_node *known,
+                      const struct topology_node_spec *joining)
+{
+    struct node *node = call->node;
+    if (!is_at(known, joining)) {
+        char text[CONFIG_PROBLEM_BYTES];
+        snprintf(text, sizeof text,
+                 "node %s is at %s, port %u, in the ring: it has to listen there",
+                 (const char *)known->name.data, (const char *)known->address.data, known->port);
+        request_refuse(node, call->request, ERR_INVALID, text);
+    } else if (node->ring.record.document.size == 0) {
+        request_refuse(node, call->request, ERR_INVALID,
+                       "the ring is still the one of the configuration: give this node the list of "
+                       "nodes that the others have, in the place of `join`");
+    } else {
+        ring_tell(call);
+    }
+}
+
+static void replace(const struct call *call, const struct topology_node_spec *joining,
+                    struct slice gone, bool accepts_loss)
+{
+    static const char gone_is_alive[] =
+        "the node whose place is to be taken is alive: let the new one join, and then "
+        "`columbactl decommission` the old one";
+    static const char is_alive[] = "a node of this name is alive";
+    struct ring_change change = {
+        .kind = RING_REPLACE, .name = gone, .node = joining, .accepts_loss = accepts_loss};
+    const struct topology *topology = call->node->topology;
+    for (uint16_t i = 0; i < topology->node_count; i++) {
+        change.lacking[i / 8] |=
+            (uint8_t)((gossiper_is_rebuilding(call->node, i) ? 1u : 0u) << i % 8);
+    }
+    uint16_t known = topology_node_by_host(topology, &joining->host_id);
+    uint16_t index = topology_node_by_name(topology, gone);
+    if (known != TOPOLOGY_NODE_NONE) {
+        if (is_there(call->node, known)) {
+            /* Most likely the process before this one, whose end is not noticed yet. */
+            request_refuse(call->node, call->request, ERR_UNAVAILABLE, is_alive);
+        } else if (must_be_gone(call, known, is_alive)) {
+            come_back(call, &topology->nodes[known], joining);
+        }
+    } else if ((index == TOPOLOGY_NODE_NONE || must_be_gone(call, index, gone_is_alive)) &&
+               is_known_to_all(call)) {
+        change_make(call, &change);
+    }
+}
+
+/* No node would start by a ring with an address that it cannot read. */
+static bool can_be_called(struct slice host)
+{
+    char text[ADDRESS_TEXT_BYTES];
+    struct address address;
+    snprintf(text, sizeof text, "%.*s", (int)host.size, (const char *)host.data);
+    return address_parse(text, &address) && slice_equal(host, slice_of_text(address.host)) &&
+           !address_is_wildcard(&address);
+}
+
+/* join NAME HOST PORT DATACENTER RACK TOKENS [GONE [--accept-data-loss]]: in the place of one that
+ * is gone for good, or in its own, if it has lost its data. */
+static void join_run(const struct call *call)
+{
+    const uint32_t count = call_given_count(call);
+    const bool accepts_loss = count == 9 && call_says(call, 8, "--accept-data-loss");
+    uint32_t port, token_count;
+    if ((count != 7 && count != 8 && !accepts_loss) || !call_number(call, 3, &port) ||
+        !call_number(call, 6, &token_count)) {
+        answer_usage(call);
+        return;
+    }
+    const struct slice *given = call->arguments;
+    const struct topology_node_spec joining = {.host_id = id_of_name(ID_HOST, given[1]),
+                                               .name = given[1],
+                                               .address = given[2],
+                                               .port = port,
+                                               .datacenter = given[4],
+                                               .rack = given[5],
+                                               .token_count = token_count};
+    if (!can_be_called(joining.address)) {
+        request_refuse(
+            call->node, call->request, ERR_INVALID,
+            "a node joins at an IP address that the others can reach: give it one in `listen`");
+    } else if (count > 7) {
+        replace(call, &joining, given[7], accepts_loss);
+    } else {
+        join(call, &joining);
+    }
+}
+
+/* ---- leaving ---- */
+
+/* decommission [NAME…]: without a name this node. They have to be there, as all others. */
+void decommission_run(const struct call *call)
+{
+    const struct node *node = call->node;
+    const bool is_named = call_given_count(call) > 0;
+    const struct slice *names =
+        is_named ? call->arguments : &node->topology->nodes[node->self].name;
+    const uint32_t count = is_named ? call_given_count(call) : 1;
+    const struct ring_change change = {
+        .kind = RING_LEAVE, .name = names[0], .others = names + 1, .other_count = count - 1};
+    ring_change_run(call, &change);
+}
+
+void removenode_run(const struct call *call)
+{
+    static const char is_alive[] = "the node is alive: `columbactl decommission --node` it, so "
+                                   "that it hands over what only it has";
+    const struct node *node = call->node;
+    uint32_t count = call_given_count(call);
+    const bool accepts_loss = count > 0 && call_says(call, count - 1, "--accept-data-loss");
+    count -= accepts_loss ? 1 : 0;
+    if (count == 0) {
+        answer_usage(call);
+        return;
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        uint16_t index = topology_node_by_name(node->topology, call->arguments[i]);
+        if (index != TOPOLOGY_NODE_NONE && !must_be_gone(call, index, is_alive)) {
+            return;
+        }
+    }
+    const struct ring_change change = {.kind = RING_LEAVE,
+                                       .name = call->arguments[0],
+                                       .others = call->arguments + 1,
+                                       .other_count = count - 1,
+                                       .are_gone = true,
+                                       .accepts_loss = accepts_loss};
+    if (is_settled(call, call->arguments, count)) {
+        change_make(call, &change);
+    }
+}
+
+/* ---- moving ---- */
+
+/* That there may not be so many tokens the ring says itself. */
+void move_run(const struct call *call)
+{
+    uint32_t token_count;
+    if (call_given_count(call) != 2 || !call_number(call, 1, &token_count)) {
+        answer_usage(call);
+        return;
+    }
+    const struct ring_change change = {
+        .kind = RING_MOVE, .name = call->arguments[0], .token_count = token_count};
+    ring_change_run(call, &change);
+}
+
+/* ---- how it is ---- */
+
+static void abort_run(const struct call *call)
+{
+    struct ring_change take_back = {.kind = RING_ABORT};
+    const uint32_t count = call_given_count(call);
+    if (count > 1) {
+        take_back.name = call->arguments[1];
+        take_back.others = call->arguments + 2;
+        take_back.other_count = count - 2;
+    }
+    if (call->node->topology->nodes[call->node->self].state == MEMBER_JOINING) {
+        /* The others hear of a version from who has proposed it, and may not know this one yet. */
+        request_refuse(call->node, call->request, ERR_INVALID,
+                       "this node is still joining: ask another one (--node)");
+    } else if (count > 1 && take_back.name.size == 0) {
+        answer_usage(call); /* it would mean all */
+    } else if (is_dry(call)) {
+        ring_plan(call->node, &take_back, call->request);
+    } else {
+        ring_propose(call->node, &take_back, call->request);
+    }
+}
+
+void topology_run(const struct call *call)
+{
+    if (call->argument_count == 0 || (call->argument_count == 1 && call_says(call, 0, "show"))) {
+        answer_json(call->node, call->request, ring_report(call->node));
+    } else if (call->argument_count == 1 && call_says(call, 0, "agreed")) {
+        ring_confirm(call->node, call->request);
+    } else if (call->argument_count == 1 && call_says(call, 0, "history")) {
+        answer_json(call->node, call->request, ring_history_tell(call->node->directory.path));
+    } else if (call_says(call, 0, "join")) {
+        join_run(call);
+    } else if (call_says(call, 0, "abort")) {
+        abort_run(call);
+    } else {
+        answer_usage(call);
+    }
+}

@@ -1,0 +1,390 @@
+#include "node/shell/backup/backup_set.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "node/shell/ring/cluster.h"
+#include "node/shell/backup/journal.h"
+#include "node/shell/backup/manifest.h"
+#include "node/shell/os/path.h"
+#include "node/shell/storage/ring_record.h"
+#include "ring/document.h"
+
+static const json_t *record_of(const json_t *member)
+{
+    return json_object_get(json_object_get(member, "manifest"), "record");
+}
+
+static const char *label_of(const json_t *member)
+{
+    const char *label =
+        json_string_value(json_object_get(json_object_get(member, "manifest"), "label"));
+    return label == NULL ? "" : label;
+}
+
+static uint64_t number_of(const json_t *member, const char *key)
+{
+    return manifest_number(json_object_get(member, "manifest"), key);
+}
+
+static uint64_t taken_of(const json_t *member)
+{
+    return number_of(member, "taken_ms");
+}
+
+static bool belong_together(const json_t *one, const json_t *other)
+{
+    return manifests_belong_together(json_object_get(one, "manifest"),
+                                     json_object_get(other, "manifest"));
+}
+
+/* ---- what there is ---- */
+
+static int is_folder(const struct dirent *entry)
+{
+    return entry->d_name[0] != '.';
+}
+
+struct said {
+    char *text;
+    bool is_wrong;
+};
+
+static void wrong_take(void *context, const char *text)
+{
+    struct said *said = context;
+    said->is_wrong = true;
+    snprintf(said->text, MANIFEST_TEXT_BYTES, "%s", text);
+}
+
+static void folder_add(json_t *members, const char *folder, struct said *said)
+{
+    json_t *manifests = manifests_of(folder, wrong_take, said);
+    size_t i;
+    json_t *manifest;
+    json_array_foreach(manifests, i, manifest)
+    {
+        json_array_append_new(members,
+                              json_pack("{s:s, s:O}", "folder", folder, "manifest", manifest));
+    }
+    json_decref(manifests);
+}
+
+/* NULL: out_text says why. */
+static json_t *members_of(const char *root, struct said *said)
+{
+    struct dirent **entries;
+    int count = scandir(root, &entries, is_folder, alphasort);
+    if (count < 0) {
+        snprintf(said->text, MANIFEST_TEXT_BYTES, "cannot read %.300s: %s", root, strerror(errno));
+        return NULL;
+    }
+    json_t *members = json_array();
+    for (int i = 0; i < count; i++) {
+        char folder[PATH_MAX];
+        path_print(folder, "%s/%s", root, entries[i]->d_name);
+        folder_add(members, folder, said);
+        free(entries[i]);
+    }
+    free(entries);
+    return members;
+}
+
+/* ---- one label ---- */
+
+/* A quorum of so many replicas is without the nodes that are missing. */
+static bool factor_bears(const struct backup_set *set, json_int_t factor)
+{
+    return factor <= 0 || json_array_size(set->lacks) <= (size_t)(factor - 1) / 2;
+}
+
+/* One whose own replicas do not bear it. A ring that is damaged is refused by who restores it. */
+static void short_keyspace_find(struct backup_set *set, const json_t *record)
+{
+    struct ring_record ring = {0};
+    struct topology_spec spec;
+    struct arena arena;
+    if (json_array_size(set->lacks) == 0) {
+        return;
+    }
+    arena_init(&arena, memory_system(), CLUSTER_DOCUMENT_ARENA_BYTES);
+    enum columba_error error = ring_record_take(record, &ring);
+    if (error == COLUMBA_OK) {
+        error =
+            ring.document.size == 0 ? ERR_NOT_FOUND : document_decode(ring.document, &arena, &spec);
+    }
+    for (uint32_t i = 0; error == COLUMBA_OK && i < spec.other_count; i++) {
+        const struct topology_keyspace *keyspace = &spec.others[i];
+        for (uint32_t j = 0; set->short_keyspace == NULL && j < keyspace->factor_count; j++) {
+            if (!factor_bears(set, keyspace->factors[j].factor)) {
+                set->short_keyspace =
+                    json_stringn_nocheck((const char *)keyspace->name.data, keyspace->name.size);
+                error = set->short_keyspace == NULL ? ERR_NO_MEMORY : error;
+            }
+        }
+    }
+    set->lacked_memory = error == ERR_NO_MEMORY;
+    arena_clear(&arena);
+    ring_record_clear(&ring);
+}
+
+static bool has_node(const json_t *members, const json_t *name)
+{
+    size_t i;
+    const json_t *member;
+    json_array_foreach(members, i, member)
+    {
+        if (json_equal(json_object_get(record_of(member), "node"), name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_among(const json_t *names, const json_t *name)
+{
+    size_t i = 0;
+    while (i < json_array_size(names) && !json_equal(json_array_get(names, i), name)) {
+        i++;
+    }
+    return i < json_array_size(names);
+}
+
+/* Those of the ring as this backup knew it. */
+static void lacks_add(struct backup_set *set, const json_t *member)
+{
+    size_t i;
+    const json_t *node;
+    json_array_foreach(json_object_get(record_of(member), "nodes"), i, node)
+    {
+        json_t *name = json_object_get(node, "name");
+        if (!has_node(set->members, name) && !is_among(set->lacks, name)) {
+            json_array_append(set->lacks, name);
+        }
+    }
+}
+
+static struct backup_set set_of(const json_t *members, const json_t *one)
+{
+    struct backup_set set = {.members = json_array(), .lacks = json_array()};
+    size_t i;
+    json_t *member;
+    json_array_foreach(members, i, member)
+    {
+        if (belong_together(member, one)) {
+            json_array_append(set.members, member);
+        }
+    }
+    lacks_add(&set, json_array_get(set.members, 0));
+    short_keyspace_find(&set, record_of(json_array_get(set.members, 0)));
+    return set;
+}
+
+static bool set_is_enough(const struct backup_set *set)
+{
+    json_t *factors = json_object_get(record_of(json_array_get(set->members, 0)), "replication");
+    const char *datacenter;
+    json_t *factor;
+    bool is_enough = json_array_size(set->members) > 0 &&
+                     (json_object_size(factors) > 0 || json_array_size(set->lacks) == 0);
+    json_object_foreach(factors, datacenter, factor)
+    {
+        is_enough = is_enough && factor_bears(set, json_integer_value(factor));
+    }
+    return is_enough;
+}
+
+void backup_set_clear(struct backup_set *set)
+{
+    json_decref(set->members);
+    json_decref(set->lacks);
+    json_decref(set->newer);
+    json_decref(set->short_keyspace);
+    *set = (struct backup_set){0};
+}
+
+static bool has_label(const json_t *members, const char *label)
+{
+    size_t i = 0;
+    while (i < json_array_size(members) &&
+           strcmp(label_of(json_array_get(members, i)), label) != 0) {
+        i++;
+    }
+    return i < json_array_size(members);
+}
+
+/* The newest with this label that enough nodes have; without one, enough for every keyspace. */
+static struct backup_set newest_set(const json_t *members, const char *label)
+{
+    struct backup_set best = {0};
+    const json_t *newest = NULL;
+    size_t i;
+    const json_t *member;
+    json_array_foreach(members, i, member)
+    {
+        if (label != NULL && strcmp(label_of(member), label) != 0) {
+            continue;
+        }
+        newest = newest == NULL || taken_of(member) > taken_of(newest) ? member : newest;
+        if (best.members != NULL && taken_of(member) <= taken_of(json_array_get(best.members, 0))) {
+            continue;
+        }
+        struct backup_set set = set_of(members, member);
+        if (set_is_enough(&set) && (label != NULL || set.short_keyspace == NULL)) {
+            backup_set_clear(&best);
+            best = set;
+        } else {
+            backup_set_clear(&set);
+        }
+    }
+    if (best.members != NULL && !is_among(best.members, newest)) {
+        best.newer = json_string(label_of(newest));
+    }
+    return best;
+}
+
+static enum columba_error set_give(struct backup_set set, struct backup_set *out_set,
+                                   char *out_text)
+{
+    if (set.lacked_memory) {
+        backup_set_clear(&set);
+        snprintf(out_text, MANIFEST_TEXT_BYTES, "out of memory");
+        return ERR_NO_MEMORY;
+    }
+    *out_set = set;
+    return COLUMBA_OK;
+}
+
+static void nothing_say(const char *root, const char *label, bool is_there, char *out_text)
+{
+    if (is_there) {
+        snprintf(out_text, MANIFEST_TEXT_BYTES,
+                 "the backup %.64s in %.300s lacks too many nodes: what a quorum had acknowledged "
+                 "may not be in it",
+                 label, root);
+    } else {
+        snprintf(out_text, MANIFEST_TEXT_BYTES,
+                 "there is no backup%s%.64s in %.300s that enough nodes have",
+                 label == NULL ? "" : " ", label == NULL ? "" : label, root);
+    }
+}
+
+enum columba_error backup_set_find(const char *root, const char *label, struct backup_set *out_set,
+                                   char *out_text)
+{
+    struct said said = {.text = out_text};
+    *out_text = '\0';
+    json_t *members = members_of(root, &said);
+    if (members == NULL) {
+        return ERR_IO;
+    }
+    struct backup_set set = newest_set(members, label);
+    const bool is_there = label != NULL && has_label(members, label);
+    json_decref(members);
+    if (set_is_enough(&set)) {
+        return set_give(set, out_set, out_text);
+    }
+    if (!said.is_wrong) {
+        nothing_say(root, label, is_there, out_text);
+    }
+    backup_set_clear(&set);
+    return said.is_wrong ? ERR_CORRUPT : ERR_NOT_FOUND;
+}
+
+/* ---- one moment ---- */
+
+/* The file that leads from one backup to the other; NULL: there is none. */
+static json_t *journal_between(const json_t *earlier, const json_t *later)
+{
+    const json_t *from = json_object_get(earlier, "manifest");
+    const json_t *to = json_object_get(later, "manifest");
+    bool follows =
+        json_equal(json_object_get(earlier, "folder"), json_object_get(later, "folder")) &&
+        json_equal(json_object_get(from, "store"), json_object_get(to, "store")) &&
+        json_equal(json_object_get(from, "log_end"), json_object_get(to, "journal_after"));
+    return follows ? manifest_file(to, JOURNAL_NAME) : NULL;
+}
+
+/* Back from `place`, a node's first backup behind the moment, to one that has nothing too new. */
+static json_t *base_find(const json_t *members, size_t place, uint64_t until_ms)
+{
+    json_t *journals = json_array();
+    for (; place > 0; place--) {
+        json_t *base = json_array_get(members, place - 1);
+        json_t *journal = journal_between(base, json_array_get(members, place));
+        if (journal == NULL || json_array_insert(journals, 0, journal) != 0) {
+            break;
+        }
+        if (number_of(base, "closed_ms") <= until_ms) {
+            return json_object_set_new(base, "journals", journals) == 0 ? base : NULL;
+        }
+    }
+    json_decref(journals);
+    return NULL;
+}
+
+/* Whoever was in the ring before the moment or behind it may have had a part in it. */
+static struct backup_set moment_set(const json_t *members, uint64_t until_ms)
+{
+    struct backup_set set = {.members = json_array(), .lacks = json_array()};
+    const json_t *behind = NULL;
+    for (size_t i = 1; i < json_array_size(members); i++) {
+        bool is_between = number_of(json_array_get(members, i - 1), "taken_ms") <= until_ms &&
+                          number_of(json_array_get(members, i), "taken_ms") > until_ms;
+        json_t *base = is_between ? base_find(members, i, until_ms) : NULL;
+        if (base != NULL) {
+            json_array_append(set.members, base);
+            behind = json_array_get(members, i);
+        }
+    }
+    lacks_add(&set, json_array_get(set.members, 0));
+    lacks_add(&set, behind);
+    short_keyspace_find(&set, record_of(behind));
+    return set;
+}
+
+static const char *moment_problem(const json_t *members, uint64_t until_ms)
+{
+    bool has_earlier = false, has_later = false;
+    size_t i;
+    const json_t *member;
+    json_array_foreach(members, i, member)
+    {
+        has_earlier = has_earlier || number_of(member, "closed_ms") <= until_ms;
+        has_later = has_later || number_of(member, "taken_ms") > until_ms;
+    }
+    if (!has_earlier) {
+        return "no backup is that old";
+    }
+    return has_later ? "too few nodes have a journal of that time (backup_journal); restore a "
+                       "backup by its --label"
+                     : "no backup was made after it; make one if the cluster still runs, else "
+                       "restore the newest, without --until";
+}
+
+enum columba_error backup_set_until(const char *root, uint64_t until_ms, struct backup_set *out_set,
+                                    char *out_text)
+{
+    struct said said = {.text = out_text};
+    *out_text = '\0';
+    json_t *members = members_of(root, &said);
+    if (members == NULL) {
+        return ERR_IO;
+    }
+    struct backup_set set = moment_set(members, until_ms);
+    const char *problem = moment_problem(members, until_ms);
+    json_decref(members);
+    if (set_is_enough(&set)) {
+        return set_give(set, out_set, out_text);
+    }
+    if (!said.is_wrong) {
+        snprintf(out_text, MANIFEST_TEXT_BYTES, "that moment cannot be restored from %.300s: %s",
+                 root, problem);
+    }
+    backup_set_clear(&set);
+    return said.is_wrong ? ERR_CORRUPT : ERR_NOT_FOUND;
+}

@@ -1,0 +1,276 @@
+#include "node/shell/backup/manifest.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/limits.h"
+#include "node/shell/storage/node_file.h"
+#include "node/shell/os/path.h"
+
+#define PART_BYTES (1u * MIB)
+#define SUFFIX ".json"
+
+static void hash_text(const uint8_t hash[FILE_HASH_BYTES], char out_text[FILE_HASH_TEXT_BYTES])
+{
+    sodium_bin2hex(out_text, FILE_HASH_TEXT_BYTES, hash, FILE_HASH_BYTES);
+}
+
+/* Of everything but the hash itself; the order of keys is fixed. False: no memory. */
+static bool manifest_hash(const json_t *manifest, char out_hash[FILE_HASH_TEXT_BYTES])
+{
+    json_t *rest = json_copy((json_t *)(uintptr_t)manifest);
+    uint8_t hash[FILE_HASH_BYTES];
+    json_object_del(rest, "hash");
+    char *text = rest == NULL ? NULL : json_dumps(rest, JSON_COMPACT | JSON_SORT_KEYS);
+    json_decref(rest);
+    if (text == NULL) {
+        return false;
+    }
+    crypto_generichash(hash, sizeof hash, (const uint8_t *)text, strlen(text), NULL, 0);
+    hash_text(hash, out_hash);
+    free(text);
+    return true;
+}
+
+enum columba_error manifest_write(const char *folder, json_t *manifest, char *out_text)
+{
+    char hash[FILE_HASH_TEXT_BYTES];
+    char name[NAME_MAX];
+    char why[NODE_FILE_TEXT_BYTES] = "out of memory";
+    enum columba_error error = ERR_NO_MEMORY;
+    if (manifest_hash(manifest, hash) &&
+        json_object_set_new(manifest, "hash", json_string(hash)) == 0) {
+        snprintf(name, sizeof name, "%s" SUFFIX,
+                 json_string_value(json_object_get(manifest, "label")));
+        error = json_file_write(folder, name, manifest, why);
+    }
+    if (error != COLUMBA_OK) {
+        snprintf(out_text, MANIFEST_TEXT_BYTES, "%.200s: %.250s", folder, why);
+    }
+    return error;
+}
+
+/* ---- what it must have: whoever can write to the folder may have made it ---- */
+
+static bool is_hash(const json_t *value)
+{
+    const char *text = json_string_value(value);
+    return text != NULL && strlen(text) == FILE_HASH_TEXT_BYTES - 1 &&
+           strspn(text, "0123456789abcdef") == FILE_HASH_TEXT_BYTES - 1;
+}
+
+/* Becomes a file's name. */
+static bool is_file_name(const json_t *value)
+{
+    const char *text = json_string_value(value);
+    return text != NULL && *text != '\0' && *text != '.' && strlen(text) < NAME_MAX &&
+           strchr(text, '/') == NULL;
+}
+
+static bool is_count(const json_t *value)
+{
+    return json_is_integer(value) && json_integer_value(value) >= 0;
+}
+
+static bool manifest_is_complete(const json_t *manifest)
+{
+    const json_t *record = json_object_get(manifest, "record");
+    const json_t *files = json_object_get(manifest, "files");
+    size_t i;
+    const json_t *file;
+    json_array_foreach(files, i, file)
+    {
+        if (!is_file_name(json_object_get(file, "name")) ||
+            !is_count(json_object_get(file, "bytes")) || !is_hash(json_object_get(file, "hash"))) {
+            return false;
+        }
+    }
+    return json_is_array(files) && is_file_name(json_object_get(manifest, "label")) &&
+           is_count(json_object_get(manifest, "taken_ms")) &&
+           json_is_string(json_object_get(record, "cluster")) &&
+           json_is_string(json_object_get(record, "node"));
+}
+
+static enum columba_error manifest_check(const json_t *manifest, const char *path, char *out_text)
+{
+    char hash[FILE_HASH_TEXT_BYTES];
+    const char *said = json_string_value(json_object_get(manifest, "hash"));
+    json_int_t format = json_integer_value(json_object_get(manifest, "format"));
+    if (format > 0 && format != (json_int_t)MANIFEST_FORMAT) {
+        bool is_newer = format > (json_int_t)MANIFEST_FORMAT;
+        snprintf(out_text, MANIFEST_TEXT_BYTES,
+                 "%.300s was written by %s version (format %lld, this one knows %u)", path,
+                 is_newer ? "a newer" : "an older", (long long)format, MANIFEST_FORMAT);
+        return is_newer ? ERR_NEWER_FORMAT : ERR_OLDER_FORMAT;
+    }
+    if (!manifest_hash(manifest, hash)) {
+        snprintf(out_text, MANIFEST_TEXT_BYTES, "out of memory");
+        return ERR_NO_MEMORY;
+    }
+    if (said == NULL || strcmp(said, hash) != 0 || !manifest_is_complete(manifest)) {
+        snprintf(out_text, MANIFEST_TEXT_BYTES,
+                 "%.300s was altered after it was written, or is no manifest", path);
+        return ERR_CORRUPT;
+    }
+    return COLUMBA_OK;
+}
+
+enum columba_error manifest_read(const char *folder, const char *file, json_t **out_manifest,
+                                 char *out_text)
+{
+    char path[PATH_MAX];
+    json_error_t problem;
+    path_print(path, "%s/%s", folder, file);
+    json_t *manifest = json_load_file(path, JSON_REJECT_DUPLICATES, &problem);
+    if (manifest == NULL) {
+        snprintf(out_text, MANIFEST_TEXT_BYTES, "%.300s cannot be read: %.150s", path,
+                 problem.text);
+        return ERR_CORRUPT;
+    }
+    enum columba_error error = manifest_check(manifest, path, out_text);
+    if (error != COLUMBA_OK) {
+        json_decref(manifest);
+        return error;
+    }
+    *out_manifest = manifest;
+    return COLUMBA_OK;
+}
+
+static int is_manifest(const struct dirent *entry)
+{
+    size_t size = strlen(entry->d_name);
+    return entry->d_name[0] != '.' && size > sizeof SUFFIX - 1 &&
+           strcmp(entry->d_name + size - (sizeof SUFFIX - 1), SUFFIX) == 0;
+}
+
+/* Behind those that are no newer. False: no memory; it is let go. */
+static bool manifest_insert(json_t *list, json_t *manifest)
+{
+    json_int_t taken_ms = json_integer_value(json_object_get(manifest, "taken_ms"));
+    size_t place = json_array_size(list);
+    while (place > 0 && json_integer_value(json_object_get(json_array_get(list, place - 1),
+                                                           "taken_ms")) > taken_ms) {
+        place--;
+    }
+    return json_array_insert_new(list, place, manifest) == 0;
+}
+
+json_t *manifests_of(const char *folder, void (*wrong)(void *context, const char *text),
+                     void *context)
+{
+    struct dirent **entries;
+    json_t *list = json_array();
+    int count = scandir(folder, &entries, is_manifest, alphasort);
+    if (count < 0 && errno != ENOENT && errno != ENOTDIR && wrong != NULL) {
+        char text[MANIFEST_TEXT_BYTES];
+        snprintf(text, sizeof(text), "cannot read %s: %s", folder, strerror(errno));
+        wrong(context, text);
+    }
+    for (int i = 0; i < count; i++) {
+        json_t *manifest;
+        char text[MANIFEST_TEXT_BYTES] = "out of memory";
+        bool is_listed = manifest_read(folder, entries[i]->d_name, &manifest, text) == COLUMBA_OK &&
+                         manifest_insert(list, manifest);
+        if (!is_listed && wrong != NULL) {
+            wrong(context, text);
+        }
+        free(entries[i]);
+    }
+    if (count >= 0) {
+        free(entries);
+    }
+    return list;
+}
+
+json_t *manifest_file(const json_t *manifest, const char *name)
+{
+    size_t i;
+    json_t *file;
+    json_array_foreach(json_object_get(manifest, "files"), i, file)
+    {
+        if (strcmp(json_string_value(json_object_get(file, "name")), name) == 0) {
+            return file;
+        }
+    }
+    return NULL;
+}
+
+uint64_t manifest_number(const json_t *manifest, const char *key)
+{
+    const json_t *value = json_object_get(manifest, key);
+    return is_count(value) ? (uint64_t)json_integer_value(value) : 0;
+}
+
+bool manifests_belong_together(const json_t *one, const json_t *other)
+{
+    const uint64_t one_ms = manifest_number(one, "taken_ms");
+    const uint64_t other_ms = manifest_number(other, "taken_ms");
+    return json_equal(json_object_get(one, "label"), json_object_get(other, "label")) &&
+           one_ms <= other_ms + BACKUP_SPREAD_MAX_MS && other_ms <= one_ms + BACKUP_SPREAD_MAX_MS;
+}
+
+json_t *manifests_files(const json_t *manifests)
+{
+    json_t *named = json_object();
+    size_t i;
+    size_t j;
+    const json_t *manifest;
+    const json_t *file;
+    json_array_foreach(manifests, i, manifest)
+    {
+        json_array_foreach(json_object_get(manifest, "files"), j, file)
+        {
+            if (json_object_set(named, json_string_value(json_object_get(file, "hash")),
+                                json_object_get(file, "bytes")) != 0) {
+                json_decref(named);
+                return NULL;
+            }
+        }
+    }
+    return named;
+}
+
+/* ---- files ---- */
+
+static bool part_copy(int copy, const uint8_t *bytes, size_t size)
+{
+    while (copy >= 0 && size > 0) {
+        ssize_t written = write(copy, bytes, size);
+        if (written <= 0) {
+            return false;
+        }
+        bytes += written;
+        size -= (size_t)written;
+    }
+    return true;
+}
+
+enum columba_error file_hash(int file, int copy, hash_step step, void *context,
+                             char out_hash[FILE_HASH_TEXT_BYTES])
+{
+    crypto_generichash_state state;
+    uint8_t hash[FILE_HASH_BYTES];
+    uint8_t *part = malloc(PART_BYTES);
+    enum columba_error error = part == NULL ? ERR_NO_MEMORY : COLUMBA_OK;
+    crypto_generichash_init(&state, NULL, 0, sizeof hash);
+    for (ssize_t size = 1; error == COLUMBA_OK && size > 0;) {
+        size = read(file, part, PART_BYTES);
+        if (size < 0 || !part_copy(copy, part, (size_t)size)) {
+            error = ERR_IO;
+        } else {
+            crypto_generichash_update(&state, part, (size_t)size);
+            error = step(context, (uint64_t)size) ? COLUMBA_OK : ERR_CANCELLED;
+        }
+    }
+    crypto_generichash_final(&state, hash, sizeof hash);
+    int why = errno;
+    free(part);
+    errno = why;
+    hash_text(hash, out_hash);
+    return error;
+}

@@ -1,0 +1,326 @@
+#include "node/shell/net/passport.h"
+
+#include <errno.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/wall_clock.h"
+#include "node/shell/node.h"
+#include "proto/sharing.h"
+#include "trust/enrolment.h"
+
+static const char *identity_problem(const struct node *node, const struct identity *identity)
+{
+    const struct topology_node *self = &node->topology->nodes[node->self];
+    const struct credentials_judge judge = {.cluster = &identity->cluster,
+                                            .now_ms = wall_clock_ms()};
+    struct certificate shown;
+    enum certificate_flaw flaw = credentials_check(identity_credentials(identity), &judge, &shown);
+    if (!identity->has_key || !identity->has_gossip) {
+        return "it is not a node's: have `columbactl keys node` make one";
+    }
+    if (flaw != CERTIFICATE_FLAWLESS) {
+        return certificate_flaw_text(flaw);
+    }
+    if (shown.kind != CERTIFICATE_NODE || !id_equal(&shown.subject, &self->host_id)) {
+        return "it was made for another name than this node's node_name";
+    }
+    return NULL;
+}
+
+/* A file that is wrong stays so until it changes. One that could not be read is tried again. */
+static void file_note(enum columba_error error, const struct stat *file, struct stat *seen)
+{
+    if (error != ERR_IO && error != ERR_NO_MEMORY) {
+        *seen = *file;
+    }
+}
+
+/* Writes what is wrong into out_text (CONFIG_PROBLEM_BYTES), and the identity stays as it is. */
+static enum columba_error identity_read(struct node *node, char *out_text)
+{
+    struct passport *passport = &node->passport;
+    const char *path = node->config->identity;
+    char said[IDENTITY_PROBLEM_BYTES];
+    struct identity *next = &passport->identities[!passport->current];
+    struct stat status;
+    if (stat(path, &status) != 0) {
+        status = (struct stat){0};
+    }
+    const enum columba_error error = identity_load(path, next, said);
+    file_note(error, &status, &passport->identity_file);
+    if (error != COLUMBA_OK) {
+        snprintf(out_text, CONFIG_PROBLEM_BYTES, "identity %s", said);
+        return ERR_CONFIGURATION;
+    }
+    const char *problem = identity_problem(node, next);
+    if (problem != NULL) {
+        snprintf(out_text, CONFIG_PROBLEM_BYTES, "identity %s: %s", path, problem);
+        return ERR_CONFIGURATION;
+    }
+    passport->current = !passport->current;
+    return COLUMBA_OK;
+}
+
+const struct identity *passport_of(const struct node *node)
+{
+    const struct passport *passport = &node->passport;
+    return *node->config->identity == '\0' ? NULL : &passport->identities[passport->current];
+}
+
+void passport_gossip_keys(const struct node *node, const uint8_t **out_key,
+                          const uint8_t **out_other)
+{
+    const struct identity *identity = passport_of(node);
+    uint64_t until_ms = identity->cluster.before_until_ms;
+    uint64_t now_ms = wall_clock_ms();
+    /* Who has not been told of the new key yet has but the old one. */
+    bool is_old = now_ms < until_ms;
+    bool takes_old = until_ms != 0 && now_ms < until_ms + PASSPORT_GOSSIPED_MS;
+    *out_key = is_old ? identity->gossiped : identity->gossip;
+    *out_other = is_old || !takes_old ? identity->gossip : identity->gossiped;
+}
+
+/* ---- files that change ---- */
+
+/* One that is away for a moment is being replaced. */
+static bool file_has_changed(const char *path, const struct stat *before)
+{
+    struct stat now;
+    return *path != '\0' && stat(path, &now) == 0 &&
+           (now.st_ino != before->st_ino || now.st_size != before->st_size ||
+            now.st_mtim.tv_sec != before->st_mtim.tv_sec ||
+            now.st_mtim.tv_nsec != before->st_mtim.tv_nsec);
+}
+
+static bool identity_look(struct node *node)
+{
+    char problem[CONFIG_PROBLEM_BYTES];
+    if (!file_has_changed(node->config->identity, &node->passport.identity_file)) {
+        return false;
+    }
+    if (identity_read(node, problem) != COLUMBA_OK) {
+        log_error(node->log, "identity", "%s; the node goes on with the one it had", problem);
+        return false;
+    }
+    node->streams.options.identity = passport_of(node);
+    memo_wipe(&node->streams.memo);
+    log_info(node->log, "identity", "%s: read anew", node->config->identity);
+    return true;
+}
+
+/* The cluster's key from before has just ended. */
+static bool authority_look(struct node *node)
+{
+    const struct identity *identity = passport_of(node);
+    uint64_t before_ms = node->passport.looked_ms;
+    node->passport.looked_ms = wall_clock_ms();
+    if (identity == NULL || before_ms >= identity->cluster.before_until_ms ||
+        node->passport.looked_ms < identity->cluster.before_until_ms) {
+        return false;
+    }
+    log_info(node->log, "identity",
+             "what the cluster's key from before has signed counts no more: from now on everybody "
+             "needs a certificate by the new one");
+    return true;
+}
+
+/* ---- those who are revoked ---- */
+
+/* Writes what is wrong into out_problem (REVOKED_PROBLEM_BYTES), and the list stays as it is. */
+static enum columba_error revoked_take(struct node *node, FILE *file, char *out_problem)
+{
+    struct passport *passport = &node->passport;
+    char *text = malloc(PASSPORT_REVOKED_BYTES + 1);
+    enum columba_error error = ERR_NO_MEMORY;
+    if (passport->revoked == NULL) {
+        passport->revoked = calloc(1, sizeof *passport->revoked);
+    }
+    snprintf(out_problem, REVOKED_PROBLEM_BYTES, "%s", error_text(error));
+    if (text != NULL && passport->revoked != NULL) {
+        size_t size = fread(text, 1, PASSPORT_REVOKED_BYTES + 1, file);
+        error = ferror(file) ? ERR_IO : ERR_INVALID;
+        snprintf(out_problem, REVOKED_PROBLEM_BYTES, "it cannot be read, or is over 1 MiB");
+        if (!ferror(file) && size <= PASSPORT_REVOKED_BYTES) {
+            error = revoked_parse(slice_of(text, size), passport->revoked, out_problem);
+        }
+    }
+    free(text);
+    return error;
+}
+
+static enum columba_error revoked_read(struct node *node, char *out_problem)
+{
+    struct stat status;
+    FILE *file = fopen(node->config->revoked, "re");
+    if (file == NULL || fstat(fileno(file), &status) != 0) {
+        snprintf(out_problem, REVOKED_PROBLEM_BYTES, "%s", strerror(errno));
+        if (file != NULL) {
+            fclose(file);
+        }
+        return ERR_IO;
+    }
+    enum columba_error error = revoked_take(node, file, out_problem);
+    fclose(file);
+    file_note(error, &status, &node->passport.revoked_file);
+    return error;
+}
+
+static bool revoked_look(struct node *node)
+{
+    char problem[REVOKED_PROBLEM_BYTES];
+    if (!file_has_changed(node->config->revoked, &node->passport.revoked_file)) {
+        return false;
+    }
+    if (revoked_read(node, problem) != COLUMBA_OK) {
+        log_error(node->log, "revoked", "%s: %s; those whom it named before stay revoked",
+                  node->config->revoked, problem);
+        return false;
+    }
+    log_info(node->log, "revoked", "%s: read anew, %u lines", node->config->revoked,
+             node->passport.revoked->count);
+    return true;
+}
+
+bool passport_look(struct node *node)
+{
+    bool is_renewed = identity_look(node);
+    bool is_over = authority_look(node);
+    return revoked_look(node) || is_renewed || is_over;
+}
+
+static bool is_revoked(const struct node *node, const struct certificate *certificate)
+{
+    const struct revoked *revoked = node->passport.revoked;
+    return revoked != NULL && revoked_includes(revoked, certificate);
+}
+
+/* ---- beginning and end ---- */
+
+enum columba_error passport_open(struct node *node, char *out_text)
+{
+    char problem[REVOKED_PROBLEM_BYTES];
+    if (*node->config->identity == '\0') {
+        return COLUMBA_OK;
+    }
+    if (sodium_init() < 0) {
+        snprintf(out_text, CONFIG_PROBLEM_BYTES, "libsodium cannot be used here");
+        return ERR_INTERNAL;
+    }
+    enum columba_error error = identity_read(node, out_text);
+    if (error == COLUMBA_OK && *node->config->revoked != '\0' &&
+        revoked_read(node, problem) != COLUMBA_OK) {
+        snprintf(out_text, CONFIG_PROBLEM_BYTES, "revoked %s: %s", node->config->revoked, problem);
+        error = ERR_CONFIGURATION;
+    }
+    return error;
+}
+
+void passport_clear(struct node *node)
+{
+    identity_wipe(&node->passport.identities[0]);
+    identity_wipe(&node->passport.identities[1]);
+    free(node->passport.revoked);
+}
+
+/* ---- others ---- */
+
+/* The cluster's key may have been changed since it was shown. */
+static bool is_outlived(const struct node *node, const struct certificate *certificate)
+{
+    return certificate->kind != CERTIFICATE_NONE &&
+           !authority_counts(&passport_of(node)->cluster, certificate->authority, wall_clock_ms());
+}
+
+bool passport_shows(const struct node *node, const struct stream *stream, const struct id *host)
+{
+    const struct channel *channel = stream->channel;
+    return channel == NULL ||
+           (channel->other.kind == CERTIFICATE_NODE && id_equal(&channel->other.subject, host) &&
+            !is_revoked(node, &channel->other) && !is_outlived(node, &channel->other));
+}
+
+static bool is_client(enum certificate_kind kind)
+{
+    return kind == CERTIFICATE_USER || kind == CERTIFICATE_SERVICE ||
+           kind == CERTIFICATE_OPERATOR || kind == CERTIFICATE_TOKEN;
+}
+
+/* The role is a number from the other side. Every one needs a certificate, also one that means
+ * nothing here: who gives it is served as a client. */
+static const char *role_flaw(enum peer_role role, enum certificate_kind kind)
+{
+    switch (role) {
+    case ROLE_NODE:
+    case ROLE_NEWCOMER:
+        return kind == CERTIFICATE_NODE
+                   ? NULL
+                   : "who greets as a node needs an identity that `columbactl keys node` has made";
+    case ROLE_ADMINISTRATOR:
+        return kind == CERTIFICATE_OPERATOR ? NULL
+                                            : "only operators administer nodes: give an identity "
+                                              "that `columbactl keys operator` has made";
+    default:
+        return is_client(kind)
+                   ? NULL
+                   : "this node answers users, services and operators: give an identity "
+                     "that `columbactl keys user` or the like has made";
+    }
+}
+
+const char *passport_flaw(const struct node *node, const struct stream *stream, enum peer_role role)
+{
+    const struct channel *channel = stream->channel;
+    if (channel == NULL) {
+        return NULL;
+    }
+    if (channel->flaw != CERTIFICATE_FLAWLESS) {
+        return certificate_flaw_text(channel->flaw);
+    }
+    if (is_revoked(node, &channel->other)) {
+        return "the certificate was revoked: have a new one made";
+    }
+    if (is_outlived(node, &channel->other)) {
+        return certificate_flaw_text(CERTIFICATE_OUTLIVED);
+    }
+    return role_flaw(role, channel->other.kind);
+}
+
+bool passport_has_ended(const struct node *node, const struct stream *stream)
+{
+    const struct channel *channel = stream->channel;
+    return channel != NULL && is_client(channel->other.kind) &&
+           certificate_has_ended(&channel->other, node->turn.unix_ms);
+}
+
+bool passport_may(const struct stream *stream, const struct message *request)
+{
+    const struct channel *channel = stream->channel;
+    if (channel == NULL) {
+        return true;
+    }
+    if (channel->other.kind != CERTIFICATE_TOKEN) {
+        return is_client(channel->other.kind);
+    }
+    /* What was taken stays in the register: at a later revision it could be taken again. */
+    const struct id ready = sharing_token_id(channel->other.key);
+    return request->type == MESSAGE_REGISTER_CHANGE && request->register_change.takes &&
+           request->register_change.revision == ENROLMENT_REVISION &&
+           id_equal(&request->register_change.id, &ready);
+}
+
+struct id passport_user(const struct stream *stream)
+{
+    const struct channel *channel = stream->channel;
+    bool is_user = channel != NULL && channel->other.kind == CERTIFICATE_USER;
+    return is_user ? channel->other.subject : (struct id){{0}};
+}
+
+const struct id *passport_holder(const struct stream *stream)
+{
+    const struct channel *channel = stream->channel;
+    bool is_users = channel != NULL && (channel->other.kind == CERTIFICATE_USER ||
+                                        channel->other.kind == CERTIFICATE_TOKEN);
+    return is_users ? &channel->other.subject : NULL;
+}

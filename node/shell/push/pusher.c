@@ -1,0 +1,259 @@
+#include "node/shell/push/pusher.h"
+
+#include <curl/curl.h>
+#include <jansson.h>
+#include <stdlib.h>
+
+#include "base/assert.h"
+#include "node/shell/node.h"
+
+struct push_line {
+    struct list link;
+    struct id conversation;
+    struct id message;
+    bool is_end; /* of the message; else `text` wakes somebody */
+    bool is_cut; /* at the end: some lines found no room */
+    char text[];
+};
+
+/* ---- handing over ---- */
+
+static void lines_taken(struct node *node)
+{
+    struct pusher *pusher = &node->pusher;
+    uint32_t taken = pusher->handing;
+    pusher->handing = 0;
+    for (uint32_t i = 0; i < taken; i++) {
+        struct push_line *line = container_of(pusher->lines.next, struct push_line, link);
+        list_remove(&line->link);
+        pusher->count -= line->is_end ? 0 : 1;
+        if (line->is_end) {
+            turn_event(node, &(struct event){.type = EVENT_PUSHED,
+                                             .pushed = {.conversation = line->conversation,
+                                                        .message = line->message,
+                                                        .is_done = !line->is_cut}});
+        }
+        free(line);
+    }
+}
+
+static void hand_over(uv_timer_t *timer);
+
+static void call_done(struct node *node, const char *problem)
+{
+    struct pusher *pusher = &node->pusher;
+    free(pusher->call.body);
+    pusher->call.body = NULL;
+    if (pusher->is_closing) {
+        return;
+    }
+    turn_begin(node);
+    uint64_t wait_ms = 0;
+    if (problem == NULL) {
+        pusher->failures = 0;
+        lines_taken(node);
+    } else {
+        unsigned doublings = pusher->failures < 6 ? pusher->failures : 6;
+        wait_ms = 1000u << doublings;
+        wait_ms = wait_ms < PUSHER_WAIT_MAX_MS ? wait_ms : PUSHER_WAIT_MAX_MS;
+        node->counters.pushes_failed++;
+        if (pusher->failures++ == 0) {
+            log_warning(node->log, "push",
+                        "%u lines were not taken by %s: %s. They are tried again", pusher->handing,
+                        *node->config->push_command != '\0' ? "push_command" : "push_url", problem);
+        }
+        pusher->handing = 0;
+    }
+    if (!list_is_empty(&pusher->lines)) {
+        uv_timer_start(&pusher->timer, hand_over, wait_ms, 0);
+    }
+}
+
+/* The lines at the front, as one text. */
+static bool call_make(struct node *node)
+{
+    struct pusher *pusher = &node->pusher;
+    struct push_call *call = &pusher->call;
+    size_t size = 0;
+    uint32_t count = 0;
+    *call = (struct push_call){.node = node, .done = call_done};
+    FILE *body = open_memstream(&call->body, &size);
+    if (body == NULL) {
+        return false;
+    }
+    list_for_each(link, &pusher->lines)
+    {
+        const struct push_line *line = container_of(link, struct push_line, link);
+        if (count == PUSHER_BATCH_LINES) {
+            break;
+        }
+        count++;
+        if (!line->is_end) {
+            fprintf(body, "%s\n", line->text);
+        }
+    }
+    bool failed = ferror(body) != 0;
+    if (fclose(body) != 0 || failed) {
+        free(call->body);
+        call->body = NULL;
+        return false;
+    }
+    call->body_bytes = size;
+    pusher->handing = count;
+    return true;
+}
+
+static void hand_over(uv_timer_t *timer)
+{
+    struct node *node = timer->data;
+    struct pusher *pusher = &node->pusher;
+    if (list_is_empty(&pusher->lines) || pusher->handing > 0) {
+        return;
+    }
+    if (!call_make(node)) {
+        uv_timer_start(timer, hand_over, PUSHER_WAIT_MAX_MS, 0);
+    } else if (pusher->call.body_bytes == 0) {
+        call_done(node, NULL); /* nobody is to be woken */
+    } else if (*node->config->push_command != '\0') {
+        push_command_run(node);
+    } else {
+        push_url_post(node);
+    }
+}
+
+/* ---- lines ---- */
+
+/* NULL: no memory. */
+static struct push_line *line_make(const struct topology *topology,
+                                   const struct push_target *target)
+{
+    char conversation[ID_TEXT_BYTES], message[ID_TEXT_BYTES];
+    struct id named = target->conversation;
+    const struct topology_keyspace *keyspace =
+        topology_keyspace_by_number(topology, id_keyspace(&named));
+    if (keyspace == NULL) {
+        return NULL; /* it was dropped meanwhile */
+    }
+    id_keyspace_set(&named, 0); /* as clients know it */
+    id_to_text(&named, conversation);
+    id_to_text(&target->message, message);
+    json_t *json = json_pack(
+        "{s:s, s:s%, s:s%, s:s%, s:s, s:s, s:s}", "keyspace", keyspace->name.data, "user",
+        target->user.data, target->user.size, "device", target->device.data, target->device.size,
+        "token", target->token.data, target->token.size, "priority",
+        target->is_urgent ? "high" : "normal", "conversation", conversation, "message", message);
+    char *text = json == NULL ? NULL : json_dumps(json, JSON_COMPACT);
+    size_t size = text == NULL ? 0 : strlen(text) + 1;
+    struct push_line *line = text == NULL ? NULL : malloc(sizeof(*line) + size);
+    if (line != NULL) {
+        *line = (struct push_line){0};
+        memcpy(line->text, text, size);
+    }
+    free(text);
+    json_decref(json);
+    return line;
+}
+
+/* Once, however many of its lines are cut: they would take the places of other messages. */
+static void cut_remember(struct pusher *pusher, const struct id *message)
+{
+    for (uint32_t i = 0; i < PUSHER_CUT_MAX; i++) {
+        if (id_equal(&pusher->cut[i], message)) {
+            return;
+        }
+    }
+    for (uint32_t i = 0; i < PUSHER_CUT_MAX && !id_is_zero(&pusher->cut[pusher->cut_next]); i++) {
+        pusher->cut_next = (pusher->cut_next + 1) % PUSHER_CUT_MAX;
+    }
+    pusher->cut[pusher->cut_next] = *message;
+    pusher->cut_next = (pusher->cut_next + 1) % PUSHER_CUT_MAX;
+}
+
+/* True once for all lines that were cut from the message. */
+static bool cut_take(struct pusher *pusher, const struct id *message)
+{
+    bool was_cut = false;
+    for (uint32_t i = 0; i < PUSHER_CUT_MAX; i++) {
+        if (id_equal(&pusher->cut[i], message)) {
+            pusher->cut[i] = (struct id){{0}};
+            was_cut = true;
+        }
+    }
+    return was_cut;
+}
+
+static struct push_line *end_make(struct pusher *pusher, const struct push_target *target)
+{
+    bool was_cut = cut_take(pusher, &target->message);
+    struct push_line *line = malloc(sizeof(*line));
+    if (line != NULL) {
+        *line = (struct push_line){.conversation = target->conversation,
+                                   .message = target->message,
+                                   .is_end = true,
+                                   .is_cut = was_cut};
+    }
+    return line;
+}
+
+void pusher_add(struct node *node, const struct push_target *target)
+{
+    struct pusher *pusher = &node->pusher;
+    bool is_end = target->token.size == 0;
+    struct push_line *line = NULL;
+    if (is_end) {
+        line = end_make(pusher, target); /* without memory the core knows it until the next start */
+    } else if (pusher->count < PUSHER_LINES_MAX) {
+        line = line_make(node->topology, target);
+    }
+    if (line == NULL) {
+        if (!is_end) {
+            cut_remember(pusher, &target->message);
+        }
+        return;
+    }
+    pusher->count += is_end ? 0 : 1;
+    list_append(&pusher->lines, &line->link);
+    if (pusher->handing == 0 && !uv_is_active((uv_handle_t *)&pusher->timer)) {
+        uv_timer_start(&pusher->timer, hand_over, PUSHER_GATHER_MS, 0);
+    }
+}
+
+/* ---- life ---- */
+
+void pusher_open(struct node *node)
+{
+    struct pusher *pusher = &node->pusher;
+    list_init(&pusher->lines);
+    uv_timer_init(&node->loop, &pusher->timer);
+    uv_timer_init(&node->loop, &pusher->patience);
+    pusher->timer.data = pusher->patience.data = node;
+    pusher->is_open = true;
+    if (*node->config->push_url != '\0') {
+        curl_global_init(CURL_GLOBAL_DEFAULT); /* not safe on the thread that calls */
+    }
+}
+
+void pusher_close(struct node *node)
+{
+    struct pusher *pusher = &node->pusher;
+    if (!pusher->is_open || pusher->is_closing) {
+        return;
+    }
+    pusher->is_closing = true;
+    push_command_stop(node);
+    uv_close((uv_handle_t *)&pusher->timer, NULL);
+    uv_close((uv_handle_t *)&pusher->patience, NULL);
+}
+
+void pusher_clear(struct node *node)
+{
+    struct pusher *pusher = &node->pusher;
+    free(pusher->call.body);
+    if (!pusher->is_open) {
+        return;
+    }
+    list_for_each_safe(link, &pusher->lines)
+    {
+        free(container_of(link, struct push_line, link));
+    }
+}

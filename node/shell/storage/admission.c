@@ -1,0 +1,220 @@
+#include "node/shell/storage/admission.h"
+
+#include <inttypes.h>
+
+#include "base/assert.h"
+#include "node/shell/node.h"
+
+/* One that the others had taken before: it has what it acknowledged, or some of it. */
+static const char taken_advice[] =
+    "Do not empty it: see with `columbactl --contact %s directories` what is remembered. If "
+    "another "
+    "directory has taken its place on purpose, start the node with that one. If nobody did that, "
+    "`columbactl forgetdirectory %s` at each node that refuses makes it take this one again";
+
+static const char lost_advice[] =
+    "Bring back the directory it had. If that is lost for good, empty this one and start the node "
+    "once with --rebuild: it is made anew from the other nodes, and not counted before";
+
+static const char late_advice[] =
+    "It was made before the one the others know: is this machine's clock right? Empty it and start "
+    "the node with --rebuild again";
+
+static void old_tell(const struct node *node, const char *who, char *out_text)
+{
+    snprintf(out_text, CONFIG_PROBLEM_BYTES,
+             "%s refuses this node: data directory %s is an older copy of the one that node %s "
+             "had, so it lacks what it had acknowledged since. %s. If the other nodes were put "
+             "back too, start each once with --accept-data-loss instead",
+             who, node->directory.path, node->config->node_name, lost_advice);
+}
+
+enum columba_error admission_open(struct node *node, bool accepts_loss, char *out_text)
+{
+    enum columba_error error = progress_open(node, accepts_loss, out_text);
+    if (error == COLUMBA_OK && node->progress.is_old) {
+        old_tell(node, "the cluster", out_text);
+        return ERR_OLDER_COPY;
+    }
+    return error;
+}
+
+static void wiped_tell(const struct node *node, char *out_text)
+{
+    const struct directory *directory = &node->directory;
+    const struct topology_node *peer = &node->topology->nodes[node->wiped_says];
+    char advice[680];
+    char address[ADDRESS_TEXT_BYTES];
+    if (node->progress.is_old) {
+        old_tell(node, (const char *)peer->name.data, out_text);
+        return;
+    }
+    if (directory->is_admitted) {
+        address_format(node_address(node, node->wiped_says), address);
+        snprintf(advice, sizeof advice, taken_advice, address, node->config->node_name);
+    } else {
+        snprintf(advice, sizeof advice, "%s",
+                 directory->identity.accepts_loss ? late_advice : lost_advice);
+    }
+    snprintf(out_text, CONFIG_PROBLEM_BYTES,
+             "%s refuses this node: data directory %s is not the one that node %s had, so it lacks "
+             "what it had acknowledged, and counted as a replica it would make reads miss it. %s",
+             (const char *)peer->name.data, directory->path, node->config->node_name, advice);
+}
+
+static bool all_are_asked(const struct node *node)
+{
+    for (uint16_t i = 0; i < node->topology->node_count; i++) {
+        if (i != node->self && !node->peers[i].is_asked) {
+            return false;
+        }
+    }
+    return true;
+}
+
+enum columba_error admission_ask(struct node *node, char *out_text)
+{
+    COLUMBA_ASSERT(!node->listener.is_open);
+    uint64_t until_ns = uv_hrtime() + ADMISSION_WAIT_MS * UINT64_C(1000000);
+    while (node->mode == NODE_NORMAL && !node->is_wiped && !all_are_asked(node) &&
+           uv_hrtime() < until_ns) {
+        uv_run(&node->loop, UV_RUN_ONCE);
+    }
+    if (node->is_wiped) {
+        wiped_tell(node, out_text);
+        return node->progress.is_old ? ERR_OLDER_COPY : ERR_WIPED;
+    }
+    if (node->mode != NODE_NORMAL) {
+        snprintf(out_text, CONFIG_PROBLEM_BYTES, "stopped before it was ready");
+        return ERR_CANCELLED;
+    }
+    turn_begin(node);
+    return directory_admit(&node->directory, out_text);
+}
+
+void admission_refused(struct node *node, uint16_t peer)
+{
+    char text[CONFIG_PROBLEM_BYTES];
+    if (node->is_wiped) {
+        return;
+    }
+    node->is_wiped = true;
+    node->wiped_says = peer;
+    if (!node->listener.is_open) {
+        return;
+    }
+    wiped_tell(node, text);
+    log_error(node->log, "wiped", "%s", text);
+    node->has_failed = true;
+    node->end(node);
+}
+
+/* Only when this node's time says the same. One that counts somewhere keeps its date: two clocks
+ * that are behind would put it before the directory whose place it took. */
+static void date_correct(struct node *node)
+{
+    struct directory *directory = &node->directory;
+    const uint64_t unix_ms = clock_watch_unix_ms(node);
+    char text[CONFIG_PROBLEM_BYTES];
+    if (!data_identity_is_ahead(&directory->identity.id, unix_ms) || progress_has_witness(node)) {
+        return;
+    }
+    if (directory_date(directory, unix_ms, text) != COLUMBA_OK) {
+        log_warning(node->log, "directory_dated", "%s", text);
+        return;
+    }
+    log_info(node->log, "directory_dated",
+             "%s was made while this node's clock was ahead: it counts as made now",
+             directory->path);
+}
+
+void admission_answered(struct node *node, uint16_t peer, const struct message_status *status)
+{
+    if (status->error == ERR_CLOCK_AHEAD) {
+        date_correct(node);
+    } else if (status->error == ERR_WIPED) {
+        admission_refused(node, peer);
+    } else if (status->error == ERR_OLDER_COPY) {
+        node->progress.is_old = node->progress.is_unsaved = true;
+        admission_refused(node, peer);
+    }
+}
+
+/* It may greet again and again, and whoever is at its address can. */
+static void refusal_warn(struct node *node, const char *name, const char *why)
+{
+    uint64_t left_out;
+    if (log_limit_allows(&node->wiped_told, node_now_ms(node), &left_out)) {
+        log_warning(node->log, "peer_wiped",
+                    "%s is not counted as a replica: %s (%llu more like it were not logged)", name,
+                    why, (unsigned long long)left_out);
+    }
+}
+
+static enum columba_error verdict_error(enum identity_verdict verdict, const char **out_why)
+{
+    switch (verdict) {
+    case IDENTITY_WIPED:
+        *out_why = "its data directory is not the one it had, so it lacks what it had acknowledged";
+        return ERR_WIPED;
+    case IDENTITY_AHEAD:
+        *out_why = "its data directory was made by a clock that is ahead of this node's: it is "
+                   "taken when the clocks are right, or that time has come. See to the clocks";
+        return ERR_CLOCK_AHEAD;
+    case IDENTITY_TAKEN:
+        *out_why = "somebody greets with a new data directory while the node is connected with the "
+                   "one it had";
+        return ERR_IN_USE;
+    case IDENTITY_KNOWN:
+    case IDENTITY_FIRST:
+    case IDENTITY_REPLACED:
+        break;
+    }
+    return COLUMBA_OK;
+}
+
+enum columba_error admission_check(struct node *node, uint16_t index,
+                                   const struct data_identity *told, const char **out_why)
+{
+    const struct topology_node *peer = &node->topology->nodes[index];
+    const char *name = (const char *)peer->name.data;
+    const struct peer *connection = &node->peers[index];
+    const struct identity_witness witness = {.unix_ms = clock_watch_unix_ms(node),
+                                             .is_connected = connection->state == PEER_READY &&
+                                                             connection->is_alive};
+    enum identity_verdict verdict;
+    if (directory_meet(&node->directory, &peer->host_id, told, &witness, &verdict) != COLUMBA_OK) {
+        log_error(node->log, "peer_not_remembered",
+                  "cannot write down in %s which data directory %s has, so it is not counted as a "
+                  "replica: look at the disk",
+                  node->directory.path, name);
+        *out_why = "this node cannot write down which data directory the other one has";
+        return ERR_IO;
+    }
+    if (verdict == IDENTITY_REPLACED) {
+        log_warning(node->log, "peer_replaced",
+                    "%s has lost its data directory and has a new one, on purpose: it lacks what "
+                    "it had acknowledged",
+                    name);
+    }
+    enum columba_error error = verdict_error(verdict, out_why);
+    if (error != COLUMBA_OK) {
+        node->counters.peers_wiped += error == ERR_WIPED;
+        refusal_warn(node, name, *out_why);
+    } else {
+        progress_meet(node, index, &told->id, verdict != IDENTITY_KNOWN);
+    }
+    return error;
+}
+
+enum columba_error admission_check_progress(struct node *node, uint16_t index, uint64_t told,
+                                            uint64_t heard, const char **out_why)
+{
+    if (told >= heard) {
+        return COLUMBA_OK;
+    }
+    node->counters.peers_wiped++;
+    *out_why = "its data directory is an older copy, so it lacks what it had acknowledged";
+    refusal_warn(node, (const char *)node->topology->nodes[index].name.data, *out_why);
+    return ERR_OLDER_COPY;
+}

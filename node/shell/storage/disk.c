@@ -1,0 +1,111 @@
+#include "node/shell/storage/disk.h"
+
+#include "node/shell/node.h"
+
+static void change_tell(struct node *node)
+{
+    if (node->disk.is_full) {
+        struct engine_stats stats = {0};
+        node->engine->table->stats(node->engine, &stats);
+        log_error(
+            node->log, "disk_full",
+            "the disk of %s has %llu MiB left, and needs more for the reserve (disk_reserve), what "
+            "is in memory yet, and compaction: the node takes no more writes, and goes on reading, "
+            "until "
+            "there is room",
+            node->directory.path, (unsigned long long)(stats.disk_free_bytes / MIB));
+    } else {
+        log_info(node->log, "disk_has_room", "the disk of %s has room again: writes are taken",
+                 node->directory.path);
+    }
+}
+
+/* What the disk has not got yet, and what may come before the next look. */
+static uint64_t coming_bytes(const struct node *node)
+{
+    const struct committer *committer = &node->committer;
+    uint64_t handed = committer->is_busy ? committer->handed_bytes : 0;
+    return DISK_COPIES * (node->intake.batch_bytes + handed + DISK_LOOK_BYTES);
+}
+
+static void room_look(struct node *node)
+{
+    bool is_full = node->engine->table->is_full(node->engine, coming_bytes(node));
+    node->disk.taken_bytes = 0;
+    if (is_full == node->disk.is_full) {
+        return;
+    }
+    node->disk.is_full = is_full;
+    node->counters.disk_full = is_full;
+    change_tell(node);
+    turn_event(node, &(struct event){.type = EVENT_DISK, .disk = {.is_full = is_full}});
+    gossiper_status_set(node);
+}
+
+static void kept_logs_look(struct node *node, uint64_t lost)
+{
+    if (lost > node->disk.kept_logs_lost) {
+        log_error(
+            node->log, "damaged_journal",
+            "a log that was kept for backups in %s has rotted. It was removed, and all before "
+            "it (%llu files): no rows are lost, but the next backup may have no journal. Look "
+            "at the disk",
+            node->directory.store_path, (unsigned long long)(lost - node->disk.kept_logs_lost));
+        node->disk.kept_logs_lost = lost;
+    }
+}
+
+static void damage_look(struct node *node)
+{
+    struct engine_damage damage;
+    struct disk *disk = &node->disk;
+    node->engine->table->damage(node->engine, &damage);
+    node->counters.damage = damage.count;
+    kept_logs_look(node, damage.kept_logs_lost);
+    if (damage.count == disk->damage_told || node_now_ms(node) < disk->damage_due_ms) {
+        return;
+    }
+    log_error(
+        node->log, "damaged_data",
+        "data in %s fail their check (%llu times since the start, %llu of them new): %s. They "
+        "are never served: reads take them from the other replicas, and bookkeeping of this "
+        "node that cannot be read is passed over. Look at the disk",
+        node->directory.store_path, (unsigned long long)damage.count,
+        (unsigned long long)(damage.count - disk->damage_told), damage.text);
+    disk->damage_told = damage.count;
+    disk->damage_due_ms = node_now_ms(node) + DISK_DAMAGE_TOLD_MS;
+}
+
+static void look_fired(uv_timer_t *timer)
+{
+    struct node *node = timer->data;
+    turn_begin(node);
+    room_look(node);
+    damage_look(node);
+    node->engine->table->forget(node->engine, core_forget_ms(node->core));
+}
+
+void disk_watch(struct node *node)
+{
+    uv_timer_init(&node->loop, &node->disk.timer);
+    node->disk.timer.data = node;
+    node->disk.is_open = true;
+    uv_timer_start(&node->disk.timer, look_fired, DISK_LOOK_MS, DISK_LOOK_MS);
+    room_look(node);
+}
+
+void disk_written(struct node *node, size_t bytes)
+{
+    node->disk.taken_bytes += bytes;
+    if (node->disk.taken_bytes >= DISK_LOOK_BYTES) {
+        room_look(node);
+    }
+}
+
+void disk_close(struct node *node)
+{
+    if (node->disk.is_open) {
+        node->disk.is_open = false;
+        uv_close((uv_handle_t *)&node->disk.timer, NULL);
+    }
+}

@@ -1,0 +1,354 @@
+#include "node/store/rocksdb/rocksdb_reader.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/assert.h"
+#include "node/store/rocksdb/rocksdb_gap.h"
+#include "node/store/rocksdb/rocksdb_merge.h"
+#include "node/store/rocksdb/rocksdb_options.h"
+#include "node/store/rocksdb/rocksdb_status.h"
+
+void rocksdb_reader_init(struct rocksdb_reader *reader, bool is_encrypted)
+{
+    *reader = (struct rocksdb_reader){.is_encrypted = is_encrypted,
+                                      .damage_mutex = PTHREAD_MUTEX_INITIALIZER};
+    deep_rows_init(&reader->deep);
+}
+
+void rocksdb_reader_clear(struct rocksdb_reader *reader)
+{
+    deep_rows_clear(&reader->deep);
+    pthread_mutex_destroy(&reader->damage_mutex);
+}
+
+/* ReadTier::kBlockCacheTier */
+#define READ_TIER_MEMORY 1
+
+static void damage_note(struct rocksdb_reader *reader, const char *text)
+{
+    pthread_mutex_lock(&reader->damage_mutex);
+    reader->damage.count++;
+    snprintf(reader->damage.text, sizeof(reader->damage.text), "%s", text);
+    pthread_mutex_unlock(&reader->damage_mutex);
+}
+
+/* What a read of this range said, and whether it met damage. */
+static enum columba_error read_done(struct rocksdb_reader *reader, char *errptr, struct slice begin,
+                                    struct slice end)
+{
+    char said[ENGINE_TEXT_MAX_BYTES];
+    enum columba_error error = rocksdb_status_take(errptr, said);
+    if (error == ERR_CORRUPT) {
+        char text[DAMAGE_TEXT_MAX_BYTES];
+        damage_say(said, begin, end, reader->is_encrypted, text);
+        damage_note(reader, text);
+    }
+    return error;
+}
+
+void rocksdb_reader_damage(struct rocksdb_reader *reader, struct engine_damage *out_damage)
+{
+    pthread_mutex_lock(&reader->damage_mutex);
+    *out_damage = reader->damage;
+    pthread_mutex_unlock(&reader->damage_mutex);
+}
+
+static rocksdb_readoptions_t *read_options_create(enum engine_tier tier)
+{
+    rocksdb_counting_stop();
+    rocksdb_readoptions_t *options = rocksdb_readoptions_create();
+    rocksdb_readoptions_set_background_purge_on_iterator_cleanup(options, 1);
+    /*
+     * No range is ever removed. Where RocksDB (before 8.7) looks out for them, it loses what goes
+     * wrong as a scan steps from one table of a level into the next: "not in memory" or damage. The
+     * scan then goes on without the rest of that level, and ends as if it had seen all.
+     */
+    rocksdb_readoptions_set_ignore_range_deletions(options, 1);
+    if (tier == TIER_MEMORY) {
+        rocksdb_readoptions_set_read_tier(options, READ_TIER_MEMORY);
+    }
+    return options;
+}
+
+static enum columba_error pinned_copy(rocksdb_pinnableslice_t *pinned, struct arena *arena,
+                                      struct slice *out_value)
+{
+    size_t size;
+    const char *value = rocksdb_pinnableslice_value(pinned, &size);
+    bool is_copied = arena_copy(arena, slice_of(value, size), out_value) == 0;
+    return is_copied ? COLUMBA_OK : ERR_NO_MEMORY;
+}
+
+/*
+ * Where the key may be in a table that is not open, RocksDB does not say "incomplete" as for a
+ * block that is not cached: it says "found", with an empty value. One that really is empty is read
+ * a second time for that.
+ */
+static bool is_guess(enum engine_tier tier, const rocksdb_pinnableslice_t *pinned)
+{
+    size_t size = 0;
+    if (tier != TIER_MEMORY || pinned == NULL) {
+        return false;
+    }
+    rocksdb_pinnableslice_value(pinned, &size);
+    return size == 0;
+}
+
+/* NULL: it is not there, or there is an error. */
+static rocksdb_pinnableslice_t *key_pin(struct rocksdb_reader *reader, enum engine_space space,
+                                        enum engine_tier tier, struct slice key,
+                                        enum columba_error *out_error)
+{
+    rocksdb_readoptions_t *options = read_options_create(tier);
+    char *errptr = NULL;
+    rocksdb_pinnableslice_t *pinned =
+        rocksdb_get_pinned_cf(reader->database, options, reader->families[space],
+                              (const char *)key.data, key.size, &errptr);
+    rocksdb_readoptions_destroy(options);
+    *out_error = read_done(reader, errptr, key, key);
+    if (is_guess(tier, pinned)) {
+        rocksdb_pinnableslice_destroy(pinned);
+        *out_error = ERR_OVERLOADED;
+        return NULL;
+    }
+    return pinned;
+}
+
+enum columba_error rocksdb_reader_get(struct rocksdb_reader *reader, enum engine_space space,
+                                      enum engine_tier tier, struct slice key, struct arena *arena,
+                                      struct slice *out_value)
+{
+    enum columba_error error;
+    rocksdb_merge_watch(&reader->deep);
+    rocksdb_pinnableslice_t *pinned = key_pin(reader, space, tier, key, &error);
+    rocksdb_merge_watch(NULL);
+    if (error == COLUMBA_OK) {
+        error = pinned == NULL ? ERR_NOT_FOUND : pinned_copy(pinned, arena, out_value);
+    }
+    rocksdb_pinnableslice_destroy(pinned);
+    return error;
+}
+
+/* Whether all keys of the range begin with the first key's prefix: the end is at most the prefix
+ * that follows it. */
+static bool scan_is_of_one_prefix(const struct engine_scan *scan)
+{
+    if (scan->begin.size < ROCKSDB_PREFIX_BYTES) {
+        return false;
+    }
+    uint8_t following[ROCKSDB_PREFIX_BYTES];
+    memcpy(following, scan->begin.data, sizeof(following));
+    for (size_t i = sizeof(following); i-- > 0 && ++following[i] == 0;) {
+    }
+    return slice_compare(scan->end, slice_of(following, sizeof(following))) <= 0;
+}
+
+/* Whether there is a row that can be read. */
+static bool nothing_visit(void *context, struct slice key, struct slice value)
+{
+    (void)context;
+    (void)key;
+    (void)value;
+    return false;
+}
+
+static rocksdb_readoptions_t *scan_options_create(const struct engine_scan *scan,
+                                                  size_t readahead_bytes)
+{
+    rocksdb_readoptions_t *options = read_options_create(scan->tier);
+    /* Seeking backwards starts at the end of the range, which has another prefix. */
+    bool by_prefix = !scan->backwards && scan_is_of_one_prefix(scan);
+    rocksdb_readoptions_set_total_order_seek(options, !by_prefix);
+    rocksdb_readoptions_set_readahead_size(options, readahead_bytes);
+    rocksdb_readoptions_set_iterate_upper_bound(options, (const char *)scan->end.data,
+                                                scan->end.size);
+    if (scan->backwards) {
+        rocksdb_readoptions_set_iterate_lower_bound(options, (const char *)scan->begin.data,
+                                                    scan->begin.size);
+    }
+    return options;
+}
+
+/* The last key that was visited. */
+static void visited_keep(struct key_bytes *visited, struct slice key)
+{
+    if (key.size <= sizeof(visited->bytes)) {
+        visited->size = (uint8_t)key.size;
+        memcpy(visited->bytes, key.data, key.size);
+    }
+}
+
+static bool iterator_visit(rocksdb_iterator_t *iterator, const struct engine_scan *scan,
+                           struct key_bytes *visited)
+{
+    size_t key_size;
+    size_t value_size;
+    const char *key = rocksdb_iter_key(iterator, &key_size);
+    const char *value = rocksdb_iter_value(iterator, &value_size);
+    if (visited != NULL) {
+        visited_keep(visited, slice_of(key, key_size));
+    }
+    return scan->visit(scan->context, slice_of(key, key_size), slice_of(value, value_size));
+}
+
+static void scan_walk(rocksdb_iterator_t *iterator, const struct engine_scan *scan,
+                      struct key_bytes *visited)
+{
+    if (scan->backwards) {
+        rocksdb_iter_seek_for_prev(iterator, (const char *)scan->end.data, scan->end.size);
+        while (rocksdb_iter_valid(iterator) && iterator_visit(iterator, scan, visited)) {
+            rocksdb_iter_prev(iterator);
+        }
+    } else {
+        rocksdb_iter_seek(iterator, (const char *)scan->begin.data, scan->begin.size);
+        while (rocksdb_iter_valid(iterator) && iterator_visit(iterator, scan, visited)) {
+            rocksdb_iter_next(iterator);
+        }
+    }
+}
+
+/* Only one key can be in the range: the end is the key that follows the first one. */
+static bool scan_is_of_one_key(const struct engine_scan *scan)
+{
+    size_t size = scan->begin.size;
+    return size > 0 && scan->end.size == size + 1 && scan->end.data[size] == 0 &&
+           memcmp(scan->begin.data, scan->end.data, size) == 0;
+}
+
+/* Costs a fraction of what an iterator does. */
+static enum columba_error key_scan(struct rocksdb_reader *reader, const struct engine_scan *scan)
+{
+    enum columba_error error;
+    rocksdb_pinnableslice_t *pinned = key_pin(reader, scan->space, scan->tier, scan->begin, &error);
+    if (pinned != NULL) {
+        size_t size;
+        const char *value = rocksdb_pinnableslice_value(pinned, &size);
+        scan->visit(scan->context, scan->begin, slice_of(value, size));
+    }
+    rocksdb_pinnableslice_destroy(pinned);
+    return error;
+}
+
+/* What RocksDB said; NULL: nothing was wrong. */
+static char *range_scan(struct rocksdb_reader *reader, const struct engine_scan *scan,
+                        size_t readahead_bytes, struct key_bytes *visited)
+{
+    rocksdb_readoptions_t *options = scan_options_create(scan, readahead_bytes);
+    rocksdb_iterator_t *iterator =
+        rocksdb_create_iterator_cf(reader->database, options, reader->families[scan->space]);
+    scan_walk(iterator, scan, visited);
+    char *said = NULL;
+    rocksdb_iter_get_error(iterator, &said);
+    rocksdb_iter_destroy(iterator);
+    rocksdb_readoptions_destroy(options);
+    return said;
+}
+
+struct gap {
+    struct rocksdb_reader *reader;
+    enum engine_space space;
+    struct slice end;
+};
+
+static enum gap_probe gap_probe(void *context, struct slice key)
+{
+    const struct gap *gap = context;
+    const struct engine_scan scan = {.space = gap->space,
+                                     .tier = TIER_ALL,
+                                     .begin = key,
+                                     .end = gap->end,
+                                     .visit = nothing_visit};
+    char *said = range_scan(gap->reader, &scan, 0, NULL);
+    return rocksdb_status_take(said, NULL) == COLUMBA_OK ? PROBE_READABLE : PROBE_DAMAGED;
+}
+
+/* From where the gap is searched. In the rows space a key may be of any size, and the next one is
+ * the next of the longest: a shorter one would step over all that begins with it. */
+static struct key_bytes gap_begin(const struct engine_scan *scan, const struct key_bytes *visited)
+{
+    struct key_bytes at = *visited;
+    if (at.size == 0) {
+        visited_keep(&at, scan->begin);
+    }
+    if (scan->space == SPACE_ROWS) {
+        at.size = sizeof(at.bytes);
+    }
+    return at;
+}
+
+/* What cannot be read is noted and passed over. */
+static enum columba_error passing_scan(struct rocksdb_reader *reader,
+                                       const struct engine_scan *scan)
+{
+    struct engine_scan rest = *scan;
+    struct gap gap = {.reader = reader, .space = scan->space, .end = scan->end};
+    struct key_bytes at = {0};
+    /* A place that the disk cannot read fails whatever reads ahead into it, again and again. */
+    for (size_t readahead_bytes = reader->readahead_bytes;; readahead_bytes = 0) {
+        struct key_bytes visited = {0};
+        char said[ENGINE_TEXT_MAX_BYTES];
+        char text[DAMAGE_TEXT_MAX_BYTES];
+        enum columba_error error =
+            rocksdb_status_take(range_scan(reader, &rest, readahead_bytes, &visited), said);
+        if (error != ERR_CORRUPT) {
+            return error;
+        }
+        struct key_bytes begin = gap_begin(&rest, &visited);
+        at = begin;
+        bool goes_on =
+            scan->tier == TIER_ALL && at.size > 0 && gap_pass(&at, scan->end, gap_probe, &gap);
+        damage_say(said, key_slice(&begin), goes_on ? key_slice(&at) : scan->end,
+                   reader->is_encrypted, text);
+        damage_note(reader, text);
+        if (scan->damaged != NULL) {
+            scan->damaged(scan->context, text);
+        }
+        if (!goes_on) {
+            return scan->tier == TIER_ALL && begin.size > 0 ? COLUMBA_OK : error;
+        }
+        rest.begin = key_slice(&at);
+    }
+}
+
+static enum columba_error any_scan(struct rocksdb_reader *reader, const struct engine_scan *scan)
+{
+    if (slice_compare(scan->begin, scan->end) >= 0) {
+        return COLUMBA_OK;
+    }
+    if (scan_is_of_one_key(scan) && scan->damaged == NULL) {
+        return key_scan(reader, scan);
+    }
+    COLUMBA_ASSERT(scan->damaged == NULL || !scan->backwards);
+    if ((scan->space == SPACE_LOCAL || scan->damaged != NULL) && !scan->backwards) {
+        return passing_scan(reader, scan);
+    }
+    char *said = range_scan(reader, scan, reader->readahead_bytes, NULL);
+    return read_done(reader, said, scan->begin, scan->end);
+}
+
+enum columba_error rocksdb_reader_scan(struct rocksdb_reader *reader,
+                                       const struct engine_scan *scan)
+{
+    rocksdb_merge_watch(&reader->deep);
+    enum columba_error error = any_scan(reader, scan);
+    rocksdb_merge_watch(NULL);
+    return error;
+}
+
+void rocksdb_reader_flatten(struct rocksdb_reader *reader, rocksdb_writebatch_t *writes)
+{
+    struct key_bytes key;
+    for (unsigned i = 0; i < DEEP_ROWS_MAX && deep_rows_take(&reader->deep, &key); i++) {
+        enum columba_error error; /* one that cannot be read stays as it is */
+        rocksdb_pinnableslice_t *pinned =
+            key_pin(reader, SPACE_ROWS, TIER_ALL, key_slice(&key), &error);
+        if (pinned != NULL) {
+            size_t size;
+            const char *row = rocksdb_pinnableslice_value(pinned, &size);
+            rocksdb_writebatch_put_cf(writes, reader->families[SPACE_ROWS], (const char *)key.bytes,
+                                      key.size, row, size);
+            rocksdb_pinnableslice_destroy(pinned);
+        }
+    }
+}

@@ -1,0 +1,182 @@
+#include <rocksdb/listener.h>
+#include <rocksdb/rate_limiter.h>
+#include <rocksdb/sst_file_manager.h>
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <atomic>
+#include <chrono>
+#include <cstring>
+#include <future>
+#include <map>
+#include <memory>
+#include <mutex>
+
+#include "node/store/rocksdb/rocksdb_handles.h"
+
+extern "C" {
+#include "node/store/rocksdb/rocksdb_upkeep.h"
+#include "node/store/rocksdb/write_rate.h"
+}
+
+namespace
+{
+
+using namespace rocksdb;
+
+class Limiter : public RateLimiter
+{
+  public:
+    explicit Limiter(uint64_t bytes_per_s)
+    {
+        write_rate_init(&rate_, bytes_per_s);
+    }
+
+    ~Limiter() override
+    {
+        write_rate_clear(&rate_);
+    }
+
+    /* A compaction is low, unless commits wait for it. */
+    using RateLimiter::Request;
+    void Request(int64_t bytes, Env::IOPriority priority) override
+    {
+        write_rate_wait(&rate_, static_cast<uint64_t>(bytes), priority != Env::IO_LOW);
+    }
+
+    int64_t GetSingleBurstBytes() const override
+    {
+        return static_cast<int64_t>(write_rate_piece_bytes(&rate_));
+    }
+
+    int64_t GetBytesPerSecond() const override
+    {
+        return static_cast<int64_t>(rate_.bytes_per_s);
+    }
+
+    /* Nobody asks for these three. */
+    void SetBytesPerSecond(int64_t) override
+    {
+    }
+
+    int64_t GetTotalBytesThrough(Env::IOPriority) const override
+    {
+        return 0;
+    }
+
+    int64_t GetTotalRequests(Env::IOPriority) const override
+    {
+        return 0;
+    }
+
+  private:
+    write_rate rate_;
+};
+
+class Claims : public EventListener
+{
+  public:
+    void OnCompactionBegin(DB *, const CompactionJobInfo &job) override
+    {
+        uint64_t bytes = 0;
+        for (const std::string &path : job.input_files) {
+            struct stat table;
+            bytes += stat(path.c_str(), &table) == 0 ? static_cast<uint64_t>(table.st_size) : 0;
+        }
+        const std::lock_guard<std::mutex> lock(mutex_);
+        jobs_[job.job_id] = {bytes, job.compaction_reason == CompactionReason::kManualCompaction};
+    }
+
+    void OnTableFileCreated(const TableFileCreationInfo &table) override
+    {
+        const std::lock_guard<std::mutex> lock(mutex_);
+        const auto job = jobs_.find(table.job_id);
+        if (job != jobs_.end()) {
+            job->second.bytes -= std::min(job->second.bytes, table.file_size);
+            asked_bytes_ += job->second.is_asked ? table.file_size : 0;
+        }
+    }
+
+    void OnCompactionCompleted(DB *, const CompactionJobInfo &job) override
+    {
+        const std::lock_guard<std::mutex> lock(mutex_);
+        jobs_.erase(job.job_id);
+    }
+
+    upkeep_use Use(uint64_t table_bytes)
+    {
+        const std::lock_guard<std::mutex> lock(mutex_);
+        upkeep_use use = {table_bytes, 0, asked_bytes_};
+        for (const auto &job : jobs_) {
+            use.claimed_bytes += job.second.bytes;
+        }
+        return use;
+    }
+
+  private:
+    struct Job {
+        uint64_t bytes; /* yet to be written */
+        bool is_asked;
+    };
+
+    std::mutex mutex_;
+    std::map<int, Job> jobs_;
+    uint64_t asked_bytes_ = 0;
+};
+
+/* RocksDB's limit of all tables ends the database's writing when a flush reaches it. So it is set
+ * this much too high, and compactions alone have to leave as much unused. */
+const int64_t FAR_BYTES = INT64_C(1) << 60;
+
+constexpr std::chrono::milliseconds ASK_INTERVAL(100);
+
+} // namespace
+
+void rocksdb_upkeep_limit(rocksdb_options_t *options, uint64_t bytes_per_s)
+{
+    options->rep.rate_limiter = std::make_shared<Limiter>(bytes_per_s);
+}
+
+void rocksdb_upkeep_watch(rocksdb_options_t *options)
+{
+    options->rep.sst_file_manager.reset(NewSstFileManager(options->rep.env));
+    options->rep.sst_file_manager->SetCompactionBufferSize(FAR_BYTES);
+    options->rep.listeners = {std::make_shared<Claims>()};
+}
+
+void rocksdb_upkeep_allow(const rocksdb_options_t *options, int64_t bytes)
+{
+    SstFileManager *tables = options->rep.sst_file_manager.get();
+    if (tables != nullptr) {
+        const uint64_t limit = static_cast<uint64_t>(FAR_BYTES + std::min(bytes, FAR_BYTES));
+        tables->SetMaxAllowedSpaceUsage(limit + tables->GetTotalSize());
+    }
+}
+
+upkeep_use rocksdb_upkeep_use(const rocksdb_options_t *options)
+{
+    SstFileManager *tables = options->rep.sst_file_manager.get();
+    if (tables == nullptr) {
+        return {0, 0, 0};
+    }
+    return static_cast<Claims &>(*options->rep.listeners[0]).Use(tables->GetTotalSize());
+}
+
+void rocksdb_upkeep_compact(rocksdb_t *database, rocksdb_column_family_handle_t *family,
+                            const rocksdb_compactoptions_t *options, bool (*goes_on)(void *context),
+                            void *context, char **errptr)
+{
+    std::atomic<bool> is_stopped(!goes_on(context));
+    CompactRangeOptions stoppable = options->rep;
+    stoppable.canceled = &is_stopped;
+    /* The call waits to its end, so it has a thread; where none can be had it is made in get(). */
+    std::future<Status> call = std::async(
+        [&] { return database->rep->CompactRange(stoppable, family->rep, nullptr, nullptr); });
+    while (call.wait_for(ASK_INTERVAL) == std::future_status::timeout) {
+        is_stopped = !goes_on(context) || is_stopped;
+    }
+    const Status status = call.get();
+    if (!status.ok()) {
+        *errptr = strdup(status.ToString().c_str());
+    }
+}

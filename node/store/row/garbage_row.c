@@ -1,0 +1,67 @@
+#include "node/store/row/garbage_row.h"
+
+#include "base/hlc.h"
+#include "node/store/row/key.h"
+#include "node/store/row/message_end.h"
+#include "node/store/row/row.h"
+
+/* Acts have rows in the same table, and stay: they are few, and an outbox needs them. */
+static bool is_recorded(struct slice row, uint64_t unix_ms)
+{
+    struct cell cell;
+    return !row_find(row, COLUMN_CHANGE_ACT, &cell) && row_find(row, COLUMN_CHANGE_RECORD, &cell) &&
+           hlc_unix_ms(cell.timestamp) <= unix_ms;
+}
+
+static bool is_over(struct slice key, struct slice row, uint64_t unix_ms)
+{
+#ifdef COLUMBA_BUG_deletions_are_collected
+    struct cell cell;
+    if (row_find(row, COLUMN_MESSAGE_DELETED, &cell)) {
+        return hlc_unix_ms(cell.timestamp) <= unix_ms;
+    }
+#endif
+    return stored_row_is_over(key, row, unix_ms);
+}
+
+static bool cell_is_gone(const struct cell *cell, uint64_t unix_ms)
+{
+    switch (cell->column) {
+    case COLUMN_WIDE_DELETED:
+        return hlc_unix_ms(cell->timestamp) <= unix_ms;
+    case COLUMN_WIDE_LAST:
+    case COLUMN_WIDE_ELEMENT:
+        return cell->expires_at_ms != 0 ? cell->expires_at_ms <= unix_ms
+                                        : cell->value.data[0] == WIDE_IS_REMOVED &&
+                                              hlc_unix_ms(cell->timestamp) <= unix_ms;
+    default:
+        return false; /* by its rule it stays */
+    }
+}
+
+static bool is_gone(struct slice row, uint64_t unix_ms)
+{
+    struct row_reader reader;
+    struct cell cell;
+    bool is_read = row_reader_init(&reader, row);
+    while (is_read && row_reader_next(&reader, &cell)) {
+        if (!cell_is_gone(&cell, unix_ms)) {
+            return false;
+        }
+    }
+    return is_read && !row_reader_failed(&reader);
+}
+
+bool row_is_garbage(struct slice key, struct slice row, const struct garbage_times *times)
+{
+    switch (row_key_table(key)) {
+    case TABLE_MESSAGE:
+        return times->over_ms != 0 && is_over(key, row, times->over_ms);
+    case TABLE_CHANGE:
+        return times->recorded_ms != 0 && is_recorded(row, times->recorded_ms);
+    case TABLE_WIDE:
+        return times->recorded_ms != 0 && is_gone(row, times->recorded_ms);
+    default:
+        return false;
+    }
+}

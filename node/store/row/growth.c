@@ -1,0 +1,45 @@
+/* How far a row may grow by cells with sub-keys (row.h). */
+#include "base/limits.h"
+#include "node/store/row/row.h"
+
+size_t row_growth_bytes(struct slice row)
+{
+    struct row_reader reader;
+    struct cell cell;
+    size_t bytes = 0;
+    if (!row_reader_init(&reader, row)) {
+        return 0;
+    }
+    while (row_reader_next(&reader, &cell)) {
+        /* KEPT comes with a message, and a row is given few of them. */
+        bool grows = cell.subkey.size > 0 && cell.column != COLUMN_MESSAGE_KEPT;
+        bytes += grows ? cell_size(&cell) : 0;
+    }
+    return bytes;
+}
+
+size_t row_growth_max(uint8_t table, unsigned replicas)
+{
+    /* What is put on a condition is judged by its coordinator: as by one more replica. */
+    const size_t share = (ROW_MAX_BYTES - 1u * KIB) / (replicas + 1);
+    return table != TABLE_WIDE          ? ROW_GROWTH_MAX_BYTES
+           : share < WIDE_ROW_MAX_BYTES ? share
+                                        : WIDE_ROW_MAX_BYTES;
+}
+
+enum columba_error row_growth_judge(uint8_t table, struct slice row, struct slice fragment,
+                                    size_t most_bytes, struct arena *arena)
+{
+    struct slice merged = fragment;
+    if (row_growth_bytes(fragment) == 0) {
+        return COLUMBA_OK;
+    }
+    if (row.size > 0) {
+        const struct slice versions[] = {row, fragment};
+        enum columba_error error = row_merge(table, versions, 2, arena, &merged);
+        if (error != COLUMBA_OK) {
+            return error;
+        }
+    }
+    return row_growth_bytes(merged) <= most_bytes ? COLUMBA_OK : ERR_TOO_LARGE;
+}

@@ -1,0 +1,190 @@
+#include "tests/sim/workload/pushes.h"
+
+#include <stdlib.h>
+
+#include "base/assert.h"
+#include "tests/sim/workload/actor.h"
+#include "tests/sim/workload/caller.h"
+#include "tests/sim/workload/channels.h"
+#include "tests/sim/model/model.h"
+
+#define DEVICE "phone"
+#define TIMEOUT_US (5u * MICROSECONDS_PER_SECOND)
+#define PAUSE_MEAN_US 100000u
+
+struct woken {
+    struct id message;
+    uint32_t user;
+};
+
+struct pushes {
+    struct world *world;
+    struct caller caller;
+    struct random random;
+    uint32_t next;         /* the user whose device is being made known */
+    uint64_t *known_at_us; /* by user; NEVER: its device is not known */
+    struct woken *woken;
+    uint32_t woken_count;
+    uint32_t woken_capacity;
+};
+
+struct pushes *pushes_create(struct world *world, uint32_t endpoint)
+{
+    if (!world->plan.core.wakes_devices) {
+        return NULL;
+    }
+    struct pushes *pushes = calloc(1, sizeof *pushes);
+    COLUMBA_ASSERT(pushes != NULL);
+    pushes->world = world;
+    caller_init(&pushes->caller, world, endpoint, 0);
+    random_stream(&pushes->random, world->options.seed, STREAM_PUSHES);
+    pushes->known_at_us = malloc(world->model->user_count * sizeof(uint64_t));
+    COLUMBA_ASSERT(pushes->known_at_us != NULL);
+    for (uint32_t i = 0; i < world->model->user_count; i++) {
+        pushes->known_at_us[i] = NEVER;
+    }
+    return pushes;
+}
+
+void pushes_destroy(struct pushes *pushes)
+{
+    if (pushes != NULL) {
+        caller_clear(&pushes->caller);
+        free(pushes->known_at_us);
+        free(pushes->woken);
+        free(pushes);
+    }
+}
+
+bool pushes_is_done(const struct pushes *pushes)
+{
+    return pushes == NULL || pushes->next == pushes->world->plan.user_count;
+}
+
+static void device_make(void *context, uint64_t argument);
+
+static void device_made(void *context, const struct message *answer)
+{
+    struct pushes *pushes = context;
+    struct world *world = pushes->world;
+    if (actor_outcome(answer) == OUTCOME_DONE) {
+        pushes->known_at_us[pushes->next++] = world_now_us(world);
+    }
+    if (!pushes_is_done(pushes)) {
+        schedule_after(&world->schedule, 1 + random_exponential(&pushes->random, PAUSE_MEAN_US),
+                       device_make, pushes, 0);
+    }
+}
+
+static void device_make(void *context, uint64_t argument)
+{
+    struct pushes *pushes = context;
+    struct world *world = pushes->world;
+    (void)argument;
+    if (world->is_over) {
+        return;
+    }
+    const struct message request = {
+        .type = MESSAGE_DEVICE_SET,
+        .device_set = {.user = slice_of_text(world->model->users[pushes->next].name),
+                       .device = slice_of_text(DEVICE),
+                       .push_token = slice_of_text("token"),
+                       .consistency = CONSISTENCY_QUORUM}};
+    uint16_t host = (uint16_t)random_under(&pushes->random, world->plan.node_count);
+    caller_call(&pushes->caller, host, &request, TIMEOUT_US, device_made, pushes);
+}
+
+void pushes_start(struct pushes *pushes)
+{
+    if (pushes != NULL) {
+        device_make(pushes, 0);
+    }
+}
+
+void pushes_take(struct pushes *pushes, const struct push_target *target)
+{
+    struct id id = id_of_name(ID_USER, target->user);
+    uint32_t user = model_user_by_id(pushes->world->model, &id);
+    if (user == UINT32_MAX || !slice_equal(target->device, slice_of_text(DEVICE))) {
+        findings_add(&pushes->world->findings, "a device is woken that nobody has");
+        return;
+    }
+    if (pushes->woken_count == pushes->woken_capacity) {
+        pushes->woken_capacity = 1024 + 2 * pushes->woken_capacity;
+        pushes->woken = realloc(pushes->woken, pushes->woken_capacity * sizeof *pushes->woken);
+        COLUMBA_ASSERT(pushes->woken != NULL);
+    }
+    pushes->woken[pushes->woken_count++] = (struct woken){target->message, user};
+}
+
+static int woken_compare(const void *a, const void *b)
+{
+    const struct woken *first = a;
+    const struct woken *second = b;
+    int order = id_compare(&first->message, &second->message);
+    return order != 0 ? order : (first->user > second->user) - (first->user < second->user);
+}
+
+static bool is_woken(const struct pushes *pushes, const struct id *message, uint32_t user)
+{
+    const struct woken wanted = {*message, user};
+    return pushes->woken_count > 0 && bsearch(&wanted, pushes->woken, pushes->woken_count,
+                                              sizeof wanted, woken_compare) != NULL;
+}
+
+/* Listeners come and go: whether one was there need not be known. */
+static bool listens(const struct world *world, uint32_t user)
+{
+    return user < (world->plan.listeners + 1) / 2;
+}
+
+/* In a channel whoever is mentioned by name, as long as something is left of the message. */
+static bool wakes(const struct world *world, const struct model_conversation *in,
+                  const struct model_message *message, uint32_t user)
+{
+    return channel_asked_at_us(world, in) == NEVER ||
+           (message->lifetime_s == 0 && model_mentions(world->model, message, user));
+}
+
+static void message_check(const struct pushes *pushes, const struct model_conversation *in,
+                          const struct model_message *message, uint64_t *dropped)
+{
+    if (message->known_at_us == NEVER || message->is_imported || message->has_rival ||
+        message->other != NULL) {
+        return;
+    }
+    for (uint32_t i = 0; i < in->member_count; i++) {
+        const struct model_member *member = &in->members[i];
+        if (member->user != message->sender && wakes(pushes->world, in, message, member->user) &&
+            !listens(pushes->world, member->user) && member->known_at_us < message->asked_at_us &&
+            pushes->known_at_us[member->user] < message->asked_at_us &&
+            !is_woken(pushes, &message->id, member->user)) {
+            if (*dropped > 0) {
+                --*dropped;
+                return;
+            }
+            char text[ID_TEXT_BYTES];
+            id_to_text(&message->id, text);
+            findings_add(&pushes->world->findings, "%s was not woken for %s in %s",
+                         pushes->world->model->users[member->user].name, text, in->name);
+            return;
+        }
+    }
+}
+
+void pushes_check(const struct pushes *pushes, uint64_t dropped)
+{
+    if (pushes == NULL) {
+        return;
+    }
+    const struct world *world = pushes->world;
+    if (pushes->woken_count > 0) {
+        qsort(pushes->woken, pushes->woken_count, sizeof *pushes->woken, woken_compare);
+    }
+    for (uint32_t i = 0; i < world->model->conversation_count; i++) {
+        const struct model_conversation *conversation = &world->model->conversations[i];
+        for (uint32_t k = 0; k < conversation->message_count; k++) {
+            message_check(pushes, conversation, conversation->messages[k], &dropped);
+        }
+    }
+}

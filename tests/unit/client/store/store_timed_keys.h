@@ -1,0 +1,144 @@
+/* The world of store_timed_world.h, where alice's store has her device's keys. */
+#ifndef COLUMBA_TESTS_UNIT_STORE_TIMED_KEYS_H
+#define COLUMBA_TESTS_UNIT_STORE_TIMED_KEYS_H
+
+#include "store_timed_world.h"
+
+#include <sodium.h>
+
+#include "client/mls/crypto/secret_heap.h"
+#include "client/store/archive_entry.h"
+#include "client/store/archive_file.h"
+#include "client/store/internal.h"
+#include "columba_secure.h"
+#include "proto/change.h"
+
+#define ENDS(future, code) assert_int_equal(end_of(future), COLUMBA_ERROR_##code)
+#define RETENTION_S 86400u /* of fake_node.h */
+
+static struct columba_secure *bob;
+static char key[COLUMBA_RECOVERY_KEY_TEXT_BYTES];
+
+static inline enum columba_error_code end_of(struct columba_future *future)
+{
+    if (future == NULL) {
+        return COLUMBA_ERROR_NO_MEMORY;
+    }
+    const uint64_t end_ms = ground.now_ms + MINUTE;
+    for (settle(); !columba_future_is_done(future); pass(next_due_ms() - ground.now_ms)) {
+        assert_true(ground.now_ms < end_ms);
+    }
+    return finish(future);
+}
+
+static inline struct columba_secure *keys_of(const char *user)
+{
+    char name[128];
+    snprintf(name, sizeof(name), "%s/%s.keys", folder, user);
+    struct columba_secure *secure = columba_secure_open(
+        client, &(struct columba_secure_new){.path = name, .user = user, .device = "phone"}, NULL);
+    ENDS(columba_secure_person(secure, NULL, NULL), OK);
+    return secure;
+}
+
+static inline void files_remove(const char *name)
+{
+    static const char *const endings[] = {"", "-wal", "-shm", "-lock"};
+    char whole[128];
+    for (size_t i = 0; i < COUNT(endings); i++) {
+        snprintf(whole, sizeof(whole), "%s/%s%s", folder, name, endings[i]);
+        unlink(whole);
+    }
+}
+
+static inline int keys_begin(void **state)
+{
+    assert_true(sodium_init() >= 0);
+    /* Its region stays with the process, and is no leak of the first test. */
+    memory_release(mls_guarded_memory(), memory_allocate(mls_guarded_memory(), 1));
+    world_begin(state);
+    world.open.secure = keys_of("alice");
+    bob = NULL;
+    device_opens();
+    return 0;
+}
+
+static inline int keys_end(void **state)
+{
+    device_closes();
+    columba_secure_close(world.open.secure);
+    columba_secure_close(bob);
+    world.open.secure = NULL;
+    files_remove("alice.keys");
+    files_remove("bob.keys");
+    return world_end(state);
+}
+
+#define ARCHIVE_TEST(test) cmocka_unit_test_setup_teardown(test, keys_begin, keys_end)
+
+static inline uint64_t alice_says(const char *text)
+{
+    uint64_t number;
+    bob = bob != NULL ? bob : keys_of("bob");
+    OK(queue(text, &number));
+    settle();
+    return number;
+}
+
+static inline struct columba_archive_status archive_now(void)
+{
+    struct columba_archive_status status;
+    columba_archive_status_get(store, &status);
+    return status;
+}
+
+static inline void archive_begins(void)
+{
+    ground.syncs = 0;
+    ENDS(columba_archive_create(store, NULL), OK);
+    OK(columba_archive_key(store, key));
+    assert_int_equal(ground.syncs, 1); /* the user is shown the key now */
+}
+
+/* As another device would, where archive_entry.h says. */
+static inline void row_saves(const struct recovery_key *whose, struct slice row, struct slice value)
+{
+    uint8_t partition[sizeof("alice") + ID_BYTES] = "alice";
+    const struct id own = recovery_key_partition(whose);
+    memcpy(partition + sizeof("alice"), own.bytes, ID_BYTES);
+    const struct columba_row_column column = {
+        .name = "1", .value = value.data, .value_bytes = value.size};
+    ENDS(columba_row_put(client,
+                         &(struct columba_row_write){.table = "mls history",
+                                                     .partition = partition,
+                                                     .partition_bytes = sizeof(partition),
+                                                     .row = row.data,
+                                                     .row_bytes = row.size,
+                                                     .columns = &column,
+                                                     .column_count = 1},
+                         NULL),
+         OK);
+}
+
+static inline struct id entry_saves(const char *name, struct id message)
+{
+    struct recovery_key parsed;
+    struct arena arena;
+    struct archive_entry entry = {.conversation = conversation_named(name),
+                                  .row = fake_history_row(row_at_node(&message))};
+    strcpy(entry.name, name);
+    assert_true(recovery_key_from_text(key, &parsed));
+    const struct id place = archive_entry_place(&parsed, &entry);
+    arena_init(&arena, memory_system(), MIB);
+    row_saves(&parsed, slice_of(place.bytes, ID_BYTES),
+              archive_entry_seal(&parsed, &entry, &arena));
+    arena_clear(&arena);
+    return message;
+}
+
+static inline struct id laptop_saves(const char *name, const char *text)
+{
+    return entry_saves(name, written("nowhere", text_by("bob", text)));
+}
+
+#endif

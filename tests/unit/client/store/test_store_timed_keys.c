@@ -1,0 +1,376 @@
+/* Part of test_store_timed: a store with its device's keys, where things go wrong. */
+
+#include "tests/unit/support/trust_cast.h"
+
+/* Behind those, whose parameters have the names of its variables. */
+#include "store_timed_keys.h"
+
+static struct columba_future *archive_call(unsigned number)
+{
+    static const struct columba_call all = {.consistency = COLUMBA_CONSISTENCY_ALL};
+    return number == 0   ? columba_archive_create(store, &all)
+           : number == 1 ? columba_archive_sync(store, &all)
+           : number == 2 ? columba_archive_join(store, key, &all)
+                         : columba_archive_delete(store, NULL, &all);
+}
+
+static void an_archives_call_fails_with_any_of_its_transactions_and_keeps_its_level(void **state)
+{
+    (void)state;
+    alice_says("one");
+    for (unsigned number = 0; number < 4; number++) {
+        WITH_EACH_FAILING(ground.begins_left)
+        {
+            world.rings = 0;
+            const enum columba_error_code code = end_of(archive_call(number));
+            assert_int_equal(code, ground.begins_left > 0 ? COLUMBA_ERROR_OK : COLUMBA_ERROR_IO);
+            assert_true(world.rings > 0);
+            ground.is_spared = true;
+            assert_int_equal(archive_now().error.code, code);
+            if (number == 1 && code != COLUMBA_ERROR_OK) {
+                file_do("UPDATE message SET state = state; UPDATE archive SET is_loading = 1");
+            }
+            ground.is_spared = false;
+        }
+        assert_int_equal(columba_archive_key(store, key),
+                         number < 3 ? COLUMBA_ERROR_OK : COLUMBA_ERROR_NOT_FOUND);
+        assert_int_equal(world.last[MESSAGE_WIDE_WRITE].wide_write.consistency,
+                         COLUMBA_CONSISTENCY_ALL);
+        assert_true(number < 2 ||
+                    world.last[MESSAGE_WIDE_READ].wide_read.consistency == COLUMBA_CONSISTENCY_ALL);
+    }
+    assert_int_equal(world.last[MESSAGE_WIDE_CLEAR].wide_clear.consistency,
+                     COLUMBA_CONSISTENCY_ALL);
+    assert_non_null(strstr(columba_store_error(store), "create or join one"));
+}
+
+/* As if the device had opened that much of it. */
+static void is_opened_here(struct content content)
+{
+    const struct id message = written("nowhere", content), yard = conversation_named("yard");
+    const struct message_history_row row = fake_history_row(row_at_node(&message));
+    database_begin(&store->database, DATABASE_WRITE);
+    post_put(store, &yard, &row, ROW_OPENED);
+    OK(database_end(&store->database));
+}
+
+static void many_messages_are_saved_some_at_a_time_and_count_as_saved_when_all_of_those_are(
+    void **state)
+{
+    (void)state;
+    archive_begins();
+    for (unsigned i = 0; i < 34; i++) {
+        is_opened_here(text_by("bob", "x"));
+    }
+    world.refusals[MESSAGE_WIDE_WRITE].error = ERR_NOT_ALLOWED;
+    asked(MESSAGE_WIDE_WRITE);
+    ENDS(columba_archive_sync(store, NULL), NOT_ALLOWED);
+    assert_true(asked(MESSAGE_WIDE_WRITE) == 32 && archive_now().unsaved == 34);
+    world.refusals[MESSAGE_WIDE_WRITE].error = COLUMBA_OK;
+    world.held_type = MESSAGE_WIDE_WRITE;
+    struct columba_future *saving = columba_archive_sync(store, NULL);
+    settle();
+    world.refusals[MESSAGE_WIDE_WRITE].error = ERR_NOT_ALLOWED;
+    arrive();
+    ENDS(saving, NOT_ALLOWED);
+    assert_int_equal(archive_now().unsaved, 2);
+    world.refusals[MESSAGE_WIDE_WRITE].error = COLUMBA_OK;
+    columba_future_destroy(columba_archive_sync(store, NULL)); /* it goes on by itself */
+    settle();
+    assert_int_equal(archive_now().unsaved, 0);
+    ENDS(columba_archive_join(store, key, NULL), OK);
+    assert_int_equal(archive_now().loaded, 34);
+    assert_in_range(ground.arena_bytes, 1, 4 * KIB); /* of one at a time */
+}
+
+static void what_is_over_or_has_no_text_here_is_not_saved_and_holds_up_nothing(void **state)
+{
+    (void)state;
+    struct content noise = text_by("bob", "noise"), over = text_by("bob", "over");
+    noise.type = COLUMBA_TYPE_SECURE;
+    over.created_at_ms = ground.now_ms - MINUTE;
+    over.lifetime_s = 1;
+    archive_begins();
+    asked(MESSAGE_WIDE_WRITE);
+    for (unsigned texts = 0; texts < 2; texts++) {
+        is_opened_here(texts ? noise : over);
+        is_opened_here(texts ? text_by("bob", "text") : noise);
+        ENDS(columba_archive_sync(store, NULL), OK);
+        assert_true(asked(MESSAGE_WIDE_WRITE) == texts && archive_now().unsaved == 0);
+    }
+}
+
+static void it_saves_after_a_look_that_failed_and_not_when_it_is_unlinked(void **state)
+{
+    (void)state;
+    archive_begins();
+    is_opened_here(text_by("bob", "one"));
+    pass(SECOND - 1);
+    ground.begins_left = 1;
+    pass(11 * SECOND);
+    assert_int_equal(archive_now().unsaved, 0);
+    world.refusals[MESSAGE_SYNC].error = ERR_UNLINKED;
+    says("bob", "last");
+    is_opened_here(text_by("bob", "two"));
+    pass(11 * SECOND);
+    assert_int_equal(archive_now().unsaved, 1);
+}
+
+static void an_entry_under_the_id_of_a_message_that_waits_is_left_out(void **state)
+{
+    (void)state;
+    archive_begins();
+    written("nowhere", text_by("alice", "forged"));
+    entry_saves("yard", node->rows[1].message = post_waiting_id(1));
+    ENDS(columba_archive_join(store, key, NULL), OK);
+    assert_int_equal(world.conversations.count, 1);
+}
+
+static void an_undecided_message_may_turn_out_plain_or_unreadable_whichever_allocation_fails(
+    void **state)
+{
+    (void)state;
+    struct content content = text_by("bob", "text");
+    for (unsigned is_sealed = 0; is_sealed < 2; is_sealed++) {
+        content.type = is_sealed ? COLUMBA_TYPE_SECURE : COLUMBA_TYPE_TEXT;
+        for (unsigned nth = is_sealed ? 1 : 1000; ground.allocations_left == 0; nth++) {
+            const struct id id = said_in("garden", content);
+            const size_t bytes = row_at_node(&id)->size;
+            row_at_node(&id)->size = 0;
+            settle();
+            row_at_node(&id)->size = bytes;
+            ground.allocations_left = nth;
+            pass(2 * SECOND);
+            assert_int_equal(message_at(0)->message.problem,
+                             is_sealed ? COLUMBA_ERROR_WRONG_KEY : COLUMBA_ERROR_OK);
+            assert_false(message_at(0)->message.is_encrypted);
+        }
+        ground.allocations_left = 0;
+    }
+}
+
+static void a_conversation_that_is_not_here_yet_is_shown_as_encrypted(void **state)
+{
+    (void)state;
+    const struct id id = conversation_named("new");
+    struct columba_list *list = columba_store_messages(store, "new", 0);
+    columba_list_update(list, NULL);
+    assert_true(columba_list_conversation(list, 0)->is_encrypted);
+    assert_memory_equal(&columba_list_conversation(list, 0)->id, &id, ID_BYTES);
+    columba_list_destroy(list);
+    struct columba_store_new along = world.open;
+    along.is_read_only = true;
+    struct columba_error_info error = {.code = COLUMBA_ERROR_OK};
+    assert_null(columba_store_open(client, &along, &error)); /* who reads along has no keys */
+    assert_true(error.code == COLUMBA_ERROR_INVALID &&
+                strstr(error.text, "only to be read") != NULL);
+}
+
+static void an_encrypted_message_leaves_whichever_transaction_fails_once(void **state)
+{
+    (void)state;
+    alice_says("first");
+    for (unsigned is_busy = 0; is_busy <= 1; is_busy++) {
+        ground.begin_error = is_busy ? SQLITE_BUSY : 0;
+        WITH_EACH_FAILING(ground.begins_left)
+        {
+            if (queue("next", NULL) == COLUMBA_ERROR_OK) {
+                pass(SECOND);
+                assert_int_equal(message_at(0)->state, COLUMBA_MESSAGE_STORED);
+                assert_true(message_at(0)->message.is_encrypted);
+            }
+        }
+    }
+}
+
+static void a_plain_message_does_not_get_the_retention_of_an_encrypted_one(void **state)
+{
+    (void)state;
+    device_closes();
+    world.open.leaves_plain = true;
+    device_opens();
+    bob = keys_of("bob");
+    name_keep(slice_of_text("yard"));
+    world.is_mute = true;
+    struct columba_future *sent[3]; /* the next calls get these */
+    for (size_t i = 0; i < COUNT(sent); i++) {
+        sent[i] = columba_secure_send(world.open.secure,
+                                      &(struct columba_message_send){.to = "yard"}, NULL);
+    }
+    settle();
+    for (size_t i = 0; i < COUNT(sent); i++) {
+        OK(columba_future_code(sent[i]));
+        columba_future_destroy(sent[i]);
+    }
+    alice_says("plain");
+    assert_true(message_at(0)->state == COLUMBA_MESSAGE_STORED &&
+                !message_at(0)->message.is_encrypted);
+    assert_int_equal(message_at(0)->message.expires_at_ms, 0);
+}
+
+/* ---- what stays on the stack ---- */
+
+static struct {
+    struct columba_options *options;
+    struct columba_future *future;
+    char issuer[IDENTITY_FILE_MAX_BYTES], text[IDENTITY_FILE_MAX_BYTES], path[32];
+    char secret[COLUMBA_IDENTITY_SECRET_BYTES], public[COLUMBA_IDENTITY_PUBLIC_BYTES];
+} kept;
+
+enum secret_use { KEY_FILE, DEVICE_KEY, CERTIFY, SET_IDENTITY, NEW_CLIENT, TOKEN, ARCHIVE_KEY };
+
+static void *secret_use(void *which)
+{
+    switch (*(enum secret_use *)which) {
+    case KEY_FILE:
+        columba_options_set_key_file(kept.options, kept.path);
+        break;
+    case DEVICE_KEY:
+        columba_identity_key(kept.secret, kept.public);
+        break;
+    case CERTIFY:
+        columba_identity_certify(
+            &(struct columba_identity_wish){0, kept.issuer, "ada", kept.public, 0}, kept.text);
+        break;
+    case SET_IDENTITY:
+        columba_options_set_identity(kept.options, kept.text);
+        break;
+    case NEW_CLIENT:
+        columba_client_destroy(columba_client_create(kept.options, NULL));
+        break;
+    case TOKEN:
+        columba_future_destroy(kept.future);
+        kept.future = columba_token(
+            client, &(struct columba_token_wish){.issuer = kept.issuer, .user = "ada"}, NULL);
+        break;
+    case ARCHIVE_KEY:
+        columba_archive_key(store, key);
+        break;
+    }
+    return NULL;
+}
+
+static _Alignas(4096) uint8_t stack[2 * MIB];
+
+/* Twice: a function's first call may save all registers there. */
+static void runs_on_the_stack(enum secret_use which)
+{
+    pthread_attr_t how;
+    pthread_t thread;
+    OK(pthread_attr_init(&how) || pthread_attr_setstack(&how, stack, sizeof(stack)));
+    for (unsigned i = 0; i < 2; i++) {
+        memset(stack, 0, sizeof(stack));
+        OK(pthread_create(&thread, &how, secret_use, &which) || pthread_join(thread, NULL));
+    }
+    pthread_attr_destroy(&how);
+}
+
+/* Of texts and whole structs: what libsodium leaves of a bare key differs between machines. */
+#define IS_WIPED(bytes, size) assert_null(memmem(stack, sizeof(stack), bytes, size))
+
+static void no_call_leaves_its_secrets_on_the_stack(void **state)
+{
+    (void)state;
+    const struct identity cluster = trust_cluster(1);
+    struct identity parsed;
+    struct recovery_key recovery;
+    char problem[IDENTITY_PROBLEM_BYTES], laid[IDENTITY_FILE_MAX_BYTES] = "";
+    const char *digits = kept.secret + strlen("key ");
+    identity_format(&cluster, "", kept.issuer);
+    kept.options = columba_options_create();
+
+    runs_on_the_stack(DEVICE_KEY);
+    IS_WIPED(digits, 64);
+    uint8_t secret[32];
+    sodium_hex2bin(secret, sizeof(secret), digits, 64, NULL, NULL, NULL);
+    noise_pair_init(&parsed.pair, secret);
+    IS_WIPED(&parsed.pair, sizeof(parsed.pair));
+
+    FILE *file = tmpfile();
+    dprintf(fileno(file), "%s?", digits); /* refused: nothing else runs where it lay */
+    snprintf(kept.path, sizeof(kept.path), "/proc/self/fd/%d", fileno(file));
+    runs_on_the_stack(KEY_FILE);
+    fclose(file);
+    IS_WIPED(digits, 64);
+
+    runs_on_the_stack(CERTIFY);
+    IS_WIPED(cluster.signing, sizeof(cluster.signing));
+    strcat(kept.text, kept.secret);
+    runs_on_the_stack(SET_IDENTITY);
+    IS_WIPED(&kept.options->identity->pair, sizeof(parsed.pair));
+    runs_on_the_stack(NEW_CLIENT);
+    IS_WIPED(&kept.options->identity->pair, sizeof(parsed.pair));
+
+    runs_on_the_stack(TOKEN);
+    IS_WIPED(cluster.signing, sizeof(cluster.signing));
+    IS_WIPED(kept.future->secret, strlen(kept.future->secret));
+    OK(enrolment_parse(slice_of_text(kept.future->secret), &parsed, problem));
+    IS_WIPED(&parsed.pair, sizeof(parsed.pair));
+    assert_true(enrolment_open(&parsed, kept.future->first.request.message.register_change.value,
+                               (uint8_t *)laid));
+    IS_WIPED(laid, strlen(laid));
+    OK(identity_parse(slice_of_text(laid), &parsed, problem));
+    IS_WIPED(&parsed.pair, sizeof(parsed.pair));
+    columba_future_destroy(kept.future);
+    columba_options_destroy(kept.options);
+
+    archive_begins();
+    runs_on_the_stack(ARCHIVE_KEY);
+    assert_true(recovery_key_from_text(key, &recovery));
+    IS_WIPED(&recovery, sizeof(recovery));
+}
+
+/* ---- runs ---- */
+
+static bool holds_the_second_page(struct fake_node *whose, const struct message *request,
+                                  struct message *answer)
+{
+    (void)whose;
+    if (request->type != MESSAGE_WIDE_READ) {
+        return false;
+    }
+    struct message_wide_read read = request->wide_read;
+    read.limit = read.limit > 1 ? 2 : 1;
+    world.held_type = read.from.size > 0 ? MESSAGE_WIDE_READ : 0;
+    *answer = group_rows(&read);
+    return true;
+}
+
+static void what_is_loaded_is_shown_page_by_page_and_a_call_takes_over_from_a_run_of_nobodys(
+    void **state)
+{
+    (void)state;
+    archive_begins();
+    laptop_saves("garden", "x");
+    laptop_saves("garden", "x");
+    world.script = holds_the_second_page;
+    columba_future_destroy(columba_archive_join(store, key, NULL));
+    settle();
+    assert_int_equal(world.messages.count, 2);
+    world.script = NULL;
+    world.held_type = 0;
+    ENDS(columba_archive_sync(store, NULL), OK);
+    arrive();
+    assert_true(world.messages.count == 3 && archive_now().loaded == 2);
+}
+
+int test_store_timed_keys(void)
+{
+    const struct CMUnitTest tests[] = {
+        ARCHIVE_TEST(an_archives_call_fails_with_any_of_its_transactions_and_keeps_its_level),
+        ARCHIVE_TEST(
+            many_messages_are_saved_some_at_a_time_and_count_as_saved_when_all_of_those_are),
+        ARCHIVE_TEST(what_is_over_or_has_no_text_here_is_not_saved_and_holds_up_nothing),
+        ARCHIVE_TEST(it_saves_after_a_look_that_failed_and_not_when_it_is_unlinked),
+        ARCHIVE_TEST(an_entry_under_the_id_of_a_message_that_waits_is_left_out),
+        ARCHIVE_TEST(
+            an_undecided_message_may_turn_out_plain_or_unreadable_whichever_allocation_fails),
+        ARCHIVE_TEST(a_conversation_that_is_not_here_yet_is_shown_as_encrypted),
+        ARCHIVE_TEST(an_encrypted_message_leaves_whichever_transaction_fails_once),
+        ARCHIVE_TEST(a_plain_message_does_not_get_the_retention_of_an_encrypted_one),
+        ARCHIVE_TEST(no_call_leaves_its_secrets_on_the_stack),
+        ARCHIVE_TEST(
+            what_is_loaded_is_shown_page_by_page_and_a_call_takes_over_from_a_run_of_nobodys),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,6 +1,0 @@
-/* The library leaves nothing behind, also of what it has asked its resolver for. */
-#include <stddef.h>
-
-#include "tests/unit/leftovers.h"
-
-const char *const leftovers_libraries[] = {"/libcolumba.", "/libcares.", NULL};

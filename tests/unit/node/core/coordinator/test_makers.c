@@ -1,0 +1,148 @@
+/*
+ * Of users who make a conversation of one name, one does: in any order of everything that is under
+ * way between three cores, with messages lost and nodes started anew, no other is told that it is
+ * made, or is found in it.
+ *
+ *     test_makers [SEED [RACES]]        one race prints what happens in it
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+
+#include "base/id.h"
+#include "base/random.h"
+#include "tests/unit/node/core/support/race_world.h"
+#include "tests/unit/node/core/support/races.h"
+#include "ring/consistency.h"
+
+#define USERS 3u
+#define STEPS 150u
+/* Longer than anything that is under way takes to fail. */
+#define CALM_MS 10000u
+/* For a ballot that was too low at first. */
+#define PAUSES_MS 100u
+#define MOMENTS 20u
+
+static const char *const names[USERS] = {"ann", "ben", "cid"};
+
+/* A call's number is its user's, and how many came before. */
+struct race {
+    struct random random;
+    struct race_world *world;
+    uint64_t calls;
+    unsigned makers; /* a bit for each user who was told OK */
+    uint32_t member_count;
+};
+
+static uint32_t choose(struct race *race, uint32_t bound)
+{
+    return (uint32_t)random_below(&race->random, bound);
+}
+
+static void answered(void *context, uint64_t number, const struct message *message)
+{
+    struct race *race = context;
+    if (message->type == MESSAGE_MEMBERS) {
+        race->member_count = message->members.row_count;
+    } else if (message->status.error == COLUMBA_OK) {
+        race->makers |= 1u << number % USERS;
+    }
+}
+
+static void user_makes(struct race *race, uint32_t who)
+{
+    const struct slice by = slice_of_text(names[who]);
+    const struct id user = id_of_name(ID_USER, by);
+    const struct message create = {
+        .type = MESSAGE_CONVERSATION_CREATE,
+        .conversation_create = {.name = slice_of_text("club"), .by = by}};
+    race_ask_as(race->world, (uint16_t)choose(race, RACE_NODES), race->calls++ * USERS + who,
+                &create, &user);
+}
+
+static void step(struct race *race)
+{
+    uint32_t pick = choose(race, 100);
+    uint16_t node = (uint16_t)choose(race, RACE_NODES);
+    if (pick < 6) {
+        user_makes(race, choose(race, USERS));
+    } else if (pick < 72) {
+        race_deliver_any(race->world, &race->random);
+    } else if (pick < 92) {
+        race_commit(race->world, node);
+    } else if (pick < 95) {
+        race_lose_any(race->world, &race->random);
+    } else if (pick < 99) {
+        race_wait(race->world, 1 + choose(race, 12));
+    } else {
+        race_restart(race->world, node, choose(race, 2) == 0, 0);
+    }
+}
+
+static void time_pass(struct race *race, uint32_t ms)
+{
+    for (unsigned i = 0; i < MOMENTS; i++) {
+        race_settle(race->world);
+        race_wait(race->world, ms / MOMENTS);
+    }
+    race_settle(race->world);
+}
+
+/* Whoever has got the name can finish what was begun. */
+static void all_try_again(struct race *race)
+{
+    const struct message read = {
+        .type = MESSAGE_MEMBERS_READ,
+        .members_read = {.conversation = id_of_name(ID_CONVERSATION, slice_of_text("club")),
+                         .consistency = CONSISTENCY_ALL}};
+    time_pass(race, CALM_MS);
+    for (uint32_t who = 0; who < USERS; who++) {
+        user_makes(race, who);
+        time_pass(race, PAUSES_MS);
+    }
+    race_ask(race->world, 0, race->calls * USERS, &read);
+    race_settle(race->world);
+}
+
+static const char *race_run(uint64_t seed, FILE *trace, uint64_t *tried)
+{
+    struct race race = {0};
+    random_init(&race.random, seed);
+    struct race_options options = {.fanout_members_max = 100,
+                                   .recent_messages = 1024,
+                                   .compares_nothing = true,
+                                   .answered = answered,
+                                   .context = &race,
+                                   .trace = trace};
+    for (uint16_t i = 0; i < RACE_NODES; i++) {
+        options.handles[i] = i;
+        options.ahead_ms[i] = (int32_t)choose(&race, 4000);
+    }
+    race.world = race_world_create(&options);
+    for (uint32_t i = 0; i < STEPS; i++) {
+        step(&race);
+    }
+    *tried += race.calls;
+    all_try_again(&race);
+    race_world_destroy(race.world);
+    if (race.makers == 0) {
+        return "nobody could make it";
+    }
+    return __builtin_popcount(race.makers) > 1 || race.member_count != 1 ? "two have made it"
+                                                                         : NULL;
+}
+
+static void one_makes_it(void **state)
+{
+    (void)state;
+    races_play(race_run, 2);
+}
+
+int main(int argc, char **argv)
+{
+    races_choose(argc, argv, 500);
+    const struct CMUnitTest tests[] = {cmocka_unit_test(one_makes_it)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

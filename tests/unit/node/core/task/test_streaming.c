@@ -1,0 +1,799 @@
+/*
+ * A replica that lacks its ranges is given them in chunks: all that the others agree on, once, and
+ * nothing by the word of one of them alone.
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "base/bytes.h"
+#include "base/random.h"
+#include "node/core/state.h"
+#include "node/store/scan/chunk.h"
+#include "node/store/engine/engine.h"
+#include "node/store/row/row.h"
+#include "tests/unit/node/core/support/race_world.h"
+#include "tests/unit/node/core/support/races.h"
+#include "tests/unit/support/ring_cluster.h"
+
+#define LOST 0u
+/* One conversation of several chunks, and many of three messages. */
+#define LONG_MESSAGES 1500u
+#define SHORT_CONVERSATIONS 500u
+#define ROWS (LONG_MESSAGES + 3 * SHORT_CONVERSATIONS)
+
+static struct race_world *world;
+
+static void world_make(FILE *trace)
+{
+    world = race_world_create(&(struct race_options){.fanout_members_max = 100,
+                                                     .recent_messages = 4096,
+                                                     .handles = {0, 1, 2},
+                                                     .are_rebuilding = {[LOST] = true},
+                                                     .trace = trace});
+}
+
+static int world_begin(void **state)
+{
+    (void)state;
+    world_make(NULL);
+    return 0;
+}
+
+static int world_end(void **state)
+{
+    (void)state;
+    race_world_destroy(world);
+    return 0;
+}
+
+static struct key_bytes key_of(uint32_t row)
+{
+    struct id conversation = {{1}}, message = {{0}};
+    bytes_put_u32_be(conversation.bytes + 4, row < LONG_MESSAGES ? 0 : row / 3);
+    bytes_put_u64_be(message.bytes, (RACE_START_UNIX_MS - 100000 + row) << 16 | 0x7000);
+    struct row_key key = {.token = token_of_partition(PARTITION_CONVERSATION, &conversation),
+                          .partition = conversation,
+                          .table = TABLE_MESSAGE,
+                          .clustering_size = ID_BYTES};
+    clustering_of_id(TABLE_MESSAGE, &message, key.clustering);
+    return row_key_encode(&key);
+}
+
+static void messages_put(uint16_t node, uint32_t first, uint32_t end, const char *text,
+                         uint64_t stamp)
+{
+    uint8_t buffer[64];
+    struct row_writer row;
+    struct engine *engine = race_engine(world, node);
+    struct engine_batch *batch = engine->table->batch_create(engine);
+    row_writer_init(&row, buffer, sizeof buffer);
+    row_writer_cell(&row, &(struct cell){.column = COLUMN_MESSAGE_CONTENT,
+                                         .timestamp = stamp,
+                                         .value = slice_of_text(text)});
+    for (uint32_t i = first; i < end; i++) {
+        const struct key_bytes key = key_of(i);
+        engine->table->batch_merge(batch, key_slice(&key), row_writer_done(&row));
+    }
+    assert_int_equal(engine->table->commit(engine, batch, true), COLUMBA_OK);
+    engine->table->batch_destroy(batch);
+}
+
+static void others_have(uint32_t first, uint32_t end)
+{
+    messages_put(1, first, end, "hello", 5);
+    messages_put(2, first, end, "hello", 5);
+}
+
+static bool has(uint16_t node, uint32_t first, uint32_t end, const char *text)
+{
+    struct engine *engine = race_engine(world, node);
+    struct arena arena;
+    bool has_all = true;
+    arena_init(&arena, memory_system(), MIB);
+    for (uint32_t i = first; i < end && has_all; i++) {
+        const struct key_bytes key = key_of(i);
+        struct slice row;
+        struct cell cell;
+        has_all = engine->table->get(engine, SPACE_ROWS, TIER_ALL, key_slice(&key), &arena, &row) ==
+                      COLUMBA_OK &&
+                  row_find(row, COLUMN_MESSAGE_CONTENT, &cell) &&
+                  slice_equal(cell.value, slice_of_text(text));
+    }
+    arena_clear(&arena);
+    return has_all;
+}
+
+static struct core_counters counted(void)
+{
+    struct core_counters counters;
+    race_counters(world, LOST, &counters);
+    return counters;
+}
+
+static void step(uint32_t ms)
+{
+    race_wait(world, ms);
+    race_settle(world);
+}
+
+static bool rebuild_wait(void)
+{
+    for (unsigned i = 0; i < 3000 && core_is_rebuilding(race_core(world, LOST)); i++) {
+        step(10);
+    }
+    return !core_is_rebuilding(race_core(world, LOST));
+}
+
+/* Milliseconds from its first chunk to its last. */
+static uint32_t streaming_wait(void)
+{
+    uint32_t ms = 0;
+    for (unsigned i = 0; i < 3000 && race_core(world, LOST)->streaming.is_under_way; i++) {
+        step(10);
+        ms += counted().bytes_streamed > 0 ? 10 : 0;
+    }
+    assert_false(race_core(world, LOST)->streaming.is_under_way);
+    return ms;
+}
+
+static void what_the_others_agree_on_needs_no_read(void **state)
+{
+    (void)state;
+    others_have(0, ROWS);
+    assert_true(rebuild_wait());
+    assert_true(has(LOST, 0, ROWS, "hello"));
+    assert_int_equal(counted().rows_streamed, ROWS);
+    assert_int_equal(counted().comparison_differences, 0);
+    assert_int_equal(counted().reads, 0);
+    assert_int_equal(counted().comparisons, 0);
+}
+
+static void what_one_of_them_lacks_is_read_from_all(void **state)
+{
+    (void)state;
+    others_have(0, 700);
+    messages_put(1, 700, 701, "hello", 5);
+    messages_put(2, 701, 702, "hello", 5);
+    others_have(702, ROWS);
+    assert_true(rebuild_wait());
+    assert_true(has(LOST, 0, ROWS, "hello"));
+    assert_in_range(counted().comparison_differences, 2, 16); /* with their nearest neighbours */
+    assert_int_equal(counted().comparisons, 0);
+}
+
+static void what_one_of_them_has_alone_comes_too(void **state)
+{
+    (void)state;
+    for (uint16_t giver = 1; giver < RACE_NODES; giver++) {
+        for (uint32_t count = 1; count <= ROWS; count *= 50) {
+            world_make(NULL);
+            messages_put(giver, 0, count, "hello", 5);
+            assert_true(rebuild_wait());
+            assert_true(has(LOST, 0, count, "hello"));
+            race_world_destroy(world);
+        }
+    }
+}
+
+/* Its own store refuses the whole fragment for that one. */
+static void another_body_here_keeps_no_message_out(void **state)
+{
+    (void)state;
+    others_have(0, 100);
+    messages_put(LOST, 0, 1, "another", 6);
+    race_core(world, LOST)->recent.horizon_ms = RACE_START_UNIX_MS; /* as its store would say */
+    assert_true(rebuild_wait());
+    assert_true(has(LOST, 0, 100, "hello"));
+}
+
+/* It may have acknowledged something with the disk that is gone. */
+static void who_was_away_is_waited_for(void **state)
+{
+    (void)state;
+    others_have(1, 100);
+    messages_put(2, 0, 1, "hello", 5);
+    race_gossip(world, LOST, 2, false);
+    streaming_wait();
+    assert_true(has(LOST, 1, 100, "hello"));
+    assert_false(rebuild_wait());
+    race_gossip(world, LOST, 2, true);
+    assert_true(rebuild_wait());
+    assert_true(has(LOST, 0, 100, "hello"));
+}
+
+/* One that takes another's place: until all refuse older versions, writes may pass it by. */
+static void what_came_before_the_ring_was_settled_is_compared(void **state)
+{
+    (void)state;
+    struct core *core = race_core(world, LOST);
+    others_have(1, ROWS);
+    core->config.is_unsettled = true;
+    core->config.repair_bytes_per_s = 10000;
+    while (!has(LOST, 1, LONG_MESSAGES, "hello")) {
+        step(10);
+    }
+    assert_true(core->streaming.is_under_way);
+    others_have(0, 1);
+    core_settle(core);
+    core->config.repair_bytes_per_s = MIB;
+    assert_true(rebuild_wait());
+    assert_true(has(LOST, 0, ROWS, "hello"));
+}
+
+static void a_node_that_is_to_end_asks_for_no_more(void **state)
+{
+    (void)state;
+    others_have(0, ROWS);
+    while (counted().bytes_streamed == 0) {
+        step(1);
+    }
+    core_streaming_hold(race_core(world, LOST));
+    step(1);
+    const uint64_t bytes = counted().bytes_streamed;
+    assert_false(rebuild_wait());
+    assert_int_equal(counted().bytes_streamed, bytes);
+    assert_int_equal(core_in_flight(race_core(world, LOST)), 0);
+}
+
+/* The inbox's row is made of it, and is what the node had acknowledged. */
+static void what_stands_only_in_users_logs_is_folded_first(void **state)
+{
+    (void)state;
+    const struct id user = {{1}};
+    const struct log_event event = {
+        .kind = HAPPENED_MESSAGE, .conversation = {{2}}, .message = {{3}}};
+    race_settle(world);
+    race_core(world, LOST)->logs_take.is_done = true; /* which would have them fold as well */
+    for (uint16_t node = 1; node < RACE_NODES; node++) {
+        assert_non_null(user_log_append(race_core(world, node), &user, &event, false));
+    }
+    assert_true(rebuild_wait());
+    assert_true(counted().rows_streamed > 0);
+}
+
+/* Nothing may be collected as garbage by it. */
+static void it_says_nothing_of_what_the_others_have(void **state)
+{
+    (void)state;
+    messages_put(LOST, 0, 1, "hello", 5);
+    assert_true(rebuild_wait());
+    assert_int_equal(repair_through_ms(race_core(world, LOST), 0, UINT64_MAX), 0);
+    race_core(world, 1)->config.repair_bytes_per_s = 0;
+    race_core(world, 2)->config.repair_bytes_per_s = 0;
+    for (unsigned i = 0; i < 800; i++) {
+        step(100);
+    }
+    assert_true(has(1, 0, 1, "hello") && has(2, 0, 1, "hello"));
+}
+
+/* The first was acknowledged by one of the others and the disk that is gone. Taken from the third
+ * replica, the second would have a quorum. */
+static void of_two_bodies_it_takes_none_by_one_word(void **state)
+{
+    (void)state;
+    for (uint16_t with_first = 1; with_first < RACE_NODES; with_first++) {
+        world_make(NULL);
+        others_have(1, 50);
+        messages_put(with_first, 0, 1, "the first", 5);
+        messages_put((uint16_t)(RACE_NODES - with_first), 0, 1, "another", 6);
+        assert_true(rebuild_wait());
+        for (uint16_t node = 0; node < RACE_NODES; node++) {
+            assert_true(has(node, 0, 1, "the first"));
+        }
+        race_world_destroy(world);
+    }
+}
+
+/* As out of a backup. */
+static void what_is_here_is_leapt_over(void **state)
+{
+    (void)state;
+    others_have(0, LONG_MESSAGES);
+    messages_put(LOST, 10, LONG_MESSAGES, "hello", 5);
+    race_core(world, 1)->config.compare_rows_max = race_core(world, 2)->config.compare_rows_max =
+        200;
+    assert_true(rebuild_wait());
+    assert_true(has(LOST, 0, LONG_MESSAGES, "hello"));
+    assert_int_equal(counted().rows_streamed, 0);
+    assert_in_range(counted().bytes_streamed, 1, LONG_MESSAGES / 4 * KEY_PREFIX_BYTES * 2);
+}
+
+static void it_keeps_to_the_rate_of_repairs(void **state)
+{
+    (void)state;
+    const uint32_t bytes_per_s = 10000;
+    others_have(0, ROWS);
+    race_core(world, LOST)->config.repair_bytes_per_s = bytes_per_s;
+    uint32_t ms = streaming_wait();
+    uint64_t allowed_ms = counted().bytes_streamed * 1000 / (4 * bytes_per_s);
+    assert_in_range(ms, allowed_ms * 3 / 4, allowed_ms * 5 / 4);
+}
+
+static void its_task_shows_how_far_it_is(void **state)
+{
+    (void)state;
+    struct core *core = race_core(world, LOST);
+    unsigned advances = 0;
+    uint64_t done = 0, mended = 0;
+    others_have(0, ROWS);
+    core->config.repair_bytes_per_s = 10000;
+    while (core->streaming.is_under_way) {
+        step(100);
+        const struct task *task = task_running(&core->tasks, TASK_REBUILD);
+        if (task == NULL) {
+            break;
+        }
+        mended = task->mended;
+        assert_in_range(task->done, done, task->total - 1);
+        advances += task->done > done ? 1 : 0;
+        done = task->done;
+    }
+    assert_true(advances >= 3);
+    assert_true(mended > ROWS / 2);
+}
+
+/* Comparisons go on waiting for the others, and need it not. */
+static void it_gives_up_where_nobody_answers(void **state)
+{
+    (void)state;
+    others_have(0, 100);
+    race_gossip(world, LOST, 1, false);
+    race_gossip(world, LOST, 2, false);
+    streaming_wait();
+    race_gossip(world, LOST, 1, true);
+    race_gossip(world, LOST, 2, true);
+    assert_true(rebuild_wait());
+    assert_true(has(LOST, 0, 100, "hello"));
+    assert_int_equal(counted().rows_streamed, 0);
+}
+
+/* Step by step, until it is rebuilt. */
+static void each_step(void (*look)(struct core *core))
+{
+    for (unsigned i = 0; i < 100000 && core_is_rebuilding(race_core(world, LOST)); i++) {
+        if (race_parcels(world) > 0) {
+            race_deliver(world, 0);
+        } else if (!race_commit(world, 0) && !race_commit(world, 1) && !race_commit(world, 2)) {
+            race_wait(world, 10);
+        }
+        look(race_core(world, LOST));
+    }
+    assert_false(core_is_rebuilding(race_core(world, LOST)));
+}
+
+static void nothing_of_it_is_waited_for(struct core *core)
+{
+    uint64_t writes = core->batch.waiters.count + (core_has_writes(core) ? 1 : 0);
+    if (core->streaming.chunks > 0 && race_parcels(world) == 0) {
+        assert_int_equal(core_in_flight(core), writes);
+    }
+    assert_in_range(core_in_flight(core), writes, writes + core->ops.running);
+}
+
+/* A node that is told to stop asks that first, and then until it is nothing. */
+static void it_can_be_stopped_at_any_time(void **state)
+{
+    (void)state;
+    others_have(0, ROWS - 1);
+    messages_put(1, ROWS - 1, ROWS, "hello", 5);
+    each_step(nothing_of_it_is_waited_for);
+    assert_int_equal(race_core(world, LOST)->repair.mending, 0);
+    assert_int_equal(race_core(world, LOST)->repair.fragments, 0);
+}
+
+static void answer_forge(struct core *core, const struct op *op, uint16_t node,
+                         const struct message *message)
+{
+    core_step(core,
+              &(struct event){
+                  .type = EVENT_ANSWER,
+                  .answer = {.node = node, .request_id = op_reference(op), .message = message}});
+}
+
+/* To whatever waits for its own store, by a guessed number. */
+static void another_node_says_written(struct core *core)
+{
+    static const struct message written = {.type = MESSAGE_WRITTEN};
+    for (uint32_t i = 0; i < core->ops.never_used; i++) {
+        const struct op *op = &core->ops.ops[i];
+        if (op->state == OP_RUNNING && core->batch.waiters.count > 0 && race_parcels(world) == 0) {
+            answer_forge(core, op, 1, &written);
+        }
+    }
+}
+
+static void nobody_answers_for_its_store(void **state)
+{
+    (void)state;
+    others_have(0, 100);
+    each_step(another_node_says_written);
+    assert_true(has(LOST, 0, 100, "hello"));
+}
+
+/* The one that was not asked says that there is nothing, and then vouches for that itself. */
+static void nobody_answers_for_the_source(void **state)
+{
+    (void)state;
+    static const struct message nothing = {.type = MESSAGE_COMPARED};
+    struct core *core = race_core(world, LOST);
+    while (!core->streaming.is_asking) {
+        race_settle(world);
+        race_wait(world, 10);
+    }
+    uint16_t believed = 0;
+    for (uint16_t node = RACE_NODES; node-- > 0 && core->streaming.is_asking;) {
+        for (uint32_t i = 0; i < core->ops.never_used; i++) {
+            const struct op *op = &core->ops.ops[i];
+            if (op->state == OP_RUNNING) {
+                answer_forge(core, op, node, &nothing);
+            }
+        }
+        believed = node;
+    }
+    assert_int_equal(believed, 1); /* the first giver is the first source */
+}
+
+/* Until the chunk with the long conversation is asked for. */
+static void first_row_wait(void)
+{
+    const struct core *core = race_core(world, LOST);
+    const struct key_bytes key = key_of(0);
+    while (!core->streaming.is_asking ||
+           placement_range_at(core->cluster.topology, bytes_get_u64_be(core->streaming.next.bytes))
+                   .up_to < bytes_get_u64_be(key.bytes)) {
+        race_settle(world);
+        race_wait(world, 10);
+    }
+}
+
+static void parcels_deliver(uint32_t count)
+{
+    for (uint32_t i = 0; i < count && race_parcels(world) > 0; i++) {
+        race_deliver(world, 0);
+    }
+}
+
+/* The source has looked before, and its answer comes afterwards. */
+static void nor_does_a_chunk_count_that_was_under_way_then(void **state)
+{
+    (void)state;
+    for (uint16_t giver = 1; giver < RACE_NODES; giver++) {
+        for (uint32_t delivered = 0; delivered < 8; delivered++) {
+            world_make(NULL);
+            struct core *core = race_core(world, LOST);
+            core->config.is_unsettled = true;
+            first_row_wait();
+            parcels_deliver(delivered);
+            messages_put(giver, 0, 1, "hello", 5);
+            core_settle(core);
+            assert_true(rebuild_wait());
+            assert_true(has(LOST, 0, 1, "hello"));
+            race_world_destroy(world);
+        }
+    }
+}
+
+static void ring_set(unsigned factor)
+{
+    static const uint64_t tokens[RACE_NODES] = {UINT64_C(1) << 62, UINT64_C(2) << 62,
+                                                UINT64_C(3) << 62};
+    struct ring_cluster *cluster = ring_cluster_create(RACE_NODES);
+    for (unsigned i = 0; i < RACE_NODES; i++) {
+        ring_cluster_tokens(cluster, i, &tokens[i], 1);
+    }
+    ring_cluster_factor(cluster, "dc1", factor);
+    race_ring_set(world, ring_cluster_topology(cluster));
+    ring_cluster_destroy(cluster);
+}
+
+/* As in a keyspace of one copy, too. */
+static void a_range_without_a_giver_does_not_end_it(void **state)
+{
+    (void)state;
+    ring_set(2);
+    others_have(0, ROWS);
+    race_gossip(world, LOST, 1, false); /* the other replica of the ring's first range */
+    streaming_wait();
+    assert_true(counted().rows_streamed > 0);
+    assert_false(rebuild_wait());
+    race_gossip(world, LOST, 1, true);
+    assert_true(rebuild_wait());
+}
+
+/* Node 1 answers each question for a chunk with one row that it has made up, and has more. */
+static void a_source_cannot_go_on_for_ever(void **state)
+{
+    (void)state;
+    struct core *core = race_core(world, LOST);
+    others_have(0, 100);
+    for (uint64_t token = 1; token < 1000 && core->streaming.is_under_way; token += 2) {
+        uint8_t buffer[4 * KEY_MAX_BYTES];
+        struct writer chunk = writer_of(buffer, sizeof buffer);
+        for (uint64_t i = 0; i < 2; i++) {
+            const struct key_bytes key = row_key_encode(&(struct row_key){
+                .token = token + i, .table = TABLE_MESSAGE, .clustering_size = ID_BYTES});
+            writer_sized(&chunk, key_slice(&key));
+            writer_sized(&chunk, slice_of_text(i == 0 ? "row" : ""));
+        }
+        const struct message lie = {.type = MESSAGE_COMPARED,
+                                    .compared.summary = writer_done(&chunk)};
+        race_wait(world, 100);
+        for (uint32_t i = 0; core->streaming.is_asking && i < core->ops.never_used; i++) {
+            const struct op *op = &core->ops.ops[i];
+            if (op->state == OP_RUNNING) {
+                answer_forge(core, op, 1, &lie);
+            }
+        }
+        race_gossip(world, LOST, 1, true); /* what it has sent meanwhile leaves */
+        race_settle(world);
+    }
+    assert_false(core->streaming.is_under_way);
+    assert_true(rebuild_wait());
+    assert_true(has(LOST, 0, 100, "hello"));
+}
+
+static void connection_break(uint16_t node)
+{
+    cluster_peer_set(&race_core(world, LOST)->cluster, node, true, false);
+}
+
+static void it_gives_up_where_nobody_can_be_reached(void **state)
+{
+    (void)state;
+    others_have(0, 100);
+    connection_break(1);
+    connection_break(2);
+    streaming_wait();
+    race_gossip(world, LOST, 1, true);
+    race_gossip(world, LOST, 2, true);
+    assert_true(rebuild_wait());
+    assert_true(has(LOST, 0, 100, "hello"));
+}
+
+static void who_is_not_connected_yet_has_its_say(void **state)
+{
+    (void)state;
+    messages_put(1, 0, 1, "the first", 5);
+    messages_put(2, 0, 1, "another", 6);
+    connection_break(1);
+    for (unsigned i = 0; i < 300; i++) {
+        step(10);
+    }
+    race_gossip(world, LOST, 1, true);
+    assert_true(rebuild_wait());
+    assert_true(has(LOST, 0, 1, "the first"));
+}
+
+static void nothing_is_asked_for_by_a_wrong_clock(void **state)
+{
+    (void)state;
+    others_have(0, 100);
+    race_core(world, LOST)->clock_is_wrong = true;
+    for (unsigned i = 0; i < 300; i++) {
+        step(10);
+    }
+    assert_int_equal(counted().bytes_streamed, 0);
+}
+
+/* In front of the source's first row, and behind where a limit ends the giver's sums or its list.
+ */
+static void what_one_has_alone_comes_wherever_it_lies(void **state)
+{
+    (void)state;
+    static const struct {
+        uint32_t first, end, rows_max;
+    } alone[] = {{99, 100, 1000}, {10, 11, 8}, {0, 100, 8}};
+    for (uint16_t giver = 1; giver < RACE_NODES; giver++) {
+        for (size_t i = 0; i < sizeof alone / sizeof alone[0]; i++) {
+            world_make(NULL);
+            others_have(0, alone[i].first);
+            messages_put(giver, alone[i].first, alone[i].end, "hello", 5);
+            others_have(alone[i].end, 100);
+            race_core(world, giver)->config.compare_rows_max = alone[i].rows_max;
+            assert_true(rebuild_wait());
+            assert_true(has(LOST, 0, 100, "hello"));
+            race_world_destroy(world);
+        }
+    }
+}
+
+static void giver_is_dead_a_moment(uint16_t giver)
+{
+    race_gossip(world, LOST, giver, false);
+    race_settle(world);
+    race_gossip(world, LOST, giver, true);
+}
+
+static void no_room_for_a_step(uint16_t giver)
+{
+    (void)giver;
+    struct core *core = race_core(world, LOST);
+    const uint32_t taken = core->ops.capacity - core->ops.capacity / 4;
+    core->ops.running += taken;
+    parcels_deliver(1);
+    core->ops.running -= taken;
+}
+
+static void a_dispute_that_fails_settles_nothing(void **state)
+{
+    (void)state;
+    void (*const mishaps[])(uint16_t) = {giver_is_dead_a_moment, no_room_for_a_step};
+    for (uint32_t i = 0; i < 2 * 2 * 16; i++) {
+        const uint16_t giver = (uint16_t)(1 + i % 2);
+        world_make(NULL);
+        messages_put(giver, 0, 1, "hello", 5);
+        first_row_wait();
+        parcels_deliver(i / 4);
+        mishaps[i / 2 % 2](giver);
+        assert_true(rebuild_wait());
+        assert_true(has(LOST, 0, 1, "hello"));
+        race_world_destroy(world);
+    }
+}
+
+/* As the source, or as the one who vouches; it has lost its data since it was asked last. */
+static void who_is_rebuilt_meanwhile_gives_nothing(void **state)
+{
+    (void)state;
+    for (uint16_t giver = 1; giver < RACE_NODES; giver++) {
+        world_make(NULL);
+        struct core *core = race_core(world, LOST);
+        messages_put((uint16_t)(RACE_NODES - giver), 0, 100, "hello", 5);
+        first_row_wait();
+        race_core(world, giver)->is_rebuilding = true;
+        race_core(world, giver)->config.repair_bytes_per_s = 0;
+        race_settle(world);
+        assert_true(core->repair.map.peers[giver].was_rebuilding);
+        streaming_wait();
+        assert_int_equal(counted().rows_streamed, 100);
+        race_world_destroy(world);
+    }
+}
+
+/* In any order, with messages lost and nodes that fall. */
+static const char *race(uint64_t seed, FILE *trace, uint64_t *tried)
+{
+    struct random random;
+    random_init(&random, seed);
+    const uint16_t with_first = (uint16_t)(1 + seed % 2);
+    world_make(trace);
+    others_have(LONG_MESSAGES - 40, LONG_MESSAGES + 90);
+    messages_put(with_first, 0, 1, "the first", 5);
+    messages_put((uint16_t)(RACE_NODES - with_first), 0, 1, "another", 6);
+    race_wait(world, 2000);
+    for (unsigned i = 0; i < 600; i++) {
+        uint64_t what = random_below(&random, 400);
+        uint16_t node = (uint16_t)random_below(&random, RACE_NODES);
+        race_core(world, node)->config.compare_rows_max = 24;
+        if (what == 0) {
+            race_restart(world, node, true, 0);
+        } else if (what < 4) {
+            race_lose_any(world, &random);
+        } else if (what < 40) {
+            race_wait(world, race_parcels(world) == 0 ? 300 : 1);
+        } else if (what < 100) {
+            race_commit(world, node);
+        } else {
+            race_deliver_any(world, &random);
+        }
+    }
+    const char *problem = !rebuild_wait()                 ? "it is not rebuilt"
+                          : !has(LOST, 0, 1, "the first") ? "the other body has won"
+                          : !has(LOST, LONG_MESSAGES - 40, LONG_MESSAGES + 90, "hello")
+                              ? "a message is missing"
+                              : NULL;
+    *tried += counted().rows_streamed;
+    race_world_destroy(world);
+    return problem;
+}
+
+static void whatever_happens_meanwhile_all_comes(void **state)
+{
+    (void)state;
+    races_play(race, 30);
+}
+
+/* ---- what a source may say ---- */
+
+#define STOP 0x80000000u
+
+/* Rows by their number, ascending with it; STOP: without its row. */
+static bool is_chunk(const uint32_t *rows, size_t count, size_t cut, struct chunk *out_chunk)
+{
+    static uint8_t buffer[64 * KIB];
+    struct writer writer = writer_of(buffer, sizeof buffer);
+    for (size_t i = 0; i < count; i++) {
+        const struct key_bytes key = key_of(1000 - (rows[i] & ~STOP)); /* the newest is first */
+        writer_sized(&writer, key_slice(&key));
+        writer_sized(&writer, slice_of_text((rows[i] & STOP) != 0 ? "" : "row"));
+    }
+    const struct key_bytes begin = key_of(1000 - 10), end = key_of(1000 - 900);
+    return chunk_read(slice_of(buffer, writer_done(&writer).size - cut), key_slice(&begin),
+                      key_slice(&end), out_chunk);
+}
+#define IS_CHUNK(...)                                                                              \
+    is_chunk((uint32_t[]){__VA_ARGS__}, sizeof((uint32_t[]){__VA_ARGS__}) / 4, 0, &chunk)
+
+static void a_chunk_is_held_against_its_question(void **state)
+{
+    (void)state;
+    struct chunk chunk;
+    uint32_t many[CHUNK_ROWS_MAX + 1];
+    for (uint32_t i = 0; i <= CHUNK_ROWS_MAX; i++) {
+        many[i] = 10 + i;
+    }
+    assert_true(is_chunk(many, 0, 0, &chunk) && chunk.count == 0 && chunk.stop.size == 0);
+    assert_true(IS_CHUNK(10, 899) && chunk.count == 2 && chunk.stop.size == 0);
+    assert_true(IS_CHUNK(10, 11, 12 | STOP) && chunk.count == 2 && chunk.stop.size > 0);
+    assert_false(IS_CHUNK(9, 11));
+    assert_false(IS_CHUNK(10, 900));
+    assert_false(IS_CHUNK(12, 11));
+    assert_false(IS_CHUNK(11, 11));
+    assert_false(IS_CHUNK(11, 11 | STOP));
+    assert_false(IS_CHUNK(11 | STOP)); /* it would be asked for ever */
+    assert_false(IS_CHUNK(10, 11 | STOP, 12));
+    assert_false(is_chunk(many, 2, 1, &chunk));
+    assert_true(is_chunk(many, CHUNK_ROWS_MAX, 0, &chunk));
+    assert_false(is_chunk(many, CHUNK_ROWS_MAX + 1, 0, &chunk));
+}
+
+static void rows_in_dispute_come_whichever_message_is_lost(void **state)
+{
+    (void)state;
+    for (uint32_t lost = 0, steps = 0; lost <= steps; lost++) {
+        steps = 0;
+        world_make(NULL);
+        others_have(2, 20);
+        messages_put(1, 0, 1, "hello", 5);
+        messages_put(2, 1, 2, "hello", 5);
+        for (unsigned i = 0; i < 600 && core_is_rebuilding(race_core(world, LOST)); i++) {
+            race_wait(world, 250);
+            race_settle_losing(world, &steps, lost);
+        }
+        assert_true(!core_is_rebuilding(race_core(world, LOST)) && has(LOST, 0, 20, "hello"));
+        assert_true(lost < steps || counted().comparison_repairs >= 2);
+        race_world_destroy(world);
+    }
+}
+
+int main(int argc, char **argv)
+{
+    races_choose(argc, argv, 100);
+#define TEST(name) cmocka_unit_test_setup_teardown(name, world_begin, world_end)
+    const struct CMUnitTest tests[] = {
+        TEST(what_the_others_agree_on_needs_no_read),
+        TEST(what_one_of_them_lacks_is_read_from_all),
+        cmocka_unit_test(of_two_bodies_it_takes_none_by_one_word),
+        cmocka_unit_test(what_one_of_them_has_alone_comes_too),
+        TEST(another_body_here_keeps_no_message_out),
+        TEST(who_was_away_is_waited_for),
+        TEST(what_came_before_the_ring_was_settled_is_compared),
+        TEST(a_node_that_is_to_end_asks_for_no_more),
+        TEST(what_stands_only_in_users_logs_is_folded_first),
+        TEST(it_says_nothing_of_what_the_others_have),
+        TEST(what_is_here_is_leapt_over),
+        TEST(it_keeps_to_the_rate_of_repairs),
+        TEST(its_task_shows_how_far_it_is),
+        TEST(it_gives_up_where_nobody_answers),
+        TEST(it_can_be_stopped_at_any_time),
+        TEST(nobody_answers_for_its_store),
+        TEST(nobody_answers_for_the_source),
+        cmocka_unit_test(nor_does_a_chunk_count_that_was_under_way_then),
+        TEST(a_range_without_a_giver_does_not_end_it),
+        TEST(a_source_cannot_go_on_for_ever),
+        TEST(it_gives_up_where_nobody_can_be_reached),
+        TEST(who_is_not_connected_yet_has_its_say),
+        TEST(nothing_is_asked_for_by_a_wrong_clock),
+        cmocka_unit_test(what_one_has_alone_comes_wherever_it_lies),
+        cmocka_unit_test(a_dispute_that_fails_settles_nothing),
+        cmocka_unit_test(who_is_rebuilt_meanwhile_gives_nothing),
+        cmocka_unit_test(whatever_happens_meanwhile_all_comes),
+        cmocka_unit_test(a_chunk_is_held_against_its_question),
+        cmocka_unit_test(rows_in_dispute_come_whichever_message_is_lost),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL) == 0 ? 0 : 1;
+}

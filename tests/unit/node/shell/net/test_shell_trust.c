@@ -1,0 +1,502 @@
+/* Whom a node with an identity lets in, and for how long. --update: writes SECURITY.md's table. */
+#include <arpa/inet.h>
+#include <sys/socket.h>
+
+#include "node/shell/topology/ring_join.h"
+#include "tests/unit/node/shell/net/shell_trust.h"
+
+static void who_speaks_plainly_is_told_so(void **state)
+{
+    (void)state;
+    struct shell_client client;
+    shell_client_open_plainly(&client, cluster.nodes[0].port);
+    struct message answer = greet(&client, ROLE_CLIENT, 0);
+    answer_is(&answer, ERR_UNTRUSTED, "COLUMBA_IDENTITY");
+    shell_client_close(&client);
+}
+
+static void who_speaks_in_the_middle_of_the_handshake_is_refused_and_counted(void **state)
+{
+    (void)state;
+    struct shell_client client;
+    struct channel channel;
+    const struct identity tester = sealed_tester();
+    uint8_t fresh[NOISE_KEY_BYTES] = {1, 2}, record[CHANNEL_GREETING_MAX_BYTES];
+    const struct channel_setup setup = {
+        .identity = &tester, .is_initiator = true, .fresh_secret = fresh};
+    uint64_t before = shell_counter(cluster.nodes[0].port, "channels_refused");
+    shell_client_open_plainly(&client, cluster.nodes[0].port);
+    shell_client_write(&client, record, channel_begin(&channel, &setup, record));
+    assert_int_equal(recv(client.socket, record, CHANNEL_HEADER_BYTES, MSG_WAITALL | MSG_PEEK),
+                     CHANNEL_HEADER_BYTES);
+    size_t size = channel_record_bytes(slice_of(record, CHANNEL_HEADER_BYTES));
+    assert_int_equal(recv(client.socket, record, size, MSG_WAITALL), size);
+    struct message answer = greet(&client, ROLE_CLIENT, 0);
+    answer_is(&answer, ERR_UNTRUSTED, "encrypted connections only");
+    assert_false(shell_client_receive(&client, &answer, NULL));
+    shell_client_close(&client);
+    assert_int_equal(shell_counter(cluster.nodes[0].port, "channels_refused"), before + 1);
+}
+
+static void only_operators_administer(void **state)
+{
+    (void)state;
+    struct shell_client client;
+    struct identity service = trust_somebody(&signer, CERTIFICATE_SERVICE, "app", 0);
+    struct message admin = {.type = MESSAGE_ADMIN, .admin = {.command = slice_of_text("status")}};
+    assert_true(connect_as(&client, &service));
+    assert_int_equal(greet(&client, ROLE_CLIENT, 0).type, MESSAGE_WELCOME);
+    struct message answer = shell_client_ask(&client, &admin);
+    answer_is(&answer, ERR_NOT_SUPPORTED, "");
+    shell_client_close(&client);
+    assert_true(connect_as(&client, &service));
+    answer = greet(&client, ROLE_ADMINISTRATOR, 0);
+    answer_is(&answer, ERR_UNTRUSTED, "only operators");
+    shell_client_close(&client);
+}
+
+/* Whether it is let in, as node 1 where the role asks for a node. Who is not hears nothing of the
+ * cluster. */
+static bool is_let_in(const struct identity *identity, uint32_t role)
+{
+    struct shell_client client;
+    struct message hello = shell_hello(ROLE_NODE, 1);
+    hello.hello.role = role;
+    assert_true(connect_as(&client, identity));
+    struct message answer = shell_client_ask(&client, &hello);
+    bool is_welcome = answer.type == MESSAGE_WELCOME;
+    shell_client_close(&client);
+    if (!is_welcome) {
+        hello.hello.cluster_name = slice_of_text("a guess");
+        assert_true(connect_as(&client, identity));
+        answer = shell_client_ask(&client, &hello);
+        answer_is(&answer, ERR_UNTRUSTED, "columbactl keys");
+        shell_client_close(&client);
+    }
+    return is_welcome;
+}
+
+/* A role is a number that the caller chooses: one that means nothing is a client's. */
+static void every_role_needs_its_certificate(void **state)
+{
+    (void)state;
+    static const uint32_t roles[] = {ROLE_CLIENT, ROLE_NODE, ROLE_ADMINISTRATOR, ROLE_NEWCOMER,
+                                     0,           5,         UINT32_MAX};
+    static const struct {
+        enum certificate_kind kind;
+        const char *is_let_in; /* in each of the roles */
+    } callers[] = {
+        {CERTIFICATE_NONE, "-------"},    {CERTIFICATE_NODE, "-+-+---"},
+        {CERTIFICATE_USER, "+---+++"},    {CERTIFICATE_TOKEN, "+---+++"},
+        {CERTIFICATE_SERVICE, "+---+++"}, {CERTIFICATE_OPERATOR, "+-+-+++"},
+    };
+    for (unsigned i = 0; i < sizeof callers / sizeof *callers; i++) {
+        enum certificate_kind kind = callers[i].kind;
+        struct identity identity = kind == CERTIFICATE_NONE
+                                       ? trust_anybody(&signer)
+                                       : trust_somebody(&signer, kind, "node1", 0);
+        char found[sizeof roles / sizeof *roles + 1] = "";
+        for (unsigned k = 0; k < sizeof roles / sizeof *roles; k++) {
+            found[k] = is_let_in(&identity, roles[k]) ? '+' : '-';
+        }
+        assert_string_equal(found, callers[i].is_let_in);
+    }
+}
+
+/* The cluster's public key is all it takes to shake hands at a node's address. A node that believed
+ * this answer would stop. */
+static void who_answers_for_a_node_without_its_certificate_is_not_believed(void **state)
+{
+    (void)state;
+    const struct identity impostors[] = {trust_anybody(&signer),
+                                         trust_somebody(&signer, CERTIFICATE_USER, "node1", 0),
+                                         trust_somebody(&signer, CERTIFICATE_NODE, "node7", 0)};
+    const struct message wiped = {.type = MESSAGE_STATUS, .status = {.error = ERR_WIPED}};
+    shell_cluster_stop(&cluster);
+    shell_cluster_start_first(&cluster, 2, 1, "");
+    int listening = shell_socket_bound(INADDR_LOOPBACK, cluster.nodes[1].port);
+    assert_int_equal(listen(listening, 8), 0);
+    for (unsigned i = 0; i < sizeof impostors / sizeof *impostors; i++) {
+        struct shell_client client;
+        struct message said;
+        shell_client_adopt(&client, accept(listening, NULL, NULL));
+        client.sealed = sealed_answer(client.socket, &impostors[i]);
+        assert_true(shell_client_receive(&client, &said, NULL));
+        shell_client_send(&client, &wiped, 0);
+        assert_false(shell_client_receive(&client, &said, NULL));
+        shell_client_close(&client);
+        assert_int_equal(shell_counter(cluster.nodes[0].port, "peer_connects"), 0);
+    }
+    close(listening);
+}
+
+static void a_node_has_to_show_its_own_certificate(void **state)
+{
+    (void)state;
+    struct shell_client client;
+    struct identity node1 = trust_somebody(&signer, CERTIFICATE_NODE, "node1", 0);
+    struct identity node7 = trust_somebody(&signer, CERTIFICATE_NODE, "node7", 0);
+    /* Before it hears whether that is this node, another one, none, or one that has left. */
+    for (unsigned index = 0; index < 3; index++) {
+        assert_true(connect_as(&client, &node7));
+        struct message answer = greet(&client, ROLE_NODE, index);
+        answer_is(&answer, ERR_WRONG_CLUSTER, "without that node's certificate");
+        shell_client_close(&client);
+    }
+    struct message joining = shell_hello(ROLE_NODE, 1);
+    joining.hello.role = ROLE_NEWCOMER;
+    assert_true(connect_as(&client, &node7));
+    struct message refusal = shell_client_ask(&client, &joining);
+    answer_is(&refusal, ERR_UNTRUSTED, "an identity of its name");
+    shell_client_close(&client);
+    assert_true(connect_as(&client, &node1));
+    assert_int_equal(greet(&client, ROLE_NODE, 1).type, MESSAGE_WELCOME);
+    shell_client_close(&client);
+}
+
+static void file_write(const char *path, const char *text)
+{
+    FILE *file = fopen(path, "w");
+    assert_true(file != NULL && fputs(text, file) >= 0 && fclose(file) == 0);
+}
+
+/* The connection that is there ends, and there is no other, until the list says otherwise. */
+static void who_is_revoked_goes_at_once(void **state)
+{
+    (void)state;
+    struct shell_client client, joining;
+    struct message answer;
+    char path[] = "/tmp/columba-revoked-XXXXXX", option[128];
+    const struct message ping = {.type = MESSAGE_PING, .ping = {.token = 1}};
+    struct identity app = trust_somebody(&signer, CERTIFICATE_SERVICE, "app", 0);
+    close(mkstemp(path));
+    snprintf(option, sizeof option, "revoked: %s\nhandshake_timeout: 500ms\n", path);
+    shell_cluster_stop(&cluster);
+    shell_cluster_start(&cluster, 1, option);
+    assert_int_equal(ask_as(CERTIFICATE_SERVICE, "app", &ping, &client).type, MESSAGE_PING);
+    struct identity newcomer = trust_somebody(&signer, CERTIFICATE_NODE, "node1", 0);
+    struct message hello = shell_hello(ROLE_NODE, 1);
+    hello.hello.role = ROLE_NEWCOMER;
+    assert_true(connect_as(&joining, &newcomer));
+    assert_int_equal(shell_client_ask(&joining, &hello).type, MESSAGE_WELCOME);
+    file_write(path, "service app 1001\n");
+    assert_true(shell_client_receive(&client, &answer, NULL));
+    answer_is(&answer, ERR_UNTRUSTED, "was revoked");
+    assert_false(shell_client_receive(&client, &answer, NULL));
+    shell_client_close(&client);
+    assert_int_equal(shell_client_ask(&joining, &ping).type, MESSAGE_PING); /* others stay */
+    shell_client_close(&joining);
+    file_write(path, "service app 1000\nno line\n"); /* the old list stays */
+    usleep(200000);
+    assert_true(connect_as(&client, &app));
+    answer = greet(&client, ROLE_CLIENT, 0);
+    answer_is(&answer, ERR_UNTRUSTED, "was revoked");
+    shell_client_close(&client);
+    file_write(path, "# nobody\n");
+    usleep(200000);
+    assert_int_equal(ask_as(CERTIFICATE_SERVICE, "app", &ping, &client).type, MESSAGE_PING);
+    shell_client_close(&client);
+    unlink(path);
+}
+
+/* Nobody starts the node: who is in by the old key goes, and who has a certificate by the new one
+ * comes. */
+static void key_change(uint64_t overlap_ms)
+{
+    struct shell_client client;
+    struct message answer;
+    char path[4096], text[IDENTITY_FILE_MAX_BYTES];
+    const struct message ping = {.type = MESSAGE_PING, .ping = {.token = 1}};
+    struct identity old = trust_somebody(&signer, CERTIFICATE_SERVICE, "app", 0);
+    shell_cluster_stop(&cluster);
+    shell_cluster_start(&cluster, 1, "handshake_timeout: 500ms\n");
+    assert_int_equal(ask_as(CERTIFICATE_SERVICE, "app", &ping, &client).type, MESSAGE_PING);
+    const uint64_t until_ms = overlap_ms > 0 ? wall_clock_ms() + overlap_ms : 0;
+    struct identity next = trust_next(&signer, until_ms);
+    struct identity node = trust_somebody(&next, CERTIFICATE_NODE, "node0", 0);
+    snprintf(path, sizeof path, "%s/node0.identity", cluster.directory);
+    identity_format(&node, "the next", text);
+    file_write(path, text);
+    assert_true(shell_client_receive(&client, &answer, NULL));
+    answer_is(&answer, ERR_UNTRUSTED, "has given up");
+    assert_true(wall_clock_ms() >= until_ms);
+    assert_false(shell_client_receive(&client, &answer, NULL));
+    shell_client_close(&client);
+    assert_true(connect_as(&client, &old));
+    answer = greet(&client, ROLE_CLIENT, 0);
+    answer_is(&answer, ERR_UNTRUSTED,
+              overlap_ms > 0 ? "has given up" : "not signed for this cluster");
+    shell_client_close(&client);
+    struct identity new = trust_somebody(&next, CERTIFICATE_SERVICE, "app", 0);
+    assert_true(connect_as(&client, &new));
+    assert_int_equal(greet(&client, ROLE_CLIENT, 0).type, MESSAGE_WELCOME);
+    shell_client_close(&client);
+}
+
+static void the_clusters_key_is_changed_while_nodes_run(void **state)
+{
+    (void)state;
+    key_change(0);
+}
+
+static void who_is_in_by_the_old_key_goes_when_its_time_is_over(void **state)
+{
+    (void)state;
+    key_change(1000);
+}
+
+static void an_expired_certificate_is_refused(void **state)
+{
+    (void)state;
+    struct shell_client client;
+    static const enum certificate_kind kinds[] = {CERTIFICATE_OPERATOR, CERTIFICATE_TOKEN};
+    for (unsigned i = 0; i < 2; i++) {
+        struct identity late = trust_somebody(&signer, kinds[i], "late", wall_clock_ms() - 60000);
+        assert_true(connect_as(&client, &late));
+        struct message answer = greet(&client, ROLE_CLIENT, 0);
+        answer_is(&answer, ERR_UNTRUSTED, "expired");
+        shell_client_close(&client);
+    }
+}
+
+static void client_enter(struct shell_client *client, const struct identity *identity)
+{
+    assert_true(connect_as(client, identity));
+    assert_int_equal(greet(client, ROLE_CLIENT, 0).type, MESSAGE_WELCOME);
+}
+
+static void client_is_sent_off(struct shell_client *client, enum columba_error error,
+                               const char *text)
+{
+    struct message answer;
+    assert_true(shell_client_receive(client, &answer, NULL));
+    answer_is(&answer, error, text);
+    assert_false(shell_client_receive(client, &answer, NULL));
+    shell_client_close(client);
+}
+
+static void client_is_served(struct shell_client *client)
+{
+    const struct message ping = {.type = MESSAGE_PING, .ping = {.token = 1}};
+    assert_int_equal(shell_client_ask(client, &ping).type, MESSAGE_PING);
+    shell_client_close(client);
+}
+
+/* Else a thief keeps a short one for as long as he keeps the connection. */
+static void a_connection_ends_with_its_certificate_or_its_issuers(void **state)
+{
+    (void)state;
+    struct shell_client clients[3];
+    const uint64_t soon_ms = wall_clock_ms() + 1500, late_ms = soon_ms + 600000;
+    const struct identity issuer = trust_somebody(&signer, CERTIFICATE_ISSUER, "app", soon_ms);
+    const struct identity users[] = {trust_somebody(&signer, CERTIFICATE_USER, "ada", soon_ms),
+                                     trust_somebody(&issuer, CERTIFICATE_USER, "bob", late_ms),
+                                     trust_somebody(&signer, CERTIFICATE_USER, "cid", late_ms)};
+    for (unsigned i = 0; i < 3; i++) {
+        client_enter(&clients[i], &users[i]);
+    }
+    client_is_sent_off(&clients[0], ERR_UNTRUSTED, "expired");
+    client_is_sent_off(&clients[1], ERR_UNTRUSTED, "expired");
+    client_is_served(&clients[2]);
+}
+
+static void another_cluster_is_not_understood(void **state)
+{
+    (void)state;
+    struct shell_client client;
+    struct identity other = trust_cluster(2);
+    struct identity stranger = trust_somebody(&other, CERTIFICATE_OPERATOR, "tester", 0);
+    assert_false(connect_as(&client, &stranger));
+    shell_client_close(&client);
+}
+
+static void one_device_is_revoked_and_the_users_others_stay(void **state)
+{
+    (void)state;
+    struct shell_client clients[2];
+    char path[] = "/tmp/columba-revoked-XXXXXX", text[160], key[2 * NOISE_KEY_BYTES + 1];
+    const struct identity phone = trust_keyed(&signer, CERTIFICATE_USER, "ada", 0, 1);
+    const struct identity laptop = trust_keyed(&signer, CERTIFICATE_USER, "ada", 0, 2);
+    close(mkstemp(path));
+    snprintf(text, sizeof text, "revoked: %s\nhandshake_timeout: 500ms\n", path);
+    shell_cluster_stop(&cluster);
+    shell_cluster_start(&cluster, 1, text);
+    client_enter(&clients[0], &phone);
+    client_enter(&clients[1], &laptop);
+    sodium_bin2hex(key, sizeof key, phone.pair.public, NOISE_KEY_BYTES);
+    snprintf(text, sizeof text, "user ada 1001:%s\n", key);
+    file_write(path, text);
+    client_is_sent_off(&clients[0], ERR_UNTRUSTED, "was revoked");
+    client_is_served(&clients[1]);
+    unlink(path);
+}
+
+static void one_user_does_not_take_all_places(void **state)
+{
+    (void)state;
+    struct shell_client eves[8], other;
+    const struct identity eve = trust_somebody(&signer, CERTIFICATE_USER, "eve", 0);
+    const struct identity ada = trust_somebody(&signer, CERTIFICATE_USER, "ada", 0);
+    const struct identity app = trust_somebody(&signer, CERTIFICATE_SERVICE, "eve", 0);
+    shell_cluster_stop(&cluster);
+    shell_cluster_start(&cluster, 1, "limits: {connections_max: 8, user_connections: 2}\n");
+    for (unsigned i = 0; i < 8; i++) { /* she closes none */
+        client_enter(&eves[i], &eve);
+    }
+    client_enter(&other, &ada);
+    client_is_served(&other);
+    client_is_sent_off(&eves[5], ERR_OVERLOADED, "limits.user_connections");
+    for (unsigned i = 0; i < 3; i++) {
+        shell_client_close(&eves[i]);
+        client_enter(&eves[i], &app); /* a service has as many as it likes */
+    }
+    for (unsigned i = 0; i < 3; i++) {
+        client_is_served(&eves[i]);
+    }
+    shell_client_close(&eves[3]);
+    shell_client_close(&eves[4]);
+    client_is_served(&eves[6]);
+    client_is_served(&eves[7]);
+}
+
+static void a_user_gets_no_more_requests_by_connecting_again(void **state)
+{
+    (void)state;
+    struct shell_client client;
+    const struct message ask = {.type = MESSAGE_PRESENCE_READ, .presence_read = {.user = {{1}}}};
+    unsigned answered = 0;
+    shell_cluster_stop(&cluster);
+    shell_cluster_start(&cluster, 1, "limits: {connection_requests_per_s: 1}\n");
+    for (unsigned i = 0; i < 30; i++) {
+        answered += ask_as(CERTIFICATE_USER, "eve", &ask, &client).type == MESSAGE_PRESENCE;
+        shell_client_close(&client);
+    }
+    assert_in_range(answered, 10, 25); /* ten seconds' worth, and what the test has taken */
+    assert_int_equal(ask_as(CERTIFICATE_USER, "ada", &ask, &client).type, MESSAGE_PRESENCE);
+    shell_client_close(&client);
+}
+
+static void what_is_altered_ends_the_connection(void **state)
+{
+    (void)state;
+    struct shell_client client;
+    struct identity tester = sealed_tester();
+    struct message answer;
+    uint8_t record[40] = {0, 38, 1, 2, 3};
+    assert_true(connect_as(&client, &tester));
+    assert_int_equal(greet(&client, ROLE_CLIENT, 0).type, MESSAGE_WELCOME);
+    assert_int_equal(send(client.socket, record, sizeof record, MSG_NOSIGNAL), sizeof record);
+    assert_true(shell_client_receive(&client, &answer, NULL));
+    answer_is(&answer, ERR_UNTRUSTED, "not genuine");
+    assert_false(shell_client_receive(&client, &answer, NULL));
+    shell_client_close(&client);
+}
+
+/* Whoever has shown who it is holds a place, and has to say what it wants. */
+static void silence_behind_the_handshake_ends_in_time(void **state)
+{
+    (void)state;
+    struct shell_client client;
+    struct identity tester = sealed_tester();
+    struct message answer;
+    assert_true(connect_as(&client, &tester));
+    assert_true(shell_client_receive(&client, &answer, NULL));
+    answer_is(&answer, ERR_TIMEOUT, "no HELLO in time");
+    assert_false(shell_client_receive(&client, &answer, NULL));
+    shell_client_close(&client);
+}
+
+static void identity_refused(const struct identity *identity, const char *expected)
+{
+    char text[IDENTITY_FILE_MAX_BYTES], path[4096], problem[CONFIG_PROBLEM_BYTES];
+    struct log log = shell_log();
+    struct node *node;
+    struct node_options options = {.config = &cluster.nodes[1].config, .log = &log};
+    snprintf(path, sizeof path, "%s/node1.identity", cluster.directory);
+    FILE *file = fopen(path, "w");
+    identity_format(identity, "", text);
+    assert_true(file != NULL && fputs(text, file) >= 0 && fclose(file) == 0);
+    assert_int_equal(node_create(&options, &node, problem), ERR_CONFIGURATION);
+    if (strstr(problem, expected) == NULL) {
+        fail_msg("expected \"%s\", got \"%s\"", expected, problem);
+    }
+}
+
+static void a_node_does_not_start_as_another(void **state)
+{
+    (void)state;
+    struct identity other = trust_somebody(&signer, CERTIFICATE_NODE, "node7", 0);
+    struct identity late =
+        trust_somebody(&signer, CERTIFICATE_NODE, "node1", wall_clock_ms() - 60000);
+    struct identity tester = sealed_tester();
+    identity_refused(&other, "made for another name");
+    identity_refused(&late, "has expired");
+    identity_refused(&tester, "it is not a node's");
+}
+
+static void *one_is_hung_up_on(void *listening)
+{
+    int connected = accept(*(int *)listening, NULL, NULL);
+    close(connected);
+    return NULL;
+}
+
+/* Whoever dies just then says nothing of whether it could be trusted: another one is asked, and it
+ * again. */
+static void a_contact_that_dies_does_not_end_a_join(void **state)
+{
+    (void)state;
+    char said[CONFIG_PROBLEM_BYTES], contact[32];
+    struct config config = cluster.nodes[1].config;
+    struct sockaddr_in address;
+    socklen_t size = sizeof address;
+    pthread_t thread;
+    int listening = shell_socket_bound(INADDR_LOOPBACK, 0);
+    assert_int_equal(listen(listening, 1), 0);
+    assert_int_equal(getsockname(listening, (struct sockaddr *)&address, &size), 0);
+    snprintf(contact, sizeof contact, "127.0.0.1:%u", ntohs(address.sin_port));
+    sealed_node_make(config.node_name, config.identity);
+    config.join = contact;
+    assert_int_equal(pthread_create(&thread, NULL, one_is_hung_up_on, &listening), 0);
+    enum columba_error error = ring_join_plan(&config, false, said);
+    pthread_join(thread, NULL);
+    close(listening);
+    if (!error_is_retryable(error)) {
+        fail_msg("it would end: %s", said);
+    }
+}
+
+int main(int argc, char **argv)
+{
+    if (argc > 1 && strcmp(argv[1], "--update") == 0) {
+        return security_page_update();
+    }
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(who_speaks_plainly_is_told_so),
+        cmocka_unit_test(who_speaks_in_the_middle_of_the_handshake_is_refused_and_counted),
+        cmocka_unit_test(only_operators_administer),
+        cmocka_unit_test(every_role_needs_its_certificate),
+        cmocka_unit_test(a_node_has_to_show_its_own_certificate),
+        cmocka_unit_test(an_expired_certificate_is_refused),
+        cmocka_unit_test(a_connection_ends_with_its_certificate_or_its_issuers),
+        cmocka_unit_test(another_cluster_is_not_understood),
+        cmocka_unit_test(what_is_altered_ends_the_connection),
+        cmocka_unit_test(silence_behind_the_handshake_ends_in_time),
+        cmocka_unit_test(a_node_does_not_start_as_another),
+        cmocka_unit_test(a_contact_that_dies_does_not_end_a_join),
+        /* Other clusters from here on. */
+        cmocka_unit_test(who_answers_for_a_node_without_its_certificate_is_not_believed),
+        cmocka_unit_test(who_is_revoked_goes_at_once),
+        cmocka_unit_test(one_device_is_revoked_and_the_users_others_stay),
+        cmocka_unit_test(one_user_does_not_take_all_places),
+        cmocka_unit_test(a_user_gets_no_more_requests_by_connecting_again),
+        cmocka_unit_test(the_clusters_key_is_changed_while_nodes_run),
+        cmocka_unit_test(who_is_in_by_the_old_key_goes_when_its_time_is_over),
+    };
+    setenv("COLUMBA_TEST_SEALED", "1", 1);
+    if (sodium_init() < 0) {
+        return 1;
+    }
+    const int failed = cmocka_run_group_tests(tests, start, stop);
+    return failed + test_shell_trust_rights();
+}

@@ -1,0 +1,455 @@
+/* What those who were let in may ask, and what is written down of it. */
+#include "node/shell/os/tree.h"
+#include "proto/act.h"
+#include "proto/content.h"
+#include "proto/request.h"
+#include "proto/sharing.h"
+#include "tests/unit/support/message_samples.h"
+#include "tests/unit/node/shell/net/shell_trust.h"
+
+/* ---- who may ask what ---- */
+
+/* A request of that type which alice makes, and nobody else. */
+static struct message request_of_alice(enum message_type type, uint8_t *buffer)
+{
+    const struct slice name = slice_of_text("alice");
+    const struct id alice = id_of_name(ID_USER, name);
+    struct message request = {.type = type};
+    for (unsigned i = 0; i < SAMPLE_COUNT; i++) {
+        request = sample_messages[i].type == type ? sample_messages[i] : request;
+    }
+    switch (type) {
+    case MESSAGE_SEND:
+        return shell_send_make("room", "alice", "hello", buffer);
+    case MESSAGE_CHANGE:
+        request.change.actor = name;
+        break;
+    case MESSAGE_CONVERSATION_CREATE:
+        request.conversation_create.by = name;
+        break;
+    case MESSAGE_MEMBERS_CHANGE:
+        request.members_change.by = name;
+        break;
+    case MESSAGE_CONVERSATION_SET:
+        request.conversation_set.by = name;
+        break;
+    case MESSAGE_MEMBERS_READ:
+        request.members_read.reader = alice;
+        break;
+    case MESSAGE_HISTORY_READ:
+        request.history_read.reader = alice;
+        break;
+    case MESSAGE_INBOX_READ:
+        request.inbox_read.user = alice;
+        break;
+    case MESSAGE_MARK_READ:
+        request.mark_read.user = alice;
+        break;
+    case MESSAGE_INBOX_SET:
+        request.inbox_set.user = alice;
+        break;
+    case MESSAGE_MARK_DELIVERED:
+        request.mark_delivered.user = alice;
+        break;
+    case MESSAGE_SYNC:
+        request.sync.user = alice;
+        request.sync.has_waited = true;
+        break;
+    case MESSAGE_TYPING:
+        request.typing.from = name;
+        break;
+    case MESSAGE_DEVICES_READ:
+        request.devices_read.user = alice;
+        break;
+    case MESSAGE_DEVICE_UNLINK:
+        request.device_unlink.user = alice;
+        break;
+    case MESSAGE_DEVICE_SET:
+        request.device_set.user = name;
+        break;
+    case MESSAGE_CONTACT_SET:
+        request.contact_set.user = name;
+        break;
+    case MESSAGE_CONTACTS_READ:
+        request.contacts_read.user = alice;
+        break;
+    case MESSAGE_REGISTER_READ:
+        request.register_read.id = sharing_id(ID_REGISTER, slice_of_text("leader"));
+        break;
+    case MESSAGE_REGISTER_CHANGE:
+        request.register_change.id = sharing_id(ID_REGISTER, slice_of_text("leader"));
+        break;
+    case MESSAGE_WIDE_READ:
+        request.wide_read.partition = sharing_id(ID_WIDE, slice_of_text("scores"));
+        break;
+    case MESSAGE_WIDE_WRITE:
+        request.wide_write.partition = sharing_id(ID_WIDE, slice_of_text("scores"));
+        break;
+    default:
+        break; /* names nobody */
+    }
+    return request;
+}
+
+struct principal {
+    enum certificate_kind kind;
+    const char *name;
+    bool may[REQUEST_MAY_SERVICE + 1]; /* make what is alice's, by whose right it is */
+};
+
+static const struct principal principals[] = {
+    {CERTIFICATE_USER,
+     "alice",
+     {[REQUEST_MAY_ANYBODY] = true,
+      [REQUEST_MAY_SENDER] = true,
+      [REQUEST_MAY_USER] = true,
+      [REQUEST_MAY_MEMBER] = true}},
+    {CERTIFICATE_USER, "bob", {[REQUEST_MAY_ANYBODY] = true}},
+    {CERTIFICATE_SERVICE, "app", {false, true, true, true, true, true, true}},
+    {CERTIFICATE_OPERATOR, "ops", {false, true, true, true, true, true, true}},
+};
+
+/* True: it was refused. */
+static bool right_check(const struct principal *principal, const struct request_kind *kind)
+{
+    struct shell_client client;
+    struct identity identity = trust_somebody(&signer, principal->kind, principal->name, 0);
+    uint8_t buffer[512];
+    struct message request = request_of_alice(kind->type, buffer);
+    assert_true(connect_as(&client, &identity));
+    assert_int_equal(greet(&client, ROLE_CLIENT, 0).type, MESSAGE_WELCOME);
+    struct message answer = shell_client_ask(&client, &request);
+    bool is_refused = answer.type == MESSAGE_STATUS && answer.status.error == ERR_FORBIDDEN;
+    /* It names nobody: the conversation's members decide. */
+    bool may = kind->type == MESSAGE_CONVERSATION_GET || principal->may[kind->may];
+    if (is_refused == may) {
+        fail_msg("%s as %s: %s", message_type_name(kind->type), principal->name,
+                 is_refused ? "refused" : "taken");
+    }
+    shell_client_close(&client);
+    return is_refused;
+}
+
+static const struct request_kind *kinds_all(unsigned i)
+{
+    static const enum message_type types[] = {
+#define X(name, member, answer, may, whom, class) MESSAGE_##name,
+        CLIENT_REQUESTS(X)
+#undef X
+    };
+    return i < sizeof types / sizeof *types ? request_kind_of(types[i]) : NULL;
+}
+
+static void every_request_as_everybody(void **state)
+{
+    (void)state;
+    uint64_t refused = shell_counter(cluster.nodes[0].port, "requests_forbidden");
+    for (unsigned i = 0; kinds_all(i) != NULL; i++) {
+        for (unsigned k = 0; k < sizeof principals / sizeof *principals; k++) {
+            refused += right_check(&principals[k], kinds_all(i)) ? 1 : 0;
+        }
+    }
+    assert_int_equal(shell_counter(cluster.nodes[0].port, "requests_forbidden"), refused);
+}
+
+/* It speaks for nobody, and takes what lies ready for it, which nobody else gets. */
+static void a_token_is_good_for_one_thing(void **state)
+{
+    (void)state;
+    struct shell_client client;
+    struct message answer;
+    struct identity token = trust_somebody(&signer, CERTIFICATE_TOKEN, "alice", 0);
+    struct identity app = trust_somebody(&signer, CERTIFICATE_SERVICE, "app", 0);
+    const struct id ready = sharing_token_id(token.pair.public);
+    const struct message lay = {
+        .type = MESSAGE_REGISTER_CHANGE,
+        .register_change = {.id = ready, .operation = {{1}}, .value = slice_of_text("sealed")}};
+    struct message take = {
+        .type = MESSAGE_REGISTER_CHANGE,
+        .register_change = {.id = ready, .operation = {{2}}, .revision = 1, .takes = true}};
+    struct message read = {.type = MESSAGE_REGISTER_READ, .register_read = {.id = ready}};
+    uint8_t buffer[512];
+    const struct message others[] = {shell_send_make("room", "alice", "hello", buffer),
+                                     read,
+                                     {.type = MESSAGE_REGISTER_CHANGE,
+                                      .register_change = {.id = sharing_token_id(app.pair.public),
+                                                          .operation = {{3}},
+                                                          .takes = true}}};
+    shell_cluster_stop(&cluster);
+    shell_cluster_start(&cluster, 1, "");
+    assert_true(connect_as(&client, &app));
+    assert_int_equal(greet(&client, ROLE_CLIENT, 0).type, MESSAGE_WELCOME);
+    assert_true(shell_client_ask(&client, &lay).register_state.was_changed);
+    shell_client_close(&client);
+    assert_true(connect_as(&client, &token));
+    assert_int_equal(greet(&client, ROLE_CLIENT, 0).type, MESSAGE_WELCOME);
+    for (unsigned i = 0; i < sizeof others / sizeof *others; i++) {
+        answer = shell_client_ask(&client, &others[i]);
+        answer_is(&answer, ERR_FORBIDDEN, "a token gives an identity");
+    }
+    for (uint8_t i = 0; i < 3; i++) {
+        take.register_change.operation.bytes[1] = i / 2; /* the first asks twice */
+        answer = shell_client_ask(&client, &take);
+        assert_int_equal(answer.type, MESSAGE_REGISTER_STATE);
+        assert_true(answer.register_state.was_changed == (i < 2));
+        assert_int_equal(answer.register_state.value.size, i < 2 ? strlen("sealed") : 0);
+    }
+    take.register_change.revision = 2; /* as it is now that it was taken */
+    answer = shell_client_ask(&client, &take);
+    answer_is(&answer, ERR_FORBIDDEN, "a token gives an identity");
+    shell_client_close(&client);
+}
+
+#define TABLE_HEAD "| whose right | requests |\n|---|---|\n"
+
+static void table_print(FILE *out)
+{
+    static const struct {
+        unsigned may;
+        const char *whose;
+    } rows[] = {
+        {REQUEST_MAY_SENDER, "the user who does it"},
+        {REQUEST_MAY_USER, "the user whose it is"},
+        {REQUEST_MAY_MEMBER, "the conversation's members"},
+        {REQUEST_MAY_ANYBODY, "every user"},
+        {REQUEST_MAY_SHARED, "with whom they are shared"},
+        {REQUEST_MAY_SERVICE, "no user"},
+    };
+    _Static_assert(sizeof rows / sizeof *rows == REQUEST_MAY_SERVICE - REQUEST_MAY_ANYBODY + 1,
+                   "a row for each right");
+    fputs(TABLE_HEAD, out);
+    for (size_t row = 0; row < sizeof rows / sizeof *rows; row++) {
+        fprintf(out, "| %s |", rows[row].whose);
+        for (unsigned i = 0; kinds_all(i) != NULL; i++) {
+            if (kinds_all(i)->may == rows[row].may) {
+                fprintf(out, " %s", message_type_name(kinds_all(i)->type));
+            }
+        }
+        fputs(" |\n", out);
+    }
+}
+
+static const char *page_read(void)
+{
+    static char page[65536];
+    FILE *file = fopen(SECURITY_PAGE, "r");
+    assert_non_null(file);
+    page[fread(page, 1, sizeof page - 1, file)] = '\0';
+    assert_true(feof(file));
+    fclose(file);
+    return page;
+}
+
+/* The page with the table that follows from that of requests. The caller's. */
+static char *page_renewed(const char *page)
+{
+    char *text = NULL;
+    size_t size = 0;
+    const char *table = strstr(page, TABLE_HEAD);
+    assert_non_null(table);
+    const char *end = strstr(table, "\n\n");
+    assert_non_null(end);
+    FILE *out = open_memstream(&text, &size);
+    assert_non_null(out);
+    fwrite(page, 1, (size_t)(table - page), out);
+    table_print(out);
+    fputs(end + 1, out);
+    assert_int_equal(fclose(out), 0);
+    return text;
+}
+
+static void the_page_says_who_may_ask_what(void **state)
+{
+    (void)state;
+    const char *page = page_read();
+    char *renewed = page_renewed(page);
+    const bool is_same = strcmp(page, renewed) == 0;
+    free(renewed);
+    if (!is_same) {
+        fail_msg("the table in docs/SECURITY.md is not the code's: test_shell_trust --update");
+    }
+}
+
+static void the_page_is_written_anew(void **state)
+{
+    (void)state;
+    char *renewed = page_renewed(page_read());
+    FILE *file = fopen(SECURITY_PAGE, "w");
+    assert_non_null(file);
+    assert_true(fputs(renewed, file) >= 0);
+    assert_int_equal(fclose(file), 0);
+    free(renewed);
+}
+
+static void a_user_reads_only_where_it_is_a_member(void **state)
+{
+    (void)state;
+    struct shell_client client;
+    struct id room = id_of_name(ID_CONVERSATION, slice_of_text("room"));
+    const struct message reads[] = {
+        {.type = MESSAGE_CONVERSATION_GET, .conversation_get = {.conversation = room}},
+        {.type = MESSAGE_MEMBERS_READ, .members_read = {.conversation = room}},
+        {.type = MESSAGE_HISTORY_READ, .history_read = {.conversation = room}},
+    };
+    shell_cluster_stop(&cluster);
+    shell_cluster_start(&cluster, 1, "");
+    shell_client_connect(&client, cluster.nodes[0].port);
+    shell_conversation_create(&client, "room", "alice", "carol");
+    shell_client_close(&client);
+    for (unsigned i = 0; i < 3; i++) {
+        assert_int_not_equal(ask_as(CERTIFICATE_USER, "alice", &reads[i], &client).type,
+                             MESSAGE_STATUS);
+        shell_client_close(&client);
+        assert_int_not_equal(ask_as(CERTIFICATE_SERVICE, "app", &reads[i], &client).type,
+                             MESSAGE_STATUS);
+        shell_client_close(&client);
+        struct message answer = ask_as(CERTIFICATE_USER, "bob", &reads[i], &client);
+        answer_is(&answer, ERR_NOT_A_MEMBER, "");
+        shell_client_close(&client);
+    }
+}
+
+/* ---- who did what ---- */
+
+/* The next line that is written to the file has all of these. */
+static void line_has(FILE *file, const char *const *expected)
+{
+    char line[2048] = "";
+    for (unsigned i = 0; i < 500 && fgets(line, sizeof line, file) == NULL; i++) {
+        clearerr(file);
+        usleep(10000);
+    }
+    for (; *expected != NULL; expected++) {
+        if (strstr(line, *expected) == NULL) {
+            fail_msg("'%s' is not in %s", *expected, line);
+        }
+    }
+}
+
+static void who_did_what_is_written_down(void **state)
+{
+    (void)state;
+    struct shell_client client;
+    char folder[] = "/tmp/columba-audit-XXXXXX", path[64], moved[80], option[128];
+    assert_non_null(mkdtemp(folder));
+    snprintf(path, sizeof path, "%s/audit", folder);
+    snprintf(moved, sizeof moved, "%s.1", path);
+    snprintf(option, sizeof option, "audit_log: %s\nhandshake_timeout: 500ms\n", path);
+    shell_cluster_stop(&cluster);
+    shell_cluster_start(&cluster, 1, option);
+    FILE *file = fopen(path, "r");
+    assert_non_null(file);
+    struct slice arguments[] = {slice_of_text("truncate")};
+    struct message admin = {.type = MESSAGE_ADMIN, .admin = {.command = slice_of_text("status")}};
+    ask_as(CERTIFICATE_OPERATOR, "ops", &admin, &client); /* only asks */
+    admin.admin = (struct message_admin){
+        .command = slice_of_text("hints"), .arguments = arguments, .argument_count = 1};
+    assert_int_equal(shell_client_ask(&client, &admin).type, MESSAGE_ADMIN_REPLY);
+    shell_client_close(&client);
+    line_has(file, (const char *const[]){"\"from\":\"127.0.0.1:", "\"who\":\"operator\"",
+                                         "\"act\":\"hints\",\"arguments\":[\"truncate\"]", NULL});
+    ask_as(CERTIFICATE_SERVICE, "app", &admin, &client);
+    shell_client_close(&client);
+    line_has(file, (const char *const[]){"\"who\":\"service\"", "\"act\":\"ADMIN\"",
+                                         "\"error\":\"NOT_SUPPORTED\"", NULL});
+    uint8_t buffer[512];
+    struct message send = shell_send_make("room", "alice", "of nobody's concern", buffer);
+    ask_as(CERTIFICATE_USER, "bob", &send, &client);
+    shell_client_close(&client);
+    line_has(file, (const char *const[]){"\"who\":\"user\"", "\"act\":\"SEND\"",
+                                         "\"error\":\"FORBIDDEN\"", NULL});
+    const struct identity expired =
+        trust_somebody(&signer, CERTIFICATE_USER, "eve", TRUST_ISSUED_MS + 1);
+    for (unsigned i = 0; i < LOG_LIMIT_LINES; i++) { /* strangers use up their own lines only */
+        assert_true(connect_as(&client, &expired));
+        assert_int_equal(greet(&client, ROLE_CLIENT, 0).status.error, ERR_UNTRUSTED);
+        shell_client_close(&client);
+    }
+    assert_int_equal(fseek(file, 0, SEEK_END), 0);
+    ask_as(CERTIFICATE_USER, "bob", &send, &client);
+    shell_client_close(&client);
+    line_has(file, (const char *const[]){"\"act\":\"SEND\"", NULL});
+    fclose(file);
+    assert_int_equal(rename(path, moved), 0);
+    for (unsigned i = 0; i < 500 && access(path, F_OK) != 0; i++) {
+        usleep(10000);
+    }
+    assert_int_equal(access(path, F_OK), 0);
+    assert_true(tree_remove(folder)); /* the node goes on without */
+}
+
+static void id_is_in(char *out_text, const char *before, enum id_kind kind, const char *name)
+{
+    const struct id id = id_of_name(kind, slice_of_text(name));
+    strcpy(out_text, before);
+    id_to_text(&id, out_text + strlen(before));
+}
+
+static void act_as(const char *by, enum act_kind kind, const char *whom, enum columba_error error)
+{
+    struct shell_client client;
+    const struct message_member member = {.name = slice_of_text(whom)};
+    const struct message act = {
+        .type = MESSAGE_MEMBERS_CHANGE,
+        .members_change = {.conversation = id_of_name(ID_CONVERSATION, slice_of_text("room")),
+                           .by = slice_of_text(by),
+                           .kind = kind,
+                           .role = kind == ACT_ROLE ? MEMBER_ADMIN : 0,
+                           .members = &member,
+                           .member_count = 1}};
+    assert_int_equal(ask_as(CERTIFICATE_USER, by, &act, &client).status.error, error);
+    shell_client_close(&client);
+}
+
+static void changes_of_members_are_written_down(void **state)
+{
+    (void)state;
+    struct shell_client client;
+    char path[] = "/tmp/columba-audit-XXXXXX", option[128];
+    char room[64], owner[64], by[64], bob[64], heir[64];
+    id_is_in(room, "\"conversation\":\"", ID_CONVERSATION, "room");
+    id_is_in(owner, "\"owner\":\"", ID_USER, "alice");
+    id_is_in(by, "\"by\":\"", ID_USER, "alice");
+    id_is_in(bob, "\"members\":[\"", ID_USER, "bob");
+    id_is_in(heir, "\"owner\":\"", ID_USER, "bob");
+    FILE *file = fdopen(mkstemp(path), "r");
+    snprintf(option, sizeof option, "audit_log: %s\naudit_members: true\n", path);
+    shell_cluster_stop(&cluster);
+    shell_cluster_start(&cluster, 1, option);
+    shell_client_connect(&client, cluster.nodes[0].port);
+    shell_conversation_create(&client, "room", "alice", "carol");
+    shell_client_close(&client);
+    line_has(file, (const char *const[]){"\"who\":\"operator\"", "\"act\":\"create\"", room, owner,
+                                         "\"by\":null", NULL});
+    act_as("alice", ACT_ADD, "carol", COLUMBA_OK); /* so it is already */
+    act_as("carol", ACT_REMOVE, "alice", ERR_NOT_ALLOWED);
+    act_as("alice", ACT_ADD, "bob", COLUMBA_OK);
+    line_has(file, (const char *const[]){"\"who\":\"user\"", "\"key\":\"", "\"act\":\"add\"", room,
+                                         by, bob, "\"role\":\"member\"", NULL});
+    act_as("alice", ACT_ROLE, "bob", COLUMBA_OK);
+    line_has(file, (const char *const[]){"\"act\":\"role\"", bob, "\"role\":\"admin\"", NULL});
+    act_as("alice", ACT_REMOVE, "alice", COLUMBA_OK);
+    line_has(file, (const char *const[]){"\"act\":\"remove\"", by, heir, NULL});
+    fclose(file);
+    unlink(path);
+}
+
+int security_page_update(void)
+{
+    const struct CMUnitTest update[] = {cmocka_unit_test(the_page_is_written_anew)};
+    return cmocka_run_group_tests(update, NULL, NULL);
+}
+
+int test_shell_trust_rights(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(every_request_as_everybody),
+        cmocka_unit_test(the_page_says_who_may_ask_what),
+        /* Other clusters from here on. */
+        cmocka_unit_test(a_user_reads_only_where_it_is_a_member),
+        cmocka_unit_test(a_token_is_good_for_one_thing),
+        cmocka_unit_test(who_did_what_is_written_down),
+        cmocka_unit_test(changes_of_members_are_written_down),
+    };
+    return cmocka_run_group_tests(tests, start, stop);
+}
