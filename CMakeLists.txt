@@ -21,7 +21,6 @@ option(COLUMBA_TESTS "Build the tests" ON)
 set(COLUMBA_FUZZ "" CACHE STRING
     "Build the fuzz targets (needs clang), guided by \"edges\", or by \"comparisons\" too")
 set(COLUMBA_SANITIZE "" CACHE STRING "Sanitizers, as for -fsanitize= (address,undefined or thread)")
-set(COLUMBA_BUG "" CACHE STRING "A historical bug to switch on, to check the simulator's checker")
 
 include(GNUInstallDirs)
 include(cmake/columba.cmake)

@@ -195,9 +195,6 @@ static void stall_note(struct gossip *gossip)
         return;
     }
     gossip->counters.stalls++;
-#ifdef COLUMBA_BUG_slow_observer_accuses
-    return;
-#endif
     gossip_health_move(gossip, 1);
     gossip_probe_reprieve(gossip, gossip->now_ms + half_ms);
     gossip_suspect_reprieve(gossip, gossip->now_ms + half_ms);

@@ -39,9 +39,6 @@ bool gossip_knows_host(const struct gossip *gossip, const struct id *host)
             high = middle;
         }
     }
-#ifdef COLUMBA_BUG_who_left_is_heard
-    return true;
-#endif
     return gossip->config.hosts_count == 0 ||
            (low < gossip->config.hosts_count && id_equal(&gossip->hosts[low], host));
 }

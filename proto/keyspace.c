@@ -38,9 +38,6 @@ static void rows_enter(const struct shape_field *field, const uint8_t *of, uint1
 
 void keyspace_enter(struct message *message, uint16_t keyspace)
 {
-#ifdef COLUMBA_BUG_keyspaces_meet
-    keyspace = 0;
-#endif
     const struct shape *shape = shape_of_message((uint8_t)message->type);
     uint8_t *body = (uint8_t *)message + offsetof(struct message, hello);
     if (keyspace == 0) {

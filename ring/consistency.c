@@ -74,9 +74,6 @@ static unsigned all_of(unsigned factor)
 static const struct topology *variant_of(const struct topology *topology,
                                          const struct replica_set *replicas)
 {
-#ifdef COLUMBA_BUG_quorum_of_the_cluster
-    return topology;
-#endif
     return topology->variants->of[replicas->variant];
 }
 
@@ -113,17 +110,11 @@ static uint8_t needed(const struct replica_set *replicas, uint16_t members, stru
                       share_of *share)
 {
     const unsigned settled = (1u << replicas->settled) - 1;
-#ifdef COLUMBA_BUG_old_quorum_while_moving
-    return (uint8_t)share(factors.before);
-#endif
     if (replicas->after == 0) {
         return (uint8_t)share(factors.before);
     }
     unsigned before = side_needed(share, factors.before, members, settled);
     unsigned after = side_needed(share, factors.after, members, replicas->after);
-#ifdef COLUMBA_BUG_joiner_is_needed
-    after = count_of(members);
-#endif
     unsigned most = before > after ? before : after;
     return (uint8_t)(most > 0 ? most : 1); /* nobody is never enough */
 }
@@ -261,9 +252,6 @@ void consistency_plan_init(struct consistency_plan *plan, const struct topology 
 
 void consistency_plan_outlast(struct consistency_plan *plan, const struct replica_set *replicas)
 {
-#ifdef COLUMBA_BUG_weak_write_is_cleaned_up
-    return;
-#endif
     for (unsigned i = 0; i < plan->group_count; i++) {
         struct consistency_group *group = &plan->groups[i];
         unsigned least = count_of(group->members & ~(unsigned)replicas->after) + 1;

@@ -83,9 +83,6 @@ static bool sets_unite(const struct replica_set *first, const struct replica_set
 static bool is_thinned(const struct topology *topology)
 {
     unsigned spare = 0;
-#ifdef COLUMBA_BUG_one_of_two_has_it
-    spare = 1;
-#endif
     for (uint8_t i = 0; i < topology->datacenter_count; i++) {
         if (topology->datacenters[i].factor > topology->datacenters[i].other_factor + spare) {
             return true;

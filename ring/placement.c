@@ -53,9 +53,6 @@ static struct ring_range range_between(const struct topology_ring *ring, uint64_
     const uint32_t entry = entry_find(ring, token_on_ring(token));
     const uint32_t place = entry == ring->count ? 0 : entry;
     uint64_t up_to = entry == ring->count ? last : first + (ring->tokens[entry] >> shift);
-#ifdef COLUMBA_BUG_wrap_is_one_short
-    first += entry == 0 ? 1 : 0;
-#endif
     return (struct ring_range){.after = entry == 0 ? first - 1
                                                    : first + (ring->tokens[entry - 1] >> shift),
                                .up_to = up_to < last ? up_to : last,

@@ -501,9 +501,6 @@ static void part_end(struct making *making, struct topology_node_spec *node, boo
     }
     const bool joins = node->state == MEMBER_JOINING;
     node->state = joins == is_done ? MEMBER_NORMAL : MEMBER_PARTING;
-#ifdef COLUMBA_BUG_joiner_goes_at_once
-    node->state = joins && !is_done && !node->goes_on ? MEMBER_LEFT : node->state;
-#endif
     node->is_gone = node->is_gone && (is_done || node->goes_on);
     node->since = making->spec.version;
 }

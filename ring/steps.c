@@ -27,9 +27,6 @@ static enum absentees absentees_of(const struct topology *topology, const struct
         const struct topology_node *node = &topology->nodes[i];
         away += !views[i].is_there && member_is_going(node->state) && !node->is_gone ? 1 : 0;
     }
-#ifdef COLUMBA_BUG_leavers_away_are_gone
-    away = 0;
-#endif
     return away > 1 ? ABSENT_NEEDED : ABSENT_STAYING;
 }
 
@@ -39,9 +36,6 @@ static bool is_awaited(const struct topology *topology, uint16_t index,
 {
     const struct topology_node *node = &topology->nodes[index];
     const struct member_view *view = &views[index];
-#ifdef COLUMBA_BUG_silent_joiner_is_done
-    absent = ABSENT_NONE;
-#endif
     if (!view->is_there) {
         return member_is_going(node->state) ? absent == ABSENT_NEEDED && !node->is_gone
                                             : absent != ABSENT_NONE;
@@ -78,9 +72,6 @@ uint16_t steps_awaited(const struct topology *topology, const struct member_view
 bool steps_is_driver(const struct topology *topology, uint16_t self,
                      const struct member_view *views)
 {
-#ifdef COLUMBA_BUG_dead_driver_drives
-    return self == 0;
-#endif
     for (uint16_t i = 0; i < self; i++) {
         if (views[i].is_there && topology->nodes[i].state == MEMBER_NORMAL) {
             return false;

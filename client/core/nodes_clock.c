@@ -20,9 +20,6 @@ bool nodes_clock_is_time(uint64_t unix_ms)
 
 void nodes_clock_device(struct nodes_clock *clock, uint64_t now_ms, uint64_t unix_ms)
 {
-#ifdef COLUMBA_BUG_device_clock_rules
-    clock->offset_ms = (int64_t)unix_ms - (int64_t)now_ms;
-#endif
     if (!clock->follows_nodes && nodes_clock_is_time(unix_ms)) {
         clock->device_offset_ms = (int64_t)unix_ms - (int64_t)now_ms;
         clock->offset_ms = clock->device_offset_ms;

@@ -443,9 +443,6 @@ static void committed_told(struct device *device, const struct answer *answer)
     struct mls_group *group = device->group->mls;
     bool has_won = answer->value->was_changed;
     device->has_turn = false;
-#ifdef COLUMBA_BUG_lost_commit_is_taken
-    has_won = has_won || device->draft == NULL;
-#endif
     if (has_won) {
         if (trail_merge(device, MLS_STAGED_OWN) &&
             (device->draft == NULL || file_group_adopt(device, &device->draft->mls))) {

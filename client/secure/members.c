@@ -299,9 +299,6 @@ static bool rosters_are_fresh(const struct device *device)
 
 bool members_are_settled(struct device *device, uint64_t version)
 {
-#ifdef COLUMBA_BUG_members_stay_settled
-    version = device->group->compared_version;
-#endif
     return rosters_are_fresh(device) && !members_are_due(device, version);
 }
 

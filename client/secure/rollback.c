@@ -115,9 +115,6 @@ bool rollback_prepare(struct device *device, bool *out_is_covered)
     struct member_group *group = device->group;
     *out_is_covered = group->has_skipped && device->rollback.is_counted;
     device->rollback.is_counted = false;
-#ifdef COLUMBA_BUG_no_key_is_skipped
-    group->has_skipped = true;
-#endif
     if (!group->has_skipped && !key_skip(device)) {
         return false;
     }
@@ -146,9 +143,6 @@ static void count_told(struct device *device, const struct answer *answer)
     if (value.size == COUNT_BYTES) {
         theirs = bytes_get_u64_be(value.data);
     }
-#ifdef COLUMBA_BUG_old_copy_is_believed
-    theirs = 0;
-#endif
     if (!count_read(device, &ours)) {
         return;
     }

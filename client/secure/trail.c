@@ -49,9 +49,6 @@ void trail_keep(struct member_group *group)
  * group with them. So they are compared anew, though their version is the same. */
 static void growth_note(struct device *device)
 {
-#ifdef COLUMBA_BUG_late_add_stays
-    return;
-#endif
     database_do(&device->database, "UPDATE groups SET members_version = 0 WHERE number = ?1",
                 VALUES(owner_of(device->group)));
     device->group->has_grown = true;

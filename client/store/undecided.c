@@ -135,9 +135,6 @@ static void undecided_go(struct undecided *undecided)
 {
     struct columba_store *store = undecided->retry.store;
     struct id message = {{0}};
-#ifdef COLUMBA_BUG_undecided_stays
-    return;
-#endif
     if (undecided->reading != NULL || !store->follower.is_complete) {
         return;
     }

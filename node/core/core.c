@@ -201,9 +201,6 @@ void core_step(struct core *core, const struct event *event)
         break;
     case EVENT_STARTED:
         core->started_ms = core->now_ms;
-#ifdef COLUMBA_BUG_horizon_by_clock
-        core->recent.horizon_ms = core->unix_ms + REPLICA_CLOCK_AHEAD_MAX_MS;
-#endif
         outbox_recover(core);
         log_recover(core);
         hints_recover(core);

@@ -104,9 +104,6 @@ void keeper_absences_set(struct keeper *keeper, const struct keeper_absences *ab
 
 static bool is_away_for(const struct keeper *keeper, uint16_t index, uint64_t now_ms, uint64_t ms)
 {
-#ifdef COLUMBA_BUG_turn_of_the_hung
-    return false;
-#endif
     return keeper->away_ms[index] != 0 && now_ms >= keeper->away_ms[index] + ms;
 }
 

@@ -3,7 +3,11 @@ foreach(check includes format shell words long-functions)
     add_test(NAME tidy_${check} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${check})
     set_tests_properties(tidy_${check} PROPERTIES LABELS tidy TIMEOUT 300 SKIP_RETURN_CODE 77)
 endforeach()
-columba_tests_compute(tidy_shell tidy_format)
+add_test(NAME tidy_bugs
+    COMMAND ${CMAKE_SOURCE_DIR}/tests/sim/check_bugs.sh applies ${CMAKE_SOURCE_DIR})
+add_test(NAME tidy_lint COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/lint ${CMAKE_BINARY_DIR})
+set_tests_properties(tidy_bugs tidy_lint PROPERTIES LABELS tidy TIMEOUT 600 SKIP_RETURN_CODE 77)
+columba_tests_compute(tidy_shell tidy_format tidy_lint)
 # Sanitizers and unoptimised code import symbols of their own.
 if(NOT COLUMBA_SANITIZE AND NOT CMAKE_BUILD_TYPE STREQUAL Debug)
     add_test(NAME tidy_symbols COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/symbols ${CMAKE_BINARY_DIR})

@@ -12,9 +12,6 @@ bool attempts_go_on(struct core *core, struct op *op, struct attempts *attempts)
     COLUMBA_ASSERT(op->write != NULL); /* replicas have said so */
     attempts->again++;
     attempts->keeps_stamp = attempts->keeps_stamp || op->write->acked != 0;
-#ifdef COLUMBA_BUG_silence_keeps_stamp
-    attempts->keeps_stamp = attempts->keeps_stamp || op->status.outcome_unknown;
-#endif
     op->may_be_applied = op->may_be_applied || op->status.outcome_unknown;
     members_cache_drop(&core->members, &op->write->partition.id);
     return true;

@@ -353,9 +353,6 @@ static void first_read(struct core *core, struct op *op, const struct event *eve
     struct hints *hints = &core->hints;
     COLUMBA_ASSERT(hints->is_reading && !hints->are_known);
     bool is_empty = event->read_done.error == COLUMBA_OK && event->read_done.row_count == 0;
-#ifdef COLUMBA_BUG_hints_forgotten
-    is_empty = true;
-#endif
     if (event->read_done.error == COLUMBA_OK && !is_empty) {
         op->read_done = hinted_read;
         if (local_query(core, op, LOCAL_HINTED, NODES_MAX)) {

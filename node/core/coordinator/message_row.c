@@ -21,9 +21,6 @@ uint32_t message_lifetime_of(struct slice row)
 
 bool message_is_over(const struct id *message, uint32_t lifetime_s, uint64_t now_ms)
 {
-#ifdef COLUMBA_BUG_expired_is_shown
-    return false;
-#endif
     return lifetime_s > 0 && message_id_unix_ms(message) + lifetime_s * UINT64_C(1000) <= now_ms;
 }
 
@@ -59,9 +56,6 @@ static void cell_show(const struct cell *cell, struct message_history_row *row)
 
 static bool is_hidden_from(const struct cell *cell, const struct id *user)
 {
-#ifdef COLUMBA_BUG_hidden_is_shown
-    return false;
-#endif
     return cell->column == COLUMN_MESSAGE_HIDDEN &&
            slice_equal(cell->subkey, slice_of(user->bytes, ID_BYTES));
 }

@@ -121,9 +121,6 @@ enum columba_error peer_rows_check(const struct message *message, const struct m
         rows->packed.size > query->limit_bytes + INBOX_ROW_MAX_BYTES + KEY_MAX_BYTES + 16u) {
         return ERR_BAD_ANSWER;
     }
-#ifdef COLUMBA_BUG_peers_are_believed
-    is_own = true;
-#endif
     if (is_own) {
         return COLUMBA_OK;
     }

@@ -70,9 +70,6 @@ struct message_register_state register_state_tell(const struct register_state *s
 
 static bool was_done(const struct register_state *state, const struct id *operation)
 {
-#ifdef COLUMBA_BUG_change_done_twice
-    return false;
-#endif
     for (uint32_t i = 0; i < state->operation_count; i++) {
         if (state->operations[i] == bytes_get_u64_be(operation->bytes)) {
             return true;
@@ -98,9 +95,6 @@ struct message_register_state register_state_change(struct register_state *state
     COLUMBA_ASSERT(change->revision != UINT64_MAX); /* the next would be that of a new one */
     bool was_changed = was_done(state, &change->operation);
     bool is_unsure = false;
-#ifdef COLUMBA_BUG_second_driver_wins
-    state->revision = was_changed ? state->revision : change->revision;
-#endif
     if (!was_changed && change->revision == state->revision) {
         state->revision++;
         if (!change->takes) {

@@ -290,10 +290,6 @@ static void write_ask(struct core *core, struct op *op, const struct message *me
     COLUMBA_ASSERT((alive & ~partition_all(&write->partition)) == 0);
     write->awaited = alive;
     write->failed = (uint16_t)~alive;
-#ifdef COLUMBA_BUG_hint_is_an_acknowledgement
-    write->acked = (uint16_t)(partition_all(&write->partition) & ~alive);
-    write->failed = (uint16_t)~partition_all(&write->partition);
-#endif
     op->answered = write_answered;
     op_deadline_set(core, op, DEADLINE_WRITE, write_timed_out);
     alive = relays_ask(core, op, message, alive);
@@ -352,8 +348,5 @@ uint64_t write_membership_version(const struct core *core, const struct op *op)
     unsigned acked = (unsigned)__builtin_popcount(op->write->acked);
     bool is_quorum =
         acked >= consistency_quorum(core->cluster.topology, op->write->partition.replicas);
-#ifdef COLUMBA_BUG_weak_send_trusts_version
-    is_quorum = true;
-#endif
     return is_quorum ? op->write->membership_version : MEMBERSHIP_VERSION_UNREAD;
 }

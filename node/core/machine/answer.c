@@ -73,10 +73,8 @@ void op_reply(struct core *core, struct op *op, const struct message *message)
 
 void op_reply_status(struct core *core, struct op *op)
 {
-#ifndef COLUMBA_BUG_half_done_is_refused
     op->status.outcome_unknown =
         op->status.outcome_unknown || (op->status.error != COLUMBA_OK && op->may_be_applied);
-#endif
     core_reply_status(core, op->connection, op->request_id, &op->status);
     COLUMBA_ASSERT(op->state == OP_RUNNING); /* whoever it answered may have ended it */
     op->connection = 0;

@@ -69,9 +69,6 @@ bool clock_is_alone(const struct core *core)
  * knows: what it holds is from later. */
 static bool clock_is_behind_store(const struct core *core)
 {
-#ifdef COLUMBA_BUG_lone_clock_is_believed
-    return false;
-#endif
     return clock_is_alone(core) && clock_message_ms(core) <= core->config.ids_bound_ms;
 }
 
@@ -104,9 +101,6 @@ bool clock_doubts_row(const struct core *core, const struct packed_row *row)
         cell.value.size != 8) {
         return false;
     }
-#ifdef COLUMBA_BUG_last_version_is_taken
-    return false;
-#endif
     uint64_t latest_ms =
         core->clock_is_wrong ? VERSION_LATEST_MS : core->unix_ms + VERSION_AHEAD_MAX_MS;
     return hlc_unix_ms(bytes_get_u64_be(cell.value.data)) > latest_ms;

@@ -67,9 +67,6 @@ bool partition_is_held(const struct cluster *cluster, const struct id *id,
         return false;
     }
     bool former_counts = !is_newer;
-#ifdef COLUMBA_BUG_former_takes_newer
-    former_counts = true;
-#endif
     const struct partition partition = {.replicas = replicas};
     return partition_is_here(cluster, &partition) ||
            (former_counts && partition_former_position(cluster, &partition) >= 0);

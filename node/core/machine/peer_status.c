@@ -3,9 +3,6 @@
 enum columba_error peer_refusal(const struct message *message, enum columba_error otherwise)
 {
     bool is_refusal = message->type == MESSAGE_STATUS && message->status.error != COLUMBA_OK;
-#ifdef COLUMBA_BUG_any_answer_is_success
-    otherwise = COLUMBA_OK;
-#endif
     return is_refusal ? message->status.error : otherwise;
 }
 

@@ -148,17 +148,11 @@ static bool question_close(struct op_questions *questions, const struct op_quest
     for (uint32_t i = questions_find(all, questions->count, question->node);
          i < questions->count && all[i].node == question->node; i++) {
         struct op_question *open = &all[i];
-#ifdef COLUMBA_BUG_anybody_relays
-        open->by = question->by;
-#endif
         if (open->by == question->by && open->phase == question->phase) {
             memmove(open, open + 1, (--questions->count - i) * sizeof(*open));
             return true;
         }
     }
-#ifdef COLUMBA_BUG_anybody_answers
-    return true;
-#endif
     return false;
 }
 

@@ -102,14 +102,8 @@ static bool is_granted(const struct message_ballot *ballot, const struct message
 {
     COLUMBA_ASSERT(ballot->step != BALLOT_READ); /* a question asks for nothing */
     if (ballot->step == BALLOT_PREPARE) {
-#ifdef COLUMBA_BUG_ballot_promised_twice
-        return ballot->number >= vote->promised;
-#endif
         return ballot->number > vote->promised;
     }
-#ifdef COLUMBA_BUG_promise_is_forgotten
-    return ballot->number > vote->accepted;
-#endif
     return ballot->number >= vote->promised && ballot->number > vote->accepted;
 }
 
@@ -141,10 +135,6 @@ static void ballot_judge(struct core *core, struct op *op, struct slice row)
     if (judging->ballot.step == BALLOT_ACCEPT) {
         vote->accepted = judging->ballot.number;
     }
-#ifdef COLUMBA_BUG_vote_before_commit
-    judging_durable(core, op);
-    return;
-#endif
     batch_wait_op(&core->batch, op, judging_durable);
 }
 
@@ -198,11 +188,9 @@ static enum columba_error ballot_check(const struct core *core, const struct mes
     if (error != COLUMBA_OK) {
         return error;
     }
-#ifndef COLUMBA_BUG_wiped_one_votes
     if (core->is_rebuilding) {
         return ERR_UNAVAILABLE; /* what it promised and accepted is not known to it */
     }
-#endif
     if (!ballot_is_valid(ballot)) {
         return ERR_INVALID;
     }

@@ -84,9 +84,6 @@ enum look_verdict look_judge(const struct core *core, const struct message_write
             break;
         }
     }
-#ifdef COLUMBA_BUG_taken_without_a_look
-    return LOOK_TAKE;
-#endif
     return verdict;
 }
 

@@ -404,18 +404,12 @@ static bool row_recover(struct core *core, uint64_t sequence, struct slice value
 void outbox_recover(struct core *core)
 {
     static const struct recovery_kind kind = {.table = LOCAL_OUTBOX, .row = row_recover};
-#ifdef COLUMBA_BUG_outbox_forgotten
-    core->outbox.recovery.from = UINT64_MAX;
-#endif
     recovery_try(core, &core->outbox.recovery, &kind);
 }
 
 /* A push is for a message that a quorum has. */
 static bool awaits_commit(const struct core *core, const struct outbox_entry *entry)
 {
-#ifdef COLUMBA_BUG_takeover_before_commit
-    return false;
-#endif
     return entry->kind != HAPPENED_PUSH && entry->row->batch > core->batch.durable;
 }
 

@@ -54,12 +54,6 @@ static void read_reply(struct core *core, struct op *op, struct message_rows row
 
 static void scan_done(struct core *core, struct op *op, const struct event *event)
 {
-#ifdef COLUMBA_BUG_damaged_rows_are_none
-    if (event->read_done.error == ERR_CORRUPT) {
-        read_reply(core, op, (struct message_rows){.row_count = 0});
-        return;
-    }
-#endif
     if (event->read_done.error != COLUMBA_OK) {
         read_refuse(core, op, event->read_done.error);
         return;

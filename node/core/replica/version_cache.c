@@ -59,9 +59,6 @@ uint64_t version_cache_get(struct version_cache *cache, const struct id *convers
 void version_cache_put(struct version_cache *cache, const struct id *conversation, uint64_t version,
                        uint64_t durable)
 {
-#ifdef COLUMBA_BUG_version_read_in_commit
-    durable = UINT64_MAX;
-#endif
     if (cache->written[stripe_of(conversation)] > durable) {
         return;
     }

@@ -114,16 +114,11 @@ static enum columba_error write_check(struct core *core, const struct message_wr
     if (core->mode == NODE_FAILED) {
         return ERR_SHUTTING_DOWN;
     }
-#ifndef COLUMBA_BUG_old_version_is_taken
     if (!cluster_takes(&core->cluster, write->topology_version)) {
         return ERR_STALE_TOPOLOGY;
     }
-#endif
     bool is_here = partition_is_held(&core->cluster, &partition->id, partition->replicas,
                                      write->topology_version);
-#ifdef COLUMBA_BUG_foreign_rows_are_taken
-    is_here = true;
-#endif
     if (!is_here) {
         return cluster_disowns(&core->cluster, write->topology_version);
     }
@@ -202,9 +197,6 @@ static bool rows_gather(struct core *core, const struct message_write *write, ui
             collect_note(core, &write->partition, row.clustering);
         }
     }
-#ifdef COLUMBA_BUG_repair_without_places
-    newest.count = 0;
-#endif
     if (!newest_gather(core, &newest, &key) ||
         (has_messages && !dead_runs_gather(core, &write->partition))) {
         effects_cut(&core->effects, before);
@@ -349,10 +341,6 @@ static void write_take(struct core *core, const struct message_write *write, uin
         write_refuse(core, to, error);
         return;
     }
-#ifdef COLUMBA_BUG_ack_before_commit
-    replica_write_committed(core, &waiter, COLUMBA_OK);
-    waiter = (struct waiter){.kind = WAITER_OP};
-#endif
     batch_wait(&core->batch, &waiter);
 }
 
@@ -371,9 +359,6 @@ struct version_read {
 static void version_answer(struct core *core, const struct answer_to *to, uint64_t version)
 {
     struct message_written written = {.membership_version = version};
-#ifdef COLUMBA_BUG_durable_is_refused
-    written.error = version == MEMBERSHIP_VERSION_UNREAD ? ERR_OVERLOADED : COLUMBA_OK;
-#endif
     answer_written(core, to, &written);
 }
 
@@ -381,9 +366,6 @@ static void version_answer(struct core *core, const struct answer_to *to, uint64
  * takes what somebody sends who was admitted by older ones. */
 static bool write_is_stale(const struct message_write *write, uint64_t version)
 {
-#ifdef COLUMBA_BUG_removed_members_send
-    return false;
-#endif
     return version > write->membership_version;
 }
 
@@ -538,9 +520,6 @@ void replica_write_committed(struct core *core, const struct waiter *waiter,
     }
     /* What a failed commit wrote may be found on the disk at the next start. */
     struct message_written written = {.error = error == COLUMBA_OK ? error : ERR_OUTCOME_UNKNOWN};
-#ifdef COLUMBA_BUG_failed_commit_is_refused
-    written.error = error;
-#endif
     if (error == COLUMBA_OK && waiter->wants_version) {
         written.membership_version = version_cache_get(&core->versions, &waiter->conversation);
         if (written.membership_version == 0) {

@@ -135,9 +135,6 @@ static uint64_t stamp_make(struct core *core, const struct op *op, const struct 
 {
     COLUMBA_ASSERT(op->admission != NULL);
     uint64_t members = op->admission->membership_version;
-#ifdef COLUMBA_BUG_edit_stamped_by_clock
-    return hlc_of_unix_ms(core->unix_ms);
-#endif
     return clock_stamp_above(core, members > change->stored_stamp ? members : change->stored_stamp);
 }
 

@@ -45,10 +45,6 @@ static void row_write(struct core *core, struct op *op, struct partition partiti
 static void member_written(struct core *core, struct op *op)
 {
     struct contact_set *set = op->request;
-#ifdef COLUMBA_BUG_block_without_version
-    op_finish(core, op);
-    return;
-#endif
     if (op->status.error != COLUMBA_OK) {
         op_finish(core, op);
         return;

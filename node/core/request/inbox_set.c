@@ -100,9 +100,6 @@ static void choices_read(struct core *core, struct op *op)
     unsigned count = cells_make(set, muted_until, cells);
     const uint64_t tick = hlc_next(&core->hlc, core->unix_ms);
     uint64_t stamp = stamp_of(op, tick, cells, count);
-#ifdef COLUMBA_BUG_choice_stamped_by_clock
-    stamp = hlc_of_unix_ms(core->unix_ms);
-#endif
     COLUMBA_ASSERT(count > 0);
     for (unsigned i = 0; i < count; i++) {
         cells[i].timestamp = stamp;
@@ -111,9 +108,6 @@ static void choices_read(struct core *core, struct op *op)
         .packed = fragment_small(core, TABLE_INBOX, &set->conversation, cells, count),
         .outbox_kind = HAPPENED_CHOICE,
         .outbox_message = choice_id(core, stamp, stamp - tick)};
-#ifdef COLUMBA_BUG_choice_is_not_told
-    write.outbox_kind = 0;
-#endif
     if (write.packed.size == 0) {
         op_refuse(core, op, ERR_NO_MEMORY, NULL);
         return;

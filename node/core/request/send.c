@@ -44,9 +44,7 @@ static void send_again(struct core *core, struct op *op)
     struct send *send = op->request;
     bool is_kept = send->attempts.keeps_stamp;
     send->stamp = is_kept ? send->stamp : 0;
-#ifndef COLUMBA_BUG_refused_retention_is_told
     send->order.lifetime_s = is_kept ? send->order.lifetime_s : send->own_lifetime_s;
-#endif
     admission_begin(core, op, &send->order.conversation, &send->order.sender, ADMIT_SENDING,
                     send_admitted);
 }
@@ -56,18 +54,12 @@ static void send_again(struct core *core, struct op *op)
  */
 static uint64_t deciding_act(const struct fanout_order *order, const struct admission *admission)
 {
-#ifdef COLUMBA_BUG_retry_mentions_newcomer
-    return admission->channel_since;
-#endif
     return order->mentions.size > 0 ? admission->membership_version : admission->channel_since;
 }
 
 /* May an earlier attempt have been stored before the act? Then that one's stamp counts. */
 static bool may_be_older(const struct id *message, uint64_t act)
 {
-#ifdef COLUMBA_BUG_retry_is_of_channel
-    return false;
-#endif
     return message_id_unix_ms(message) <= hlc_unix_ms(act) + CLOCK_AHEAD_MAX_MS;
 }
 

@@ -200,9 +200,6 @@ static void fragment_write(struct core *core, struct op *op, struct slice fragme
         return;
     }
     enum consistency level = CONSISTENCY_QUORUM;
-#ifdef COLUMBA_BUG_decided_reaches_one
-    level = CONSISTENCY_ONE;
-#endif
     struct partition partition =
         partition_of(&core->cluster, PARTITION_WIDE, &change->asked.partition);
     write_start(core, op, &partition, &write, level, fragment_written);
@@ -290,9 +287,6 @@ static void change_propose(struct core *core, struct op *op)
                       "the row has a stamp from the future: nothing can be put over it until then");
         return;
     }
-#ifdef COLUMBA_BUG_decided_by_own_clock
-    newest = 0;
-#endif
     enum columba_error error = fragment_make(core, op, clock_stamp_above(core, newest));
     if (error != COLUMBA_OK) {
         change_refuse(core, op, error, error == ERR_TOO_LARGE ? WIDE_ROW_IS_FULL : "");
@@ -357,9 +351,6 @@ static void register_heard(struct core *core, struct op *op)
     }
     change->revision = change->wish.told.revision;
     bool is_unfinished = change->wish.told.is_set;
-#ifdef COLUMBA_BUG_decided_is_overlooked
-    is_unfinished = false;
-#endif
     if (is_unfinished) {
         other_finish(core, op, change->wish.told.value);
     } else {

@@ -91,9 +91,6 @@ static void wide_read_done(struct core *core, struct op *op)
         return;
     }
     COLUMBA_ASSERT(!page.more || page.next.size > 0); /* a page ends behind a row */
-#ifdef COLUMBA_BUG_removed_rows_end_a_scan
-    page.more = page.more && page.row_count > 0;
-#endif
     if (page.row_count == 0 && page.more && reading->looks < LOOKS_MAX) {
         reading_go_on(reading, page.next);
         wide_look(core, op);

@@ -23,9 +23,6 @@ static struct slice fragment_make(struct core *core, struct op *op,
                                   const struct message_wide_write *request)
 {
     uint64_t stamp = request->stamp != 0 ? request->stamp : hlc_next(&core->hlc, core->unix_ms);
-#ifdef COLUMBA_BUG_retried_put_is_new
-    stamp = hlc_next(&core->hlc, core->unix_ms);
-#endif
     struct slice row = wide_row_make(request, stamp, &op->arena);
     return row.size == 0 ? row : wide_row_pack(request->key, row, &op->arena);
 }

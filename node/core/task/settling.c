@@ -23,9 +23,6 @@ void core_settle(struct core *core)
  * for the change may be what makes room. Its hints are kept. */
 static bool is_hinted(const struct core *core)
 {
-#ifdef COLUMBA_BUG_leaves_with_hints
-    return false;
-#endif
     for (uint16_t node = 0; node < core->hints.target_count; node++) {
         const struct peer *peer = &core->cluster.peers[node];
         const struct hinted *kept = &core->hints.targets[node].kept;
@@ -42,11 +39,6 @@ static bool is_hinted(const struct core *core)
 
 bool core_has_settled(const struct core *core)
 {
-#ifdef COLUMBA_BUG_leaves_with_outbox
-    if (cluster_is_parting(&core->cluster)) {
-        return true;
-    }
-#endif
     if (cluster_is_parting(&core->cluster)) { /* of some messages only its outbox may know that they
                                                  are to be told */
         return core->outbox.count == 0 && recovery_is_whole(&core->outbox.recovery) &&

@@ -28,9 +28,6 @@ struct id data_identity_dated(const struct id *id, uint64_t unix_ms)
 static enum identity_verdict another_judge(const struct id *known, const struct data_identity *told,
                                            const struct identity_witness *witness)
 {
-#ifdef COLUMBA_BUG_wiped_are_counted
-    return IDENTITY_REPLACED;
-#endif
     if (!told->accepts_loss || id_compare(&told->id, known) < 0) {
         return IDENTITY_WIPED;
     }

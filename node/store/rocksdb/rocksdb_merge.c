@@ -143,13 +143,6 @@ static char *partial_merge(void *state, const char *key, size_t key_size, const 
                            const size_t *sizes, int count, unsigned char *success, size_t *out_size)
 {
     (void)state;
-#ifdef COLUMBA_BUG_partial_merge_drops_deletion
-    struct cell cell;
-    if (row_key_table(slice_of(key, key_size)) == TABLE_MESSAGE &&
-        row_find(slice_of(list[count - 1], sizes[count - 1]), COLUMN_MESSAGE_DELETED, &cell)) {
-        count--;
-    }
-#endif
     const struct operands operands = {.list = list, .sizes = sizes, .count = (size_t)count};
     return operands_merge(slice_of(key, key_size), &operands, success, out_size);
 }

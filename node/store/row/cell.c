@@ -42,9 +42,6 @@ bool cell_wins(enum merge_rule rule, const struct cell *a, const struct cell *b)
     case RULE_FIRST:
         return first_wins(a, b);
     case RULE_MAX:
-#ifdef COLUMBA_BUG_marker_goes_back
-        return true;
-#endif
         return slice_compare(a->value, b->value) > 0;
     case RULE_DEAD:
         return a->timestamp != b->timestamp ? a->timestamp < b->timestamp

@@ -15,12 +15,6 @@ static bool is_recorded(struct slice row, uint64_t unix_ms)
 
 static bool is_over(struct slice key, struct slice row, uint64_t unix_ms)
 {
-#ifdef COLUMBA_BUG_deletions_are_collected
-    struct cell cell;
-    if (row_find(row, COLUMN_MESSAGE_DELETED, &cell)) {
-        return hlc_unix_ms(cell.timestamp) <= unix_ms;
-    }
-#endif
     return stored_row_is_over(key, row, unix_ms);
 }
 

@@ -326,9 +326,6 @@ struct id inbox_life_of(const struct id *message, uint32_t lifetime_s)
 
 static bool is_over(const uint8_t *life, uint64_t now_ms)
 {
-#ifdef COLUMBA_BUG_expired_is_unread
-    return false;
-#endif
     struct id id;
     memcpy(id.bytes, life, ID_BYTES);
     uint64_t lifetime_s = bytes_get_u32_be(life + LIFE_ID_BYTES);
@@ -357,9 +354,6 @@ uint32_t inbox_unread_count(struct slice ids, const struct inbox_sets *sets)
     size_t deleted = 0;
     size_t life = 0;
     size_t twin = 0;
-#ifdef COLUMBA_BUG_deleted_is_unread
-    return (uint32_t)count;
-#endif
     if (sets->deleted.size + sets->lives.size == 0) {
         return (uint32_t)count;
     }

@@ -120,14 +120,6 @@ static enum columba_error merge_write(struct merge *merge, struct row_writer *ro
 {
     while (merge->count > 0) {
         struct cell winner = merge_winner(merge);
-#ifdef COLUMBA_BUG_edit_beats_delete
-        if (merge->table == TABLE_MESSAGE && winner.column == COLUMN_MESSAGE_DELETED) {
-            if (!merge_pass(merge, &winner)) {
-                return ERR_CORRUPT;
-            }
-            continue;
-        }
-#endif
         merge->deleted = merge->table == TABLE_WIDE && winner.column == COLUMN_WIDE_DELETED
                              ? winner.timestamp
                              : merge->deleted;
@@ -205,13 +197,6 @@ static enum columba_error cells_merge(uint8_t table, const struct slice *version
     struct cell dead;
     uint8_t column = dead_column(table);
     bool is_dead = column != 0 && dead_find(column, versions, count, &dead);
-#ifdef COLUMBA_BUG_edit_beats_delete
-    struct cell edited;
-    for (size_t i = 0; is_dead && i < count; i++) {
-        is_dead = !row_find(versions[i], COLUMN_MESSAGE_EDITED, &edited) ||
-                  edited.timestamp < dead.timestamp;
-    }
-#endif
     if (is_dead) {
         return dead_merge(table, versions, count, &dead, arena, out_row);
     }

@@ -27,9 +27,6 @@ struct cell kept_cell(struct slice content, uint32_t lifetime_s, struct kept *ro
 
 static bool is_about(const struct cell *kept, const uint8_t name[SUBKEY_BODY_BYTES])
 {
-#ifdef COLUMBA_BUG_kept_as_another_body
-    return true;
-#endif
     return slice_equal(kept->subkey, slice_of(name, SUBKEY_BODY_BYTES));
 }
 
@@ -43,9 +40,6 @@ static bool is_lost(const struct cell *kept)
 /* At least one, for none would be for ever. */
 static uint32_t seconds_of(const struct cell *kept)
 {
-#ifdef COLUMBA_BUG_retention_is_forgotten
-    return 0;
-#endif
     return is_lost(kept) ? 1 : ~bytes_get_u32_be(kept->value.data);
 }
 

@@ -160,12 +160,6 @@ static bool cell_is_dead(uint8_t table, const struct cell *cell)
 
 bool cell_is_deleted(uint8_t table, const struct cell *cell, uint64_t deleted)
 {
-#ifdef COLUMBA_BUG_late_put_returns
-    return false;
-#endif
-#ifdef COLUMBA_BUG_old_removal_wins
-    deleted = UINT64_MAX;
-#endif
     return table == TABLE_WIDE && cell->column != COLUMN_WIDE_DELETED &&
            cell->timestamp <= deleted && schema_rule(table, cell->column) == RULE_LWW;
 }

@@ -306,11 +306,6 @@ static bool summing_visit(void *context, struct slice key, struct slice value)
         return false;
     }
     summing->looked++;
-#ifdef COLUMBA_BUG_registers_stay_behind
-    if (row_key_table(key) == TABLE_REGISTER) {
-        return true;
-    }
-#endif
     if (query->tables != 0 && (query->tables & table_bit(row_key_table(key))) == 0) {
         return summing_pass(summing, key, value);
     }

@@ -31,9 +31,6 @@ static struct fingerprint row_hash(const struct summary_maker *maker, struct sli
     uint8_t both[KEY_MAX_BYTES + 16];
     uint8_t hash[16];
     memcpy(both, key.data, key.size);
-#ifdef COLUMBA_BUG_deletions_are_not_compared
-    row.size = 0;
-#endif
     crypto_shorthash_siphashx24(both + key.size, row.data, row.size, maker->hash_key);
     crypto_shorthash_siphashx24(hash, both, key.size + 16, maker->hash_key);
     return (struct fingerprint){.high = bytes_get_u64_be(hash), .low = bytes_get_u64_be(hash + 8)};

@@ -89,21 +89,6 @@ bool host_log_is_struck(struct host *host)
     return true;
 }
 
-#ifdef COLUMBA_BUG_torn_commit_is_applied
-static void remains_apply(struct host *host)
-{
-    struct engine_batch *remains = batch_memory_create(memory_system());
-    struct batch_operation operation;
-    for (size_t at = 0; batch_memory_next(host->committing, &at, &operation);) {
-        if (random_chance(&host->tears, ARRIVES_PERMILLE)) {
-            batch_memory_add(remains, &operation);
-        }
-    }
-    host->engine->table->commit(host->engine, remains, true);
-    batch_memory_destroy(remains);
-}
-#endif
-
 void host_log_tear(struct host *host)
 {
     const size_t begin = random_under(&host->tears, SECTOR_BYTES);
@@ -116,10 +101,6 @@ void host_log_tear(struct host *host)
         has_ends = has_ends && (has_arrived || !is_end);
         has_hole = has_hole || !has_arrived;
     }
-#ifdef COLUMBA_BUG_torn_commit_is_applied
-    remains_apply(host);
-    return;
-#endif
     if (has_ends && has_hole && is_mendable(host)) {
         trace_note(&host->world->trace, "host %u: its last commit has a hole", host->index);
         host->disk->is_damaged = true;

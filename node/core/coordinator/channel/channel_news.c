@@ -46,9 +46,6 @@ static bool is_older(const struct channel_news *news, const struct id *message)
  * ahead, and no clock tells that later: who takes the act over may have a wrong one, or be late. */
 static bool is_before_leaving(const struct channel_news *news, const struct id *message)
 {
-#ifdef COLUMBA_BUG_left_by_the_clock
-    return false;
-#endif
     return news->until != UINT64_MAX && hlc_of_unix_ms(message_id_unix_ms(message)) < news->until;
 }
 
@@ -294,9 +291,6 @@ static void near_ask(struct core *core, struct op *op)
                                  .flags = READ_SHOWS_UNDECIDED,
                                  .limit_rows = count,
                                  .limit_bytes = PAGE_MAX_BYTES};
-#ifdef COLUMBA_BUG_joined_ten_seconds_ago
-    count = 0;
-#endif
     if (count == 0) {
         news_make(core, op);
     } else if (query.keys.size == 0) {

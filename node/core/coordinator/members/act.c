@@ -196,9 +196,6 @@ static void act_write(struct core *core, struct op *op, const struct act_outcome
                                   .outbox_message = act_id_of_version(act->version),
                                   .outbox_sender = act->actor,
                                   .membership_version = version_judged_on(op)};
-#ifdef COLUMBA_BUG_acts_on_old_members
-    write.membership_version = 0;
-#endif
     COLUMBA_ASSERT(act->version > op->load->version);
     COLUMBA_ASSERT(outcome->is_channel || !outcome->becomes_channel);
     /* Whoever takes it over reads its record. */
@@ -208,9 +205,6 @@ static void act_write(struct core *core, struct op *op, const struct act_outcome
         op_refuse(core, op, ERR_NO_MEMORY, NULL);
         return;
     }
-#ifdef COLUMBA_BUG_act_without_outbox
-    write.has_outbox = false;
-#endif
     struct partition partition = partition_conversation(&core->cluster, &act->conversation);
     write_start(core, op, &partition, &write, level, done);
 }
@@ -439,9 +433,6 @@ static void heir_known(struct core *core, struct op *op)
 static bool may_be_missed(const struct core *core, const struct act *act,
                           const struct members_load *load)
 {
-#ifdef COLUMBA_BUG_done_is_known
-    return false;
-#endif
     uint64_t newest = 0;
     for (uint32_t i = 0; i < act->subject_count; i++) {
         uint64_t its = act->subjects[i].was.newest;
@@ -625,9 +616,6 @@ static void name_claim(struct core *core, struct op *op)
 static bool is_overtaken(const struct core *core, const struct op *op)
 {
     const struct act *act = op->act;
-#ifdef COLUMBA_BUG_held_up_request_is_new
-    return false;
-#endif
     return act->asked != 0 && act->tries == 0 && op->load->found &&
            op->load->version > act->asked &&
            hlc_unix_ms(act->asked) + ACT_HELD_UP_MS < core->unix_ms;

@@ -198,9 +198,6 @@ static void admission_loaded(struct core *core, struct op *op)
 static bool stamps_need_newest(const struct core *core, const struct admission *admission,
                                const struct members *members)
 {
-#ifdef COLUMBA_BUG_stamped_by_cached_members
-    return false;
-#endif
     return admission->wants == ADMIT_SENDING &&
            hlc_unix_ms(members->version) > core->unix_ms + CLOCK_WRONG_MS;
 }
@@ -241,9 +238,6 @@ static void admission_load(struct core *core, struct op *op)
     COLUMBA_ASSERT(list_is_empty(&admission->waiting)); /* for what had not begun */
     enum consistency level = level_for_loading(core, op, &admission->conversation);
     admission->load_confirms = level == level_reads(core, &admission->conversation);
-#ifdef COLUMBA_BUG_denial_at_one
-    admission->load_confirms = true;
-#endif
     list_append(&core->admissions, &admission->loading);
     members_load(core, op, &admission->conversation, level, admission_loaded);
 }

@@ -58,9 +58,6 @@ static bool is_counted(const struct core *core, const struct fanout *fanout, uin
 static uint8_t quorum(const struct core *core, const struct fanout *fanout,
                       const struct replica_set *replicas)
 {
-#ifdef COLUMBA_BUG_fanout_to_one
-    return 1;
-#endif
     const struct topology *topology = core->cluster.topology;
     if (fanout->is_local) {
         uint8_t own = cluster_datacenter(&core->cluster);
@@ -415,10 +412,6 @@ static void target_ask(struct core *core, struct op *op, struct target *target)
                    !is_signal(&op->fanout->order)); /* which nobody answers */
     target->is_awaited = true;
     op->fanout->awaited++;
-#ifdef COLUMBA_BUG_counter_counts_retry
-    COLUMBA_ASSERT(message != NULL);
-    message->fanout.message.bytes[ID_BYTES - 1] ^= (uint8_t)op->generation;
-#endif
     /* Without memory for it the deadline ends it, and the outbox keeps it. */
     mail_ask(core, target->node, op_reference(op), message);
 }
@@ -556,10 +549,6 @@ static void channel_to(struct core *core, struct op *op, const struct id *users,
     }
     fanout->told[count] = fanout->order.conversation;
     fanout->told_count = count + 1;
-#ifdef COLUMBA_BUG_mentioned_follower_is_not_told
-    fanout_to(core, op, fanout->told, fanout->told_count);
-    return;
-#endif
     if (mentions.size == 0) {
         fanout_to(core, op, fanout->told, fanout->told_count);
         return;
@@ -583,9 +572,6 @@ static void before_loaded(struct core *core, struct op *op)
  * since and read only from then on. 0: nobody can have come since. */
 static uint64_t readers_of(const struct fanout_order *order, uint64_t members_version)
 {
-#ifdef COLUMBA_BUG_takeover_tells_newcomers
-    return 0;
-#endif
     return order->kind == HAPPENED_MESSAGE && order->stamp < members_version ? order->stamp : 0;
 }
 
@@ -608,10 +594,6 @@ static void members_loaded(struct core *core, struct op *op)
     }
     op->fanout->order.is_channel = true;
     op->fanout->order.newest_act = load->version;
-#ifdef COLUMBA_BUG_channel_gets_nothing
-    fanout_finish(core, op, true);
-    return;
-#endif
     /* What was sent before it was one went to a group. Whoever was in that follows the channel, so
      * what was judged by a clock that was behind, or in between, reaches everybody too. */
     choice.before = load->channel_since;
@@ -732,19 +714,12 @@ void fanout_begin(struct core *core, struct op *op, const struct fanout_order *o
         return;
     }
     if (order->is_channel) {
-#ifdef COLUMBA_BUG_channel_without_log
-        fanout_finish(core, op, true);
-        return;
-#endif
         channel_to(core, op, NULL, 0);
         return;
     }
     const struct members *members = members_cache_get(&core->members, &order->conversation);
     bool is_fresh =
         members != NULL && !members->is_channel && members->version >= order->membership_version;
-#ifdef COLUMBA_BUG_stale_members
-    is_fresh = members != NULL;
-#endif
     if (is_fresh) {
         fanout_to(core, op, members->users, members->count);
         return;

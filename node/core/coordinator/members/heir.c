@@ -20,9 +20,6 @@ bool heir_is_needed(const struct act *act)
 
 bool heir_may_be_needed(const struct act_record *record)
 {
-#ifdef COLUMBA_BUG_takeover_seeks_no_heir
-    return false;
-#endif
     return record->kind == ACT_REMOVE ? record->role == MEMBER_OWNER
                                       : record->kind == ACT_ROLE && record->role != MEMBER_OWNER;
 }

@@ -141,9 +141,6 @@ static void some_begin(struct core *core, struct op *op)
 static void invitations_next(struct core *core, struct op *op)
 {
     struct invitations *all = op->act->invitations;
-#ifdef COLUMBA_BUG_unread_contact_allows
-    all->failure.error = COLUMBA_OK;
-#endif
     if (all->blocker != NULL) {
         const struct act_verdict blocked = {.error = ERR_NOT_ALLOWED,
                                             .text = "takes no conversations from this user",

@@ -54,9 +54,6 @@ static bool text_is_lost(struct slice windows, struct slice row)
 
 enum columba_error reader_sees(struct op *op, struct slice windows, struct packed_row *row)
 {
-#ifdef COLUMBA_BUG_removed_members_read
-    return COLUMBA_OK;
-#endif
     if (windows.size == 0) {
         return COLUMBA_OK; /* in since ever */
     }

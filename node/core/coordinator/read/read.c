@@ -187,9 +187,6 @@ static void read_stalls(struct core *core, struct op *op);
 
 void read_speculate(struct core *core)
 {
-#ifdef COLUMBA_BUG_no_speculation
-    return;
-#endif
     while (!list_is_empty(&core->speculation)) {
         struct coordinated_read *read =
             container_of(core->speculation.next, struct coordinated_read, awaiting);
@@ -255,11 +252,9 @@ static const struct read_answer *answer_with_rows(const struct coordinated_read 
 static bool answer_agrees(const struct read_answer *answer, const struct read_answer *reference,
                           const uint8_t digest[16])
 {
-#ifndef COLUMBA_BUG_digest_without_more
     if (answer->more != reference->more) {
         return false; /* the same rows, but one replica has others behind them */
     }
-#endif
     if (answer->is_digest) {
         return memcmp(answer->digest, digest, sizeof(answer->digest)) == 0;
     }
@@ -305,11 +300,9 @@ static bool read_in_full(struct core *core, struct op *op)
     read->answered &= (uint16_t)~digests;
     read->asked = read->answered;
     read->awaited = 0;
-#ifndef COLUMBA_BUG_enough_is_not_enough
     if (consistency_is_met(&read->plan, read->answered)) {
         return false;
     }
-#endif
     read_watch(core, read);
     for (unsigned i = 0; i < read->partition.replicas->count; i++) {
         if ((digests & bit_of(i)) != 0) {
@@ -432,9 +425,6 @@ static void read_repair(struct core *core, struct op *op, const struct read_merg
             read->current |= bit_of(i);
         }
     }
-#ifdef COLUMBA_BUG_repair_after_answer
-    read->current = read->answered;
-#endif
     read_repaired_enough(core, op);
 }
 
@@ -699,9 +689,6 @@ static bool read_former_too(const struct core *core, struct op *op)
 {
     struct coordinated_read *read = op->read;
     int former = partition_former_position(&core->cluster, &read->partition);
-#ifdef COLUMBA_BUG_former_keeps_its_rows
-    former = -1;
-#endif
     if (former < 0 || read->plan.group_count == DATACENTERS_MAX) {
         return true;
     }

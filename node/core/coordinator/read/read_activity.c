@@ -43,9 +43,6 @@ static void activity_finish(struct core *core, struct op *op)
     struct activity_read *activity = op->activity;
     const struct activity_page *page = &activity->page;
     bool has_horizon = activity->has_horizon;
-#ifdef COLUMBA_BUG_pages_without_horizon
-    has_horizon = false;
-#endif
     if (has_horizon) {
         activity_page_cut(&activity->page, &activity->horizon);
     }

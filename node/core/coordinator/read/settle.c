@@ -104,9 +104,6 @@ enum settle_verdict settle_votes(const struct votes *all, unsigned *out_leader)
     unsigned most = 0;
     for (unsigned i = 0; i < replicas; i++) {
         unsigned count = is_cast(&votes[i]) ? votes_like(votes, replicas, &votes[i]) : 0;
-#ifdef COLUMBA_BUG_over_for_one_is_over
-        count = votes[i].is_over ? quorum : count;
-#endif
         if (count >= quorum && (most < quorum || precedes(&votes[i], leader))) {
             leader = &votes[i];
         }

@@ -12,9 +12,6 @@ bool position_is(const struct session_position *a, const struct session_position
 
 bool position_is_beyond(const struct session_position *a, const struct session_position *b)
 {
-#ifdef COLUMBA_BUG_places_compared_by_rows
-    return a->incarnation == b->incarnation && a->sequence > b->sequence;
-#endif
     return a->incarnation == b->incarnation &&
            (a->sequence == b->sequence ? a->skip > b->skip : a->sequence > b->sequence);
 }

@@ -62,9 +62,6 @@ const struct message_position *session_logs_show(struct core *core, const struct
 
 uint16_t session_log_due(const struct session *session, const struct session_log *log)
 {
-#ifdef COLUMBA_BUG_placed_without_row
-    return log->unread;
-#endif
     return session->must_store ? log->unread & (uint16_t)~log->covered : log->unread;
 }
 
@@ -166,9 +163,6 @@ void session_log_read_to_end(const struct core *core, const struct session *sess
 
 static void end_settle(const struct core *core, struct session_log *log)
 {
-#ifdef COLUMBA_BUG_later_end_is_taken
-    return;
-#endif
     for (unsigned i = 0; i < log->position_count; i++) {
         if (log->positions[i].incarnation == 0) {
             log->positions[i].sequence = core->unix_ms;
@@ -215,9 +209,6 @@ static bool channels_advance(const struct core *core, struct session *session,
                              const struct message_sync *request)
 {
     const struct id *advanced = NULL;
-#ifdef COLUMBA_BUG_brought_place_is_ignored
-    return false;
-#endif
     for (uint32_t i = 0; i < request->position_count; i++) {
         const struct id *channel = &request->positions[i].channel;
         if (id_is_zero(channel) || (advanced != NULL && id_equal(channel, advanced))) {

@@ -105,15 +105,8 @@ static void sync_answer(struct core *core, struct op *op, struct session *sessio
     COLUMBA_ASSERT(answer.event_count <= count); /* some are shown to nobody */
     answer.event_count += signals_take(core, session, room, events + answer.event_count);
     for (uint32_t i = 0; i < count; i++) {
-#ifdef COLUMBA_BUG_cursor_by_clock
-        uint64_t its_ms = message_id_unix_ms(&sync->items[i].event.message);
-        session->gap_since_ms = its_ms > session->gap_since_ms ? its_ms : session->gap_since_ms;
-#endif
         /* What a channel's log passes over may be in the user's, from when it was a group. */
         bool is_told = !sync->items[i].is_hidden;
-#ifdef COLUMBA_BUG_passed_over_is_told
-        is_told = true;
-#endif
         if (is_told) {
             session_tells(core, session, &sync->items[i].event);
         }
@@ -207,9 +200,6 @@ static struct session_log *queue_log(const struct core *core, struct session *se
 static struct session_position queue_position(struct core *core, bool is_ahead)
 {
     uint64_t sequence = is_ahead ? ++core->user_log.sequence : core->sessions.durable_sequence;
-#ifdef COLUMBA_BUG_open_rows_are_told
-    sequence = core->user_log.sequence;
-#endif
     return (struct session_position){.incarnation = core->config.log_incarnation,
                                      .sequence = sequence};
 }
@@ -220,9 +210,6 @@ static void queue_loaded(struct core *core, struct op *op)
 {
     const struct sync *sync = op->request;
     const struct session *session = sync_session(core, op);
-#ifdef COLUMBA_BUG_queue_is_told_whatever_its_size
-    session = NULL;
-#endif
     if (session == NULL || op->status.error != COLUMBA_OK ||
         (sync->wanted == sync->item_count && sync->item_count <= session->limit)) {
         items_loaded(core, op);
@@ -300,9 +287,6 @@ static void log_answered(struct core *core, struct op *op, uint16_t node,
         return;
     }
     bool is_own = bit_of(sync->reading) == session_log_own_bit(core, sync->log);
-#ifdef COLUMBA_BUG_log_read_before_listening
-    session->queue_count = is_own ? 0 : session->queue_count;
-#endif
     sync_log_take(core, sync, session, &message->log);
     if (sync->item_count > 0) {
         /* The device has nearly all of another replica's from this one, which is read first. */
@@ -594,9 +578,6 @@ static bool was_elsewhere(const struct core *core, const struct session *session
                           const struct message_sync *request)
 {
     bool was_new = session->must_store && !session->had_cursor;
-#ifdef COLUMBA_BUG_session_is_taken_up_as_it_was
-    return false;
-#endif
     return request->has_cursor && (was_new || session_logs_are_passed(core, session, request));
 }
 
@@ -620,18 +601,7 @@ void sync_begin(struct core *core, struct op *op, const struct message_sync *req
         return;
     }
     session->is_known = session->is_known && !was_elsewhere(core, session, request);
-#ifdef COLUMBA_BUG_confirmed_by_sending
-    struct session_position handed_out[REPLICAS_MAX];
-    memcpy(handed_out, session->log.positions, session->log.position_count * sizeof(handed_out[0]));
-#endif
     bool is_there = request->has_cursor && session_logs_confirm(core, session, request);
-#ifdef COLUMBA_BUG_confirmed_by_sending
-    if (request->has_cursor && handed_out[0].incarnation != 0) {
-        memcpy(session->log.positions, handed_out,
-               session->log.position_count * sizeof(handed_out[0]));
-        is_there = true;
-    }
-#endif
     if (!session->is_known || !request->has_cursor) {
         const struct slice brought =
             slice_of((const uint8_t *)request->positions,

@@ -73,9 +73,6 @@ void sync_log_take(struct core *core, struct sync *sync, struct session *session
                                       .begins_following =
                                           event_begins_following(event.kind, event.flags),
                                       .is_of_channel = sync->is_channel};
-#ifdef COLUMBA_BUG_cursor_by_clock
-        is_had = is_had || message_id_unix_ms(&shown.message) < session->gap_since_ms;
-#endif
         if (is_had || session_has_told(core, session, &shown)) {
             continue;
         }

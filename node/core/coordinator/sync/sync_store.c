@@ -95,9 +95,6 @@ static void device_read(struct core *core, struct op *op)
         packed_reader_init(&reader, op->read->packed);
         bool is_there = packed_reader_next(&reader, &packed) && device_row_show(&packed, &row);
         bool is_linked = is_there && device_is_linked(&row);
-#ifdef COLUMBA_BUG_unlinked_comes_back
-        row.unlinked_ms = sync->number >> SESSION_MS_SHIFT > row.unlinked_ms ? 0 : row.unlinked_ms;
-#endif
         if (row.unlinked_ms != 0) {
             op->status = (struct message_status){.error = ERR_UNLINKED};
         }
@@ -193,9 +190,6 @@ static struct slice row_make(struct core *core, const struct session *session, s
     }
     /* One that is new lacks nothing either; it may never be stored again. */
     bool is_caught_up = has_everything(session) || (session->must_store && is_there);
-#ifdef COLUMBA_BUG_short_visit_has_no_gap
-    is_caught_up = has_everything(session);
-#endif
     if (is_caught_up) {
         bytes_put_u64_be(caught_up, core->unix_ms);
         row_writer_cell(&row, &(struct cell){.column = COLUMN_POSITION_CAUGHT_UP,

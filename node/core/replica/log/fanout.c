@@ -15,11 +15,9 @@ static enum columba_error fanout_check(struct core *core, const struct message_f
     if (!cluster_takes(&core->cluster, fanout->topology_version)) {
         return ERR_STALE_TOPOLOGY;
     }
-#ifndef COLUMBA_BUG_full_disks_take_events
     if (core->disk_is_full) {
         return ERR_DISK_FULL;
     }
-#endif
     if (!batch_has_room(&core->batch)) {
         return ERR_OVERLOADED;
     }
@@ -53,9 +51,6 @@ static uint8_t kind_for(const struct message_fanout *fanout, const struct id *us
 static uint8_t channel_flags(const struct core *core, const struct message_fanout *fanout)
 {
     bool is_ahead = hlc_unix_ms(fanout->members_version) > core->unix_ms + CLOCK_WRONG_MS;
-#ifdef COLUMBA_BUG_ahead_is_passed_over
-    is_ahead = false;
-#endif
     return is_ahead ? EVENT_OF_CHANNEL | EVENT_IS_TIMELESS : EVENT_OF_CHANNEL;
 }
 

@@ -73,9 +73,7 @@ static int life_compare(const void *a, const void *b)
 static size_t lives_order(uint8_t *lives, size_t bytes)
 {
     size_t size = ID_BYTES;
-#ifndef COLUMBA_BUG_lives_by_arrival
     sort_heap(lives, bytes / ID_BYTES, ID_BYTES, life_compare);
-#endif
     for (size_t at = ID_BYTES; at < bytes; at += ID_BYTES) {
         bool repeated = life_compare(lives + size - ID_BYTES, lives + at) == 0;
         memmove(lives + size, lives + at, ID_BYTES);

@@ -219,10 +219,6 @@ static void log_fold(struct core *core, struct op *op)
         log_scan(core, op);
         break;
     case FOLD_GATHERED:
-#ifdef COLUMBA_BUG_log_read_before_durable
-        log_scan(core, op);
-        break;
-#endif
         batch_wait_op(&core->batch, op, log_folded);
         break;
     case FOLD_FAILED:

@@ -74,9 +74,6 @@ void log_recover(struct core *core)
                                               .row = row_recover,
                                               .ended = waiting_go_on,
                                               .next = dead_runs_recover};
-#ifdef COLUMBA_BUG_tail_forgotten
-    core->user_log.recovery.from = UINT64_MAX;
-#endif
     recovery_try(core, &core->user_log.recovery, &kind);
 }
 

@@ -85,9 +85,6 @@ static void runs_cut(struct dead_runs *runs, const struct id *conversation,
     if (!id_equal(&place->conversation, conversation)) {
         return;
     }
-#ifdef COLUMBA_BUG_dead_run_stays
-    return;
-#endif
     for (unsigned i = 0; i < DEAD_RUN_WAYS; i++) {
         if (place->runs[i].passes <= passes && run_has(&place->runs[i], clustering)) {
             run_cut(place, &place->runs[i], clustering);

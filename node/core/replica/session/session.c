@@ -276,9 +276,6 @@ bool session_follow(struct core *core, struct session *session, const struct id 
                     uint64_t version, uint64_t from, bool is_in)
 {
     COLUMBA_ASSERT(from == version || from == 0);
-#ifdef COLUMBA_BUG_group_follows_from_the_change
-    from = version;
-#endif
     struct follow *follow = follow_find(&session->follows, channel);
     if (follow == NULL && !follow_room_make(core, session)) {
         session->has_unfollowed = session->has_unfollowed || is_in;
@@ -433,9 +430,6 @@ uint8_t session_ready_events(const struct core *core, const struct session *sess
     COLUMBA_ASSERT(session->queue_count <= SESSION_QUEUE_MAX);
     const struct session_event *queue = session->queue;
     uint8_t durable = 0;
-#ifdef COLUMBA_BUG_told_before_durable
-    return session->queue_count;
-#endif
     while (durable < session->queue_count && queue[durable].batch <= core->batch.durable) {
         durable++;
     }

@@ -67,9 +67,6 @@ static void session_tell(struct core *core, struct session *session,
     if (id_compare(&tell->message, &signal->message) > 0) {
         signal->message = tell->message;
     }
-#ifdef COLUMBA_BUG_signals_wait_for_news
-    return;
-#endif
     signals_wait(core, session);
 }
 

@@ -233,17 +233,6 @@ void clean_tick(struct core *core)
     while (!clean->is_done && !clean->is_running) {
         const struct ring_range range = placement_range_at(cluster->topology, clean->token);
         bool is_at_rows = clean->are_folded && !is_at_hints(core);
-#ifdef COLUMBA_BUG_cleans_while_moving
-        const int own =
-            replica_set_position(range.replicas, cluster->peers[cluster->self].position);
-        is_at_rows = is_at_rows && own < range.replicas->settled;
-#endif
-#ifdef COLUMBA_BUG_moved_rows_stay
-        if (is_at_rows) {
-            range_pass(core, range.up_to);
-            continue;
-        }
-#endif
         if (is_at_rows && placement_is_used(cluster->topology, clean->token) &&
             cluster_replicates(cluster, range.replicas, cluster->self)) {
             range_pass(core, range.up_to);

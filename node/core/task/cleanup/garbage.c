@@ -206,9 +206,6 @@ static uint64_t known_by_all_ms(const struct core *core, uint64_t first, uint64_
 {
     uint64_t through_ms = repair_through_ms(core, first, last);
     uint64_t proved_ms = core->clock_watch.proved_ms;
-#ifdef COLUMBA_BUG_collected_before_repair
-    through_ms = core->unix_ms;
-#endif
     /* For what was under way, and clocks that differ. */
     uint64_t all_ms = earlier_by(through_ms, core->config.forget_after_ms);
     return all_ms < proved_ms ? all_ms : proved_ms;

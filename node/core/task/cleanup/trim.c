@@ -50,9 +50,6 @@ static bool is_long_ago(const struct core *core, uint64_t unix_ms)
 
 static bool is_given_up(const struct core *core, const struct device_row *device)
 {
-#ifdef COLUMBA_BUG_device_given_up_early
-    return core->unix_ms > device->seen_ms + core->config.log_retention_ms;
-#endif
     return is_long_ago(core, device->seen_ms);
 }
 
@@ -98,9 +95,6 @@ static void devices_read(struct core *core, struct op *op)
     if (op->status.error == COLUMBA_OK && core->mode == NODE_SERVING &&
         batch_has_room(&core->batch)) {
         bool is_channel = trimming->is_channel;
-#ifdef COLUMBA_BUG_channel_log_without_devices
-        is_channel = false;
-#endif
         uint64_t confirmed = is_channel ? 0 : confirmed_by_all(core, op, &trimming->user);
         while (gone < trimming->count && may_go(core, &trimming->rows[gone], confirmed)) {
             struct key_bytes key =

@@ -222,9 +222,6 @@ static void inbox_ask(struct core *core, struct op *part, const struct push *pus
 
 static bool is_request(const struct op *part)
 {
-#ifdef COLUMBA_BUG_request_wakes
-    return false;
-#endif
     struct packed_row row;
     struct cell cell;
     return part->status.error == COLUMBA_OK && choice_find(part, &row) &&

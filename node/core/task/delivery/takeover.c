@@ -127,10 +127,6 @@ static bool order_complete(struct op *op)
         return true;
     }
     order->stamp = cell.timestamp == CONTENT_SETTLED ? 0 : cell.timestamp;
-#ifdef COLUMBA_BUG_takeover_mentions_nobody
-    content.mentions.size = 0;
-    content.mentions_everybody = false;
-#endif
     return fanout_order_of_message(order, op, &content, message_lifetime_of(row.row));
 }
 
@@ -140,9 +136,6 @@ static bool is_missing_here(const struct core *core, const struct op *op)
 {
     COLUMBA_ASSERT(op->status.error == COLUMBA_OK);
     int own = partition_position(&core->cluster, &op->read->partition, core->cluster.self);
-#ifdef COLUMBA_BUG_unread_is_gone
-    own = -1;
-#endif
     return op->read->row_count == 0 && (own < 0 || (op->read->answered & 1u << own) != 0);
 }
 
@@ -309,9 +302,6 @@ static bool takeover_begin(struct core *core, const struct outbox_entry *entry)
 void takeover_tick(struct core *core)
 {
     struct outbox_entry *entry;
-#ifdef COLUMBA_BUG_no_takeover
-    return;
-#endif
     while (core->takeovers.under_way < takeovers_at_once(core) &&
            (entry = outbox_try_next(core)) != NULL) {
         if (!takeover_begin(core, entry)) {

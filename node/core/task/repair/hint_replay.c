@@ -195,9 +195,6 @@ static bool message_renew(struct core *core, uint16_t node, struct message *mess
 /* What has removed its rows since may be forgotten (task/garbage.h): they would come back. */
 static bool is_outlived(const struct core *core, const struct replay_row *row)
 {
-#ifdef COLUMBA_BUG_outlived_hint_is_sent
-    return false;
-#endif
     return core->unix_ms > row->unix_ms + core->config.hint_life_ms;
 }
 
@@ -252,10 +249,6 @@ static struct message *message_next(struct core *core, struct replay *replay, ui
             }
             continue;
         }
-#ifdef COLUMBA_BUG_torn_hint_holds_up
-        row_fail(replay);
-        return NULL;
-#endif
         core->counters.hints_unreadable++;
         replay->frames = reader_of(slice_of(NULL, 0));
     }
@@ -279,9 +272,6 @@ static void replayed_end(struct core *core, struct op *op, enum columba_error er
     struct replay *replay = page->request;
     COLUMBA_ASSERT(replay->under_way > 0 && replayed->row < replay->begun_count);
     bool is_done = error == COLUMBA_OK || is_refused_for_good(error);
-#ifdef COLUMBA_BUG_hint_gone_when_sent
-    is_done = true;
-#endif
     if (error == COLUMBA_OK) {
         core->counters.hints_delivered++;
     } else if (is_done) {

@@ -99,10 +99,6 @@ static bool range_cut(struct reconcile *reconcile, const struct key_bytes *stop,
                       enum reconcile_splitter splitter)
 {
     struct reconcile_range *now = &reconcile->now;
-#ifdef COLUMBA_BUG_limit_ends_comparison
-    now->end = *stop;
-    return true;
-#endif
     if (!range_push(reconcile, stop, &now->end, splitter, now->level)) {
         return false;
     }

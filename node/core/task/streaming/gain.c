@@ -37,14 +37,6 @@ void gain_look(struct core *core)
     gain->looked_ms = core->now_ms;
     const struct rebuild_pieces pieces = rebuild_measure(core, true);
     bool is_over = pieces.compared == pieces.total && logs_take_is_done(&core->logs_take);
-#ifdef COLUMBA_BUG_join_without_data
-    is_over = true;
-#endif
-#ifdef COLUMBA_BUG_cleans_while_moving
-    if (is_over) {
-        clean_begin(core);
-    }
-#endif
     gain->state = is_over ? GAIN_DONE : GAIN_UNDER_WAY;
     if (task == NULL && pieces.total > 0) {
         task = task_begin(&core->tasks, TASK_GAIN, core->unix_ms);

@@ -22,9 +22,6 @@ static uint16_t gone_of(const struct core *core, const struct replica_set *repli
             gone |= node->is_gone ? 1u << i : 0u;
         }
     }
-#ifdef COLUMBA_BUG_leavers_away_are_gone
-    gone = away;
-#endif
     return (uint16_t)(count(away) == 1 ? away : gone);
 }
 

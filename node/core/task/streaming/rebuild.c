@@ -144,9 +144,6 @@ void rebuild_look(struct core *core)
     /* Who is late may have things acknowledged without this node, by whoever had its place. */
     core->is_rebuilding = pieces.compared < pieces.total || !logs_take_is_done(&core->logs_take) ||
                           others_may_be_late(core);
-#ifdef COLUMBA_BUG_restored_counts_at_once
-    core->is_rebuilding = false;
-#endif
     if (!core->is_rebuilding) {
         core->ballots_from = hlc_next(&core->hlc, core->unix_ms);
     }

@@ -84,9 +84,6 @@ static void disputes_settle(struct core *core, struct op *op)
                                   .is_open = count > DISPUTES_MAX};
     parts_begin(&disputes->parts, transfer_end);
     for (uint32_t i = 0; i < parts && !disputes->is_open; i++) {
-#ifdef COLUMBA_BUG_disputes_are_left
-        break;
-#endif
         if (transfer->is_disputed[i]) {
             const struct message_compare question = part_question(transfer, i);
             dispute_begin(core, op, disputes, &question);
@@ -144,11 +141,6 @@ static void fragment_send(struct core *core, struct op *op, struct fragment *fra
 static void row_take(struct core *core, struct op *op, struct fragment *fragment, struct slice key,
                      struct slice row)
 {
-#ifdef COLUMBA_BUG_registers_stay_behind
-    if (row_key_table(key) == TABLE_REGISTER) {
-        return;
-    }
-#endif
     struct row_key decoded;
     bool is_key = row_key_decode(key, &decoded);
     COLUMBA_ASSERT(is_key); /* chunk_read */
@@ -228,9 +220,7 @@ static void parts_judge(struct transfer *transfer, const struct summary *theirs,
         if (is_own) {
             transfer->is_here[i] = is_alike;
         } else {
-#ifndef COLUMBA_BUG_streams_by_one_word
             transfer->is_disputed[i] |= !is_alike;
-#endif
         }
     }
 }
