@@ -1,5 +1,6 @@
 /*
- * The keys of a node's files (docs/decisions/at-rest.md), as a file or a command gives them:
+ * The keys of a node's files (docs/internals/design/node-security.md), as a file or a command gives
+ * them:
  *
  *   # a comment
  *   64 hexadecimal digits         one key a line

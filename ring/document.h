@@ -1,7 +1,7 @@
 /*
  * The document that says who is in the ring: a topology's spec as bytes. It is the value of the
- * register by which nodes agree on it (docs/decisions/topology.md), and lies in each node's data
- * directory.
+ * register by which nodes agree on it (docs/internals/design/topology.md), and lies in each node's
+ * data directory.
  *
  *   [format u8 = 5][version u64][cluster sized]
  *   [keyspace sized][read u8][write u8][is changing u8][since varint]

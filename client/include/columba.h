@@ -276,11 +276,11 @@ COLUMBA_API enum columba_error_code columba_options_set_key_file(struct columba_
                                                                  const char *path);
 
 /* Whom to trust, and who the program is: the text of an identity (or a token: columba_token_use),
- * or the file that has it, made by `columbactl keys` (docs/SECURITY.md). With one all connections
- * are encrypted as far as the nodes, and only nodes of this cluster are talked to (else NO_NODE).
- * One that holds nothing but the cluster's public key is no secret. Without one that of the file
- * that the environment variable COLUMBA_IDENTITY names counts; without that connections are plain,
- * which only clusters on one machine allow. IO, INVALID. */
+ * or the file that has it, made by `columbactl keys` (docs/how-to/keys.md). With one all
+ * connections are encrypted as far as the nodes, and only nodes of this cluster are talked to (else
+ * NO_NODE). One that holds nothing but the cluster's public key is no secret. Without one that of
+ * the file that the environment variable COLUMBA_IDENTITY names counts; without that connections
+ * are plain, which only clusters on one machine allow. IO, INVALID. */
 COLUMBA_API enum columba_error_code columba_options_set_identity(struct columba_options *options,
                                                                  const char *text);
 COLUMBA_API enum columba_error_code columba_options_set_identity_file(

@@ -24,7 +24,7 @@ extern "C" {
  *     device   certified and secret, one behind the other, are its identity's text:
  *              columba_options_set_identity
  *
- * `issuer` is the text of a file that `columbactl keys issuer` has made (docs/SECURITY.md). */
+ * `issuer` is the text of a file that `columbactl keys issuer` has made (docs/how-to/keys.md). */
 #define COLUMBA_IDENTITY_TEXT_BYTES 4096
 #define COLUMBA_IDENTITY_SECRET_BYTES 80
 #define COLUMBA_IDENTITY_PUBLIC_BYTES 65

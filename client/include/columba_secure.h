@@ -2,9 +2,9 @@
  * libcolumba_secure: conversations that are encrypted from device to device.
  *
  * What one member's device sends the devices of the other members read, and nobody else does, those
- * who run the nodes included (MLS, RFC 9420; docs/ENCRYPTION.md says against whom, and where it
- * ends). A program sends by columba_secure_send and reads from the device's session as from any
- * other; keys, groups and their changes are the library's affair:
+ * who run the nodes included (MLS, RFC 9420; docs/reference/security.md says against whom, and
+ * where it ends). A program sends by columba_secure_send and reads from the device's session as
+ * from any other; keys, groups and their changes are the library's affair:
  *
  *     struct columba_secure *secure = columba_secure_open(
  *         client, &(struct columba_secure_new){.path = "alice.keys", .user = "alice",
@@ -354,8 +354,8 @@ struct columba_secure_refusals {
     uint64_t last_ms;   /* when the last of all these was met first; 0: never */
     uint64_t welcomes;  /* and group infos, the ways into a group: broken, or to another one */
     /* Messages that their sender's device says the nodes have taken, and that could not be read
-     * here five minutes after its next one. Several in a row count as one; docs/ENCRYPTION.md says
-     * which are not noticed. */
+     * here five minutes after its next one. Several in a row count as one;
+     * docs/how-to/encryption.md says which are not noticed. */
     uint64_t withheld;
     uint64_t reserved[6]; /* for later versions */
 };
@@ -393,10 +393,10 @@ COLUMBA_API const struct columba_secure_notice *columba_secure_next_notice(
 
 /* All other devices of the user are lost, or one was stolen that others still believe: this one
  * begins anew as the first, all others are out, and everybody who talks with the user is told.
- * Once it is done, whoever sends next in a conversation puts them out before; docs/ENCRYPTION.md
- * says what can delay that. Where it fails, call it again.
- * NOT_ALLOWED: somebody has done so with a newer identity than this device has. Where the cluster
- * has no keys they have to compare digits before they believe it. */
+ * Once it is done, whoever sends next in a conversation puts them out before;
+ * docs/how-to/encryption.md says what can delay that. Where it fails, call it again. NOT_ALLOWED:
+ * somebody has done so with a newer identity than this device has. Where the cluster has no keys
+ * they have to compare digits before they believe it. */
 COLUMBA_API struct columba_future *columba_secure_reset(struct columba_secure *secure,
                                                         const struct columba_call *call);
 

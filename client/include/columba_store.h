@@ -46,7 +46,7 @@
  * memory there and leaves the file alone.
  *
  * Cost. Each call that writes, and each page of news, waits for the disk once (one fdatasync: what
- * was accepted or confirmed outlives a power failure). docs/MESSAGING.md has figures.
+ * was accepted or confirmed outlives a power failure).
  *
  * What goes. A message whose lifetime is over leaves the file at that time, or as soon as the store
  * is opened again; also one that has failed. One that is SENDING then is no longer shown, and
@@ -388,7 +388,7 @@ COLUMBA_API enum columba_error_code columba_store_block(struct columba_store *st
 
 /* A store that has an archive saves the encrypted messages that it has opened or sent to the nodes,
  * sealed under a recovery key which they never see: by itself, every ten seconds, with their edits,
- * reactions and deletions. Whoever has the key reads them all (docs/ENCRYPTION.md).
+ * reactions and deletions. Whoever has the key reads them all (docs/how-to/encryption.md).
  *
  * These calls need a store with the device's keys (INVALID), and go one at a time (IN_USE). They
  * take as long as they take: `call` is for each question to the nodes, whose errors are theirs, as

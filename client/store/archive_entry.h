@@ -1,5 +1,6 @@
 /*
- * A message in a user's archive, and the recovery key that opens it (docs/decisions/archive.md).
+ * A message in a user's archive, and the recovery key that opens it
+ * (docs/internals/design/end-to-end-encryption.md).
  *
  *   recovery key   24 random bytes, and the generation of the user's devices that it was made for
  *   partition      USER, a zero byte, 16 bytes derived from the key

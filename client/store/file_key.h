@@ -1,6 +1,6 @@
 /*
  * The key of one sealed file, and the header from which it is derived
- * (docs/decisions/sealed-files.md):
+ * (docs/internals/design/end-to-end-encryption.md):
  *
  *   14 "Columba sealed", u8 format, u8 kind of secret, 16 salt
  *   16 derived from the secret like the key: tells a wrong secret

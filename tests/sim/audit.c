@@ -326,7 +326,7 @@ static bool must_have(const struct world *world, const struct model_conversation
                       const struct model_member *member, const struct model_message *message)
 {
     /* That it was still to be told may have stood in that log alone, and a read have copied it
-     * (docs/decisions/rebuild.md). */
+     * (docs/internals/design/repair.md). */
     if (!message->is_on_quorum && message->asked_at_us < world->log_lost_us) {
         return false;
     }

@@ -9,7 +9,8 @@
  * sockets are of the internet
  *
  * Which calls are refused, and why it is not told which ones are allowed:
- * docs/decisions/sandbox.md. A kernel without one of the two goes without; the log says so.
+ * docs/internals/design/node-security.md. A kernel without one of the two goes without; the log
+ * says so.
  */
 #ifndef COLUMBA_NODE_SHELL_SANDBOX_H
 #define COLUMBA_NODE_SHELL_SANDBOX_H

@@ -1,6 +1,6 @@
 /*
  * How far this data directory has come, and the other nodes' ones: by that an older copy of a whole
- * directory is known (docs/decisions/older-copies.md).
+ * directory is known (docs/internals/design/repair.md).
  *
  *   progress.json  {"format", "is_old", "peers": {host id: {"own", "directory_id", "heard"}},
  *                   "checksum": XXH32 of "peers" as compact JSON, seeded with format - 1}

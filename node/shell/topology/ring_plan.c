@@ -7,7 +7,7 @@
 
 #define ARENA_BYTES (32u * MIB)
 /* Of messages of 300 bytes, for one node, on two cores that had other things to do as well
- * (docs/decisions/streaming.md). */
+ * (docs/internals/design/repair.md). */
 #define GAIN_PACE_BYTES_PER_S (20.0 * MIB)
 /* Every node starts again for each version of a change, one after the other. */
 #define START_S 0.7

@@ -4,7 +4,8 @@
  * alone, and a file can be copied and linked as it is.
  *
  * It hides, and does not authenticate: rot is found by the checksums inside, but whoever can write
- * the file can flip bits of his choice, checksums included (docs/decisions/at-rest.md).
+ * the file can flip bits of his choice, checksums included
+ * (docs/internals/design/node-security.md).
  *
  * A place in a file is encrypted once only: two texts under one stream give each other away. So a
  * cipher writes forwards, and that of a file which was there before does not write at all.

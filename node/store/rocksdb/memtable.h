@@ -1,7 +1,7 @@
 /*
  * The order of what RocksDB has not yet written into a table: a skip list (Pugh 1990) of prefixes,
  * each with a skip list of its records. A conversation's newest message is the first of its prefix,
- * so it is inserted and found without a search (docs/decisions/memtable.md).
+ * so it is inserted and found without a search (docs/internals/design/storage.md).
  *
  * A record is RocksDB's: [size of the next two, varint][key][version, u64 little-endian][the rest].
  * Records are in the order of their keys' bytes, those of one key the highest version first.

@@ -1,5 +1,5 @@
 # columba_rocksdb: the shared library; for a program with the property HAS_OWN_ROCKSDB the archive
-# (docs/decisions/cost.md). Tests keep the shared one: it links at once, and the calls that they
+# (docs/internals/design/protocol-and-load.md). Tests keep the shared one: it links at once, and the calls that they
 # stand in front of stay Columba's own.
 find_library(ROCKSDB_LIBRARY rocksdb REQUIRED)
 add_library(columba_rocksdb INTERFACE)

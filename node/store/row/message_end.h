@@ -7,7 +7,7 @@
  * shortest time stays that any attempt to send this body met. Another body under the id, which a
  * replica may have taken before it heard of the one that stays, has a cell of its own; once it is
  * known not to be the message's, that one says so (KEPT_LOST). The sub-key tells bodies apart that
- * differ by chance, not those that were made to have the same (docs/decisions/name-ids.md).
+ * differ by chance, not those that were made to have the same (docs/internals/design/messages.md).
  *
  * Of a message that is over only these cells are left: the row still says which body this replica
  * had taken, so it is as good a vote as the body itself (core/coordinator/settle.h), and a copy

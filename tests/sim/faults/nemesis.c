@@ -629,7 +629,7 @@ void nemesis_stop(struct nemesis *nemesis)
     trace_note(&world->trace, "the faults are over");
     /* A fault that was to come later must not come when the actors act again in calm weather, as in
      * run_absence: a coordinator that falls right after an acknowledgement takes its hints with it
-     * (docs/decisions/hints.md), and nobody reads there. */
+     * (docs/internals/design/repair.md), and nobody reads there. */
     nemesis->weather++;
     nemesis->storm++;
     nemesis->cut++;

@@ -26,9 +26,10 @@ bool channel_message_is_of_before(const struct world *world,
 void channel_note_attempt(const struct world *world, const struct model_conversation *conversation,
                           struct model_message *message);
 /* Is it a message to what may be a channel by now, that somebody's inbox may not count though it
- * was sent after they came? Either its id is from so long before that (docs/decisions/channels.md:
- * what is not promised), or a replica that had missed their coming took it, and stamped it by a
- * clock that was behind the act's (docs/decisions/members.md, the same). */
+ * was sent after they came? Either its id is from so long before that
+ * (docs/internals/design/conversations.md: what is not promised), or a replica that had missed
+ * their coming took it, and stamped it by a clock that was behind the act's
+ * (docs/internals/design/conversations.md, the same). */
 bool channel_may_pass_over(const struct world *world, const struct model_conversation *channel,
                            const struct model_member *member, const struct model_message *message);
 /* A replica has written down that it became one: whoever belongs to it was told, or will be. */

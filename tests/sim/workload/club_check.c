@@ -126,7 +126,7 @@ static enum over message_over(const struct club *club, const struct club_message
 }
 
 /* A node whose clock is far ahead stands aside, unless it has heard no majority against it. What it
- * takes then counts as sent at its time (docs/decisions/clocks.md). */
+ * takes then counts as sent at its time (docs/internals/design/clocks.md). */
 static bool is_stamped_after(const struct club *club, const struct club_message *message,
                              const struct span *span)
 {
@@ -144,7 +144,8 @@ static bool has_come_by_slow_clock(const struct club *club, const struct person 
                UNIX_EPOCH_MS + span->until_us / 1000;
 }
 
-/* Then its id is held against versions that may be minutes ahead (docs/decisions/clocks.md). */
+/* Then its id is held against versions that may be minutes ahead (docs/internals/design/clocks.md).
+ */
 static bool has_lost_its_stamp(const struct club *club, const struct club_message *message)
 {
     return club->world->has_wild_clocks &&

@@ -42,7 +42,8 @@ struct club_message {
     uint64_t ended_at_us; /* its only attempt; NEVER: under way */
     bool is_refused;
     /* A replica had missed the newest retention when it was sent, and may have taken it by an older
-     * one before it was judged anew. The shortest that it met stays (docs/decisions/expiry.md). */
+     * one before it was judged anew. The shortest that it met stays
+     * (docs/internals/design/messages.md). */
     bool may_meet_older;
     bool was_over_by_older; /* what says so on the replicas is collected one day */
     uint32_t sender;

@@ -1,7 +1,7 @@
 /*
  * Contacts: what a user takes from others (enum contact_rule), a row for each in the user's
  * partition. The row under the user's own id is for strangers, so one read by two keys tells what
- * holds for anybody (docs/decisions/contacts.md).
+ * holds for anybody (docs/internals/design/conversations.md).
  */
 #ifndef COLUMBA_NODE_CORE_COORDINATOR_CONTACT_H
 #define COLUMBA_NODE_CORE_COORDINATOR_CONTACT_H

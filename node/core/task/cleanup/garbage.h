@@ -15,7 +15,7 @@
  *
  * A conversation's newest message stays: markers of what was read are held against it.
  *
- * Deleted messages keep their rows (docs/decisions/deletions.md).
+ * Deleted messages keep their rows (docs/internals/design/messages.md).
  */
 #ifndef COLUMBA_NODE_CORE_TASK_GARBAGE_H
 #define COLUMBA_NODE_CORE_TASK_GARBAGE_H
