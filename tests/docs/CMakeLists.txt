@@ -11,7 +11,7 @@ function(columba_docs_test name)
 endfunction()
 
 columba_docs_test(runner ${CMAKE_CURRENT_SOURCE_DIR}/self-test)
-file(GLOB pages CONFIGURE_DEPENDS RELATIVE ${CMAKE_SOURCE_DIR}
+file(GLOB pages CONFIGURE_DEPENDS RELATIVE ${CMAKE_SOURCE_DIR} ${CMAKE_SOURCE_DIR}/README.md
     ${CMAKE_SOURCE_DIR}/docs/tutorial.md ${CMAKE_SOURCE_DIR}/docs/how-to/*.md)
 foreach(page IN LISTS pages)
     cmake_path(GET page STEM name)
