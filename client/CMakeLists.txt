@@ -1,9 +1,9 @@
 # The public header and the error table it needs, as users find them after installation.
-configure_file(${CMAKE_SOURCE_DIR}/base/error_table.h
-    ${CMAKE_BINARY_DIR}/include/columba_error_table.h COPYONLY)
+configure_file(${PROJECT_SOURCE_DIR}/base/error_table.h
+    ${PROJECT_BINARY_DIR}/include/columba_error_table.h COPYONLY)
 add_library(columba_api INTERFACE)
 target_include_directories(columba_api INTERFACE
-    ${CMAKE_CURRENT_SOURCE_DIR}/include ${CMAKE_BINARY_DIR}/include)
+    ${CMAKE_CURRENT_SOURCE_DIR}/include ${PROJECT_BINARY_DIR}/include)
 add_subdirectory(mls)
 
 add_subdirectory(core)
@@ -17,6 +17,7 @@ columba_library(columba_client FOLDERS calls runtime secure store LIBS ${library
 
 # libcolumba.so.0 exports what columba.h declares and nothing else.
 add_library(libcolumba SHARED $<TARGET_OBJECTS:columba_client>)
+add_library(columba::columba ALIAS libcolumba)
 target_link_libraries(libcolumba PRIVATE columba_options ${library_parts})
 # Under a sanitizer the program brings its runtime.
 if(NOT COLUMBA_SANITIZE)
@@ -28,21 +29,23 @@ set_target_properties(libcolumba PROPERTIES
     LINK_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/package/libcolumba.map
     OUTPUT_NAME columba EXPORT_NAME columba VERSION ${PROJECT_VERSION} SOVERSION 0)
 target_include_directories(libcolumba
-    PRIVATE ${CMAKE_SOURCE_DIR}
+    PRIVATE ${PROJECT_SOURCE_DIR}
     PUBLIC $<BUILD_INTERFACE:${CMAKE_CURRENT_SOURCE_DIR}/include>
-           $<BUILD_INTERFACE:${CMAKE_BINARY_DIR}/include>
+           $<BUILD_INTERFACE:${PROJECT_BINARY_DIR}/include>
            $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)
 
 # Its manual pages, out of the headers.
 file(GLOB public_headers CONFIGURE_DEPENDS include/*.h)
-add_custom_command(OUTPUT manual.stamp
-    DEPENDS ${public_headers} ${CMAKE_SOURCE_DIR}/packaging/library-manual
-    COMMAND ${CMAKE_SOURCE_DIR}/packaging/library-manual columba columba_ ${PROJECT_VERSION} man3
-            ${public_headers}
-    COMMAND ${CMAKE_COMMAND} -E touch manual.stamp VERBATIM)
-add_custom_target(library_manual ALL DEPENDS manual.stamp)
-install(DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/man3
-    DESTINATION ${CMAKE_INSTALL_MANDIR} COMPONENT library)
+if(NOT COLUMBA_CLIENT_ONLY)
+    add_custom_command(OUTPUT manual.stamp
+        DEPENDS ${public_headers} ${CMAKE_SOURCE_DIR}/packaging/library-manual
+        COMMAND ${CMAKE_SOURCE_DIR}/packaging/library-manual columba columba_ ${PROJECT_VERSION} man3
+                ${public_headers}
+        COMMAND ${CMAKE_COMMAND} -E touch manual.stamp VERBATIM)
+    add_custom_target(library_manual ALL DEPENDS manual.stamp)
+    install(DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/man3
+        DESTINATION ${CMAKE_INSTALL_MANDIR} COMPONENT library)
+endif()
 
 # What users of the library get: headers, pkg-config file, CMake package.
 include(CMakePackageConfigHelpers)
@@ -51,13 +54,10 @@ file(RELATIVE_PATH columba_prefix_from_pc
     /${CMAKE_INSTALL_LIBDIR}/pkgconfig /)
 configure_file(package/columba.pc.in ${CMAKE_CURRENT_BINARY_DIR}/columba.pc @ONLY)
 write_basic_package_version_file(${CMAKE_CURRENT_BINARY_DIR}/columba-config-version.cmake
-    COMPATIBILITY SameMinorVersion)
+    COMPATIBILITY SameMajorVersion)
 install(TARGETS libcolumba EXPORT columba
     LIBRARY DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT library)
-install(FILES include/columba.h include/columba_cas.h include/columba_contact.h
-    include/columba_identity.h include/columba_row.h include/columba_secure.h
-    include/columba_session.h include/columba_store.h include/columba_uv.h
-        ${CMAKE_BINARY_DIR}/include/columba_error_table.h
+install(FILES ${public_headers} ${PROJECT_BINARY_DIR}/include/columba_error_table.h
     DESTINATION ${CMAKE_INSTALL_INCLUDEDIR} COMPONENT library)
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/columba.pc
     DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig COMPONENT library)
@@ -66,6 +66,9 @@ install(EXPORT columba NAMESPACE columba:: FILE columba-config.cmake
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/columba-config-version.cmake
     DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/columba COMPONENT library)
 
+if(COLUMBA_CLIENT_ONLY)
+    return()
+endif()
 add_subdirectory(screen)
 add_subdirectory(chat)
 add_subdirectory(tools)

@@ -2,6 +2,43 @@
 # systemd, and the library of MLS with its header.
 set(made ${CMAKE_CURRENT_BINARY_DIR})
 
+# --- the library of MLS: one header, and the functions it declares
+set(mls_headers client/mls/mls.h client/mls/buffer.h client/mls/error.h client/mls/error_table.h
+    client/mls/limits.h client/mls/suite.h base/memory.h base/slice.h)
+list(TRANSFORM mls_headers PREPEND ${PROJECT_SOURCE_DIR}/)
+add_custom_command(OUTPUT columba_mls.h DEPENDS one-header mls-names.sed ${mls_headers}
+    WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}
+    COMMAND packaging/one-header client/mls/mls.h > ${made}/columba_mls.h
+    COMMAND sed -i -f packaging/mls-names.sed ${made}/columba_mls.h VERBATIM)
+add_custom_command(OUTPUT columba_mls.map DEPENDS exports ${made}/columba_mls.h
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/exports columba_mls.h mls_ > columba_mls.map VERBATIM)
+file(CONFIGURE OUTPUT mls_version.c CONTENT "extern int mls_nothing;\n" @ONLY)
+add_custom_target(mls_exports DEPENDS columba_mls.h columba_mls.map)
+# After columba_options, whose -fvisibility=hidden it takes back.
+add_library(columba_visible INTERFACE)
+target_compile_options(columba_visible INTERFACE -fvisibility=default)
+target_link_libraries(columba_mls PRIVATE columba_visible)
+add_library(libcolumba_mls SHARED ${made}/mls_version.c)
+add_dependencies(libcolumba_mls mls_exports)
+target_include_directories(libcolumba_mls INTERFACE ${made})
+target_link_libraries(libcolumba_mls PRIVATE
+    -Wl,--whole-archive columba_mls -Wl,--no-whole-archive)
+target_link_options(libcolumba_mls PRIVATE -Wl,--version-script,${made}/columba_mls.map)
+set_target_properties(libcolumba_mls PROPERTIES
+    OUTPUT_NAME columba-mls VERSION ${PROJECT_VERSION} SOVERSION 0
+    LINK_DEPENDS ${made}/columba_mls.map)
+install(TARGETS libcolumba_mls
+    LIBRARY DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT mls)
+install(FILES ${made}/columba_mls.h DESTINATION ${CMAKE_INSTALL_INCLUDEDIR} COMPONENT mls)
+file(RELATIVE_PATH columba_prefix_from_pc /${CMAKE_INSTALL_LIBDIR}/pkgconfig /)
+configure_file(columba-mls.pc.in columba-mls.pc @ONLY)
+install(FILES ${made}/columba-mls.pc
+    DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig COMPONENT mls)
+
+if(COLUMBA_CLIENT_ONLY)
+    return()
+endif()
+
 # --- programs, which find the library from where they lie
 file(RELATIVE_PATH lib_from_bin /${CMAKE_INSTALL_BINDIR} /${CMAKE_INSTALL_LIBDIR})
 set(programs columba_cli columbactl)
@@ -66,44 +103,13 @@ if(TARGET columbad)
         COMPONENT program)
 endif()
 
-# --- the library of MLS: one header, and the functions it declares
-set(mls_headers client/mls/mls.h client/mls/buffer.h client/mls/error.h client/mls/error_table.h
-    client/mls/limits.h client/mls/suite.h base/memory.h base/slice.h)
-list(TRANSFORM mls_headers PREPEND ${CMAKE_SOURCE_DIR}/)
-add_custom_command(OUTPUT columba_mls.h DEPENDS one-header mls-names.sed ${mls_headers}
-    WORKING_DIRECTORY ${CMAKE_SOURCE_DIR}
-    COMMAND packaging/one-header client/mls/mls.h > ${made}/columba_mls.h
-    COMMAND sed -i -f packaging/mls-names.sed ${made}/columba_mls.h VERBATIM)
-add_custom_command(OUTPUT columba_mls.map DEPENDS exports ${made}/columba_mls.h
-    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/exports columba_mls.h mls_ > columba_mls.map VERBATIM)
-file(CONFIGURE OUTPUT mls_version.c CONTENT "extern int mls_nothing;\n" @ONLY)
-add_custom_target(mls_exports DEPENDS columba_mls.h columba_mls.map)
-# After columba_options, whose -fvisibility=hidden it takes back.
-add_library(columba_visible INTERFACE)
-target_compile_options(columba_visible INTERFACE -fvisibility=default)
-target_link_libraries(columba_mls PRIVATE columba_visible)
-add_library(libcolumba_mls SHARED ${made}/mls_version.c)
-add_dependencies(libcolumba_mls mls_exports)
-target_include_directories(libcolumba_mls INTERFACE ${made})
-target_link_libraries(libcolumba_mls PRIVATE
-    -Wl,--whole-archive columba_mls -Wl,--no-whole-archive)
-target_link_options(libcolumba_mls PRIVATE -Wl,--version-script,${made}/columba_mls.map)
-set_target_properties(libcolumba_mls PROPERTIES
-    OUTPUT_NAME columba-mls VERSION ${PROJECT_VERSION} SOVERSION 0
-    LINK_DEPENDS ${made}/columba_mls.map)
-install(TARGETS libcolumba_mls
-    LIBRARY DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT mls)
-install(FILES ${made}/columba_mls.h DESTINATION ${CMAKE_INSTALL_INCLUDEDIR} COMPONENT mls)
+# --- manual pages of the library of MLS
 add_custom_command(OUTPUT mls_manual.stamp
     DEPENDS mls-manual library-manual mls-names.sed ${mls_headers}
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/mls-manual ${PROJECT_VERSION} man3
     COMMAND ${CMAKE_COMMAND} -E touch mls_manual.stamp VERBATIM)
 add_custom_target(mls_manual ALL DEPENDS mls_manual.stamp)
 install(DIRECTORY ${made}/man3 DESTINATION ${CMAKE_INSTALL_MANDIR} COMPONENT mls)
-file(RELATIVE_PATH columba_prefix_from_pc /${CMAKE_INSTALL_LIBDIR}/pkgconfig /)
-configure_file(columba-mls.pc.in columba-mls.pc @ONLY)
-install(FILES ${made}/columba-mls.pc
-    DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig COMPONENT mls)
 
 if(COLUMBA_TESTS AND COLUMBA_ROCKSDB AND NOT COLUMBA_SANITIZE)
     add_test(NAME installed

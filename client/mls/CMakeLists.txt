@@ -1,6 +1,9 @@
 columba_library(columba_mls
     FOLDERS . crypto group tree wire
     LIBS columba_base PkgConfig::SODIUM)
+if(COLUMBA_CLIENT_ONLY)
+    return()
+endif()
 
 set(checker tools/vectors.c tools/vectors_crypto.c tools/vectors_message.c tools/vectors_passive.c
     tools/vectors_tree.c)
