@@ -14,7 +14,7 @@ set(COLUMBA_SHARED ${CMAKE_SOURCE_DIR}/../shared)
 if(COLUMBA_TESTS)
     add_test(NAME mls_vectors
         COMMAND ${CMAKE_SOURCE_DIR}/tests/mls/vectors $<TARGET_FILE:columba-mls-vectors>
-                ${COLUMBA_SHARED}/vectors ${CMAKE_SOURCE_DIR}/docs/ENCRYPTION.md)
+                ${COLUMBA_SHARED}/vectors ${CMAKE_SOURCE_DIR}/docs/internals/testing.md)
     set_tests_properties(mls_vectors PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 120)
     # LeakSanitizer needs nothing of a program but to be loaded first.
     find_library(LEAK_SANITIZER liblsan.so.0)
