@@ -101,7 +101,7 @@ if(COLUMBA_TESTS)
     target_sources(test_shell_trust PRIVATE
         ${CMAKE_SOURCE_DIR}/tests/unit/node/shell/net/test_shell_trust_rights.c)
     target_compile_definitions(test_shell_trust PRIVATE
-        SECURITY_PAGE="${CMAKE_SOURCE_DIR}/docs/SECURITY.md")
+        SECURITY_PAGE="${CMAKE_SOURCE_DIR}/docs/reference/security.md")
     foreach(noun hostile cluster limits)
         add_test(NAME shell_${noun}_sealed COMMAND test_shell_${noun})
         set_tests_properties(shell_${noun}_sealed PROPERTIES LABELS "threads;sanitized" TIMEOUT 120

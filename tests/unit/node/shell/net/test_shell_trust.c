@@ -1,4 +1,5 @@
-/* Whom a node with an identity lets in, and for how long. --update: writes SECURITY.md's table. */
+/* Whom a node with an identity lets in, and for how long. --update: writes the permissions table of
+ * docs/reference/security.md. */
 #include <arpa/inet.h>
 #include <sys/socket.h>
 

@@ -200,7 +200,7 @@ static void a_token_is_good_for_one_thing(void **state)
     shell_client_close(&client);
 }
 
-#define TABLE_HEAD "| whose right | requests |\n|---|---|\n"
+#define TABLE_HEAD "| Allowed for | Requests |\n|---|---|\n"
 
 static void table_print(FILE *out)
 {
@@ -208,12 +208,12 @@ static void table_print(FILE *out)
         unsigned may;
         const char *whose;
     } rows[] = {
-        {REQUEST_MAY_SENDER, "the user who does it"},
-        {REQUEST_MAY_USER, "the user whose it is"},
-        {REQUEST_MAY_MEMBER, "the conversation's members"},
-        {REQUEST_MAY_ANYBODY, "every user"},
-        {REQUEST_MAY_SHARED, "with whom they are shared"},
-        {REQUEST_MAY_SERVICE, "no user"},
+        {REQUEST_MAY_SENDER, "the user named as the sender or actor"},
+        {REQUEST_MAY_USER, "the user who owns the data"},
+        {REQUEST_MAY_MEMBER, "members of the conversation"},
+        {REQUEST_MAY_ANYBODY, "any user"},
+        {REQUEST_MAY_SHARED, "users with whom the row or value is shared"},
+        {REQUEST_MAY_SERVICE, "services and operators only"},
     };
     _Static_assert(sizeof rows / sizeof *rows == REQUEST_MAY_SERVICE - REQUEST_MAY_ANYBODY + 1,
                    "a row for each right");
@@ -266,7 +266,7 @@ static void the_page_says_who_may_ask_what(void **state)
     const bool is_same = strcmp(page, renewed) == 0;
     free(renewed);
     if (!is_same) {
-        fail_msg("the table in docs/SECURITY.md is not the code's: test_shell_trust --update");
+        fail_msg("docs/reference/security.md is out of date: run test_shell_trust --update");
     }
 }
 
