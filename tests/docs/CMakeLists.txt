@@ -11,6 +11,9 @@ function(columba_docs_test name)
 endfunction()
 
 columba_docs_test(runner ${CMAKE_CURRENT_SOURCE_DIR}/self-test)
+foreach(check links wording site checks-self-test)
+    columba_docs_test(${check} ${CMAKE_CURRENT_SOURCE_DIR}/${check})
+endforeach()
 file(GLOB pages CONFIGURE_DEPENDS RELATIVE ${CMAKE_SOURCE_DIR} ${CMAKE_SOURCE_DIR}/README.md
     ${CMAKE_SOURCE_DIR}/docs/tutorial.md ${CMAKE_SOURCE_DIR}/docs/how-to/*.md)
 foreach(page IN LISTS pages)

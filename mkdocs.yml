@@ -1,0 +1,64 @@
+# The manual as a searchable site: `mkdocs serve`, or `mkdocs build --strict`.
+# cluster-scripts/packages installs the theme, the plugin and the extensions.
+site_name: Columba
+site_description: A distributed message store for chat
+site_dir: build-site
+
+theme:
+  name: material
+  font: false
+  features: [navigation.top, search.highlight]
+
+plugins:
+  - search
+  - literate-nav # expands the wildcards in nav
+
+markdown_extensions:
+  - tables
+  - sane_lists # numbered steps keep their numbers across a code block
+  - pymdownx.highlight
+  - pymdownx.superfences:
+      # The theme draws these in the browser, with a script that it loads from a CDN.
+      custom_fences:
+        - name: mermaid
+          class: mermaid
+          format: !!python/name:pymdownx.superfences.fence_code_format
+  - toc:
+      permalink: true
+      toc_depth: 3
+      # The same anchors as on GitHub, where the pages are read too.
+      slugify: !!python/object/apply:pymdownx.slugs.slugify {kwds: {case: lower}}
+
+# A wildcard adds the pages that are not named before it, so a new page needs no line here.
+nav:
+  - Overview: README.md
+  - tutorial.md
+  - Build an application:
+      - how-to/messaging.md
+      - how-to/devices.md
+      - how-to/encryption.md
+      - how-to/rows.md
+      - how-to/import-export.md
+  - Run a cluster:
+      - how-to/install.md
+      - how-to/deploy.md
+      - how-to/keys.md
+      - how-to/monitor.md
+      - how-to/scale.md
+      - how-to/backup.md
+      - how-to/recover.md
+      - how-to/upgrade.md
+      - how-to/*.md
+  - Reference:
+      - reference/cassandra.md
+      - reference/guarantees.md
+      - reference/limits.md
+      - reference/security.md
+      - reference/*.md
+  - C library:
+      - reference/library/README.md
+      - reference/library/*.md
+      - MLS library: reference/library/mls/
+  - Internals:
+      - internals/*.md
+      - Design: internals/design/
