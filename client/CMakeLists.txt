@@ -34,17 +34,12 @@ target_include_directories(libcolumba
            $<BUILD_INTERFACE:${PROJECT_BINARY_DIR}/include>
            $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)
 
-# Its manual pages, out of the headers.
 file(GLOB public_headers CONFIGURE_DEPENDS include/*.h)
+
+# Its manual pages.
 if(NOT COLUMBA_CLIENT_ONLY)
-    add_custom_command(OUTPUT manual.stamp
-        DEPENDS ${public_headers} ${CMAKE_SOURCE_DIR}/packaging/library-manual
-        COMMAND ${CMAKE_SOURCE_DIR}/packaging/library-manual columba columba_ ${PROJECT_VERSION} man3
-                ${public_headers}
-        COMMAND ${CMAKE_COMMAND} -E touch manual.stamp VERBATIM)
-    add_custom_target(library_manual ALL DEPENDS manual.stamp)
-    install(DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/man3
-        DESTINATION ${CMAKE_INSTALL_MANDIR} COMPONENT library)
+    include(${PROJECT_SOURCE_DIR}/cmake/library-manual.cmake)
+    columba_library_manual(library_manual docs/reference/library library)
 endif()
 
 # What users of the library get: headers, pkg-config file, CMake package.

@@ -104,12 +104,8 @@ if(TARGET columbad)
 endif()
 
 # --- manual pages of the library of MLS
-add_custom_command(OUTPUT mls_manual.stamp
-    DEPENDS mls-manual library-manual mls-names.sed ${mls_headers}
-    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/mls-manual ${PROJECT_VERSION} man3
-    COMMAND ${CMAKE_COMMAND} -E touch mls_manual.stamp VERBATIM)
-add_custom_target(mls_manual ALL DEPENDS mls_manual.stamp)
-install(DIRECTORY ${made}/man3 DESTINATION ${CMAKE_INSTALL_MANDIR} COMPONENT mls)
+include(${PROJECT_SOURCE_DIR}/cmake/library-manual.cmake)
+columba_library_manual(mls_manual docs/reference/library/mls mls)
 
 if(COLUMBA_TESTS AND COLUMBA_ROCKSDB AND NOT COLUMBA_SANITIZE)
     add_test(NAME installed
