@@ -11,6 +11,7 @@ function(columba_docs_test name)
 endfunction()
 
 columba_docs_test(runner ${CMAKE_CURRENT_SOURCE_DIR}/self-test)
+columba_docs_test(library ${CMAKE_CURRENT_SOURCE_DIR}/library-reference ${CMAKE_BINARY_DIR})
 foreach(check links wording site checks-self-test)
     columba_docs_test(${check} ${CMAKE_CURRENT_SOURCE_DIR}/${check})
 endforeach()
