@@ -18,6 +18,7 @@
 #ifndef COLUMBA_CLIENT_LIBRARY_H
 #define COLUMBA_CLIENT_LIBRARY_H
 
+#include <poll.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -157,10 +158,15 @@ struct columba_future {
     } result;
 };
 
+/* c-ares has a UDP and a TCP socket for each name server. */
+#define RESOLVER_SOCKETS_MAX 16
+
 /* Looks up names (resolver.h). */
 struct resolver {
     struct ares_channeldata *channel; /* NULL: no name was asked for yet */
     struct list lookups;
+    struct pollfd sockets[RESOLVER_SOCKETS_MAX]; /* those that c-ares waits for */
+    uint32_t socket_count;
     bool is_stale;
 };
 

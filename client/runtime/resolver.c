@@ -54,10 +54,22 @@ static void sockets_watch(void *data, ares_socket_t fd, int readable, int writab
     struct epoll_event event = {.events = (readable ? (uint32_t)EPOLLIN : 0u) |
                                           (writable ? (uint32_t)EPOLLOUT : 0u),
                                 .data.ptr = &client->resolver};
+    struct resolver *resolver = &client->resolver;
+    uint32_t at = 0;
+    while (at < resolver->socket_count && resolver->sockets[at].fd != fd) {
+        at++;
+    }
+    const bool is_known = at < resolver->socket_count;
     if (!readable && !writable) {
         epoll_ctl(client->epoll_fd, EPOLL_CTL_DEL, fd, NULL);
-    } else if (epoll_ctl(client->epoll_fd, EPOLL_CTL_MOD, fd, &event) != 0) {
-        epoll_ctl(client->epoll_fd, EPOLL_CTL_ADD, fd, &event);
+        if (is_known) {
+            resolver->sockets[at] = resolver->sockets[--resolver->socket_count];
+        }
+    } else if (at < RESOLVER_SOCKETS_MAX) { /* else its queries time out */
+        resolver->sockets[at] = (struct pollfd){
+            .fd = fd, .events = (short)((readable ? POLLIN : 0) | (writable ? POLLOUT : 0))};
+        resolver->socket_count += !is_known;
+        epoll_ctl(client->epoll_fd, is_known ? EPOLL_CTL_MOD : EPOLL_CTL_ADD, fd, &event);
     }
 }
 
@@ -149,22 +161,13 @@ void resolver_forget(struct columba_client *client, uint32_t number)
 
 void resolver_turn(struct columba_client *client)
 {
-    ares_socket_t sockets[ARES_GETSOCK_MAXNUM];
-    struct pollfd ready[ARES_GETSOCK_MAXNUM];
-    nfds_t count = 0;
+    struct pollfd ready[RESOLVER_SOCKETS_MAX];
+    nfds_t count = client->resolver.socket_count;
     if (client->resolver.channel == NULL || list_is_empty(&client->resolver.lookups)) {
         return;
     }
-    /* The low half says which of the sockets are to be read, the high half which to be written. */
-    unsigned wanted =
-        (unsigned)ares_getsock(client->resolver.channel, sockets, ARES_GETSOCK_MAXNUM);
-    for (unsigned i = 0; i < ARES_GETSOCK_MAXNUM; i++) {
-        int events = ((wanted >> i & 1) != 0 ? POLLIN : 0) |
-                     ((wanted >> (i + ARES_GETSOCK_MAXNUM) & 1) != 0 ? POLLOUT : 0);
-        if (events != 0) {
-            ready[count++] = (struct pollfd){.fd = sockets[i], .events = (short)events};
-        }
-    }
+    /* A copy, because c-ares opens and closes sockets while it handles one. */
+    memcpy(ready, client->resolver.sockets, sizeof(ready));
     if (poll(ready, count, 0) < 0) {
         count = 0;
     }
