@@ -31,6 +31,8 @@ option(COLUMBA_CLIENT_ONLY "Build only libcolumba and libcolumba-mls" ${is_subpr
 option(COLUMBA_ROCKSDB "Build the RocksDB engine (off: in-memory engine only)" ON)
 option(COLUMBA_ROCKSDB_STATIC
     "Link RocksDB into the node: faster, but a new RocksDB then takes a new build" ON)
+option(COLUMBA_ROCKSDB_INTERNALS
+    "Replace RocksDB's memtable and checksum in the releases that this was tested with" ON)
 option(COLUMBA_TESTS "Build the tests" OFF)
 # A build folder that was configured before the option existed keeps its flags.
 if(PROJECT_IS_TOP_LEVEL AND EXISTS ${CMAKE_BINARY_DIR}/build.ninja)
@@ -89,7 +91,6 @@ if(COLUMBA_ROCKSDB)
         find_program(CMAKE_CXX_COMPILER NAMES ${clangxx} clang++)
     endif()
     enable_language(CXX)
-    set(CMAKE_CXX_STANDARD 17)
     set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_C_COMPILER_LAUNCHER})
     set(CMAKE_CXX_LINKER_PREFERENCE_PROPAGATES OFF)
 endif()

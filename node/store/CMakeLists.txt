@@ -16,12 +16,18 @@ if(COLUMBA_ROCKSDB)
     columba_library(columba_store_rocksdb
         SOURCES files/data_format.c rocksdb/deep_rows.c rocksdb/durable_mark.c
             rocksdb/engine_rocksdb.c rocksdb/rocksdb_compact.c rocksdb/rocksdb_files.cc
-            rocksdb/rocksdb_gap.c rocksdb/rocksdb_log.c rocksdb/rocksdb_memtable.cc
+            rocksdb/rocksdb_gap.c rocksdb/rocksdb_log.c
             rocksdb/rocksdb_merge.c rocksdb/rocksdb_options.c rocksdb/rocksdb_reader.c
             rocksdb/rocksdb_replay.c rocksdb/rocksdb_room.c rocksdb/rocksdb_snapshot.c
             rocksdb/rocksdb_status.c rocksdb/rocksdb_sums.c rocksdb/rocksdb_upkeep.cc
             rocksdb/rocksdb_waits.c rocksdb/write_rate.c
         LIBS columba_store_files columba_rocksdb)
+    if(uses_internals)
+        target_sources(columba_store_rocksdb PRIVATE rocksdb/rocksdb_memtable.cc)
+        set_property(SOURCE rocksdb/rocksdb_options.c
+            PROPERTY COMPILE_DEFINITIONS COLUMBA_ROCKSDB_INTERNALS)
+        columba_unit_test(rocksdb_memtable LIBS columba_store_rocksdb)
+    endif()
     # These checks need a library which clang does not give to programs that are linked as C.
     if(CMAKE_CXX_COMPILER_ID MATCHES Clang)
         set_property(SOURCE rocksdb/rocksdb_files.cc rocksdb/rocksdb_memtable.cc
@@ -49,7 +55,6 @@ columba_unit_test(engine_memory LIBS columba_store_locked
 columba_unit_test(engine LIBS ${engine_libs} LABELS threads)
 if(COLUMBA_ROCKSDB)
     columba_unit_test(engine_rocksdb LIBS columba_store_rocksdb)
-    columba_unit_test(rocksdb_memtable LIBS columba_store_rocksdb)
     columba_unit_test(rocksdb_waits LIBS columba_store_rocksdb)
     columba_unit_test(write_rate LIBS columba_store_rocksdb -Wl,--wrap=nanosleep)
     columba_unit_test(durable_mark LIBS columba_store_rocksdb)
@@ -57,6 +62,13 @@ if(COLUMBA_ROCKSDB)
     columba_unit_test(engine_log LIBS columba_store_rocksdb)
     columba_unit_test(engine_damage LIBS columba_store_rocksdb)
     columba_unit_test(engine_files LIBS columba_store_rocksdb)
+    if(COLUMBA_TESTS AND NOT COLUMBA_SANITIZE)
+        columba_program(test_rocksdb_handles SOURCES rocksdb/rocksdb_handles_check.cc
+            LIBS columba_rocksdb)
+        # For clang-tidy, whose default is older: CMake omits a standard that is the compiler's own.
+        target_compile_options(test_rocksdb_handles PRIVATE -std=gnu++${CMAKE_CXX_STANDARD})
+        add_test(NAME rocksdb_handles COMMAND test_rocksdb_handles)
+    endif()
     if(COLUMBA_TESTS)
         target_link_options(test_rocksdb_waits PRIVATE -Wl,--wrap=pthread_cond_clockwait)
         target_link_options(test_engine_files PRIVATE

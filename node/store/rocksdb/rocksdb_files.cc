@@ -406,7 +406,7 @@ class Sums : public FileChecksumGenFactory
 
 rocksdb_env_t *rocksdb_files_env_create(const struct data_keys *keys)
 {
-    return new rocksdb_env_t{NewCompositeEnv(std::make_shared<Files>(keys)).release(), false};
+    return rocksdb_env_wrap(NewCompositeEnv(std::make_shared<Files>(keys)));
 }
 
 void rocksdb_files_sum_tables(rocksdb_options_t *options)

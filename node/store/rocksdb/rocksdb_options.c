@@ -81,7 +81,9 @@ static void space_set(rocksdb_options_t *space, const struct engine_rocksdb_opti
 {
     rocksdb_options_set_write_buffer_size(space, options->memtable_bytes);
     rocksdb_options_set_max_write_buffer_number(space, MEMTABLES_MAX);
+#ifdef COLUMBA_ROCKSDB_INTERNALS /* else RocksDB's skip list (rocksdb.cmake) */
     rocksdb_memtable_use(space, 1 + (uint32_t)(options->memtable_bytes / BYTES_PER_SHORTCUT));
+#endif
     rocksdb_options_set_prefix_extractor(
         space, rocksdb_slicetransform_create_fixed_prefix(ROCKSDB_PREFIX_BYTES));
     rocksdb_block_based_table_options_t *table = table_options(cache);
