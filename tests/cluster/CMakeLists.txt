@@ -53,6 +53,7 @@ if(NOT COLUMBA_SANITIZE)
     columba_cluster_test(stalled LABELS slow TIMEOUT 400) # nor is its memory a measure
 endif()
 columba_cluster_test(script_ring)
+columba_cluster_test(container LABELS heavy)
 columba_cluster_test(contacts)
 columba_cluster_test(grown)
 columba_cluster_test(devices)
