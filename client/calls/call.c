@@ -51,28 +51,35 @@ static bool is_all_zero(const uint8_t *bytes, size_t size)
     return true;
 }
 
-const char *arguments_take(const void *given, void *out, size_t size)
+const char *arguments_copy(const void *given, void *out, size_t size, size_t first_bytes)
 {
     size_t said;
     if (given == NULL) {
         return "the call's arguments are missing (NULL)";
     }
     memcpy(&said, given, sizeof(said));
-    said = said == 0 ? size : said;
-    bool is_known = said >= sizeof(said) && said <= ARGUMENTS_MAX_BYTES &&
-                    (said <= size || is_all_zero((const uint8_t *)given + size, said - size));
+    /* No sizeof is like this, but the first field of a struct of b20b72c7 is. */
+    if (said % sizeof(said) != 0 || said > ARGUMENTS_MAX_BYTES) {
+        return "the call's arguments begin with a size that the library does not know; leave "
+               "`size` "
+               "0, or compile a program that lists its fields by position with -DCOLUMBA_FIRST_API";
+    }
+    said = said == 0 ? first_bytes : said;
+    bool is_known = said <= size || is_all_zero((const uint8_t *)given + size, said - size);
     if (!is_known) {
         return "the call's arguments say something that version " COLUMBA_VERSION
                " of the library does not know";
     }
     memset(out, 0, size);
     memcpy(out, given, said < size ? said : size);
+    memcpy(out, &size, sizeof(size)); /* the copy may be passed on to another call */
     return NULL;
 }
 
-bool call_arguments(struct columba_future *future, const void *given, void *out, size_t size)
+bool call_arguments_copy(struct columba_future *future, const void *given, void *out, size_t size,
+                         size_t first_bytes)
 {
-    const char *problem = arguments_take(given, out, size);
+    const char *problem = arguments_copy(given, out, size, first_bytes);
     if (problem != NULL) {
         future_refuse(future, ERR_INVALID, "%s", problem);
     }

@@ -7,6 +7,8 @@
 #include "proto/change.h"
 #include "proto/pair.h"
 
+#undef columba_inbox /* columba_compat.h */
+
 #define INBOX_ROWS_DEFAULT 100u
 
 /* --- inbox ----------------------------------------------------------------------------------- */
@@ -23,6 +25,8 @@ struct inbox_state {
     struct slice user;
     enum columba_inbox_list list;
     bool with_titles;
+    struct id after;
+    uint32_t limit; /* by_id: of `entries` */
 };
 
 /* --- the cursor: opaque to callers; the row behind which a node goes on ---------------------- */
@@ -183,6 +187,31 @@ static bool preview_fill(struct columba_future *future, const struct id *convers
     return preview != NULL && call_message_fill(future, conversation, row, preview);
 }
 
+/* False: no memory. */
+static bool entry_fill(struct columba_future *future, const struct message_inbox *page, uint32_t i,
+                       struct columba_inbox_entry *entry)
+{
+    const struct message_inbox_row *row = &page->rows[i];
+    *entry = (struct columba_inbox_entry){.conversation = id_out(&row->conversation),
+                                          .name = "",
+                                          .title = "",
+                                          .last = id_out(&row->last),
+                                          .marker = id_out(&row->marker),
+                                          .unread = row->unread,
+                                          .unread_is_at_least = row->unread_is_at_least,
+                                          .has_unread = row->has_unread,
+                                          .has_left = row->has_left,
+                                          .is_request = row->is_request,
+                                          .is_archived = row->is_archived,
+                                          .is_pinned = row->is_pinned,
+                                          .is_marked_unread = row->is_marked_unread,
+                                          .muted_until_ms = row->muted_until_ms,
+                                          .mentions = row->mentions};
+    return draft_fill(future, row, entry) &&
+           (i >= page->preview_count ||
+            preview_fill(future, &row->conversation, &page->previews[i], entry));
+}
+
 static bool inbox_entries(struct columba_future *future, const struct message_inbox *page)
 {
     struct inbox_state *state = future->state;
@@ -192,25 +221,7 @@ static bool inbox_entries(struct columba_future *future, const struct message_in
         return false;
     }
     for (uint32_t i = 0; i < page->row_count; i++) {
-        const struct message_inbox_row *row = &page->rows[i];
-        entries[i] = (struct columba_inbox_entry){.conversation = id_out(&row->conversation),
-                                                  .name = "",
-                                                  .title = "",
-                                                  .last = id_out(&row->last),
-                                                  .marker = id_out(&row->marker),
-                                                  .unread = row->unread,
-                                                  .unread_is_at_least = row->unread_is_at_least,
-                                                  .has_unread = row->has_unread,
-                                                  .has_left = row->has_left,
-                                                  .is_request = row->is_request,
-                                                  .is_archived = row->is_archived,
-                                                  .is_pinned = row->is_pinned,
-                                                  .is_marked_unread = row->is_marked_unread,
-                                                  .muted_until_ms = row->muted_until_ms,
-                                                  .mentions = row->mentions};
-        if (!draft_fill(future, row, &entries[i]) ||
-            (i < page->preview_count &&
-             !preview_fill(future, &row->conversation, &page->previews[i], &entries[i]))) {
+        if (!entry_fill(future, page, i, &entries[i])) {
             return false;
         }
     }
@@ -220,18 +231,117 @@ static bool inbox_entries(struct columba_future *future, const struct message_in
     return true;
 }
 
-static void inbox_done(struct part *part, const struct message *answer)
+static void names_look_up(struct columba_future *future)
 {
-    struct columba_future *future = part->future;
-    if (!call_part_ok(part) || !inbox_entries(future, &answer->inbox)) {
-        return;
-    }
     struct inbox_state *state = future->state;
     uint32_t lookups = state->count < NAME_LOOKUPS_MAX ? state->count : NAME_LOOKUPS_MAX;
     call_parts_begin(future, lookups, lookup_done, lookup_next);
     if (!future->is_done && state->under_way == 0) {
         inbox_finish(future);
     }
+}
+
+static void inbox_done(struct part *part, const struct message *answer)
+{
+    if (call_part_ok(part) && inbox_entries(part->future, &answer->inbox)) {
+        names_look_up(part->future);
+    }
+}
+
+/* --- `after` and `by_id`: nodes page only by activity, from a newest message on --------------- */
+
+static void read_behind(struct part *part, const struct message_inbox_row *row)
+{
+    struct message_inbox_read *read = &part->request.message.inbox_read;
+    read->conversation = (struct id){{0}};
+    read->after_last = row->last;
+    read->after = row->conversation;
+    call_submit(part->future, part);
+}
+
+/* The answer is the entry of `after` alone. */
+static void after_found(struct part *part, const struct message *answer)
+{
+    if (!call_part_ok(part)) {
+        return;
+    }
+    if (answer->inbox.row_count == 0) {
+        future_refuse(part->future, ERR_INVALID,
+                      "`after` is not a conversation in this list of the user's inbox");
+        return;
+    }
+    part->future->step = inbox_done;
+    read_behind(part, &answer->inbox.rows[0]);
+}
+
+/* Keeps the lowest ids above `after`, in order. False: no memory. */
+static bool entry_insert(struct columba_future *future, const struct message_inbox *page,
+                         uint32_t i)
+{
+    struct inbox_state *state = future->state;
+    const struct id *id = &page->rows[i].conversation;
+    struct columba_inbox_entry *entries = state->entries;
+    uint32_t at = state->count;
+    int order = 1;
+    while (at > 0 && (order = memcmp(id, &entries[at - 1].conversation, ID_BYTES)) < 0) {
+        at--;
+    }
+    if (order == 0 || id_compare(id, &state->after) <= 0) {
+        return true;
+    }
+    state->more = state->more || state->count == state->limit;
+    if (at == state->limit) {
+        return true;
+    }
+    state->count += state->count < state->limit ? 1 : 0;
+    memmove(&entries[at + 1], &entries[at], (state->count - 1 - at) * sizeof(entries[0]));
+    return entry_fill(future, page, i, &entries[at]);
+}
+
+static void by_id_done(struct part *part, const struct message *answer)
+{
+    if (!call_part_ok(part)) {
+        return;
+    }
+    const struct message_inbox *page = &answer->inbox;
+    for (uint32_t i = 0; i < page->row_count; i++) {
+        if (!entry_insert(part->future, page, i)) {
+            return;
+        }
+    }
+    if (page->more && page->row_count > 0) {
+        read_behind(part, &page->rows[page->row_count - 1]);
+    } else {
+        names_look_up(part->future);
+    }
+}
+
+/* False, and the future is refused. */
+static bool order_choose(struct columba_future *future, const struct columba_inbox_read *read,
+                         struct message_inbox_read *request)
+{
+    struct inbox_state *state = future->state;
+    state->after = read->after != NULL ? id_in(read->after) : (struct id){{0}};
+    if (id_is_zero(&state->after) && !read->by_id) {
+        return true;
+    }
+    if (read->cursor != NULL || read->conversation != NULL ||
+        (read->by_id && read->with_previews)) {
+        future_refuse(future, ERR_INVALID,
+                      "`after` and `by_id` cannot be combined with `cursor` or `conversation`, nor "
+                      "`by_id` with `with_previews`");
+        return false;
+    }
+    if (!read->by_id) {
+        request->conversation = state->after;
+        future->step = after_found;
+        return true;
+    }
+    state->limit = request->limit;
+    state->entries = call_allocate(future, state->limit, sizeof(state->entries[0]));
+    request->limit = COLUMBA_INBOX_MAX_ROWS;
+    future->step = by_id_done;
+    return state->entries != NULL;
 }
 
 static void inbox_submit(struct columba_future *future, const struct columba_inbox_read *read)
@@ -279,6 +389,9 @@ static void inbox_submit(struct columba_future *future, const struct columba_inb
         !cursor_in(state, read->cursor, &part->request.message.inbox_read)) {
         future_refuse(future, ERR_INVALID,
                       "the cursor is none that a page of this user's list gave");
+        return;
+    }
+    if (!order_choose(future, read, &part->request.message.inbox_read)) {
         return;
     }
     call_route(part, PARTITION_USER, &id);

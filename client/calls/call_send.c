@@ -1,6 +1,10 @@
+#include <sodium.h>
+
 #include "base/assert.h"
 #include "client/runtime/library.h"
 #include "proto/content.h"
+
+#undef columba_send /* columba_compat.h */
 
 static struct call_content send_content(const struct columba_message_send *send)
 {
@@ -21,6 +25,21 @@ static struct id message_id_of(struct columba_future *future,
     }
     struct id sender = id_of_name(ID_USER, from);
     return client_message_id(future->client->core, &sender);
+}
+
+struct columba_id columba_message_id_next(struct columba_client *client, const char *sender)
+{
+    if (client == NULL || sender == NULL) {
+        return (struct columba_id){{0}};
+    }
+    struct id user = id_of_name(ID_USER, slice_of_text(sender));
+    uint64_t now_ms = library_wall_ms();
+    uint64_t bits;
+    randombytes_buf(&bits, sizeof(bits));
+    client->last_own_id = now_ms > message_id_unix_ms(&client->last_own_id)
+                              ? message_id_make(now_ms, bits, &user)
+                              : message_id_next(&client->last_own_id, &user);
+    return id_out(&client->last_own_id);
 }
 
 /* ---- to a user: the direct conversation is made when the first message finds none ---- */

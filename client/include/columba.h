@@ -201,6 +201,10 @@ COLUMBA_API uint64_t columba_message_id_unix_ms(const struct columba_id *message
  * It only serves messages of this sender. */
 COLUMBA_API struct columba_id columba_message_id_make(uint64_t unix_ms, uint64_t bits,
                                                       const char *sender);
+/* A new id from this machine's clock, greater than any that this function has made for the client.
+ * It needs no connection. Zero: `client` or `sender` is NULL. */
+COLUMBA_API struct columba_id columba_message_id_next(struct columba_client *client,
+                                                      const char *sender);
 
 /* --- client: options, life, dispatch ---------------------------------------------------------- */
 
@@ -307,6 +311,9 @@ COLUMBA_API struct columba_client *columba_client_create(const struct columba_op
  * and do nothing else with the library. All futures stay valid until they are destroyed. Takes
  * NULL. */
 COLUMBA_API void columba_client_destroy(struct columba_client *client);
+/* Removes the callbacks of all the client's futures, so that columba_client_destroy runs none.
+ * Takes NULL. */
+COLUMBA_API void columba_client_drop_callbacks(struct columba_client *client);
 
 /* The one descriptor to poll for reading. It belongs to the client. */
 COLUMBA_API int columba_fd(const struct columba_client *client);
@@ -831,6 +838,10 @@ struct columba_inbox_read {
     const char *conversation; /* only this one, if the user has it; NULL: all */
     /* With the titles that members have set, which takes a small request for each conversation. */
     bool with_titles;
+    /* In place of `cursor`: go on behind this conversation's entry. NULL: the first page. */
+    const struct columba_id *after;
+    /* Ordered by conversation id, not by activity; page with `after`. Reads the whole list. */
+    bool by_id;
 };
 
 struct columba_inbox_entry {
@@ -1032,5 +1043,8 @@ COLUMBA_API const char *columba_future_json(const struct columba_future *future)
 #include "columba_identity.h"
 #include "columba_row.h"
 #include "columba_session.h"
+
+/* Last, because it renames what the others declare. */
+#include "columba_compat.h"
 
 #endif

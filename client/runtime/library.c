@@ -234,6 +234,20 @@ static void descriptor_close(int fd)
     }
 }
 
+void columba_client_drop_callbacks(struct columba_client *client)
+{
+    if (!library_is_own(client)) {
+        return;
+    }
+    list_for_each(link, &client->futures)
+    {
+        struct columba_future *future = container_of(link, struct columba_future, link);
+        if (future->callback != NULL) {
+            columba_future_set_callback(future, NULL, future->user);
+        }
+    }
+}
+
 void columba_client_destroy(struct columba_client *client)
 {
     if (client == NULL) {

@@ -29,6 +29,8 @@
 #include "client/core/seal.h"
 #include "client/include/columba.h"
 #include "client/include/columba_secure.h"
+#include "client/include/columba_store.h"
+#include "client/runtime/arguments.h"
 #include "proto/codec.h"
 #include "trust/enrolment.h"
 
@@ -204,6 +206,7 @@ struct columba_client {
     struct list guards;    /* struct text_guard */
     struct list alarms;    /* that are set */
     uint64_t last_session; /* a device's later sessions have greater numbers */
+    struct id last_own_id; /* of columba_message_id_next */
     struct resolver resolver;
     struct list connecting;  /* sockets that have another address to try */
     struct socket **sockets; /* by the core's connection number; NULL: not open */
@@ -299,11 +302,11 @@ static inline bool call_is_begun(const struct columba_future *future)
 {
     return future != NULL && !future->is_done;
 }
-/* A copy of the arguments, a struct that begins with its size, from whichever version's program.
- * NULL; else why not: there are none, or they say something that is not known here. */
-const char *arguments_take(const void *given, void *out, size_t size);
-/* The same. False, and the future is refused. */
-bool call_arguments(struct columba_future *future, const void *given, void *out, size_t size);
+/* As arguments_take (arguments.h). False, and the future is refused. */
+bool call_arguments_copy(struct columba_future *future, const void *given, void *out, size_t size,
+                         size_t first_bytes);
+#define call_arguments(future, given, out, size)                                                   \
+    call_arguments_copy(future, given, out, size, ARGUMENTS_FIRST_BYTES(out))
 /* False, and the future is refused. */
 bool call_time(struct columba_future *future, uint64_t created_at_ms);
 /* False, and the future is refused, if it is no name. */
