@@ -1,0 +1,41 @@
+# Sourced by the tests of compatibility, on top of the cluster tests' words.
+# shellcheck shell=bash disable=SC2034,SC2317
+# shellcheck source=tests/cluster/common.sh
+source "$(dirname "${BASH_SOURCE[0]}")/../cluster/common.sh"
+compat=$root/tests/compat
+
+# release COMMIT: leaves its folder in $release; ends the test if it cannot be had.
+release() {
+    release=$("$compat/release" "$1") || exit
+}
+
+# compile SOURCES BUILD OUTPUT ARGUMENT…: against the headers and libraries of that tree. Warnings
+# fail. LD_LIBRARY_PATH can put another library in the place of that one.
+compile() {
+    local sources=$1 build=$2 output=$3
+    shift 3
+    must "${compiler:-cc}" -Wall -Wextra -Werror -I"$sources/client/include" -I"$build/include" \
+        -I"$build/packaging" -o "$output" "$@" \
+        -L"$build/lib" -Wl,--enable-new-dtags,-rpath,"$build/lib" -lcolumba
+}
+
+# old_cluster COMMAND…: columba-cluster of $release, in a folder of its own on the test's port.
+old_cluster() {
+    COLUMBA_BUILD_DIR=$release/build COLUMBA_CLUSTER_DIR=$work/old \
+        "$release/cluster-scripts/columba-cluster" "$@"
+}
+
+cleanup_more() {
+    [[ ! -f $work/old/cluster ]] || old_cluster destroy
+}
+
+# dumped PROGRAM KEY…: format1/dump.c's lines under each key, sorted, the long conversation's as a sum.
+dumped() {
+    local program=$1 each
+    shift
+    for each in "$@"; do
+        "$program" "$(address 1)" "$each" || echo "dump failed"
+    done | LC_ALL=C sort -u >"$work/dump"
+    grep -v '^message flood' "$work/dump"
+    echo "flood $(grep -c '^message flood' "$work/dump") $(grep '^message flood' "$work/dump" | sha256sum)"
+}
