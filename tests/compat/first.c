@@ -103,7 +103,12 @@ static void rooms_import(void)
 
 static void inbox_walk(uint32_t limit, bool is_exact)
 {
+#if defined(__cplusplus) && !defined(BY_POSITION)
+    /* C++ wants the order of the declaration, where `after` now follows `limit`. */
+    struct columba_inbox_read read = {FIELD(user, user), FIELD(limit, limit)};
+#else
     struct columba_inbox_read read = {FIELD(user, user), FIELD(after, NULL), FIELD(limit, limit)};
+#endif
     struct columba_id after = {{0}};
     unsigned seen[ROOMS] = {0}, once = 0, pages = 0;
     bool is_ascending = true;
