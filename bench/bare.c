@@ -220,7 +220,8 @@ static bool some_open(struct bare_crowd *crowd, uint32_t end, const struct addri
     }
     if (!is_good) {
         tool_say(crowd->tool,
-                 "%u connections were not all accepted (limits.connections_max of the node?)", end);
+                 "the node did not accept all %u connections: check its limits.connections_max",
+                 end);
     }
     progress_set(end);
     return is_good;
@@ -250,7 +251,8 @@ static bool allow_descriptors(struct tool *tool, uint32_t count)
     if (limit.rlim_cur < count + DESCRIPTORS_OWN) {
         limit.rlim_cur = count + DESCRIPTORS_OWN;
         if (limit.rlim_cur > limit.rlim_max || setrlimit(RLIMIT_NOFILE, &limit) != 0) {
-            tool_say(tool, "%u connections need a higher limit of open files: ulimit -n", count);
+            tool_say(tool, "%u connections need a higher open-file limit: raise it with ulimit -n",
+                     count);
             return false;
         }
     }
@@ -282,7 +284,7 @@ bool bare_crowd_open(struct bare_crowd *crowd, uint32_t count, int receive_bytes
     crowd->connections = calloc(count, sizeof(*crowd->connections));
     if (!crowd->connections || !look_up(crowd->address, &to)) {
         tool_say(tool, "%s: %s", crowd->address,
-                 crowd->connections ? "this is no address in numbers" : "out of memory");
+                 crowd->connections ? "the address must be a numeric IP address" : "out of memory");
         return false;
     }
     bool is_good =

@@ -46,54 +46,21 @@
 #define BACKLOG_DEFAULT 10000
 #define BACKLOG_CONVERSATIONS 10
 
-#define BENCH_COMMANDS(X)                                                                          \
-    X("send", run_load, "[OPTION…]", "messages a second, durable on a quorum")                     \
-    X("read", run_load, "[OPTION…]", "newest pages of conversations a second")                     \
-    X("around", run_load, "[OPTION…]", "pages around any of a conversation's messages a second")   \
-    X("mixed", run_load, "[OPTION…]", "both; --reads PERCENT says how many are reads")             \
-    X("push", run_push, "[OPTION…]",                                                               \
-      "from a send to the device that listens, one for each conversation; --rate 0 is 1000")       \
-    X("channel", run_push, "[OPTION…]",                                                            \
-      "the same to each of the devices that follow a channel; its --followers are made first")     \
-    X("group", run_group, "[OPTION…]",                                                             \
-      "the same to devices of a group's members (1000); --live says how many listen")              \
-    X("sync", run_sync, "[OPTION…]",                                                               \
-      "all that a device is told of that was away for 10000 messages (--messages)")                \
-    X("inbox", run_inbox, "[OPTION…]",                                                             \
-      "the first screen of a long inbox: 20 of 5000 conversations with their newest\n"             \
-      "messages, one call after the other")                                                        \
-    X("counter", counter_command, "[OPTION…]",                                                     \
-      "many who add 1 to one value by compare-and-set, and what became of it")                     \
-    X("rows", rows_command, "[OPTION…]",                                                           \
-      "an application's rows: put, read and scanned in a second")                                  \
-    X("floor", run_floor, "[--directory DIR] [OPTION…]",                                           \
-      "the yardstick: twelve rows a send straight into RocksDB, no cluster")                       \
-    X("idle", run_idle, "[--connections N] [OPTION…]",                                             \
-      "memory of a node for each idle client connection")                                          \
-    X("stalled", run_stalled, "[--connections N] [OPTION…]",                                       \
-      "memory of a node whose clients ask for eight large pages each and take none")               \
-    X("reconnect", run_reconnect, "[OPTION…]",                                                     \
-      "clients a second that connect, shake hands and leave")                                      \
-    X("return", run_return, "[OPTION…]", "the same of clients that have met the node before")      \
-    X("secure", secure_bench_command, "[talk|group|race|link] [OPTION…]",                          \
-      "encrypted conversations: between two, adding one to 1000, 50 who add at once,\n"            \
-      "linking a device to 2000 conversations")                                                    \
-    X("mls", run_mls, "[MEMBERS…]", "encryption of groups of these sizes, on one core, no cluster")
-
 /* Whole numbers: X(field, option, from, to, text) */
 #define BENCH_NUMBERS(X)                                                                           \
-    X(conversations, "conversations", 1, CONVERSATIONS_MAX, "(1000)")                              \
-    X(members, "members", 1, MEMBERS_MAX, "of each conversation (2)")                              \
-    X(body_bytes, "body", 1, COLUMBA_BODY_MAX_BYTES, "bytes of a body (256)")                      \
-    X(page_rows, "page", 1, COLUMBA_PAGE_MAX_ROWS, "messages of a page (50)")                      \
-    X(messages, "messages", 1, 100000000, "messages of each conversation to be read (60)")         \
-    X(read_percent, "reads", 0, 100, "percentage of reads among all calls (50)")                   \
-    X(followers, "followers", 2, 10000000, "members of a channel (100000)")                        \
-    X(live, "live", 0, 30000, "of them, or of a group, with a device that listens (2000)")         \
+    X(conversations, "conversations", 1, CONVERSATIONS_MAX,                                        \
+      "number of conversations (default 1000)")                                                    \
+    X(members, "members", 1, MEMBERS_MAX, "members per conversation (default 2)")                  \
+    X(body_bytes, "body", 1, COLUMBA_BODY_MAX_BYTES, "bytes per message body (default 256)")       \
+    X(page_rows, "page", 1, COLUMBA_PAGE_MAX_ROWS, "messages per page (default 50)")               \
+    X(messages, "messages", 1, 100000000, "messages per conversation to read from (default 60)")   \
+    X(read_percent, "reads", 0, 100, "percentage of requests that are reads (default 50)")         \
+    X(followers, "followers", 2, 10000000, "followers of the channel (default 100000)")            \
+    X(live, "live", 0, 30000, "connected followers or group members (default 2000)")               \
     X(in_flight, "in-flight", 1, IN_FLIGHT_MAX,                                                    \
-      "calls under way at most (512; with --rate 16384)")                                          \
+      "maximum requests in flight (default 512; 16384 with --rate)")                               \
     X(connections, "connections", 1, 60000,                                                        \
-      "connections to each node (1); how many of idle (10000) and of stalled (12000)")
+      "connections per node (default 1; 10000 for idle, 12000 for stalled)")
 
 struct options {
 #define X(field, option, from, to, text)                                                           \
@@ -136,7 +103,7 @@ static void options_clear(struct options *options)
 static bool are_good(struct tool *tool, struct options *options)
 {
     if (!(options->seconds > 0) || options->warmup < 0 || options->rate < 0) {
-        tool_wrong(tool, "--seconds is above 0; --warmup and --rate are not below");
+        tool_wrong(tool, "--seconds must be above 0; --warmup and --rate must not be negative");
         return false;
     }
 #define X(field, option, from, to, text)                                                           \
@@ -154,19 +121,22 @@ static bool parse(struct tool *tool, int argc, const char **argv, struct options
                   enum tool_exit *out_exit)
 {
     const struct poptOption table[] = {
-        {"seconds", 0, POPT_ARG_DOUBLE, &options->seconds, 0, "measured time (30)", "N"},
-        {"warmup", 0, POPT_ARG_DOUBLE, &options->warmup, 0, "time before it (3)", "N"},
-        {"rate", 0, POPT_ARG_DOUBLE, &options->rate, 0, "calls a second (0: all it can)", "N"},
+        {"seconds", 0, POPT_ARG_DOUBLE, &options->seconds, 0, "seconds to measure (default 30)",
+         "N"},
+        {"warmup", 0, POPT_ARG_DOUBLE, &options->warmup, 0,
+         "seconds of warm-up before measuring (default 3)", "N"},
+        {"rate", 0, POPT_ARG_DOUBLE, &options->rate, 0,
+         "requests per second (default 0: as many as possible)", "N"},
 #define X(field, option, from, to, text)                                                           \
     {option, 0, POPT_ARG_STRING, &options->field##_given, 0, text, "N"},
         BENCH_NUMBERS(X)
 #undef X
-            {"prefix", 0, POPT_ARG_STRING, &options->prefix, 0, "of the names it makes (bench)",
-             "NAME"},
+            {"prefix", 0, POPT_ARG_STRING, &options->prefix, 0,
+             "prefix of generated names (default bench)", "NAME"},
         {"without-cpu", 0, POPT_ARG_NONE, &options->is_without_cpu, 0,
-         "ask no node for its CPU time, so that one may be killed meanwhile", NULL},
+         "do not ask nodes for their CPU time, so that a node may be killed during the run", NULL},
         {"directory", 0, POPT_ARG_STRING, &options->directory, 0,
-         "of floor: where its databases are made and removed (the current one)", "DIR"},
+         "floor: folder for its temporary databases (default: the current one)", "DIR"},
         POPT_TABLEEND,
     };
     if (!tool_parse(tool, argc, argv, table, 0, 0, out_exit)) {
@@ -326,7 +296,7 @@ static enum tool_exit push_measure(struct tool *tool, const struct options *opti
     }
     tool->has_printed = true;
     if (missing > 0) {
-        tool_say(tool, "%llu messages were acknowledged and did not come",
+        tool_say(tool, "%llu acknowledged messages were never delivered",
                  (unsigned long long)missing);
     }
     return report.errors == 0 ? TOOL_DONE : TOOL_FAILED;
@@ -530,26 +500,187 @@ static enum tool_exit run_mls(struct tool *tool, int argc, const char **argv)
         return result;
     }
     if (tool->is_json) {
-        return tool_wrong(tool, "mls prints text only");
+        return tool_wrong(tool, "mls has no JSON output: omit --format json");
     }
     return bench_mls(&bench_mls_full, (int)tool->argument_count, tool->arguments) == 0 ? TOOL_DONE
                                                                                        : TOOL_USAGE;
 }
 
+static const struct tool_command commands[] = {
+    {
+        .heading = "Throughput and latency",
+        .name = "send",
+        .run = run_load,
+        .summary = "send messages",
+        .usage = "[OPTION...]",
+        .text = "Measures messages sent per second, each durable on a quorum of replicas.",
+        .examples = "columba-bench send --seconds 10\n"
+                    "columba-bench send --rate 5000 --members 10",
+    },
+    {
+        .name = "read",
+        .run = run_load,
+        .summary = "read the newest page of conversations",
+        .usage = "[OPTION...]",
+        .text = "Measures reads per second of a conversation's newest page.",
+        .examples = "columba-bench read --seconds 10 --page 20",
+    },
+    {
+        .name = "around",
+        .run = run_load,
+        .summary = "read pages around random messages",
+        .usage = "[OPTION...]",
+        .text = "Measures reads per second of a page around a random message of a conversation.",
+        .examples = "columba-bench around --messages 500 --conversations 100",
+    },
+    {
+        .name = "mixed",
+        .run = run_load,
+        .summary = "send and read at the same time",
+        .usage = "[--reads N] [OPTION...]",
+        .text = "Measures a mix of sends and reads. --reads sets the percentage of reads.",
+        .examples = "columba-bench mixed --reads 90",
+    },
+    {
+        .name = "inbox",
+        .run = run_inbox,
+        .summary = "load the first screen of a large inbox",
+        .usage = "[OPTION...]",
+        .text = "Measures the time to load 20 of a user's 5000 conversations with their last "
+                "messages, one request at a time.",
+        .examples = "columba-bench inbox --seconds 10",
+    },
+    {
+        .name = "rows",
+        .run = rows_command,
+        .summary = "write, read and scan application rows",
+        .usage = "[OPTION...]",
+        .text = "Measures puts, gets and scans per second on an application table.",
+        .examples = "columba-bench rows --seconds 5",
+    },
+    {
+        .name = "counter",
+        .run = counter_command,
+        .summary = "increment a contended value by compare-and-set",
+        .usage = "[OPTION...]",
+        .text = "Runs many clients that each add 1 to the same value by compare-and-set, and "
+                "checks the total.",
+        .examples = "columba-bench counter",
+    },
+    {
+        .heading = "Delivery to devices",
+        .name = "push",
+        .run = run_push,
+        .summary = "deliver messages to one device per conversation",
+        .usage = "[OPTION...]",
+        .text = "Measures the time from a send to its arrival at a connected device. The default "
+                "rate is 1000 messages per second.",
+        .examples = "columba-bench push --seconds 10",
+    },
+    {
+        .name = "group",
+        .run = run_group,
+        .summary = "deliver messages to the members of a group",
+        .usage = "[--members N] [--live N] [OPTION...]",
+        .text = "Measures the time from a send to its arrival at each connected member of one "
+                "group (default: 1000 members). --live sets how many are connected.",
+        .examples = "columba-bench group --members 200 --live 50",
+    },
+    {
+        .name = "channel",
+        .run = run_push,
+        .summary = "deliver messages to the followers of a channel",
+        .usage = "[--followers N] [--live N] [OPTION...]",
+        .text = "Creates a channel (a very large conversation), then measures the time from a send "
+                "to its arrival at each connected follower.",
+        .examples = "columba-bench channel --followers 5000 --live 100",
+    },
+    {
+        .name = "sync",
+        .run = run_sync,
+        .summary = "catch up a device that was offline",
+        .usage = "[--messages N] [OPTION...]",
+        .text = "Measures how fast a device catches up on the messages that it missed (default: "
+                "10000).",
+        .examples = "columba-bench sync --messages 2000",
+    },
+    {
+        .heading = "Connections",
+        .name = "idle",
+        .run = run_idle,
+        .summary = "measure node memory per idle connection",
+        .usage = "[--connections N] [OPTION...]",
+        .text = "Opens idle client connections and measures the node's memory for each.",
+        .examples = "columba-bench idle --connections 500",
+    },
+    {
+        .name = "stalled",
+        .run = run_stalled,
+        .summary = "measure node memory with clients that never read",
+        .usage = "[--connections N] [OPTION...]",
+        .text = "Measures a node's memory while each client requests eight large pages and reads "
+                "none of them.",
+        .examples = "columba-bench stalled --connections 500",
+    },
+    {
+        .name = "reconnect",
+        .run = run_reconnect,
+        .summary = "connect with a full handshake",
+        .usage = "[OPTION...]",
+        .text = "Measures how many new clients per second connect, complete the handshake and "
+                "disconnect.",
+        .examples = "columba-bench reconnect --seconds 5",
+    },
+    {
+        .name = "return",
+        .run = run_return,
+        .summary = "reconnect as a returning client",
+        .usage = "[OPTION...]",
+        .text = "Like 'reconnect', but for clients that have connected to the node before.",
+        .examples = "columba-bench return --seconds 5",
+    },
+    {
+        .heading = "Encryption",
+        .name = "secure",
+        .run = secure_bench_command,
+        .summary = "use end-to-end encrypted conversations",
+        .usage = "[OPTION...]\n"
+                 "talk|group|race|link [OPTION...]",
+        .text = "'talk' exchanges messages between two devices. 'group' adds a member to a group "
+                "of 1000. 'race' has 50 members each add someone at the same time. 'link' links a "
+                "new device to 2000 conversations. The default is all four.",
+        .examples = "columba-bench secure talk",
+    },
+    {
+        .name = "mls",
+        .run = run_mls,
+        .summary = "measure MLS group operations, without a cluster",
+        .usage = "[MEMBERS...]",
+        .text = "Measures MLS operations on one core, for groups of the given sizes.",
+        .examples = "columba-bench mls 100",
+    },
+    {
+        .heading = "Other",
+        .name = "floor",
+        .run = run_floor,
+        .summary = "write to RocksDB directly, as a baseline",
+        .usage = "[--directory DIR] [OPTION...]",
+        .text = "Writes the twelve rows of each send straight to RocksDB, without a cluster. The "
+                "result is a baseline for 'send'.",
+        .examples = "columba-bench floor --seconds 1",
+    },
+    TOOL_COMPLETION_ROW("columba-bench"),
+    {.name = NULL},
+};
+
 int main(int argc, char **argv)
 {
     static const struct tool_manual manual = {
         .section = "1",
-        .purpose = "load for a Columba cluster, measured",
-        .description = "Sends, reads, or both, at a given rate or as fast as it goes, and prints "
-                       "throughput, latencies and the nodes\\(aq CPU time for each operation.",
-    };
-    static const struct tool_command commands[] = {
-#define X(name, function, arguments, text) {name, arguments, text, function},
-        BENCH_COMMANDS(X)
-#undef X
+        .purpose = "measure a Columba cluster under load",
+        .description = "Generates load at a given rate, or as fast as possible, and prints "
+                       "throughput, latencies and the nodes\\(aq CPU time per operation.",
     };
     struct tool tool = {.program = "columba-bench", .manual = &manual};
-    return (int)tool_run(&tool, argc, (const char **)(void *)argv, commands,
-                         sizeof(commands) / sizeof(commands[0]));
+    return (int)tool_run(&tool, argc, (const char **)(void *)argv, commands);
 }

@@ -41,7 +41,7 @@ static bool page_add(const struct workload *workload, const struct members *memb
                                                   .kind = COLUMBA_KIND_BROADCAST};
     struct columba_future *future = columba_conversation_create(
         workload->client, &page, &(struct columba_call){.timeout_ms = 120000});
-    bool is_good = is_done(workload, future, "making the channel");
+    bool is_good = is_done(workload, future, "creating the channel");
     if (is_good) {
         columba_future_destroy(future);
     }

@@ -140,9 +140,9 @@ static void print(const struct counter *counter, double seconds, uint64_t sum)
                                   "p99_ms", p99_ms));
         return;
     }
-    printf("counter: %" PRIu64 " added in %.1f s by %u at once, %.0f/s, %" PRIu64
-           " attempts; the values' sum has grown by %" PRIu64 "\n"
-           "  latency of an addition p50 %.2f ms, p99 %.2f ms\n",
+    printf("counter: %" PRIu64 " added in %.1f s by %u clients, %.0f/s, %" PRIu64
+           " attempts; the values' sum has grown by %" PRIu64
+           "\n  latency of an addition p50 %.2f ms, p99 %.2f ms\n",
            counter->added, seconds, counter->options->adders, (double)counter->added / seconds,
            counter->attempts, sum, p50_ms, p99_ms);
 }
@@ -174,7 +174,7 @@ static bool counter_drive(struct counter *counter)
     }
     print(counter, seconds, sum - before);
     if (counter->is_cut_short) {
-        tool_say(counter->tool, "not all had ended after %.0f s: ask for fewer --additions",
+        tool_say(counter->tool, "some clients had not finished after %.0f s: lower --additions",
                  seconds);
         return false;
     }
@@ -208,10 +208,12 @@ enum tool_exit counter_command(struct tool *tool, int argc, const char **argv)
 {
     char *adders = NULL, *values = NULL, *additions = NULL, *prefix = NULL;
     const struct poptOption table[] = {
-        {"adders", 0, POPT_ARG_STRING, &adders, 0, "who add at the same time (250)", "N"},
-        {"values", 0, POPT_ARG_STRING, &values, 0, "that they share (1)", "N"},
-        {"additions", 0, POPT_ARG_STRING, &additions, 0, "of each of them (1)", "N"},
-        {"prefix", 0, POPT_ARG_STRING, &prefix, 0, "of the values' names (counter)", "NAME"},
+        {"adders", 0, POPT_ARG_STRING, &adders, 0, "concurrent clients (default 250)", "N"},
+        {"values", 0, POPT_ARG_STRING, &values, 0, "values that the clients share (default 1)",
+         "N"},
+        {"additions", 0, POPT_ARG_STRING, &additions, 0, "additions per client (default 1)", "N"},
+        {"prefix", 0, POPT_ARG_STRING, &prefix, 0, "prefix of the values' names (default counter)",
+         "NAME"},
         POPT_TABLEEND,
     };
     enum tool_exit result;

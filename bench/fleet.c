@@ -116,7 +116,7 @@ void fleet_conversation(struct fleet *fleet, const char *name, const char *kind,
         const struct columba_conversation_new made = {
             .name = name, .members = members, .member_count = count};
         fleet_finish(fleet, columba_conversation_create(fleet->clients.each[0], &made, NULL),
-                     "making a conversation");
+                     "creating a conversation");
     }
     free(names);
     free(members);
@@ -194,7 +194,8 @@ void fleet_await(struct fleet_device *device, uint64_t texts)
         fleet_turn(device->fleet, TURN_MS);
         since_us = device->read_us > since_us ? device->read_us : since_us;
         if (load_now_us() - since_us > PATIENCE_US) {
-            fail(device->fleet, "reading", "a text that was sent did not come, or did not open");
+            fail(device->fleet, "reading",
+                 "a sent message did not arrive or could not be decrypted");
         }
     }
 }

@@ -196,7 +196,7 @@ static int replicas_settle(struct floor *floor)
         struct engine *engine = floor->replicas[r].engine;
         if (engine->table->flush(engine) != COLUMBA_OK ||
             engine->table->compact(engine, NULL) != COLUMBA_OK) {
-            return failed(floor, "flush and compact", "the database refused");
+            return failed(floor, "flush and compact", "RocksDB reported an error");
         }
     }
     return 0;
@@ -213,9 +213,8 @@ static int replica_open(struct floor *floor, unsigned index)
     if (mkdir(replica->directory, 0755) != 0) {
         int code = errno;
         int result = failed(floor, replica->directory,
-                            code == EEXIST ? "it is there already, left by a run that was "
-                                             "interrupted perhaps: delete it, or name another "
-                                             "--directory"
+                            code == EEXIST ? "already exists, perhaps from an interrupted run: "
+                                             "delete it or use another --directory"
                                            : strerror(code));
         replica->directory[0] = '\0';
         return result;
@@ -271,7 +270,9 @@ static int floor_run(struct floor *floor, struct bench_floor_result *out_result)
 {
     if (floor->options->body_bytes > BODY_BYTES_MAX || floor->options->conversations == 0 ||
         floor->options->sends_per_batch == 0) {
-        return failed(floor, "options", "a body of at most 16 KiB, a conversation and a send");
+        return failed(floor, "options",
+                      "needs a body of at most 16 KiB, at least one conversation and at least one "
+                      "send per batch");
     }
     for (unsigned r = 0; r < REPLICAS; r++) {
         if (replica_open(floor, r) != 0) {

@@ -346,7 +346,7 @@ static void bench_tree(struct client *clients, size_t count)
     struct written written;
     write_once(&clients[0], last, &written);
     printf("stored in a group of %zu: own commit %.1f KB; received commit %.1f KB; message %zu B "
-           "in %zu put, with a key kept for an earlier one\n",
+           "in %zu put, keeping the key of a skipped message\n",
            count, (double)written.made / 1e3, (double)written.taken / 1e3, written.message,
            written.message_puts);
 }
@@ -371,7 +371,7 @@ static bool sizes_read(int count, const char *const *sizes, size_t *out)
     for (int i = 0; i < count; i++) {
         out[i] = strtoul(sizes[i], NULL, 10);
         if (out[i] < 4 || out[i] > MEMBERS_MAX) {
-            fprintf(stderr, "columba-bench mls: %s: a group has 4 to %u members\n", sizes[i],
+            fprintf(stderr, "columba-bench mls: %s: a group must have 4 to %u members\n", sizes[i],
                     MEMBERS_MAX);
             return false;
         }

@@ -50,7 +50,7 @@ bool node_cpu_find(struct node_cpu *cpu, struct columba_client *client, const ch
     if (!asked || columba_future_wait(asked) != COLUMBA_ERROR_OK) {
         fail(cpu, asked ? columba_future_error(asked)->text : "out of memory");
     } else if (!take_nodes(cpu, columba_future_json(asked))) {
-        fail(cpu, "the cluster's status names no node that is up");
+        fail(cpu, "the cluster status lists no node that is up");
     } else {
         is_found = true;
     }
@@ -99,7 +99,7 @@ bool node_cpu_finish(struct node_cpu *cpu)
         struct columba_future *asked = cpu->asked[i];
         if (!asked || columba_future_wait(asked) != COLUMBA_ERROR_OK) {
             fprintf(stderr, "%s: asking %s for its CPU time: ", cpu->program, cpu->addresses[i]);
-            printable_put(stderr, asked ? columba_future_error(asked)->text : "no memory");
+            printable_put(stderr, asked ? columba_future_error(asked)->text : "out of memory");
             fputc('\n', stderr);
             is_good = false;
         } else {

@@ -129,7 +129,7 @@ static bool devices_open(struct push *push)
         progress_set(push->complete);
         if (load_now_us() > end_us) {
             progress_end();
-            tool_say(workload->tool, "%u of %u devices are complete after two minutes",
+            tool_say(workload->tool, "only %u of %u devices had caught up after two minutes",
                      push->complete, push->device_count);
             return false;
         }

@@ -100,11 +100,11 @@ void report_print(const struct report *report, const struct load *load, bool is_
            report->seconds, report->errors);
     printf("  latency p50 %.2f ms, p99 %.2f ms, p99.9 %.2f ms, max %.2f ms\n", report->p50_us / 1e3,
            report->p99_us / 1e3, report->p999_us / 1e3, report->max_us / 1e3);
-    printf("  CPU: %.1f us of all nodes an op, %.1f us of the generator\n",
+    printf("  CPU per op: %.1f us on all nodes, %.1f us in the load generator\n",
            report->node_cpu_us_per_op, report->generator_cpu_us_per_op);
     if (report->devices > 0) {
-        printf("  %u devices listened, %u were told of something; %.2f KiB of the nodes' memory "
-               "each\n  sends were acknowledged after p50 %.2f ms, p99 %.2f ms\n",
+        printf("  %u devices listened, %u received events; %.2f KiB of the nodes' memory each\n  "
+               "sends were acknowledged after p50 %.2f ms, p99 %.2f ms\n",
                report->devices, report->served, report->device_bytes / 1024,
                report->sent_p50_us / 1e3, report->sent_p99_us / 1e3);
     }

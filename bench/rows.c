@@ -146,9 +146,12 @@ enum tool_exit rows_command(struct tool *tool, int argc, const char **argv)
     double seconds = SECONDS_DEFAULT;
     struct rows rows = {.partitions = PARTITIONS_DEFAULT, .random = load_now_us() | 1u};
     const struct poptOption table[] = {
-        {"seconds", 0, POPT_ARG_DOUBLE, &seconds, 0, "of each of the three (10)", "N"},
-        {"partitions", 0, POPT_ARG_STRING, &partitions, 0, "of 60 rows each (1000)", "N"},
-        {"prefix", 0, POPT_ARG_STRING, &prefix, 0, "of the partitions' keys (rows)", "NAME"},
+        {"seconds", 0, POPT_ARG_DOUBLE, &seconds, 0,
+         "seconds for each of put, read and scan (default 10)", "N"},
+        {"partitions", 0, POPT_ARG_STRING, &partitions, 0,
+         "partitions of 60 rows each (default 1000)", "N"},
+        {"prefix", 0, POPT_ARG_STRING, &prefix, 0, "prefix of the partition keys (default rows)",
+         "NAME"},
         POPT_TABLEEND,
     };
     enum tool_exit result;
@@ -156,7 +159,7 @@ enum tool_exit rows_command(struct tool *tool, int argc, const char **argv)
         result = TOOL_USAGE;
         rows.prefix = prefix ? prefix : "rows";
         if (!(seconds > 0)) {
-            result = tool_wrong(tool, "--seconds is above 0");
+            result = tool_wrong(tool, "--seconds must be above 0");
         } else if ((!partitions || tool_number(tool, "--partitions", partitions, 1, UINT32_MAX,
                                                &rows.partitions)) &&
                    tool_connect(tool, &result)) {

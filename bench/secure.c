@@ -15,10 +15,10 @@
 
 /* X(field, default, from, to, text) */
 #define SECURE_NUMBERS(X)                                                                          \
-    X(messages, 1000, 1, 1000000, "of talk (1000)")                                                \
-    X(members, 1000, 2, 3900, "of group and race, with a device each (1000)")                      \
-    X(racers, 50, 1, RACERS_MAX, "of them, who add somebody at the same moment (50)")              \
-    X(conversations, 2000, 2, 100000, "of the user whose device is linked (2000)")
+    X(messages, 1000, 1, 1000000, "talk: messages to exchange (default 1000)")                     \
+    X(members, 1000, 2, 3900, "group, race: members, with one device each (default 1000)")         \
+    X(racers, 50, 1, RACERS_MAX, "race: members who add someone at the same time (default 50)")    \
+    X(conversations, 2000, 2, 100000, "link: conversations of the user (default 2000)")
 
 struct run {
     struct fleet fleet;
@@ -98,7 +98,7 @@ static void talk_run(struct run *run)
     double each_ms = ms_since(began_us) / count;
     figure(run, "talk_per_s", 1e3 / each_ms, "messages/s between two devices, one at a time");
     figure(run, "talk_sender_cpu_us", (double)fleet->cpu_ns[FLEET_SENDERS] / 1e3 / count,
-           "µs of CPU to send one, with the kernel's");
+           "µs of CPU to send one, including the kernel");
     figure(run, "talk_reader_cpu_us", (double)fleet->cpu_ns[FLEET_READERS] / 1e3 / count,
            "µs of CPU to read it");
     talk_round(run, pair, talk.text, (uint64_t)(4e3 * each_ms), &latencies);
@@ -153,10 +153,10 @@ static void adds_measure(struct run *run, struct fleet_device *owner, const char
         histogram_add(&cpu, node_cpu_own_us() - cpu_us);
         fleet_close(&newcomer);
     }
-    figure(run, "add_ms", quantile_ms(&added, 0.5), "ms to add one to it, p50");
+    figure(run, "add_ms", quantile_ms(&added, 0.5), "ms to add one member, p50");
     figure(run, "add_read_ms", quantile_ms(&read, 0.5),
            "ms from that call until the newcomer has joined and read a message");
-    figure(run, "add_join_ms", quantile_ms(&joined, 0.5), "ms without the sending of that message");
+    figure(run, "add_join_ms", quantile_ms(&joined, 0.5), "ms excluding the send of that message");
     figure(run, "add_cpu_ms", quantile_ms(&cpu, 0.5), "ms of CPU, both devices");
 }
 
@@ -168,7 +168,8 @@ static void group_run(struct run *run)
     phone_open(run, &owner, FLEET_SENDERS, "member", 0);
     uint64_t began_us = load_now_us(), cpu_us = node_cpu_own_us();
     fleet_send(&owner, group.text);
-    figure(run, "group_ms", ms_since(began_us), "ms for the first message, which makes the group");
+    figure(run, "group_ms", ms_since(began_us),
+           "ms for the first message, which creates the group");
     figure(run, "group_cpu_ms", cpu_ms_since(cpu_us), "ms of CPU");
     adds_measure(run, &owner, group.text);
     fleet_close(&owner);
@@ -247,7 +248,7 @@ static void race_run(struct run *run)
 static struct columba_future *link_begin(struct fleet_device *phone, struct fleet_device *laptop)
 {
     struct columba_future *own = columba_secure_person(laptop->secure, NULL, NULL), *link = NULL;
-    if (fleet_wait(phone->fleet, own, "asking for a device's digits")) {
+    if (fleet_wait(phone->fleet, own, "requesting a device's link digits")) {
         link = columba_secure_link(phone->secure, "laptop",
                                    columba_future_secure_person(own)->digits, NULL);
     }
@@ -268,7 +269,8 @@ static void link_measure(struct run *run, struct fleet_device *phone, struct fle
     fleet_close(phone);
     phone_open(run, phone, FLEET_SENDERS, "linker", 0);
     fleet_finish(&run->fleet, link_begin(phone, laptop), "linking");
-    figure(run, "link_ms", ms_since(began_us), "ms until it is in all groups, broken off once");
+    figure(run, "link_ms", ms_since(began_us),
+           "ms until the device is in all groups, with one interruption");
     figure(run, "link_cpu_ms", cpu_ms_since(cpu_us), "ms of CPU");
 }
 
@@ -316,7 +318,8 @@ static enum tool_exit scenes_run(struct tool *tool, struct run *run)
         }
     }
     if (!is_known) {
-        return tool_wrong(tool, "'%s' is none of talk, group, race, link", tool->arguments[0]);
+        return tool_wrong(tool, "unknown benchmark '%s': use talk, group, race or link",
+                          tool->arguments[0]);
     }
     if (tool->is_json) {
         tool_print_json(tool, json_incref(run->figures));
@@ -333,7 +336,7 @@ enum tool_exit secure_bench_command(struct tool *tool, int argc, const char **ar
 #undef X
     const struct poptOption table[] = {
         {"directory", 0, POPT_ARG_STRING, &directory, 0,
-         "where the devices' files are made and removed (the current one)", "DIR"},
+         "folder for the devices' temporary files (default: the current one)", "DIR"},
 #define X(field, standard, from, to, text) {#field, 0, POPT_ARG_STRING, &field, 0, text, "N"},
         SECURE_NUMBERS(X)
 #undef X

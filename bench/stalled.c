@@ -40,7 +40,7 @@ static bool page_make(struct tool *tool)
     const struct columba_conversation_new create = {
         .name = CONVERSATION, .members = members, .member_count = 1};
     struct columba_future *future = columba_conversation_create(tool->client, &create, NULL);
-    bool is_good = tool_wait(tool, future, "making a conversation");
+    bool is_good = tool_wait(tool, future, "creating a conversation");
     columba_future_destroy(future);
     for (uint64_t ms = 1; is_good && ms <= PAGE_ROWS; ms++) {
         const struct columba_import_message message = {.id = columba_message_id_make(ms, 0, SENDER),
@@ -143,7 +143,7 @@ static void print(const struct bare_crowd *crowd, const struct outcome *outcome)
         return;
     }
     printf("stalled: %u %s connections, %.1f MiB of the node's memory at most (%.1f MiB before); "
-           "after %.1f s %u are cut off, %u were only refused, %u are held\n",
+           "after %.1f s %u are closed, %u only had requests rejected, %u are still open\n",
            crowd->count, is_encrypted ? "encrypted" : "plain",
            (double)outcome->most_bytes / 1048576, (double)outcome->before_bytes / 1048576,
            outcome->seconds, outcome->cut_off, outcome->refused, outcome->held);
@@ -162,7 +162,7 @@ bool stalled_run(struct tool *tool, uint32_t connections)
         print(&crowd, &outcome);
     }
     if (is_good && outcome.held > 0) {
-        tool_say(tool, "%u connections were neither answered nor cut off", outcome.held);
+        tool_say(tool, "%u connections were neither answered nor closed", outcome.held);
     }
     bare_crowd_close(&crowd);
     return is_good && outcome.held == 0;

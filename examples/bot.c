@@ -74,7 +74,7 @@ static void answer_help(const char *arguments, char *out_answer)
 {
     (void)arguments;
     snprintf(out_answer, ANSWER_BYTES,
-             "!roll [SIDES] throws dice, !time tells the time, !echo TEXT says it again");
+             "!roll [SIDES] rolls a die, !time shows the time, !echo TEXT repeats the text");
 }
 
 static void answer_roll(const char *arguments, char *out_answer)

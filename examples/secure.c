@@ -36,7 +36,7 @@ static void show(const struct columba_session_event *event)
     if (event->type == COLUMBA_SESSION_DEVICES) { /* people have to know who reads along */
         printf("[%s: %s]\n", event->by, text);
     } else if (event->type == COLUMBA_SESSION_MESSAGE && !event->is_own) {
-        const char *mark = message->problem != COLUMBA_ERROR_OK ? " (not read)"
+        const char *mark = message->problem != COLUMBA_ERROR_OK ? " (not decrypted)"
                            : message->is_encrypted              ? ""
                                                                 : " (not encrypted)";
         printf("%s%s: %s\n", message->from, mark, text);

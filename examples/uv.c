@@ -65,7 +65,7 @@ int main(int argc, char **argv)
     }
     struct columba_client *client = connect_to(getenv("COLUMBA_CONTACT"));
     if (!client || columba_uv_start(&adapter, uv_default_loop(), client) != 0) {
-        fprintf(stderr, "no client, or no loop\n");
+        fprintf(stderr, "cannot create the client or the event loop\n");
         return 2;
     }
     conversation = argv[2];

@@ -69,10 +69,11 @@ if(TARGET columba-bench)
 endif()
 set(man_page ${CMAKE_CURRENT_SOURCE_DIR}/man-page)
 set(cluster_script ${CMAKE_SOURCE_DIR}/cluster-scripts/columba-cluster)
+set(cluster_help ${CMAKE_SOURCE_DIR}/cluster-scripts/cluster-parts/help.sh)
 manual(columba-cluster.1
-    DEPENDS columba-cluster.1.in man-page ${cluster_script}
+    DEPENDS columba-cluster.1.in man-page ${cluster_script} ${cluster_help}
     COMMAND ${man_page} ${CMAKE_CURRENT_SOURCE_DIR}/columba-cluster.1.in ${PROJECT_VERSION}
-            ${cluster_script} help)
+            ${cluster_script} --manual)
 if(TARGET columbad)
     manual(columbad.8 DEPENDS columbad columbad.8.in man-page
         COMMAND ${man_page} ${CMAKE_CURRENT_SOURCE_DIR}/columbad.8.in ${PROJECT_VERSION}
@@ -87,6 +88,25 @@ foreach(page ${pages})
     string(REGEX REPLACE ".*\\." "" section ${page})
     install(FILES ${page} DESTINATION ${CMAKE_INSTALL_MANDIR}/man${section} COMPONENT program)
 endforeach()
+
+# --- completion for bash and zsh, out of the same tables
+function(completion name program)
+    add_custom_command(OUTPUT ${name}.bash _${name} DEPENDS ${program} ${ARGN}
+        COMMAND ${program} completion bash > ${name}.bash
+        COMMAND ${program} completion zsh > _${name} VERBATIM)
+    add_custom_target(completion_${name} ALL DEPENDS ${name}.bash _${name})
+    install(FILES ${made}/${name}.bash RENAME ${name}
+        DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions COMPONENT program)
+    install(FILES ${made}/_${name} DESTINATION ${COLUMBA_ZSH_COMPLETION_DIR} COMPONENT program)
+endfunction()
+set(COLUMBA_ZSH_COMPLETION_DIR ${CMAKE_INSTALL_DATADIR}/zsh/site-functions CACHE STRING
+    "Where zsh completions go; Debian packages use share/zsh/vendor-completions")
+completion(columba columba_cli)
+completion(columbactl columbactl)
+completion(columba-cluster ${cluster_script} ${cluster_help})
+if(TARGET columba-bench)
+    completion(columba-bench columba-bench)
+endif()
 
 # --- the unit, which names where the node was installed to
 if(TARGET columbad)

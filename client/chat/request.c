@@ -111,7 +111,7 @@ static char *direct_name(struct chat *chat, char *name, const char *other)
     }
     free(name);
     if (!columba_direct_name(chat->user, other, direct)) {
-        screen_notice(chat->screen, true, "that is nobody else's name: %s", other);
+        screen_notice(chat->screen, true, "not the name of another user: %s", other);
         return NULL;
     }
     return strdup(direct);
@@ -175,11 +175,12 @@ static void on_receipts(struct columba_future *future, void *user)
     FILE *out = list ? open_memstream(&text, &bytes) : NULL;
     if (out) {
         put_names(out, list, COLUMBA_RECEIPT_READ, "read: ");
-        put_names(out, list, COLUMBA_RECEIPT_DELIVERED, ftell(out) > 0 ? " · got: " : "got: ");
+        put_names(out, list, COLUMBA_RECEIPT_DELIVERED,
+                  ftell(out) > 0 ? " · delivered: " : "delivered: ");
         put_names(out, list, COLUMBA_RECEIPT_SENT, ftell(out) > 0 ? " · not yet: " : "not yet: ");
     }
     if (out && fclose(out) == 0) {
-        screen_notice(screen, false, "%s", text[0] ? text : "nobody else is here");
+        screen_notice(screen, false, "%s", text[0] ? text : "no other members");
     } else {
         screen_notice(screen, true, "%s", columba_future_error(future)->text);
     }

@@ -120,11 +120,11 @@ void chat_block(struct chat *chat, const struct talk *talk, const char *user)
 {
     const char *name = user ? user : asker_of(chat, talk);
     if (!name) {
-        screen_notice(chat->screen, true, "whom? choose a message of theirs, then d and b");
+        screen_notice(chat->screen, true, "select their message, then press d and b");
     } else if (columba_store_block(chat->store, name, true) != COLUMBA_ERROR_OK) {
         screen_notice(chat->screen, true, "%s", columba_store_error(chat->store));
     } else {
-        screen_notice(chat->screen, false, "%s is blocked (columba contacts undoes that)", name);
+        screen_notice(chat->screen, false, "%s is blocked (undo with columba contacts)", name);
     }
 }
 
@@ -260,7 +260,7 @@ static void update_state(struct chat *chat)
     chat->looks_at_all |= has_come || chat->talk_limit == 0;
     chat->state = status.state;
     screen_stand(chat->screen,
-                 is_away         ? "offline: what you write is sent later"
+                 is_away         ? "offline: messages will be sent later"
                  : is_unlinked   ? "unlinked: use a new --device"
                  : is_in_trouble ? status.error.text
                                  : "",

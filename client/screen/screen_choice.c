@@ -88,7 +88,7 @@ void screen_react(struct screen *screen, const char *text)
     static const char *const usual[] = {"👍", "❤️", "😂", "😮", "😢", "🙏"};
     bool is_usual = text[0] >= '1' && text[0] <= '6' && !text[1];
     if (strlen(text) > COLUMBA_REACTION_MAX_BYTES) {
-        screen_notice(screen, true, "that is too long for a reaction");
+        screen_notice(screen, true, "too long for a reaction");
         return;
     }
     char *reaction = strdup(is_usual ? usual[text[0] - '1'] : text);
@@ -178,11 +178,11 @@ void screen_choice_hint(const struct screen *screen, char *out_text, size_t size
                  post->is_own && !post->is_deleted ? "e edit · " : "",
                  has_receipts(post) ? "i info · " : "");
     } else if (screen->mode == SCREEN_IN_TALK && talk && talk->editing) {
-        snprintf(out_text, size, " Enter changes the message · Esc leaves it ");
+        snprintf(out_text, size, " Enter saves the edit · Esc cancels ");
     } else if (screen->mode == SCREEN_IN_TALK && talk && talk->reply) {
         snprintf(out_text, size, " reply to %.150s ", talk->reply);
     } else if (screen->mode == SCREEN_IN_TALK && talk && talk->is_request &&
                screen->menu == SCREEN_NO_MENU) {
-        snprintf(out_text, size, " a request: F4 accepts or blocks ");
+        snprintf(out_text, size, " request: F4 accepts or blocks ");
     }
 }

@@ -140,8 +140,8 @@ static void draw_messages(struct screen *screen, struct picture *picture)
     if (talk->count == 0) {
         put(picture, 2, layout.talk_column + 1, picture->columns, STYLE_FAINT,
             !talk->is_loaded      ? "…"
-            : screen->standing[0] ? "nothing of it is on this device yet"
-                                  : "nothing was said here yet");
+            : screen->standing[0] ? "no messages on this device yet"
+                                  : "no messages yet");
     }
 }
 
@@ -149,8 +149,8 @@ static void draw_messages(struct screen *screen, struct picture *picture)
 static void draw_welcome(const struct screen *screen, struct picture *picture)
 {
     static const char *const texts[] = {"↑ ↓ Enter  open a conversation",
-                                        "a few letters  find one, or a message",
-                                        "F2  begin a new one"};
+                                        "type to search names and messages",
+                                        "F2  start a conversation"};
     int column = screen_layout(screen).talk_column + 2;
     int row = (screen->rows - 3) / 2;
     for (int i = 0; i < 3 && screen->mode == SCREEN_IN_LIST; i++) {
@@ -199,9 +199,9 @@ static const char *question_of(const struct screen *screen)
     case SCREEN_IN_FIND:
         return "search for: ";
     case SCREEN_IN_NAME:
-        return strchr(screen->new_members, ',') ? "its name: " : "its name (Enter: none): ";
+        return strchr(screen->new_members, ',') ? "name: " : "name (Enter: none): ";
     case SCREEN_IN_MEMBERS:
-        return "with whom (bob, carol): ";
+        return "members (bob, carol): ";
     case SCREEN_IN_CREATION:
         return "one moment… ";
     case SCREEN_IN_REACTION:
@@ -237,7 +237,7 @@ static void draw_notice(const struct screen *screen, struct picture *picture)
             snprintf(notice, sizeof(notice), " ↓ more: %s ", key);
         }
     } else if (talk && talk->writes_until_ms > screen->drawn_ms) {
-        snprintf(notice, sizeof(notice), " %.200s %s writing… ", talk->writer,
+        snprintf(notice, sizeof(notice), " %.200s %s typing… ", talk->writer,
                  strchr(talk->writer, ',') ? "are" : "is");
     } else if (screen->mode == SCREEN_IN_LIST && screen->chosen && screen->chosen->is_request) {
         snprintf(notice, sizeof(notice), " Enter opens · F4 accept, block ");
@@ -285,22 +285,22 @@ static void draw_help(const struct screen *screen, struct picture *picture)
 {
     static const char *const keys[][2] = {
         {"Enter", "send"},
-        {"Alt+Enter", "a line break"},
+        {"Alt+Enter", "insert a line break"},
         {"↑", "reply to, react to, edit, delete"},
-        {"PgUp PgDn End", "scroll, and back to the newest"},
-        {"Esc", "the list: type a name, or a word"},
-        {"Tab", "the next unread conversation"},
-        {"Ctrl+P Ctrl+N", "the one above, below"},
-        {"F2", "a new one, or more members"},
-        {"F3", "search here; again: further back"},
+        {"PgUp PgDn End", "scroll; End jumps to the newest"},
+        {"Esc", "conversations; type to search"},
+        {"Tab", "next unread conversation"},
+        {"Ctrl+P Ctrl+N", "previous, next conversation"},
+        {"F2", "new conversation, or add members"},
+        {"F3", "search here; again for older"},
         {"F4", "pin, mute, archive, mark unread"},
-        {"○ … ✓", "waits, is leaving, is stored"},
-        {"✓✓ ✗", "at all (coloured: read), failed"},
-        {"🔒", "what you write is encrypted"},
-        {"Ctrl+C", "end"},
+        {"○ … ✓", "queued, sending, stored"},
+        {"✓✓ ✗", "delivered (colour: read), failed"},
+        {"🔒", "your messages are encrypted"},
+        {"Ctrl+C", "quit"},
     };
     put(picture, 0, 1, screen->columns, STYLE_STRONG, "Keys");
-    put(picture, 0, 16, screen->columns, STYLE_FAINT, "any of them leads back");
+    put(picture, 0, 16, screen->columns, STYLE_FAINT, "press any key to go back");
     for (int i = 0; i < (int)(sizeof(keys) / sizeof(keys[0])); i++) {
         put(picture, i + 1, 1, 16, STYLE_CHOSEN, keys[i][0]);
         put(picture, i + 1, 16, screen->columns, STYLE_TEXT, keys[i][1]);

@@ -94,7 +94,7 @@ static void draw_preview(const struct screen *screen, struct picture *picture,
         int after =
             picture_put(picture, row, column, end, STYLE_CHOSEN, slice_of_text(talk->writer));
         put(picture, row, after, end, STYLE_CHOSEN,
-            strchr(talk->writer, ',') ? " are writing…" : " is writing…");
+            strchr(talk->writer, ',') ? " are typing…" : " is typing…");
     } else if (talk != screen->open && talk->draft.bytes > 0) {
         put(picture, row, column, end, STYLE_CHOSEN, "✎");
         put(picture, row, column + 2, end, STYLE_FAINT, draft_text(&talk->draft));
@@ -138,13 +138,13 @@ static void draw_entry(const struct screen *screen, struct picture *picture, int
 static void draw_nothing(const struct screen *screen, struct picture *picture, int end)
 {
     bool is_looking = screen->mode == SCREEN_IN_LIST && screen->question.bytes > 0;
-    const char *why = is_looking            ? "nothing here has that"
-                      : screen->standing[0] ? "nothing is here yet"
+    const char *why = is_looking            ? "no matches"
+                      : screen->standing[0] ? "nothing here yet"
                                             : "no conversations yet";
-    const char *what = is_looking            ? "older ones: F3 in one"
-                       : screen->is_offline  ? "no node answers yet"
-                       : screen->standing[0] ? "the last row says why"
-                                             : "F2 begins one";
+    const char *what = is_looking            ? "F3 in a chat: older"
+                       : screen->is_offline  ? "no node reachable"
+                       : screen->standing[0] ? "see the last line"
+                                             : "F2 starts one";
     put(picture, 2, 1, end, STYLE_FAINT, why);
     put(picture, 3, 1, end, STYLE_FAINT, what);
 }

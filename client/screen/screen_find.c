@@ -122,7 +122,7 @@ static void find_further(struct screen *screen)
     struct talk *talk = screen->open;
     if (find_here(screen)) {
         screen->pages_to_search = 0;
-        screen_notice(screen, false, "F3 the one before · Esc ends the search");
+        screen_notice(screen, false, "F3 previous match · Esc closes");
     } else if ((talk->has_older || talk->is_loading) && screen->pages_to_search > 1) {
         screen->pages_to_search--;
         screen_notice(screen, false, "searching…");

@@ -34,7 +34,7 @@ static void open_unread(struct screen *screen)
             return;
         }
     }
-    screen_notice(screen, false, "nothing is unread");
+    screen_notice(screen, false, "no unread messages");
 }
 
 static void open_beside(struct screen *screen, int step)
@@ -73,7 +73,7 @@ static void end_question(struct screen *screen)
 static void answer_name(struct screen *screen)
 {
     if (screen->question.bytes == 0 && strchr(screen->new_members, ',')) {
-        screen_notice(screen, true, "a conversation of more than two needs a name");
+        screen_notice(screen, true, "a group conversation needs a name");
         return;
     }
     struct screen_action create = {
@@ -399,7 +399,7 @@ void screen_type(struct screen *screen, struct slice text)
     if (!draft) {
         end_question(screen); /* any other key ends it */
     } else if (!draft_insert(draft, text, is_talk ? COLUMBA_BODY_MAX_BYTES : QUESTION_MAX_BYTES)) {
-        screen_notice(screen, true, "that is too long for one message");
+        screen_notice(screen, true, "too long for one message");
     } else if (is_talk) {
         screen->notice[0] = '\0';
         screen_do(screen, (struct screen_action){.type = SCREEN_DO_TYPING, .talk = screen->open});

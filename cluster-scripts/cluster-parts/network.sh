@@ -19,7 +19,7 @@ can_route() { ((EUID == 0)) && command -v ip >/dev/null; }
 rules_begin() {
     can_route || die "$1 needs root and 'ip' (iproute2): nothing was changed"
     [[ $(ip rule show pref $rule_local) == *local* ]] || ip rule add pref $rule_local lookup local ||
-        die "this system has no rules of routing: nothing was changed"
+        die "this system does not support routing rules: nothing was changed"
     ip rule del pref 0 2>/dev/null || true
     [[ -n $(rules_at $rule_clients) ]] || clients_apart || true
 }
@@ -69,7 +69,7 @@ rules_end() {
 numbers() {
     local i list
     IFS=, read -ra list <<<"$1"
-    ((${#list[@]} > 0)) || wrong_usage "partition: which nodes? 'partition 1|2,3'"
+    ((${#list[@]} > 0)) || wrong_usage "partition: each side needs a node, as in 'partition 1|2,3'"
     for i in "${list[@]}"; do
         node_argument "$i"
         echo "$i"
@@ -78,7 +78,7 @@ numbers() {
 
 command_partition() {
     local some others a b
-    [[ ${1:-} == *"|"* ]] || wrong_usage "partition: between whom? 'partition 1|2,3'"
+    [[ ${1:-} == *"|"* ]] || wrong_usage "partition: expected two sides, as in 'partition 1|2,3'"
     some=$(numbers "${1%%|*}") || exit
     others=$(numbers "${1#*|}") || exit
     rules_begin "a partition"
@@ -86,7 +86,7 @@ command_partition() {
         for b in $others; do
             if ! rule_add $rule_loss "$a" "$b" blackhole || ! rule_add $rule_loss "$b" "$a" blackhole; then
                 partition_end
-                die "this kernel cannot lose packets by port: nothing was changed"
+                die "this kernel cannot drop packets by port: nothing was changed"
             fi
         done
     done
@@ -144,6 +144,6 @@ distance_make() {
     if ! relay_start "$(($1 / 2)).$(($1 % 2 * 5))" "$2" || ! distance_route; then
         said=$(tail -n 1 "$dir/relay.log")
         distance_end
-        die "no relay between data centres: it needs python3, /dev/net/tun and rules by port. $said"
+        die "cannot start the relay between data centres: it needs python3, /dev/net/tun and routing rules by port. $said"
     fi
 }

@@ -38,7 +38,7 @@ comes_to_rest() {
             sleep 0.1
         done
     ) || return 1
-    wait "$waiting" || die "the ring does not come to rest: columbactl topology show"
+    wait "$waiting" || die "the ring change has not finished: see columbactl topology show"
 }
 
 # at_rest [I…]: with these nodes in the ring.
@@ -55,7 +55,7 @@ at_rest() {
 # newcomer PLACE CONTACTS [GONE]: makes one node more, in that data centre and rack.
 newcomer() {
     local i=$((nodes + 1))
-    ((i <= nodes_max)) || die "at most $nodes_max nodes"
+    ((i <= nodes_max)) || die "a cluster can have at most $nodes_max nodes"
     must_be_free "$i"
     "$bin/columbactl" keys node "node$i" --in "$dir/keys" >/dev/null || exit 2
     mkdir -p "$dir/node$i"
@@ -74,7 +74,7 @@ command_add() {
         --dc) dc=$2 ;;
         --rack) rack=$2 ;;
         --count) count=$2 ;;
-        *) wrong_usage "add: what is '$1'?" ;;
+        *) wrong_usage "add: unexpected argument '$1'" ;;
         esac
         shift 2
     done
@@ -83,11 +83,11 @@ command_add() {
     left_note
     for n in $(members); do
         is_running "$n" ||
-            die "node $n is not running, and all have to take part: 'columba-cluster start $n', or" \
-                "'replace $n' or 'remove $n' if it is gone for good"
-        ! is_paused "$n" || die "node $n is paused, and all have to take part: 'columba-cluster resume $n'"
+            die "node $n is not running, and all nodes must take part: 'columba-cluster start $n', or" \
+                "'replace $n' or 'remove $n' if it is permanently lost"
+        ! is_paused "$n" || die "node $n is paused, and all nodes must take part: 'columba-cluster resume $n'"
     done
-    ((nodes + count <= nodes_max)) || die "at most $nodes_max nodes"
+    ((nodes + count <= nodes_max)) || die "a cluster can have at most $nodes_max nodes"
     known=$(contacts)
     while ((${#added[@]} < count)); do
         newcomer "$dc ${rack:-rack$((nodes + 1))}" "$known"
@@ -102,11 +102,11 @@ command_add() {
 
 command_replace() {
     node_argument "${1:-}"
-    [[ ${2:---accept-data-loss} == --accept-data-loss ]] || wrong_usage "replace: what is '$2'?"
+    [[ ${2:---accept-data-loss} == --accept-data-loss ]] || wrong_usage "replace: unexpected argument '$2'"
     lock
     left_note
     ! is_running "$1" ||
-        die "node $1 is running: 'columba-cluster add' and 'remove $1' change one for another"
+        die "node $1 is running: to swap a live node, use 'columba-cluster add' and 'remove $1'"
     newcomer "$(place_of "$1")" "$(contacts "$1")" "$1"
     spawn "$nodes" "${@:2}"
     (settle "$nodes") || {
@@ -116,7 +116,7 @@ command_replace() {
     }
     touch "$dir/node$1/left"
     at_rest "$nodes"
-    echo "node $nodes has the place of node $1"
+    echo "node $nodes has replaced node $1"
 }
 
 # decommission I: that it ends does not say that it has left.
@@ -124,10 +124,10 @@ decommission() {
     "$bin/columbactl" --contact "$(address "$1")" decommission || exit 2
     comes_to_rest "$1" >/dev/null || true
     if ! has_left "$1"; then
-        ! is_running "$1" || die "node $1 stays: its leaving was aborted"
-        die "node $1 ended before it had left: 'columba-cluster start $1' lets it go on"
+        ! is_running "$1" || die "node $1 stays: its decommission was aborted"
+        die "node $1 exited before it had left: 'columba-cluster start $1' resumes the decommission"
     fi
-    ended "$1" "$stop_seconds" || die "node $1 has left, and does not end: columba-cluster logs $1"
+    ended "$1" "$stop_seconds" || die "node $1 has left but is still running: columba-cluster logs $1"
 }
 
 is_outside() { [[ $(ring "any(.nodes[]; .name == \"node$1\")") == false ]]; }
@@ -157,8 +157,8 @@ command_remove() {
     local i
     for i in $(joiners); do
         ((i == $1)) || is_running "$i" ||
-            die "node $1 is taken out, but the ring waits for node $i, which has ended while it" \
-                "joined: 'columba-cluster start $i', or in a minute 'remove $i'"
+            die "node $1 was removed, but the ring is waiting for node $i, which exited while" \
+                "joining: 'columba-cluster start $i', or in a minute 'remove $i'"
     done
     at_rest
 }

@@ -25,7 +25,7 @@ const char *json_text(const json_t *object, const char *key)
 static json_t *json_of_said(const char *said, size_t bytes)
 {
     json_t *text = json_stringn(said, bytes);
-    return text ? text : json_string("(not a text)");
+    return text ? text : json_string("(not text)");
 }
 
 /* {"👍": 3}, in the order they came in; `own` is the user's. */

@@ -302,7 +302,7 @@ void request_take(struct chat *chat, struct browser *browser, json_t *message)
         return;
     }
     if (browser->request_count >= REQUESTS_MAX) {
-        answer_failed(browser, message, "too much at once", true);
+        answer_failed(browser, message, "too many requests at once", true);
         return;
     }
     for (size_t i = 0; i < sizeof(requests) / sizeof(requests[0]); i++) {

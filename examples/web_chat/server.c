@@ -103,7 +103,8 @@ int main(int argc, char **argv)
 {
     int port = argc == 3 ? atoi(argv[1]) : 0;
     if (port < 1 || port > 65535 || access(argv[2], R_OK) != 0) {
-        fprintf(stderr, "usage: web_chat PORT PAGE, a port to listen on and the file page.html\n");
+        fprintf(stderr,
+                "usage: web_chat PORT PAGE (the port to listen on and the path of page.html)\n");
         return 1;
     }
     static struct server server;
@@ -121,7 +122,7 @@ int main(int argc, char **argv)
         fflush(stdout);
         uv_run(&server.loop, UV_RUN_DEFAULT);
     } else {
-        fprintf(stderr, "port %d cannot be listened on\n", port);
+        fprintf(stderr, "cannot listen on port %d\n", port);
     }
     server_stop(&server);
     return is_started ? 0 : 2;

@@ -17,7 +17,7 @@ The recovery key is printed when it is made, and again when it is asked for.
 
   $ columba archive create ann >/dev/null; cp out key; tr 0-9a-f x <key; cat err
   xxxxxxxx-xxxxxxxx-xxxxxxxx-xxxxxxxx-xxxxxxxx-xxxxxxxx-xxxxxxxx-xxxxxxxx
-  columba: keep this recovery key away from your devices: whoever has it reads your history, and nobody can make it again
+  columba: keep this recovery key away from your devices: anyone who has it can read your history, and it cannot be re-created
   $ command columba archive key ann | cmp - key
   $ columba archive key ann --format json | sed "s/$(<key)/<the key>/"
   {"archive":true,"loaded":0,"unsaved":0,"recovery_key":"<the key>"}
@@ -28,7 +28,7 @@ A new device loads it by that key.
 
   $ new() { columba archive "$@" ann --device new --store new; }
   $ new recover </dev/null
-  ! columba: with which key? --recovery-key-file FILE
+  ! columba: the recovery key is missing: pass --recovery-key-file FILE
   [2]
   $ new recover --recovery-key-file nothing
   ! columba: nothing: No such file or directory
@@ -79,9 +79,9 @@ that are says so.
   ! columba: there is no word to search for
   [2]
   $ columba search ann tomatoes --limit 0 | head -n 1
-  ! columba: --limit is a number from 1 to 10000, not '0'
+  ! columba: --limit must be a number from 1 to 10000, not '0'
   $ columba search bob tomatoes --store nothing
-  ! columba: nothing is kept here for bob (nothing): 'columba chat bob' keeps what it shows
+  ! columba: this device has no store for bob (nothing): 'columba chat bob' creates one
   [2]
   $ columba search bob tomatoes --store new
   ! columba: opening the store: WRONG_STORE: ./new: the store belongs to device "new" of "ann": give each device a file of its own. It was left as it is
@@ -90,7 +90,7 @@ that are says so.
   ann
   bob
   $ HOME=. XDG_DATA_HOME= command columba search ann tomatoes
-  columba: which store? --store FILE
+  columba: cannot locate the device store: pass --store FILE
   usage: columba search USER TEXT [--store FILE] [--in CONVERSATION] [--limit N]
          columba --help lists commands and options
   [1]
@@ -113,25 +113,26 @@ An earlier archive is deleted by its key, the present one without.
 An archive is not made with a key of one's own, which would be found out when it is needed.
 
   $ columba archive create ann --recovery-key-file key
-  ! columba: --recovery-key-file goes with recover and delete
-  ! usage: columba archive create|key|sync|join|recover|delete USER | share USER DEVICE
+  ! columba: --recovery-key-file applies only to recover, join and delete
+  ! usage: columba archive create|key|sync|join|recover|delete USER
+  !        columba archive share USER DEVICE
   !        columba --help lists commands and options
   [1]
   $ columba archive share ann | head -n 1
-  ! columba: 'share' with these arguments is nothing that can be done
+  ! columba: 'share': unknown sub-command or wrong number of arguments
   $ columba archive create ann tablet | head -n 1
-  ! columba: 'create' with these arguments is nothing that can be done
+  ! columba: 'create': unknown sub-command or wrong number of arguments
 
 It needs its files; and a node, except to show the key.
 
   $ HOME=. XDG_DATA_HOME= command columba archive key ann
-  columba: there is no folder for it: set HOME, or give --store FILE
+  columba: no folder for the device store: set HOME or pass --store FILE
   [2]
   $ columba archive key ann --store key
-  ! columba: opening what is kept on this device: WRONG_STORE: ./key: it is no store of Columba. It was left as it is
+  ! columba: opening the device store: WRONG_STORE: ./key: it is no store of Columba. It was left as it is
   [2]
   $ node_stop 1; columba archive sync ann --timeout 50
-  ! columba: fetching what has come: * (glob)
+  ! columba: fetching new messages: * (glob)
   [2]
   $ columba archive key ann -d tablet --timeout 50 | tr 0-9a-f x
   xxxxxxxx-xxxxxxxx-xxxxxxxx-xxxxxxxx-xxxxxxxx-xxxxxxxx-xxxxxxxx-xxxxxxxx

@@ -6,8 +6,8 @@ Snapshots, backups and checks are of all nodes, or of the one that is named.
   $ quietly columba conversation create garden --member ann
 
   $ sized verify
-  node1: <n> rows, <size> read, nothing is damaged
-  node2: <n> rows, <size> read, nothing is damaged
+  node1: <n> rows, <size> read, no corruption found
+  node2: <n> rows, <size> read, no corruption found
   $ columbactl flush; columbactl compact --node node2
 
   $ sized snapshot create first
@@ -32,16 +32,16 @@ A backup is whole when every node has it.
   node1: one: <n> files, <size>; <n> of them, <size>, were new
   node2: one: <n> files, <size>; <n> of them, <size>, were new
   $ sized backup verify
-  one of node1, node2: whole
+  one of node1, node2: complete
   $ sized backup --label two --node node2; sized backup verify
   node2: two: <n> files, <size>; <n> of them, <size>, were new
-  one of node1, node2: whole
-  two of node2: NOT whole; lacks node1
+  one of node1, node2: complete
+  two of node2: INCOMPLETE; missing node1
   [2]
   $ sized backup --snapshot first; sized backup verify snapshot-first --node node2
   node1: first: <n> files, <size>; <n> of them, <size>, were new
   node2: first: <n> files, <size>; <n> of them, <size>, were new
-  first of node1, node2: whole
+  first of node1, node2: complete
 
 `datakeys` says what each key is needed for, by the names that `keys data` has given them.
 
@@ -57,5 +57,5 @@ A node that is down is left out, which is a failure.
   $ node_stop 2; eventually says ^DN columbactl status
   $ sized snapshot delete first
   node1: done
-  ! columbactl: node2 is down and was left out
+  ! columbactl: node2 is down and was skipped
   [2]

@@ -27,7 +27,7 @@ What is opened is read. A message is answered, changed, reacted to and deleted.
   $ keys Up; shows 'r reply'; keys + yes Enter; nodes_say yes history garden
   $ columba history garden
   <now>  <id1>  bob: Any tomatoes?
-  <now>  <id2>  ann: (answers <id1>) Plenty more [edited] {yes}
+  <now>  <id2>  ann: (reply to <id1>) Plenty more [edited] {yes}
   $ keys Up; shows 'd delete'; keys d e; nodes_say deleted history garden
   $ keys Up Up; shows 'r reply'; keys d m; gone() { ! says tomatoes columba history garden --as ann; }; eventually gone
   $ columba history garden
@@ -65,31 +65,31 @@ No second chat is the same device.
 
   $ briefly 'columba chat ann'
   columba: opening this device's keys: IN_USE: ~/share/columba/ann/<chat>.keys: another process has this device open
-  columba: end the program that is this device now, a chat perhaps; or, for a second program beside it, give it a --device of its own
+  columba: quit the program that is using this device (perhaps a chat), or give this one its own --device
   $ briefly 'columba chat ann --plain'
-  columba: opening what is kept on this device: IN_USE: ~/share/columba/ann/<chat>: another process has this store open; end it, or open the store to read only
-  columba: for a second chat beside it, give it a --device of its own
+  columba: opening the device store: IN_USE: ~/share/columba/ann/<chat>: another process has this store open; end it, or open the store to read only
+  columba: to run a second chat at the same time, give it its own --device
 
 A new conversation is encrypted. What was typed last is sent before the chat ends.
 
-  $ keys F2 bob Enter shed Enter; shows 'nothing was said here yet'; shows 'shed  bob'; keys Spades Enter C-c; ends
+  $ keys F2 bob Enter shed Enter; shows 'no messages yet'; shows 'shed  bob'; keys Spades Enter C-c; ends
   ended with 0
   $ columba history shed
-  <now>  <id3>  ann: [secure] [for the members' devices alone]
+  <now>  <id3>  ann: [secure] [end-to-end encrypted]
 
 With --secure all is encrypted, with --plain nothing. What was begun is kept as a draft.
 
   $ quietly columba conversation create pond --by bob --member ann
   $ chat ann --secure --no-mouse; shows pond; terminal display -p '#{mouse_any_flag}'
   0
-  $ keys pond Enter; shows 'nothing was said here yet'; keys Frogs Enter Toads C-c; ends; tells alternate_on 0
+  $ keys pond Enter; shows 'no messages yet'; keys Frogs Enter Toads C-c; ends; tells alternate_on 0
   ended with 0
   $ chat ann --plain --store plain --device second; shows pond
-  $ keys F2 bob Enter lawn Enter; shows 'nothing was said here yet'; keys Moles Enter C-c; ends; ls plain; test ! -e plain.keys
+  $ keys F2 bob Enter lawn Enter; shows 'no messages yet'; keys Moles Enter C-c; ends; ls plain; test ! -e plain.keys
   ended with 0
   plain
   $ columba history pond; columba history lawn
-  <now>  <id4>  ann: [secure] [for the members' devices alone]
+  <now>  <id4>  ann: [secure] [end-to-end encrypted]
   <now>  <id5>  ann: Moles
 
 It tells when the nodes show other devices of somebody.
@@ -122,10 +122,10 @@ Signals end it as ^C does. What it has shown can be searched, 50 messages at a t
 
 A device that is not linked is told so, and is refused with --secure.
 
-  $ chat ann --device third; shows 'this device is not linked, and reads'
+  $ chat ann --device third; shows 'this device is not linked and cannot'
   $ signal TERM | sed -E "s/ [0-9]{5}//g; s/'terminal of .*'/<chat>/"
   ended with 0
-  columba: this device is not linked to ann yet, and can read nothing. On one that is: columba secure link ann 'third' --device <chat>
+  columba: this device is not linked to ann yet and cannot decrypt anything. On a linked device, run: columba secure link ann 'third' --device <chat>
   $ chat ann --device third --secure; ends | head -n 1
   ended with 2
 
@@ -134,22 +134,23 @@ Without a node what is written waits.
   $ node_stop 1; chat ann --timeout 100; shows pond; keys pond Enter; shows Toads; keys Enter; shows 'Toads ○'
   $ keys C-c; ends
   ended with 0
-  columba: 1 not sent yet: kept, and sent when this chat is opened again
+  columba: 1 not sent yet: they will be sent when you open this chat again
 
 It needs a terminal that is known, and a place for its files.
 
   $ columba chat cid
-  ! columba: a chat needs a terminal; see send, history and listen
-  ! usage: columba chat USER [--secure|--plain] [--device DEVICE] [--store FILE] [--no-mouse]
+  ! columba: chat needs a terminal; in scripts use send, history and listen
+  ! usage: columba chat USER [--secure|--plain] [--device DEVICE] [--store FILE]
+  !            [--no-mouse]
   !        columba --help lists commands and options
   [1]
   $ briefly 'columba chat cid </dev/null; columba chat cid | cat' | grep -c 'needs a terminal'; find share -path '*/cid/*'
   2
   $ TERM=nonsense briefly 'columba chat cid --plain' | head -n 1
-  columba: this machine does not know terminals of the kind TERM=nonsense; most are like TERM=xterm
+  columba: unknown terminal type TERM=nonsense: try TERM=xterm
   $ briefly 'columba chat cid --plain --store-key-file nothing'
   columba: nothing: No such file or directory
   $ briefly 'HOME=. XDG_DATA_HOME= columba chat cid'
-  columba: there is no folder for it: set HOME, or give --store FILE
+  columba: no folder for the device store: set HOME or pass --store FILE
   $ columba chat cid --secure --plain | head -n 1
-  ! columba: --secure or --plain, not both
+  ! columba: pass --secure or --plain, not both

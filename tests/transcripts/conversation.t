@@ -70,13 +70,13 @@ What is set is shown, and what is not named stays. A time is shown in the larges
 `--by` says who does it, and whether they may.
 
   $ columba conversation title trip Mine --by ben
-  ! columba: setting what holds in trip: NOT_ALLOWED: only admins and owners set what holds for all
+  ! columba: changing the settings of trip: NOT_ALLOWED: only admins and owners set what holds for all
   [2]
   $ for act in 'conversation set trip --may-send all' 'members remove trip cid' 'members role trip admin ben'
   > do columba $act --by ben; done
-  ! columba: setting what holds in trip: NOT_ALLOWED: only admins and owners set what holds for all
+  ! columba: changing the settings of trip: NOT_ALLOWED: only admins and owners set what holds for all
   ! columba: removing members from trip: NOT_ALLOWED: cid can be removed by an owner only; plain members by admins, too
-  ! columba: giving a role in trip: NOT_ALLOWED: only an owner gives roles
+  ! columba: setting a role in trip: NOT_ALLOWED: only an owner gives roles
   [2]
   $ columba members add trip fay --by ben
   ! columba: adding members to trip: NOT_ALLOWED: only admins and owners add members here
@@ -96,7 +96,7 @@ What is set is shown, and what is not named stays. A time is shown in the larges
   $ command columba conversation members trip --as zoe --format json 2> err | gojq -r .error.code
   NOT_A_MEMBER
   $ columba conversation members trip --as zoe
-  ! columba: reading the members of trip: NOT_A_MEMBER: the user is not a member of the conversation; add members with: columba members add CONVERSATION USER \xe2\x80\xa6 (esc)
+  ! columba: reading the members of trip: NOT_A_MEMBER: the user is not a member of the conversation; add members with: columba members add CONVERSATION USER...
   [2]
 
 Who has left is in it no more, and keeps it in the inbox and in exports.
@@ -109,11 +109,11 @@ Who has left is in it no more, and keeps it in the inbox and in exports.
 A conversation that is not there is not one without members.
 
   $ columba conversation members nowhere
-  ! columba: reading conversation nowhere: UNKNOWN_CONVERSATION: there is no such conversation; make it with: columba conversation create NAME --member USER \xe2\x80\xa6 (esc)
+  ! columba: reading conversation nowhere: UNKNOWN_CONVERSATION: there is no such conversation; create it with: columba conversation create NAME --member USER...
   [2]
   $ columba conversation members nowhere --format json
   {"error":{"code":"UNKNOWN_CONVERSATION","text":"there is no such conversation","doing":"reading conversation nowhere","retryable":false,"outcome_unknown":false,"needed":0,"received":0,"retry_after_ms":0}}
-  ! {"program":"columba","message":"reading conversation nowhere: UNKNOWN_CONVERSATION: there is no such conversation; make it with: columba conversation create NAME --member USER \xe2\x80\xa6"} (esc)
+  ! {"program":"columba","message":"reading conversation nowhere: UNKNOWN_CONVERSATION: there is no such conversation; create it with: columba conversation create NAME --member USER..."}
   [2]
   $ columba conversation leave $'notes\U000e0041' --by ann; columba conversation members $'notes\U000e0041'
   $ roles $'notes\U000e0041'

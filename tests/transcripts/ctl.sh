@@ -7,7 +7,7 @@ umask 022
 briefly() {
     command "$@" >"$HOME/out" 2>"$HOME/err"
     echo -n "[$?] "
-    cat "$HOME/out" "$HOME/err" | grep -v -e '^usage: ' -e '--help lists' | steady
+    cat "$HOME/out" "$HOME/err" | grep -v -e '^usage: ' -e '^       \+columba' -e '^           [^ ]' | steady
 }
 
 # A filter: dates are told as hours from now.

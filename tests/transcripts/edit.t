@@ -34,7 +34,7 @@ A member has one reaction, and takes it back by an empty one.
   $ columba history trip
   2023-11-14 22:13:20Z  <id3>  ann: At ten [edited] {ok +1}
   2023-11-14 22:14:20Z  <id4>  ben: Too early
-  2023-11-14 22:14:20Z  <id5>  cid: [secure] [for the members' devices alone] {?\u{e0041}}
+  2023-11-14 22:14:20Z  <id5>  cid: [secure] [end-to-end encrypted] {?\u{e0041}}
   2023-11-14 22:16:20Z  <id6>  ann: Bye [edited]
   $ columba history trip --limit 2 --before $three --format json
   {"conversation":"trip","more":false,"messages":[{"id":"<id3>","sender":"ann","ts_ms":1700000000000,"text":"At ten","edits":2,"edited_ts_ms":<now_ms>,"reactions":[{"user":"<id7>","text":"ok"},{"user":"<id8>","text":"+1"}],"columns":[{"name":"place","value":"harbour"}],"type":"text","pinned_by":"<id7>","encrypted":false},{"id":"<id4>","sender":"ben","ts_ms":1700000060000,"text":"Too early","columns":[{"name":"bytes","value":null,"value_hex":"ff"}],"type":"text","encrypted":false}]}
@@ -56,7 +56,7 @@ What is deleted for oneself others still read. Of what is deleted for everyone t
   2023-11-14 22:13:20Z  <id3>  ann: At ten [edited] {ok +1}
   $ columba history trip --as cid --around $one --limit 2
   2023-11-14 22:13:20Z  <id3>  ann: At ten [edited] {ok +1}
-  2023-11-14 22:14:20Z  <id5>  cid: [secure] [for the members' devices alone] {?\u{e0041}}
+  2023-11-14 22:14:20Z  <id5>  cid: [secure] [end-to-end encrypted] {?\u{e0041}}
   $ change delete ben $two
   $ columba history trip --before $three
   2023-11-14 22:13:20Z  <id3>  ann: At ten [edited] {ok +1}
@@ -69,10 +69,10 @@ What is deleted for oneself others still read. Of what is deleted for everyone t
 Devices would keep an encrypted message whose deletion nobody has signed, so that has to be meant.
 
   $ columba delete --from cid --to trip --message $three
-  ! columba: the message is encrypted, and devices keep it unless one signs its deletion: columba secure delete USER CONVERSATION ID does. With --unsigned only the nodes delete it, and devices count that as a forgery
+  ! columba: the message is end-to-end encrypted, and devices keep it unless the deletion is signed: use columba secure delete USER CONVERSATION ID. With --unsigned only the nodes delete it, and devices count that as a forgery
   [2]
   $ columba delete --from ann --to trip --message $three --for-me
-  ! columba: the message is encrypted, and devices keep it unless one signs its deletion: columba secure delete USER CONVERSATION ID --for-me does. With --unsigned only the nodes delete it, and devices count that as a forgery
+  ! columba: the message is end-to-end encrypted, and devices keep it unless the deletion is signed: use columba secure delete USER CONVERSATION ID --for-me. With --unsigned only the nodes delete it, and devices count that as a forgery
   [2]
   $ change delete cid $three --unsigned; columba history trip --limit 2
   2023-11-14 22:14:20Z  <id5>  cid: [deleted]

@@ -13,7 +13,7 @@ It is begun with a key, whose public half is certified, and finished with the ce
   <key1>
   600 ada.user: key
   $ briefly columba enrol ada.user
-  [2] columba: ada.user: File exists: it may be in use; with what was certified for it, it is finished: enrol FILE CERTIFIED
+  [2] columba: ada.user: File exists: the key may be in use; to add its certificate, run: enrol FILE CERTIFIED
   $ quietly columbactl keys user ada --key $public --in keys
   $ touch ada.user.new; traced columba enrol ada.user keys/ada.user; cat out; holds ada.user
   sync ada.user.new
@@ -43,17 +43,17 @@ What does not fit, and a disk that fails, leave the file as it was, and no copy 
   {"file":"bob.user","public_key":"<key2>"}
   $ quietly columbactl keys user bob --key $(gojq -r .public_key out) --in keys
   $ briefly columba enrol ada.user keys/bob.user --format json
-  [2] {"error":{"code":"FAILED","text":"key and certificate do not make an identity: the certificate is for another key"}}
-  {"program":"columba","message":"key and certificate do not make an identity: the certificate is for another key"}
+  [2] {"error":{"code":"FAILED","text":"the key and the certificate do not form a valid identity: the certificate is for another key"}}
+  {"program":"columba","message":"the key and the certificate do not form a valid identity: the certificate is for another key"}
   $ briefly columba enrol keys/bob.user keys/bob.user
-  [2] columba: keys/bob.user: there is no key in it: `enrol keys/bob.user` makes one
+  [2] columba: keys/bob.user: the file contains no key: create one with 'enrol keys/bob.user'
   $ briefly columba enrol ada.user nothing; briefly columba enrol nothing keys/ada.user
   [2] columba: nothing: No such file or directory
   [2] columba: nothing: No such file or directory
   $ padded() { cat keys/ada.user; yes '#' | head -c $(($1 - $(wc -c <keys/ada.user))); }
   $ padded 5000 | briefly columba enrol ada.user -; printf 'a\0b' | briefly columba enrol ada.user -
-  [2] columba: -: this is too long for an identity, or none
-  [2] columba: -: this is too long for an identity, or none
+  [2] columba: -: not an identity file, or too long for one
+  [2] columba: -: not an identity file, or too long for one
   $ failing fsync 1 columba enrol ada.user keys/ada.user; failing write 1 columba enrol ada.user keys/ada.user
   [2] columba: ada.user.new: Input/output error
   [2] columba: ada.user.new: Input/output error
@@ -73,19 +73,19 @@ Who cannot send a key gets a token. It is good once, and is not used up by a mis
   $ quietly columba token dora --issuer keys/web.issuer; token=$(cat out); cut -c-14 out
   columba-token-
   $ briefly columba enrol ada.user --token $token | cut -c-60
-  [2] columba: ada.user: File exists: it may be in use; with w
+  [2] columba: ada.user: File exists: the key may be in use; t
   $ briefly columba enrol dora.user --token $token --user eve --format json | tail -1; test ! -e dora.user
-  {"program":"columba","message":"using the token: INVALID: the token is for another user"}
+  {"program":"columba","message":"redeeming the token: INVALID: the token is for another user"}
   $ briefly columba enrol dora.user --token $token --timeout 50 --contact $net.9 | cut -c-50
-  [2] columba: using the token: NO_NODE: 127.xxx.xxx
+  [2] columba: redeeming the token: NO_NODE: 127.xxx
   $ briefly columba enrol dora.user --token $token --consistency SOME
-  [1] columba: --consistency: there is no level 'SOME'
+  [1] columba: --consistency: there is no level 'SOME'; --help lists the levels
   $ COLUMBA_IDENTITY= columba enrol dora.user --token $token --user dora; holds dora.user; who dora.user dora
   dora.user
   600 dora.user: cluster certificate issuer key
   [0] 
   $ briefly columba enrol again.user --token $token; test ! -e again.user
-  [2] columba: using the token: NOT_FOUND: the token was used before: have a new one made
+  [2] columba: redeeming the token: NOT_FOUND: the token was used before: have a new one made
 
 For programs, with a time for the token and one for the identity, whose key is named beforehand.
 
@@ -97,7 +97,7 @@ For programs, with a time for the token and one for the identity, whose key is n
   $ grep -c "^certificate .*$(gojq -r .public_key made)" keys/eve.user
   1
   $ cp dora.user keys; command columbactl keys list --in keys | ahead | grep ^user.*issuer
-  user     dora  1d320c68-0000-c369-ee37-2367c95dc6d4 for ever             an issuer
+  user     dora  1d320c68-0000-c369-ee37-2367c95dc6d4 no expiry            an issuer
   user     eve   ce8827fa-0000-a917-2cbc-fbe65f13b7cf <in 7200 h> an issuer
 
 An identity that could not be kept is a failure.
@@ -120,21 +120,21 @@ A token can be used for 15 minutes, or as long as was said: the end is in its ce
 What is refused:
 
   $ briefly columba token eve; briefly columba token eve --issuer nothing
-  [1] columba: who certifies? --issuer FILE
+  [1] columba: --issuer FILE is missing
   [2] columba: nothing: No such file or directory
   $ briefly columba token eve --issuer dora.user --format json | tail -1
-  {"program":"columba","message":"making a token: INVALID: the issuer is none: `columbactl keys issuer` makes one"}
+  {"program":"columba","message":"creating a token: INVALID: the issuer is none: `columbactl keys issuer` makes one"}
   $ briefly columba token eve --issuer keys/web.issuer --consistency SOME
-  [1] columba: --consistency: there is no level 'SOME'
+  [1] columba: --consistency: there is no level 'SOME'; --help lists the levels
   $ for option in minutes={0,1441} days={0,36501}; do briefly columba token eve --issuer keys/web.issuer --$option; done
-  [1] columba: --minutes is a number from 1 to 1440, not '0'
-  [1] columba: --minutes is a number from 1 to 1440, not '1441'
-  [1] columba: --days is a number from 1 to 36500, not '0'
-  [1] columba: --days is a number from 1 to 36500, not '36501'
+  [1] columba: --minutes must be a number from 1 to 1440, not '0'
+  [1] columba: --minutes must be a number from 1 to 1440, not '1441'
+  [1] columba: --days must be a number from 1 to 36500, not '0'
+  [1] columba: --days must be a number from 1 to 36500, not '36501'
   $ briefly columba enrol x keys/ada.user --token $token
-  [1] columba: CERTIFIED, or a token: one of them
+  [1] columba: pass CERTIFIED or --token, not both
   $ briefly columba enrol x --token abc; briefly columba enrol x --token ${token%????}
   [1] columba: --token: a token begins with columba-token-
   [1] columba: --token: the token cannot be read: it is not whole
   $ padded 5000 | briefly columba enrol x --token -; test ! -e x
-  [2] columba: -: this is too long for an identity, or none
+  [2] columba: -: not an identity file, or too long for one

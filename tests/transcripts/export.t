@@ -18,7 +18,7 @@
   {"conversation":"garden","id":"<id5>","sender":"ben","ts_ms":1714521602000,"text":"two","type":77}
   {"conversation":"garden","id":"<id2>","sender":"ann","ts_ms":1714521604000,"text_hex":"ff00"}
   {"conversation":"garden","id":"<id1>","sender":"ben","ts_ms":<now_ms>,"text":"see","type":"file","media_url":"http://x","reply_to":"<id4>","lifetime_s":3600}
-  ! columba: 3 reactions and columns are left out
+  ! columba: 3 reactions and columns were not exported
 
 Each conversation is there once, however often it is named. With `--output` the numbers are told.
 
@@ -28,12 +28,12 @@ Each conversation is there once, however often it is named. With `--output` the 
   2
   $ columba export hall hall --user ann --output all; gojq -r 'select(.members).conversation' all
   6 messages in 2 conversations
-  ! columba: 3 reactions and columns are left out
+  ! columba: 3 reactions and columns were not exported
   hall
   garden
   $ columba export --user ben -o ben --format json
   {"messages":6,"conversations":2}
-  ! {"program":"columba","message":"3 reactions and columns are left out"}
+  ! {"program":"columba","message":"3 reactions and columns were not exported"}
   $ columba export --user nobody
 
 Importing an export changes nothing, though a message was edited; unless the file says something else.
@@ -43,8 +43,8 @@ Importing an export changes nothing, though a message was edited; unless the fil
   6 messages, 0 missing, 0 extra, 0 different
   $ sed s/first/best/ all | columba import -
   6 messages in 2 conversations with 3 members; 0 bad lines, 0 conversations failed
-  ! columba: importing garden: 1 messages differ from what is stored; kept
-  ! columba: 1 messages differ from what is stored under their ids, which was kept: another key, another text, or a file that was changed (verify names them)
+  ! columba: importing garden: 1 messages differ from the stored ones, which were kept
+  ! columba: 1 messages differ from the stored messages with the same ids, which were kept; the key, the text or the file has changed ('columba verify' lists them)
   [2]
 
 Whoever has gone since is not put back.
@@ -64,12 +64,12 @@ A sender may have said any time. What counts for the future, and for a lifetime,
   $ quietly columba conversation create clock --member ann; quietly columba send --from ann --to clock x
   $ command columba export clock | tail -n 1 >line
   $ for change in .ts_ms=253402300799999 '.ts_ms=1|.lifetime_s=3600' .ts_ms=253402300800000; do
-  >   gojq -c "$change" line | columba import - --dry-run --format json | grep -o '"messages":.\|lies in the future'
+  >   gojq -c "$change" line | columba import - --dry-run --format json | grep -o '"messages":.\|is in the future'
   > done
   "messages":1
   "messages":1
   "messages":0
-  lies in the future
+  is in the future
 
 Each conversation comes back with its own owner, whoever the file has named before.
 
@@ -104,17 +104,17 @@ What cannot be opened is left out, and then the export has failed: the one befor
   $ printf %032d 1 >key; chmod 600 key; cp all before
   $ for i in $(seq 21); do said hall ann 7 $i; done | quietly columba import - --key-file key
   $ fewer columba export hall -o all
-  ! columba: hall: message <id7> is left out: the message is sealed and no key was given
-  19:! columba: hall: message <id25> is left out: the message is sealed and no key was given
-  20:! columba: hall: message <id26> is left out: the message is sealed and no key was given
-  21:! columba: 21 messages are left out, since they could not be opened: is it the right --key-file?
-  22:! columba: all is left as it was
+  ! columba: hall: skipped message <id7>: the message is sealed and no key was given
+  19:! columba: hall: skipped message <id25>: the message is sealed and no key was given
+  20:! columba: hall: skipped message <id26>: the message is sealed and no key was given
+  21:! columba: skipped 21 messages that could not be decrypted: check --key-file
+  22:! columba: all is unchanged
   [2]
   $ cmp all before; ls all*
   all
   $ columba export hall -o all --key-file key; wc -l <all
   22 messages in 1 conversations
-  ! columba: 1 messages are stored unsealed although a key is set
+  ! columba: 1 messages are stored unencrypted although a key is set
   23
 
 It is replaced only by who may write it, and only once the new one is on the disk.
@@ -126,9 +126,9 @@ It is replaced only by who may write it, and only once the new one is on the dis
   1
   $ for call in fsync rename,renameat,renameat2; do failing $call 1 columba export garden -o all; cmp all before; done; ls all*
   [2] columba: all: Input/output error
-  columba: all is left as it was
+  columba: all is unchanged
   [2] columba: all: Input/output error
-  columba: all is left as it was
+  columba: all is unchanged
   all
 
 With `--user` it has what that user may read, whoever asks: nothing from before a late one came,
@@ -156,17 +156,18 @@ nothing from after one left, and then no members, so that importing it brings no
 What else may go wrong:
 
   $ columba export
-  ! columba: which conversations? their names, or --user USER for all of a user
-  ! usage: columba export CONVERSATION \xe2\x80\xa6 [--user USER] [--output FILE] (esc)
+  ! columba: nothing to export: name conversations or pass --user USER
+  ! usage: columba export CONVERSATION... [--user USER] [--output FILE]
+  !        columba export --user USER [--output FILE]
   !        columba --help lists commands and options
   [1]
   $ columba export nowhere garden
   {"error":{"code":"UNKNOWN_CONVERSATION",*}} (glob)
-  ! columba: reading conversation nowhere: UNKNOWN_CONVERSATION: there is no such conversation; make it with: columba conversation create NAME --member USER \xe2\x80\xa6 (esc)
+  ! columba: reading conversation nowhere: UNKNOWN_CONVERSATION: there is no such conversation; create it with: columba conversation create NAME --member USER...
   [2]
   $ columba export nowhere --user ann -o new --format json
   {"error":{"code":"UNKNOWN_CONVERSATION","text":"there is no such conversation","doing":"reading conversation nowhere","retryable":false,"outcome_unknown":false,"needed":0,"received":0,"retry_after_ms":0}}
-  ! {"program":"columba","message":"reading conversation nowhere: UNKNOWN_CONVERSATION: there is no such conversation; make it with: columba conversation create NAME --member USER \xe2\x80\xa6"} (esc)
+  ! {"program":"columba","message":"reading conversation nowhere: UNKNOWN_CONVERSATION: there is no such conversation; create it with: columba conversation create NAME --member USER..."}
   ! {"program":"columba","message":"new is not written"}
   [2]
   $ command columba export nowhere --format json 2>/dev/null | gojq -r .error.code
@@ -175,11 +176,11 @@ What else may go wrong:
   ! columba: no/folder: No such file or directory
   [2]
   $ columba export garden -o /dev/full
-  ! columba: the output cannot be written: No space left on device
+  ! columba: cannot write the output: No space left on device
   [2]
   $ command columba export garden >/dev/full
-  columba: the output cannot be written: No space left on device
-  columba: standard output cannot be written
+  columba: cannot write the output: No space left on device
+  columba: cannot write to standard output
   [2]
   $ columba export --user '' garden
   {"error":{"code":"INVALID",*}} (glob)
@@ -190,7 +191,7 @@ Names that begin alike are different ones, and what is counted adds up.
 
   $ columba export hall garden hal garden -o all --key-file key
   28 messages in 3 conversations
-  ! columba: 7 messages are stored unsealed although a key is set
+  ! columba: 7 messages are stored unencrypted although a key is set
 
 A link stays one.
 

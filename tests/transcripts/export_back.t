@@ -14,13 +14,13 @@ One that fails on its way ends with its error, in either format, and is not take
   UNKNOWN_CONVERSATION
   $ columba import cut
   1 messages in 1 conversations with 1 members; 1 bad lines, 0 conversations failed
-  ! columba: cut: line 3: the export that wrote this has failed, so it is not whole: export again
+  ! columba: cut: line 3: this file is from a failed export and is incomplete: export again
   [2]
 
 Nor is one that fails before its first line.
 
   $ for more in "" "--contact 127.0.0.1:1 --timeout 50" "-o /dev/stdout"; do
-  >   command columba export nowhere $more 2>/dev/null | command columba import - 2>&1 | grep -c 'has failed'
+  >   command columba export nowhere $more 2>/dev/null | command columba import - 2>&1 | grep -c 'a failed export'
   > done
   1
   1
@@ -36,7 +36,7 @@ What devices have encrypted is found again under a key, too, unless the file say
   $ columba import vault --key-file key
   2 messages in 1 conversations with 2 members; 0 bad lines, 0 conversations failed
   $ sed 's/"text_hex":"/&00/' vault | columba import - --key-file key | grep importing
-  ! columba: importing vault: 1 messages differ from what is stored; kept
+  ! columba: importing vault: 1 messages differ from the stored ones, which were kept
 
 Nodes could give anything that type, so verify does not count it as sealed. Plain text fails both.
 
@@ -53,10 +53,10 @@ Kind, title and the rule of history come along. Since when each member reads doe
   $ quietly columba send --from kim --to club early; quietly columba conversation title hall Hall
   $ columba export club hall -o both
   2 messages in 2 conversations
-  ! columba: 1 conversations have --history joining, but since when each member reads is left out: where an import makes them anew, their members read all of this export
+  ! columba: 1 conversations have --history joining, but the export omits when each member joined: if an import re-creates them, their members can read all exported messages
   $ node_stop 1; up; columba import both; shows club hall
   2 messages in 2 conversations with 3 members; 0 bad lines, 0 conversations failed
-  ! columba: importing club: --history joining holds for who is added from now on; the file's members read all of it, also those who had joined late
+  ! columba: importing club: --history joining applies to members added from now on; the file's members can read everything, even those who joined late
   ["group","","joining"]
   ["direct","Hall","start"]
   $ command columba export club hall 2>/dev/null | cmp - both; columba import both
@@ -71,9 +71,9 @@ A conversation that is there keeps what it has, even if that is no title.
 
   $ quietly columba conversation set club --history start; quietly columba conversation title hall ''
   $ sed s/group/broadcast/ both | columba import - | sort; shows club hall
-  ! columba: importing club: its kind or title is not the file's; kept
-  ! columba: importing club: the file has --history joining, the conversation has not; kept, so who is added reads everything (conversation set changes that)
-  ! columba: importing hall: its kind or title is not the file's; kept
+  ! columba: importing club: the conversation's kind or title differs from the file's and was left unchanged
+  ! columba: importing club: the file has --history joining but the conversation does not; it was left unchanged, so new members can read everything (change that with conversation set)
+  ! columba: importing hall: the conversation's kind or title differs from the file's and was left unchanged
   2 messages in 2 conversations with 3 members; 0 bad lines, 0 conversations failed
   ["group","","start"]
   ["direct","","start"]
@@ -85,8 +85,8 @@ They are taken from any line that names members, and from no other. What is none
   > } | columba import -; shows news
   1 messages in 1 conversations with 1 members; 1 bad lines, 0 conversations failed
   ! columba: -: line 4: the name in "title" contains a control character
-  ! columba: -: "kind" is left out 1 times, first in line 4
-  ! columba: -: "history" is left out 1 times, first in line 4
-  ! columba: -: "title" is left out 1 times, first in line 5
-  ! columba: importing news: --history joining holds for who is added from now on; the file's members read all of it, also those who had joined late
+  ! columba: -: "kind" was skipped 1 times, first in line 4
+  ! columba: -: "history" was skipped 1 times, first in line 4
+  ! columba: -: "title" was skipped 1 times, first in line 5
+  ! columba: importing news: --history joining applies to members added from now on; the file's members can read everything, even those who joined late
   ["broadcast","News","joining"]

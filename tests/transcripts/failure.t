@@ -12,21 +12,21 @@ A command about conversations, values or rows that fails says what it was doing,
 
   $ all; for i in "${!commands[@]}"; do echo "$(<out$i)$(<err$i)"; done | sed 's/columba//; s/: UNKNOWN_KEYSPACE.*//'
   2: value leader
-  2: the contacts of ann
-  2: setting what ann takes from eve
-  2: setting what ann takes from strangers
+  2: reading the contacts of ann
+  2: setting the contact rule of ann for eve
+  2: setting the contact rule of ann for strangers
   2: creating conversation trip
   2: reading conversation trip
   2: reading the members of trip
   2: reading the inbox of ann
-  2: setting what holds in trip
+  2: changing the settings of trip
   2: leaving trip
   2: adding members to trip
   2: removing members from trip
-  2: giving a role in trip
+  2: setting a role in trip
   2: sending to trip
   2: changing a message in trip
-  2: telling trip
+  2: notifying trip
   2: reading trip
   2: reading the message 018bcfe5-6800-7000-8000-000000000001
   2: reading the inbox of ann
@@ -50,10 +50,10 @@ Programs get the error in the place of the result.
 None goes on with an option that is wrong.
 
   $ for words in "${commands[@]}"; do misused columba $words --consistency SOME; done | uniq -c
-       29 ! columba: --consistency: there is no level 'SOME'
+       29 ! columba: --consistency: there is no level 'SOME'; --help lists the levels
 
 Without a node it is said how to name one.
 
   $ columba history trip --contact $net.2
-  ! columba: reading trip: NO_NODE: 127.xxx.xxx.2:7411: Connection refused; name nodes that run with --contact or COLUMBA_CONTACT
+  ! columba: reading trip: NO_NODE: 127.xxx.xxx.2:7411: Connection refused; pass running nodes with --contact or COLUMBA_CONTACT
   [2]

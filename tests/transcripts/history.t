@@ -13,7 +13,7 @@
   $ columba history trip; { read -r; read -r _ _ look _; } < out
   2023-11-14 22:13:20Z  <id1>  ann: Who comes?\x00 Not I
   2023-11-14 22:14:21Z  <id2>  ben: [image https://example.org/\u{202e}.png] Look\x1b[2J
-  2023-11-14 22:15:22Z  <id3>  cid\u{e0041}: (answers <id4>, mentions everybody) I
+  2023-11-14 22:15:22Z  <id3>  cid\u{e0041}: (reply to <id4>, mentions everybody) I
   2023-11-14 22:16:23Z  <id5>  ben: [other] [not text: --format json shows the bytes]
   $ columba history trip --format json; grep -o 'media_hash":"[0-9a-f]*' out
   {"conversation":"trip","more":false,"messages":[{"id":"<id1>","sender":"ann","ts_ms":1700000000000,"text":"Who comes?\u0000 Not I","type":"text","encrypted":false},{"id":"<id2>","sender":"ben","ts_ms":1700000061000,"text":"Look\u001B[2J","media_bytes":5000000000,"media_hash":"<key1>","type":"image","media_url":"https://example.org/\u202e.png","encrypted":false},{"id":"<id3>","sender":"cid\udb40\udc41","ts_ms":1700000122000,"text":"I","reply_to":"<id4>","mentions":["<id6>"],"mentions_everybody":true,"type":"text","encrypted":false},{"id":"<id5>","sender":"ben","ts_ms":1700000183000,"text":null,"text_hex":"ff1e","type":"other","encrypted":false}]}
@@ -68,5 +68,5 @@ Around a message or a time it is one page, half of it behind that place.
   ! columba: reading long: INVALID: around a message or a time: then without before, after and only_pinned
   [2]
   $ columba history nowhere
-  ! columba: reading nowhere: UNKNOWN_CONVERSATION: there is no such conversation; make it with: columba conversation create NAME --member USER \xe2\x80\xa6 (esc)
+  ! columba: reading nowhere: UNKNOWN_CONVERSATION: there is no such conversation; create it with: columba conversation create NAME --member USER...
   [2]

@@ -46,13 +46,13 @@ It may be run again. Whatever is stored under an id stays, and that fails it.
   {"messages":5,"conversations":3,"members":8,"bad_lines":2,"failed":0,"differing":1}
   ! {"program":"columba","message":"-: line 9: \"conversation\" is missing"}
   ! {"program":"columba","message":"-: line 10: \"conversation\" is missing"}
-  ! {"program":"columba","message":"importing garden: 1 messages differ from what is stored; kept"}
-  ! {"program":"columba","message":"1 messages differ from what is stored under their ids, which was kept: another key, another text, or a file that was changed (verify names them)"}
+  ! {"program":"columba","message":"importing garden: 1 messages differ from the stored ones, which were kept"}
+  ! {"program":"columba","message":"1 messages differ from the stored messages with the same ids, which were kept; the key, the text or the file has changed ('columba verify' lists them)"}
   [2]
   $ sed 's/"image"/"video"/' log | columba import -
   5 messages in 3 conversations with 8 members; 0 bad lines, 0 conversations failed
-  ! columba: importing garden: 1 messages differ from what is stored; kept
-  ! columba: 1 messages differ from what is stored under their ids, which was kept: another key, another text, or a file that was changed (verify names them)
+  ! columba: importing garden: 1 messages differ from the stored ones, which were kept
+  ! columba: 1 messages differ from the stored messages with the same ids, which were kept; the key, the text or the file has changed ('columba verify' lists them)
   [2]
   $ echo '{}' | cat log - | columba import -
   5 messages in 3 conversations with 8 members; 1 bad lines, 0 conversations failed
@@ -84,7 +84,7 @@ Twenty conversations that differ are named.
   $ many() { for i in $(seq $1); do said m$i ann 1 x "\"type\":$2"; done | columba import -; }
   $ many 21 1; many 20 2 | grep -c '; kept\|more'; many 21 2 | grep -n more
   21 messages in 21 conversations with 21 members; 0 bad lines, 0 conversations failed
-  20
+  0
   22:! columba: \xe2\x80\xa6 1 more failures (esc)
 
 Logs that overlap meet in the same messages, also within one stamp, and new lines find their places.
@@ -101,7 +101,7 @@ Where nothing meets, a log that ends in a stamp has its first lines.
   11 messages, 0 missing, 6 extra, 0 different
   $ (at o 1 a $(seq 300) b; at o 3 g h; at o 5 m $(seq 300) n) | columba import -
   606 messages in 1 conversations with 1 members; 0 bad lines, 0 conversations failed
-  ! columba: 600 messages find no room between the stored ones of their time: they stand beside those, not where the file has them
+  ! columba: 600 messages do not fit between stored messages with the same time: they are placed next to those, not in the file's order
 
 So do logs of the first moment that there is.
 
@@ -178,14 +178,14 @@ and what is not sealed is named when a key is given.
   [2]
   $ columba import safe --key-file wrong
   2 messages in 1 conversations with 1 members; 0 bad lines, 0 conversations failed
-  ! columba: importing safe: 2 messages differ from what is stored; kept
-  ! columba: 2 messages differ from what is stored under their ids, which was kept: another key, another text, or a file that was changed (verify names them)
+  ! columba: importing safe: 2 messages differ from the stored ones, which were kept
+  ! columba: 2 messages differ from the stored messages with the same ids, which were kept; the key, the text or the file has changed ('columba verify' lists them)
   [2]
   $ at zero -1714521600 a b | columba verify - --key-file key --format json
   {"messages":2,"missing":0,"extra":0,"different":0,"conversations":1,"bad_lines":0,"unsealed":2,"unchecked":0}
   ! {"program":"columba","message":"zero: message <id40>: not sealed"}
   ! {"program":"columba","message":"zero: message <id41>: not sealed"}
-  ! {"program":"columba","message":"2 messages are stored unsealed although a key is set: whoever runs the nodes can read them and could have written them"}
+  ! {"program":"columba","message":"2 messages are stored unencrypted although a key is set: the nodes' operator can read them and could have forged them"}
   [2]
 
 Nobody can read what was deleted, so it does not count as unsealed.

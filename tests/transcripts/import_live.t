@@ -38,7 +38,7 @@ Every tenth device goes away for a while, and misses nothing. Some messages are 
   $ head -n 1 crowd.out | gojq -c '.events |= . >= 3232 | del(.seconds, .again)'; told crowd | sed 1d
   {"conversations":3,"departures":4,"devices":32,"events":true,"extra":0,"messages":101,"missing":0,"repeated":0,"unread_wrong":0}
   exit 0
-  ! {"program":"columba","message":"32 devices listen; sending"}
+  ! {"program":"columba","message":"32 devices connected; sending"}
   $ command columba export c0 | gojq -c 'select(.text == "look") | del(.id, .ts_ms)'
   {"conversation":"c0","media_url":"http://x","sender":"u0","text":"look","type":"image"}
 
@@ -47,7 +47,7 @@ What was there before does not count. With `--devices` some users listen; `--rat
   $ head -n 1 few.out | gojq -c '.seconds |= . >= 0.35 and . < 60 | del(.events, .again)'; told few | sed 1d
   {"conversations":2,"departures":1,"devices":2,"extra":0,"messages":7,"missing":0,"repeated":0,"seconds":true,"unread_wrong":0}
   exit 0
-  ! {"program":"columba","message":"2 devices listen; sending"}
+  ! {"program":"columba","message":"2 devices connected; sending"}
   $ texts p; texts q
   1 3 7 unread 1 3 7
   2 4 5 6 2 4 5 6
@@ -59,19 +59,19 @@ No device stays behind.
 What is wrong is counted, and fails it.
 
   $ told noisy
-  3 messages in 1 conversations, told to 1 devices in <time> s; 0 were missing there, 3 too many, 0 came twice; 1 unread counts are wrong
+  3 messages in 1 conversations, delivered to 1 devices in <time> s; 0 missing, 3 unexpected, 0 duplicated; 1 unread counts are wrong
   exit 2
-  ! columba: 1 devices listen; sending
+  ! columba: 1 devices connected; sending
   ! columba: ann has (4 unread messages in r, not 2|3 unread messages in r, not 1|2 unread messages in r, not 0) (re)
   $ told bad | grep -e ^exit -e 'bad lines'
   exit 2
-  ! columba: 1 bad lines were left out
+  ! columba: skipped 1 bad lines
   $ told own
-  1 messages in 1 conversations, told to 1 devices in <time> s; 0 were missing there, 1 too many, 0 came twice; 0 unread counts are wrong
+  1 messages in 1 conversations, delivered to 1 devices in <time> s; 0 missing, 1 unexpected, 0 duplicated; 0 unread counts are wrong
   exit 2
-  ! columba: 1 devices listen; sending
+  ! columba: 1 devices connected; sending
   $ told lost
-  2 messages in 1 conversations, told to 1 devices in <time> s; 2 were missing there, 0 too many, 0 came twice; 0 unread counts are wrong
+  2 messages in 1 conversations, delivered to 1 devices in <time> s; 2 missing, 0 unexpected, 0 duplicated; 0 unread counts are wrong
   exit 2
-  ! columba: 1 devices listen; sending
+  ! columba: 1 devices connected; sending
   ! columba: cy: UNLINKED: the device was unlinked, for good; to use it again give it another name

@@ -7,8 +7,8 @@
   5 messages in 2 conversations with 6 members; 0 bad lines, 0 conversations failed; nothing was written (--dry-run)
     a
     b
-  ! columba: log: line 2: this message is older than one before it in its conversation
-  ! columba: log: 1 messages in 1 conversations are not in the order of their times: they were sorted (--sort expects that)
+  ! columba: log: line 2: this message is older than an earlier one in its conversation
+  ! columba: log: 1 messages in 1 conversations were out of time order and have been sorted (--sort hides this note)
   $ gzip <log >packed; ln -s packed link; columba import link --dry-run --live --sort --format jsonl --format json
   {"messages":5,"conversations":2,"members":6,"bad_lines":0,"failed":0,"differing":0,"dry_run":true,"names":["a","b"]}
 
@@ -25,7 +25,7 @@ Bad lines are named, twenty of them, and fail it. What is left out is said all t
   1 messages in 1 conversations with 1 members; 22 bad lines, 0 conversations failed; nothing was written (--dry-run)
   21:! columba: bad: line 20: not JSON: '[' or '{' expected near '1' at column 1
   22:! columba: bad: line 21: not JSON: '[' or '{' expected near '1' at column 1
-  23:! columba: bad: "mood" is left out 1 times, first in line 1
+  23:! columba: bad: "mood" was skipped 1 times, first in line 1
   24:! columba: bad: \xe2\x80\xa6 2 more bad lines (esc)
   [2]
   $ head -n 21 bad | fewer columba import - --dry-run --format json --format text
@@ -33,20 +33,20 @@ Bad lines are named, twenty of them, and fail it. What is left out is said all t
   20:! columba: -: line 19: not JSON: '[' or '{' expected near '1' at column 1
   21:! columba: -: line 20: not JSON: '[' or '{' expected near '1' at column 1
   22:! columba: -: line 21: not JSON: '[' or '{' expected near '1' at column 1
-  23:! columba: -: "mood" is left out 1 times, first in line 1
+  23:! columba: -: "mood" was skipped 1 times, first in line 1
   [2]
   $ columba import --dry-run - <<<'12:00 <ann> hello'
   0 messages in 0 conversations with 0 members; 1 bad lines, 0 conversations failed; nothing was written (--dry-run)
   ! columba: -: line 1: not JSON: '[' or '{' expected near '12' at column 2
-  ! columba: -: no line of it is a message; --format says what it is: slack, telegram, whatsapp or irc
+  ! columba: -: no line is a message; choose the format with --format slack, telegram, whatsapp or irc
   [2]
   $ columba import --dry-run --format whatsapp - <<<'12:00 <ann> hello'
   0 messages in 0 conversations with 0 members; 1 bad lines, 0 conversations failed; nothing was written (--dry-run)
-  ! columba: -: line 1: no message of WhatsApp begins like this
+  ! columba: -: line 1: not the start of a WhatsApp message
   [2]
   $ columba import --dry-run --format telegram - <<<'{"messages":[1]}'
   0 messages in 0 conversations with 0 members; 1 bad lines, 0 conversations failed; nothing was written (--dry-run)
-  ! columba: -: message 1: it is no message with a date
+  ! columba: -: message 1: not a message with a date
   [2]
   $ columba import --dry-run - </dev/null
   0 messages in 0 conversations with 0 members; 0 bad lines, 0 conversations failed; nothing was written (--dry-run)
@@ -59,7 +59,7 @@ Where the name of a file tells no conversation, and no folder is named that does
 
   $ echo '[31.12.20, 10:00:00] ann: x' >_chat.txt
   $ columba import --format whatsapp --timezone UTC --dry-run _chat.txt
-  ! columba: _chat.txt: its name does not tell which conversation it is: --conversation NAME does
+  ! columba: _chat.txt: cannot derive a conversation name from the file name: pass --conversation NAME
   [2]
   $ for file in - /dev/stdin <(cat _chat.txt); do
   >   command columba import --format whatsapp --dry-run $file <_chat.txt 2>&1 | grep -c -- --conversation
@@ -71,13 +71,13 @@ Options are checked before the file is read.
   $ wrong() { columba import nowhere "$@" >shown; echo "$? $(head -n 1 shown)"; }
   $ wrong --format csv; wrong more; columba import | head -n 1
   1 ! columba: --format: there is no format 'csv'
-  1 ! columba: 'more' is one argument too many (a text with spaces stands in quotes)
+  1 ! columba: unexpected argument 'more' (quote text that contains spaces)
   ! columba: an argument is missing
   $ for day in 2024-02-30 2024-5-1 2024-05-01x today; do wrong --date $day; done
-  1 ! columba: --date: '2024-02-30' is no day, as YYYY-MM-DD
-  1 ! columba: --date: '2024-5-1' is no day, as YYYY-MM-DD
-  1 ! columba: --date: '2024-05-01x' is no day, as YYYY-MM-DD
-  1 ! columba: --date: 'today' is no day, as YYYY-MM-DD
+  1 ! columba: --date: invalid date '2024-02-30'; use YYYY-MM-DD
+  1 ! columba: --date: invalid date '2024-5-1'; use YYYY-MM-DD
+  1 ! columba: --date: invalid date '2024-05-01x'; use YYYY-MM-DD
+  1 ! columba: --date: invalid date 'today'; use YYYY-MM-DD
   $ for zone in Mars/Olympus ../zoneinfo/UTC; do wrong --timezone $zone; done
   1 ! columba: --timezone: there is no zone 'Mars/Olympus' in /usr/share/zoneinfo
   1 ! columba: --timezone: there is no zone '../zoneinfo/UTC' in /usr/share/zoneinfo
@@ -86,13 +86,13 @@ Options are checked before the file is read.
   $ wrong --timezone zone.tab
   1 ! columba: --timezone: there is no zone 'zone.tab' in /usr/share/zoneinfo
   $ wrong --rate 5; wrong --devices 5
-  1 ! columba: --rate is of --live
-  1 ! columba: --devices is of --live
+  1 ! columba: --rate applies only with --live
+  1 ! columba: --devices applies only with --live
   $ for n in 0 1000001; do wrong --live --rate $n; wrong --live --devices $n; done
-  1 ! columba: --rate is a number from 1 to 1000000, not '0'
-  1 ! columba: --devices is a number from 1 to 1000000, not '0'
-  1 ! columba: --rate is a number from 1 to 1000000, not '1000001'
-  1 ! columba: --devices is a number from 1 to 1000000, not '1000001'
+  1 ! columba: --rate must be a number from 1 to 1000000, not '0'
+  1 ! columba: --devices must be a number from 1 to 1000000, not '0'
+  1 ! columba: --rate must be a number from 1 to 1000000, not '1000001'
+  1 ! columba: --devices must be a number from 1 to 1000000, not '1000001'
   $ wrong --live --rate 1000000 --devices 1000000
   2 ! columba: nowhere: No such file or directory
   $ for command in import verify export 'import --live'; do
@@ -112,7 +112,7 @@ They tell what a log does not: its name, its day, its zone. The zone of this mac
   $ TZ=Asia/Tokyo columba import irc --format irc --conversation yard --date 2024-02-29
   1 messages in 1 conversations with 1 members; 0 bad lines, 0 conversations failed
     yard
-  ! columba: irc: its times have no zone and are taken as UTC; --timezone Europe/Berlin, say, tells another
+  ! columba: irc: the file's times have no zone and are read as UTC; set one with --timezone, such as Europe/Berlin
   $ columba history yard
   2024-02-29 03:00:00Z  <id1>  ann: hello
   2024-02-29 12:00:00Z  <id2>  ann: hello

@@ -6,13 +6,13 @@
 Nothing goes without the cluster's key, which is made once.
 
   $ briefly columbactl keys node n1
-  [2] columbactl: ./cluster.key: No such file or directory (`keys init` makes the cluster's)
+  [2] columbactl: ./cluster.key: No such file or directory (create the cluster key with 'keys init')
   $ briefly columbactl keys list
-  [2] columbactl: ./cluster.identity: No such file or directory (`keys init` makes the cluster's)
+  [2] columbactl: ./cluster.identity: No such file or directory (create the cluster key with 'keys init')
   $ columbactl keys init; cp cluster.key ../first
   ./cluster.key
   $ briefly columbactl keys init; cmp cluster.key ../first
-  [2] columbactl: ./cluster.identity: File exists: it may be in use; move it away to have a new one, or have `keys rotate` replace it
+  [2] columbactl: ./cluster.identity: File exists: the file may be in use; move it away first, or replace it with 'keys rotate'
 
 Each kind has what it needs, and what is secret only its owner can read. With --key the secret
 stays on a device. An issuer signs for users, and for nobody else.
@@ -39,14 +39,14 @@ stays on a device. An issuer signs for users, and for nobody else.
   600 ops.operator: cluster certificate key
   600 web.issuer: cluster certificate signing
   $ head -qn1 cluster.* n1.node Ada*
-  # Whom clients of this Columba cluster trust. No secret.
-  # The key of a Columba cluster. Whoever has this file can be everybody: keep it where no node and nobody else can read it.
-  # The node n1 of a Columba cluster. Whoever has this file is taken for it.
-  # The user Ada L. of a Columba cluster. No secret: the line `key` of the device belongs to it.
+  # The key that clients of this Columba cluster trust. Not secret.
+  # The key of a Columba cluster. Anyone who has this file can create any identity: keep it secret, and off the nodes.
+  # The node n1 of a Columba cluster. Keep it secret: anyone who has this file can use this identity.
+  # The user Ada L. of a Columba cluster. Not secret: it is valid only with the device's own `key` line.
   $ briefly columbactl keys service more --signer web.issuer
-  [2] columbactl: that key may not sign for a service: only the cluster's own (cluster.key) signs all, and an issuer's signs for users
+  [2] columbactl: that key cannot sign for a service: the cluster key (cluster.key) signs any identity, an issuer only users
   $ briefly columbactl keys user eve --signer ops.operator
-  [2] columbactl: that key may not sign for a user: only the cluster's own (cluster.key) signs all, and an issuer's signs for users
+  [2] columbactl: that key cannot sign for a user: the cluster key (cluster.key) signs any identity, an issuer only users
   $ briefly columbactl keys user eve --signer nothing
   [2] columbactl: nothing: No such file or directory
 
@@ -60,12 +60,12 @@ stays on a device. An issuer signs for users, and for nobody else.
   user     Ada L. cdd8c70d-0000-d682-cce5-7edf4b22620d <in 2160 h> the cluster's key
   service  app    34c95fa3-0000-becf-1fd4-68f3e77c6ec4 <in 24 h> the cluster's key
   user     bad    cc9fdbb1-0000-575d-3d85-5bc85563eb4d                      ./bad.user: line 1: not a line of an identity: cluster, signer, before, certificate, issuer, authority, key, gossip, gossiped, signing
-  user     bob    b95dd7f3-0000-8325-27ee-c0c967b8cfed for ever             an issuer
+  user     bob    b95dd7f3-0000-8325-27ee-c0c967b8cfed no expiry            an issuer
   operator copy   91b5afb4-0000-ba10-20d4-9ba2bcf18afc <in 876000 h> the cluster's key
   node     far    20fe7880-97e1-45a8-8160-3bfb7916f6d5                      the certificate was not signed for this cluster, or was altered
-  node     n1     7a3d6901-6a2f-4a2b-efde-441cb87f2cab for ever             the cluster's key
+  node     n1     7a3d6901-6a2f-4a2b-efde-441cb87f2cab no expiry            the cluster's key
   operator ops    91b5afb4-0000-ba10-20d4-9ba2bcf18afc <in 876000 h> the cluster's key
-  issuer   web    b0c94da0-0000-7748-6ad2-3bb4fdf24f23 for ever             the cluster's key
+  issuer   web    b0c94da0-0000-7748-6ad2-3bb4fdf24f23 no expiry            the cluster's key
   $ command columbactl keys list --in ../k --format json | gojq -r '.identities[] | [.kind, .name, .id[:8],
   >   .signed_by, (.issued_ms | values |= (. / 1000 - now | fabs < 600)), has("expires_ms"),
   >   (select(.expires_ms) | (.expires_ms - .issued_ms) / 60000 | round), .problem] | tojson'
@@ -82,7 +82,7 @@ stays on a device. An issuer signs for users, and for nobody else.
 An identity that is there may be in use: only `keys rotate` replaces it, in one step.
 
   $ cp n1.node ../before; briefly columbactl keys node n1; cmp n1.node ../before
-  [2] columbactl: ./n1.node: File exists: it may be in use; move it away to have a new one, or have `keys rotate` replace it
+  [2] columbactl: ./n1.node: File exists: the file may be in use; move it away first, or replace it with 'keys rotate'
   $ touch n1.node.new; traced columbactl keys rotate node n1; cat ../out; holds n1.*
   32 random bytes
   sync n1.node.new
@@ -93,7 +93,7 @@ An identity that is there may be in use: only `keys rotate` replaces it, in one 
   $ grep -Fxf ../before n1.node | cut -d' ' -f1 | xargs
   # cluster gossip
   $ briefly columbactl keys rotate node n2
-  [2] columbactl: ./n2.node: No such file or directory: `keys node n2` makes a first one
+  [2] columbactl: ./n2.node: No such file or directory: create it first with 'keys node n2'
   $ mkdir -m 700 ../fresh; traced columbactl keys init --in ../fresh
   32 random bytes
   sync cluster.identity
@@ -126,28 +126,28 @@ Where the disk fails, nothing is left of the new one, and the old one stays.
 What is refused:
 
   $ for name in '' .n a/b 'a b' $'a\tb'; do briefly columbactl keys node "$name"; done | uniq -c
-        5 [1] columbactl: whose name, without spaces and / and not beginning with a dot?
+        5 [1] columbactl: expected one NAME without spaces or / that does not start with a dot
   $ for words in node 'node a b' 'rotate user' 'revoke user'; do briefly columbactl keys $words; done | uniq -c
-        4 [1] columbactl: whose name, without spaces and / and not beginning with a dot?
+        4 [1] columbactl: expected one NAME without spaces or / that does not start with a dot
   $ briefly columbactl keys user $'a\nb'; briefly columbactl keys user k/../../a
-  [1] columbactl: whose name, without spaces and / and not beginning with a dot?
-  [1] columbactl: whose name, without spaces and / and not beginning with a dot?
+  [1] columbactl: expected one NAME without spaces or / that does not start with a dot
+  [1] columbactl: expected one NAME without spaces or / that does not start with a dot
   $ for words in 'init x' 'list x' 'data x' 'revoke data' 'rotate x y'; do briefly columbactl keys $words; done | cut -c-50
-  [1] columbactl: 'init' is no kind of identity: nod
-  [1] columbactl: 'list' is no kind of identity: nod
-  [1] columbactl: 'data' is no kind of identity: nod
-  [1] columbactl: 'data' is no kind of identity: nod
-  [1] columbactl: 'x' is no kind of identity: node, 
+  [1] columbactl: 'init' is neither a kind of identi
+  [1] columbactl: 'list' is neither a kind of identi
+  [1] columbactl: 'data' is neither a kind of identi
+  [1] columbactl: 'data' is neither a kind of identi
+  [1] columbactl: 'x' is neither a kind of identity 
   $ briefly columbactl keys revoke
-  [1] columbactl: whom? keys revoke node|operator|service|user|issuer NAME
+  [1] columbactl: expected: keys revoke node|operator|service|user|issuer NAME
   $ briefly columbactl keys user eve --days 0; briefly columbactl keys user eve --days 36501
-  [1] columbactl: --days is a number from 1 to 36500, not '0'
-  [1] columbactl: --days is a number from 1 to 36500, not '36501'
+  [1] columbactl: --days must be a number from 1 to 36500, not '0'
+  [1] columbactl: --days must be a number from 1 to 36500, not '36501'
   $ for digits in ${key%??} ${key}00 ${key}x; do briefly columbactl keys user eve --key $digits; done | uniq -c
-        3 [1] columbactl: --key: 64 hexadecimal digits, as `columba enrol FILE` prints them
+        3 [1] columbactl: --key must be the 64 hexadecimal digits that 'columba enrol FILE' prints
   $ briefly columbactl keys node n2 --key $key; briefly columbactl keys issuer i --key $key
-  [1] columbactl: --key: the node's own key is made here
-  [1] columbactl: --key: the issuer's own key is made here
+  [1] columbactl: --key does not apply: the node's key is always generated here
+  [1] columbactl: --key does not apply: the issuer's key is always generated here
   $ long=$(printf './%.0s' {1..2045})
   $ for words in init list data rotate 'node n' 'revoke node n'; do briefly columbactl keys $words --in $long | cut -c-20; done | uniq -c
         6 [2] columbactl: ././

@@ -10,7 +10,7 @@ Keys are revoked and replaced.
   ./cluster.revoked
   $ columbactl keys revoke service 'ada' --format json
   {"file":"./cluster.revoked"}
-  ! {"program":"columbactl","message":"./ada.service is not there: is the name right? It is revoked all the same"}
+  ! {"program":"columbactl","message":"./ada.service does not exist: check the name. It was revoked anyway"}
   $ steady <cluster.revoked
   user zoe <now_ms>:<key1>
   service ada <now_ms>
@@ -20,9 +20,9 @@ Nodes take 10000 lines. What is not in the list is not said to be revoked.
   $ yes '#' | head -9999 >cluster.revoked; briefly columbactl keys revoke user ada
   [0] ./cluster.revoked
   $ briefly columbactl keys revoke user ada; truncate -s -1 cluster.revoked
-  [2] columbactl: ./cluster.revoked has 10000 lines, and nodes take no more: delete those whose certificates have ended, or revoke an issuer in place of its users
+  [2] columbactl: ./cluster.revoked has 10000 lines, the most that nodes accept: delete entries whose certificates have expired, or revoke an issuer instead of its users
   $ briefly columbactl keys revoke user ada | cut -c-60; grep -c '' cluster.revoked; rm cluster.revoked
-  [2] columbactl: ./cluster.revoked has 10000 lines, and nodes
+  [2] columbactl: ./cluster.revoked has 10000 lines, the most 
   10000
   $ traced columbactl keys revoke user ada; failing fsync 1 columbactl keys revoke user ada; rm cluster.revoked
   sync cluster.revoked
@@ -36,14 +36,14 @@ Nodes take 10000 lines. What is not in the list is not said to be revoked.
   $ briefly columbactl keys revoke user ada --in nowhere
   [2] columbactl: nowhere/cluster.revoked: No such file or directory
   $ briefly columbactl keys revoke user ada --key 07; briefly columbactl keys revoke issuer web --key $key
-  [1] columbactl: --key: 64 hexadecimal digits, as `columba enrol FILE` prints them
-  [1] columbactl: --key: the issuer's own key is made here
+  [1] columbactl: --key must be the 64 hexadecimal digits that 'columba enrol FILE' prints
+  [1] columbactl: --key does not apply: the issuer's key is always generated here
 
 `keys rotate` gives the cluster a new key, and all in the folder new certificates for their own
 keys. What is not of this cluster is left as it is, and then the command ends with 2.
 
   $ mkdir ../other; briefly columbactl keys rotate --in ../other; quietly columbactl keys init --in ../other
-  [2] columbactl: ../other/cluster.key: No such file or directory (`keys init` makes the cluster's)
+  [2] columbactl: ../other/cluster.key: No such file or directory (create the cluster key with 'keys init')
   $ quietly columbactl keys node far --in ../other; cp ../other/far.node .; echo nonsense >bad.user
   $ up; cp -r . ../before; rm node1.node
   $ briefly columbactl keys rotate | ahead
@@ -52,10 +52,10 @@ keys. What is not of this cluster is left as it is, and then the command ends wi
   ./web.issuer
   ./zoe.user
   ./cluster.identity
-  columbactl: left as it is: ./bad.user: line 1: not a line of an identity: cluster, signer, before, certificate, issuer, authority, key, gossip, gossiped, signing
-  columbactl: left as it is: ./far.node: the cluster's key has not signed it
-  columbactl: Give the nodes their files, then everybody else. What the key before has signed counts until <in 720 h>
-  columbactl: the key is changed, but 2 files are left as they are: `keys rotate KIND NAME` makes one anew
+  columbactl: unchanged: ./bad.user: line 1: not a line of an identity: cluster, signer, before, certificate, issuer, authority, key, gossip, gossiped, signing
+  columbactl: unchanged: ./far.node: not signed by the cluster key
+  columbactl: Give the nodes their new files, then everyone else. Identities signed by the previous key are valid until <in 720 h>
+  columbactl: the key was rotated, but 2 files are unchanged: re-create each with 'keys rotate KIND NAME'
   $ rm bad.user far.node; stat -c '%a %n' *.user cluster.[ik]*; grep -Fxf ../before/local.operator local.operator | cut -d' ' -f1 | xargs
   600 ada.user
   644 zoe.user
@@ -64,10 +64,10 @@ keys. What is not of this cluster is left as it is, and then the command ends wi
   # cluster key
   $ cp ../before/zoe.user old.user; command columbactl keys list | ahead
   Kind     Name  ID                                   Valid until          Signed by
-  user     ada   fc96a9d7-0000-1251-e63e-c4735625b2f6 for ever             an issuer
-  operator local 0f5200eb-0000-12d3-6b0e-440de4c188fc for ever             the cluster's key
+  user     ada   fc96a9d7-0000-1251-e63e-c4735625b2f6 no expiry            an issuer
+  operator local 0f5200eb-0000-12d3-6b0e-440de4c188fc no expiry            the cluster's key
   user     old   1e14d38b-0000-e0aa-9a99-448ec425ffaa <in 48 h> the key before
-  issuer   web   b0c94da0-0000-7748-6ad2-3bb4fdf24f23 for ever             the cluster's key
+  issuer   web   b0c94da0-0000-7748-6ad2-3bb4fdf24f23 no expiry            the cluster's key
   user     zoe   1e14d38b-0000-e0aa-9a99-448ec425ffaa <in 48 h> the cluster's key
   $ command columbactl keys list --format json | gojq -c '[.identities[].signed_by]'
   ["issuer","cluster","before","cluster","cluster"]
@@ -80,12 +80,12 @@ A node that has its old file lets in who has a new one.
 While the key before counts there is no next one, unless it was stolen: then none of them counts.
 
   $ briefly columbactl keys rotate --overlap 1 | ahead
-  [2] columbactl: the key was changed lately, and the one before counts until <in 720 h>: change it again after that. If it was stolen: --overlap 0, and neither of them counts any more
+  [2] columbactl: the key was rotated recently and the previous key is valid until <in 720 h>: rotate again after that. If a key was stolen, use --overlap 0, which invalidates both
   $ briefly columbactl keys rotate --overlap 36501
-  [1] columbactl: --overlap is a number from 0 to 36500, not '36501'
+  [1] columbactl: --overlap must be a number from 0 to 36500, not '36501'
   $ rm old.user; columbactl keys rotate --overlap 0 --format json
   {"files":["./ada.user","./local.operator","./web.issuer","./zoe.user","./cluster.identity"],"both_until_ms":null}
-  ! {"program":"columbactl","message":"Nobody is let in without his new file: give the nodes theirs now, all at once, then everybody else"}
+  ! {"program":"columbactl","message":"The old identity files are no longer valid: give all nodes their new files now, at the same time, then everyone else"}
   $ cp ../before/zoe.user old.user; command columbactl keys list | ahead | grep -e old -e zoe; rm *.user
   user     old   a9c08aaf-0000-26ee-b0dd-b13570607748                      the certificate was not signed for this cluster, or was altered
   user     zoe   1e14d38b-0000-e0aa-9a99-448ec425ffaa <in 48 h> the cluster's key
@@ -109,23 +109,23 @@ While the key before counts there is no next one, unless it was stolen: then non
 `keys data` makes the key of the nodes' files. `keys rotate data` adds one, and keeps all before it.
 
   $ briefly columbactl keys rotate data
-  [2] columbactl: ./data.keys: No such file or directory: `keys data` makes a first key
+  [2] columbactl: ./data.keys: No such file or directory: create the first key with 'keys data'
   $ traced columbactl keys data; cat ../out; briefly columbactl keys data
   32 random bytes
   sync data.keys
   sync keys
   ./data.keys
-  [2] columbactl: ./data.keys: File exists: it may be in use; move it away to have a new one, or have `keys rotate` replace it
+  [2] columbactl: ./data.keys: File exists: the file may be in use; move it away first, or replace it with 'keys rotate'
   $ quietly columbactl keys rotate data --format json; id=$(gojq -r .key ../out)
   $ sed "s/$id/<new>/" ../out data.keys | sed -E 's/key [0-9a-f]{16},/key <old>,/' | steady; stat -c %a data.keys
   {"file":"./data.keys","key":"<new>"}
-  # The keys of the files of Columba nodes (data_key_file). The last one writes, the others
-  # read. Without them neither data nor backups can be read: keep a copy somewhere else.
+  # Data keys of Columba nodes (data_key_file). The last key encrypts new files; the others only
+  # decrypt. Data and backups are unreadable without these keys: keep a copy somewhere else.
   
-  # The key <old>, made <now>
+  # Key a5a04ee960a0792f, created <now>
   <key2>
   
-  # The key <new>, made <now>
+  # Key <new>, created <now>
   <key3>
   600
 

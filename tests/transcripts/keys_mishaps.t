@@ -21,20 +21,20 @@ Who is interrupted at any file of a change of the key gives the command again.
 
   $ cp cluster.key ..; for n in 1 3 5; do failing fsync $n columbactl keys rotate; done; cmp cluster.key ../cluster.key; ls cluster.i*
   [2] columbactl: ./local.operator: Input/output error
-  columbactl: the key is not changed yet: give the command again
+  columbactl: the key has not been rotated yet: run the command again
   [2] ./local.operator
   columbactl: ./cluster.identity: Input/output error
-  columbactl: the key is not changed yet: give the command again
+  columbactl: the key has not been rotated yet: run the command again
   [2] ./local.operator
   columbactl: ./cluster.key: Input/output error
-  columbactl: the key is not changed yet: give the command again
+  columbactl: the key has not been rotated yet: run the command again
   cluster.identity
   $ quietly columbactl keys rotate; command columbactl keys list --format json | gojq -c '.identities[] | [.name, .signed_by]'
   ["local","cluster"]
 
   $ quietly columbactl keys service zed; failing close 1 -P $(pwd -P)/local.operator.new columbactl keys rotate --overlap 0
   [2] columbactl: ./local.operator: Input/output error
-  columbactl: the key is not changed yet: give the command again
+  columbactl: the key has not been rotated yet: run the command again
 
 The key before counts no longer than was said, and then the next one may come.
 
@@ -50,7 +50,7 @@ A file whose folder cannot be synced is in its place all the same, and that is s
 
   $ failing fsync 2 columbactl keys rotate operator local | head -n 2
   [0] ./local.operator
-  columbactl: ./local.operator is written, but may not outlast a crash: its folder: Input/output error
+  columbactl: ./local.operator was written but may not survive a crash: cannot sync its folder: Input/output error
 
 A certificate whose key is on a device is no damaged file.
 
@@ -62,15 +62,15 @@ A certificate whose key is on a device is no damaged file.
 An option that would do nothing is refused, for somebody relies on it.
 
   $ for words in 'rotate operator local' 'rotate data' init; do briefly columbactl keys $words --overlap 0; done | uniq -c
-        3 [1] columbactl: --overlap is for the cluster's key; anybody else's old one counts until it is revoked
+        3 [1] columbactl: --overlap applies only to rotating the cluster key; any other old key stays valid until it is revoked
   $ for words in 'revoke user zoe --days' 'revoke user zoe --signer' 'rotate --days' 'rotate data --days'; do
   >     briefly columbactl keys $words 3; done | uniq -c
-        4 [1] columbactl: --days and --signer are for an identity that is made
+        4 [1] columbactl: --days and --signer apply only when creating an identity
   $ briefly columbactl keys data --key $key; briefly columba enrol eve.user --user eve
-  [1] columbactl: --key is somebody's: whose?
-  [1] columba: --user goes with --token
+  [1] columbactl: --key applies only to a named identity
+  [1] columba: --user applies only with --token
   $ for option in to label keep snapshot; do briefly columbactl backup verify --$option 1 --timeout 1; done | uniq -c
-        4 [1] columbactl: backup verify [DIR] checks all that are there: it goes without --to, --label, --keep and --snapshot
+        4 [1] columbactl: backup verify checks all backups: --to, --label, --keep and --snapshot do not apply
 
 Of what could not be written nothing stays, and what is too long is called that.
 
@@ -83,7 +83,7 @@ Of what could not be written nothing stays, and what is too long is called that.
   [2] columbactl: ./local.operator: Input/output error
   local.operator
   $ yes '#' | head -c 4026 | briefly columba enrol eve.user -
-  [2] columba: what was certified is too long for an identity
+  [2] columba: the certificate file is too long for an identity
 
 What is said is one write, so that it stays whole in a log that others write to.
 

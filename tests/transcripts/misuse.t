@@ -4,46 +4,46 @@ What is wrong with a command about conversations is said before any node is aske
   $ each() { for wrong in "${@:2}"; do misused columba $1 $wrong; done; }
 
   $ each conversation show list 'create trip' 'rename trip' 'leave trip' 'title trip'{,' To sea'} 'set trip' {show,list}' trip --as ann'
-  ! columba: which NAME?
-  ! columba: which USER?
-  ! columba: a conversation needs members
-  ! columba: conversation rename: it can be create, leave, title, set, show, members or list
-  ! columba: who leaves? --by USER
-  ! columba: conversation title NAME TITLE
-  ! columba: conversation title NAME TITLE
-  ! columba: set what? --history, --may-send, --may-add or --retention
-  ! columba: --as is for conversation members
-  ! columba: --as is for conversation members
+  ! columba: NAME is missing
+  ! columba: USER is missing
+  ! columba: a conversation needs members: pass --member USER
+  ! columba: conversation rename: unknown sub-command; use create, leave, title, set, show, members or list
+  ! columba: --by USER is missing: name the member who leaves
+  ! columba: conversation expected: title NAME TITLE
+  ! columba: conversation expected: title NAME TITLE
+  ! columba: nothing to set: pass --history, --may-send, --may-add or --retention
+  ! columba: --as applies only to conversation members
+  ! columba: --as applies only to conversation members
   $ each 'conversation leave trip --by ann' ben --member=ben | uniq
-  ! columba: conversation leave NAME --by USER
+  ! columba: expected: conversation leave NAME --by USER
   $ each 'conversation show trip' more --by=ann --member=ann | uniq
   ! columba: conversation show takes one name
   $ each 'conversation create trip ann' --{history,may-send,may-add,retention}=x | uniq
-  ! columba: --history, --may-send, --may-add and --retention are for conversation set
+  ! columba: --history, --may-send, --may-add and --retention apply only to conversation set
   $ each 'conversation set trip' more --member=ann --{history,may-send,may-add,retention}=x
-  ! columba: conversation set NAME
-  ! columba: conversation set NAME
-  ! columba: --history x: it can be start or joining
-  ! columba: --may-send x: it can be all or admins
-  ! columba: --may-add x: it can be all or admins
-  ! columba: --retention x: it can be forever, or a time from 1 s to ten years (90s, 24h, 7d)
+  ! columba: conversation expected: set NAME
+  ! columba: conversation expected: set NAME
+  ! columba: --history x: must be start or joining
+  ! columba: --may-send x: must be all or admins
+  ! columba: --may-add x: must be all or admins
+  ! columba: --retention x: must be forever, or a duration from 1 s to ten years (90s, 24h, 7d)
   $ each members 'invite trip ann' 'add trip' 'role trip admin' 'role trip king ann'
-  ! columba: members invite: it can be add, remove or role
-  ! columba: members add CONVERSATION USER \xe2\x80\xa6 (esc)
-  ! columba: members role CONVERSATION ROLE USER \xe2\x80\xa6 (esc)
-  ! columba: king is no role; it can be member, admin or owner
+  ! columba: members invite: unknown sub-command; use add, remove or role
+  ! columba: expected: members add CONVERSATION USER...
+  ! columba: expected: members role CONVERSATION ROLE USER...
+  ! columba: unknown role 'king': use member, admin or owner
 
   $ each 'send Hello' --to=trip --from=ann '--from=ann --to=trip --to-user=ben'
   ! columba: --from is missing
   ! columba: --to is missing
-  ! columba: --to a conversation or --to-user, not both
+  ! columba: pass --to or --to-user, not both
   $ each 'send Hello --from ann --to trip' --{id,reply-to,expires,type}=x "$(echo --mention=u{1..65})" world
   ! columba: --id: 'x' is not a message id (8-4-4-4-12 hexadecimal digits)
   ! columba: --reply-to: 'x' is not a message id (8-4-4-4-12 hexadecimal digits)
-  ! columba: --expires: 'x' is no time from 1 s to ten years (90s, 24h, 7d)
-  ! columba: --type: 'x' is none of text, image, file, audio, video, system
-  ! columba: --mention: at most 64; --mention-everybody is for more
-  ! columba: 'world' is one argument too many (a text with spaces stands in quotes)
+  ! columba: --expires: invalid duration 'x'; use 1 s to ten years (90s, 24h, 7d)
+  ! columba: --type: unknown type 'x'; use text, image, file, audio, video or system
+  ! columba: --mention: at most 64 users; use --mention-everybody for more
+  ! columba: unexpected argument 'world' (quote text that contains spaces)
   $ each typing --from=ann --to=trip
   ! columba: --to is missing
   ! columba: --from is missing
@@ -54,64 +54,64 @@ What is wrong with a command about conversations is said before any node is aske
   $ each 'pin --from ann --to trip' --message=x "--message=$id --change=x" --for-me --unsigned
   ! columba: --message: 'x' is not a message id (8-4-4-4-12 hexadecimal digits)
   ! columba: --change: 'x' is not a message id (8-4-4-4-12 hexadecimal digits)
-  ! columba: --for-me: there is no such option (what is no option but begins with a dash comes after --)
-  ! columba: --unsigned: there is no such option (what is no option but begins with a dash comes after --)
+  ! columba: --for-me: unknown option (put -- before an argument that starts with a dash)
+  ! columba: --unsigned: unknown option (put -- before an argument that starts with a dash)
   $ each '' 'delete --remove' 'delete more' 'react a b' edit
-  ! columba: --remove: there is no such option (what is no option but begins with a dash comes after --)
-  ! columba: 'more' is one argument too many (a text with spaces stands in quotes)
-  ! columba: 'b' is one argument too many (a text with spaces stands in quotes)
+  ! columba: --remove: unknown option (put -- before an argument that starts with a dash)
+  ! columba: unexpected argument 'more' (quote text that contains spaces)
+  ! columba: unexpected argument 'b' (quote text that contains spaces)
   ! columba: an argument is missing
   $ each column 'set a' 'remove a b' 'put a b'; misused columba column set a ''
-  ! columba: set takes a name and a value, which is not empty
-  ! columba: remove takes a name
-  ! columba: what is to be done: set, or remove?
-  ! columba: set takes a name and a value, which is not empty
+  ! columba: set needs a name and a non-empty value
+  ! columba: remove needs a name and no value
+  ! columba: expected the sub-command set or remove
+  ! columba: set needs a name and a non-empty value
 
   $ each 'history trip' --limit={0,1000001} --{before,after,around,type}=x --at=0 --{at=5,around=$id}' --limit=1001'
-  ! columba: --limit is a number from 1 to 1000000, not '0'
-  ! columba: --limit is a number from 1 to 1000000, not '1000001'
+  ! columba: --limit must be a number from 1 to 1000000, not '0'
+  ! columba: --limit must be a number from 1 to 1000000, not '1000001'
   ! columba: --before: 'x' is not a message id (8-4-4-4-12 hexadecimal digits)
   ! columba: --after: 'x' is not a message id (8-4-4-4-12 hexadecimal digits)
   ! columba: --around: 'x' is not a message id (8-4-4-4-12 hexadecimal digits)
-  ! columba: --type: 'x' is none of text, image, file, audio, video, system
-  ! columba: --at is a number from 1 to 253402300799999, not '0'
-  ! columba: --around and --at show one page: --limit is at most 1000
-  ! columba: --around and --at show one page: --limit is at most 1000
+  ! columba: --type: unknown type 'x'; use text, image, file, audio, video or system
+  ! columba: --at must be a number from 1 to 253402300799999, not '0'
+  ! columba: --around and --at show one page: --limit must be at most 1000
+  ! columba: --around and --at show one page: --limit must be at most 1000
   $ each fetch "x $id" "$id x" $id
   ! columba: CONVERSATION-ID: 'x' is not a message id (8-4-4-4-12 hexadecimal digits)
   ! columba: MESSAGE-ID: 'x' is not a message id (8-4-4-4-12 hexadecimal digits)
   ! columba: an argument is missing
   $ each 'inbox ann' --limit=0 '--unread --pinned'
-  ! columba: --limit is a number from 1 to 9223372036854775807, not '0'
-  ! columba: --unread, --main, --pinned, --archived or --requests: only one
+  ! columba: --limit must be a number from 1 to 9223372036854775807, not '0'
+  ! columba: pass only one of --unread, --main, --pinned, --archived and --requests
   $ each inbox-set --user=ann --conversation=trip '--user=ann --conversation=trip'
   ! columba: --conversation is missing
   ! columba: --user is missing
-  ! columba: nothing is to be set
+  ! columba: nothing to set: pass at least one setting, such as --pinned yes
   $ each 'inbox-set --user ann --conversation trip' --{archived,pinned,marked-unread,muted}=x --muted=90
-  ! columba: --archived is yes or no, not 'x'
-  ! columba: --pinned is yes or no, not 'x'
-  ! columba: --marked-unread is yes or no, not 'x'
-  ! columba: --muted: 'x' is no time up to ten years (8h, 7d), nor ever, nor no
-  ! columba: --muted: '90' is no time up to ten years (8h, 7d), nor ever, nor no
+  ! columba: --archived must be yes or no, not 'x'
+  ! columba: --pinned must be yes or no, not 'x'
+  ! columba: --marked-unread must be yes or no, not 'x'
+  ! columba: --muted: invalid value 'x'; use a duration of up to ten years (8h, 7d), ever or no
+  ! columba: --muted: invalid value '90'; use a duration of up to ten years (8h, 7d), ever or no
   $ each mark-read --user=ann --conversation=trip '--user=ann --conversation=trip --up-to=x'
   ! columba: --conversation is missing
   ! columba: --user is missing
   ! columba: --up-to: 'x' is not a message id (8-4-4-4-12 hexadecimal digits)
   $ each receipts 'trip x' "trip $id more"
   ! columba: MESSAGE: 'x' is not a message id (8-4-4-4-12 hexadecimal digits)
-  ! columba: 'more' is one argument too many (a text with spaces stands in quotes)
+  ! columba: unexpected argument 'more' (quote text that contains spaces)
   $ each 'contacts ann' block --strangers 'block ben --strangers' 'hate ben' | uniq
-  ! columba: after the user comes nothing; or block, ask, allow or unset, and another user or --strangers
+  ! columba: expected USER alone, or USER, one of block, ask, allow or unset, and another user or --strangers
   $ each contacts '' 'ann block ben cid'
   ! columba: an argument is missing
-  ! columba: 'cid' is one argument too many (a text with spaces stands in quotes)
+  ! columba: unexpected argument 'cid' (quote text that contains spaces)
   $ each 'cas leader' ann --remove --revision=1 'ann --remove --revision=1' 'ann --revision=9223372036854775808'
-  ! columba: a change needs --revision N, as `columba cas NAME` shows it
-  ! columba: a change needs --revision N, as `columba cas NAME` shows it
-  ! columba: --revision is for a change: give a value, or --remove
-  ! columba: a value or --remove, not both
-  ! columba: --revision is a number from 0 to 9223372036854775807, not '9223372036854775808'
+  ! columba: a change needs --revision N: 'columba cas NAME' shows the current revision
+  ! columba: a change needs --revision N: 'columba cas NAME' shows the current revision
+  ! columba: --revision applies only to a change: pass a value or --remove
+  ! columba: pass a value or --remove, not both
+  ! columba: --revision must be a number from 0 to 9223372036854775807, not '9223372036854775808'
 
 For programs it is an error with a code, also if what was given is no text.
 
@@ -125,8 +125,8 @@ For programs it is an error with a code, also if what was given is no text.
   !        columba --help lists commands and options
   [1]
   $ columba send --from ann --to trip - --format json < .
-  {"error":{"code":"FAILED","text":"standard input cannot be read: Is a directory"}}
-  ! {"program":"columba","message":"standard input cannot be read: Is a directory"}
+  {"error":{"code":"FAILED","text":"cannot read standard input: Is a directory"}}
+  ! {"program":"columba","message":"cannot read standard input: Is a directory"}
   [2]
 
 A word is taken as it is written, and neither by its beginning nor with more behind it.

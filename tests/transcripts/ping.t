@@ -3,9 +3,9 @@
   $ . "$TRANSCRIPTS/world.sh"; up
 
   $ columba ping
-  any node: 1 of 1 answered; <time> ms at least, <time> on average, <time> at most
+  any node: 1 of 1 answered; min <time> ms, mean <time> ms, max <time> ms
   $ columba ping $net.1 --count 3
-  127.xxx.xxx.1: 3 of 3 answered; <time> ms at least, <time> on average, <time> at most
+  127.xxx.xxx.1: 3 of 3 answered; min <time> ms, mean <time> ms, max <time> ms
   $ columba ping --format json --count 2
   {"node":null,"count":2,"lost":0,"min_ms":<time>,"mean_ms":<time>,"max_ms":<time>}
 
@@ -23,7 +23,7 @@ A node that is not there fails it, for people and for programs.
   127.xxx.xxx.2: 0 of 2 answered
   2
   $ columba ping --count 0
-  ! columba: --count is a number from 1 to 1000000, not '0'
+  ! columba: --count must be a number from 1 to 1000000, not '0'
   ! usage: columba ping [NODE] [--count N]
   !        columba --help lists commands and options
   [1]

@@ -8,7 +8,7 @@ form of an answer is in scripted/.)
   Datacenter: dc1
   ===============
   Status=Up/Down
-  |/ State=Normal/Leaving/Joining/Aside (wrong clock)/Full (disk)/Rebuilding
+  |/ State=Normal/Leaving/Joining/A=clock skew/Full (disk)/Rebuilding
   -- Address Load Tokens Owns (effective) Host ID Rack
   UN 127.xxx.xxx.1:7411 <size> 4 100.0% <id1> rack1
   UN 127.xxx.xxx.2:7411 <size> 4 100.0% <id2> rack2
@@ -26,22 +26,22 @@ form of an answer is in scripted/.)
   127.xxx.xxx.1:7411
   127.xxx.xxx.2:7411
   $ sized topology wait | head -2
-  Version 1 of the ring, at rest
+  Ring version 1, stable
   Replicas: dc1=2
 
 Whoever is named is asked, and of several contacts all are.
 
   $ sized hints pause --node node2
-  No node has missed anything that is kept here.
-  Paused: nothing is sent to them.
+  This node holds no hints.
+  Hint delivery is paused.
   $ sized hints list --contact $net.1,$net.2
   node1:
-  No node has missed anything that is kept here.
+  This node holds no hints.
   node2:
-  No node has missed anything that is kept here.
-  Paused: nothing is sent to them.
+  This node holds no hints.
+  Hint delivery is paused.
   $ sized repair --node node2 --table message; id=$(command columbactl tasks list --node node2 --format json | gojq -r .tasks[0].id)
-  0 rows differed since the node's start, 0 were written to replicas that were behind
+  0 rows differed since the node started, 0 were written to stale replicas
   $ sized tasks list --contact $net.1,$net.2 | cut -d' ' -f1-3
   node1:
   node2:
@@ -53,14 +53,14 @@ Whoever is named is asked, and of several contacts all are.
 A keyspace is there when the command has ended.
 
   $ sized keyspace create two --retention 36h --consistency ONE
-  Keyspace Replicas Read Write Kept
+  Keyspace Replicas Read Write Retention
   two dc1=2 ONE ONE 36h
   $ quietly columba --contact $net.2 --keyspace two inbox ann
   $ sized keyspace drop two --yes-drop two
-  two is dropped; the nodes remove what it held
+  dropped two; the nodes are deleting its data
 
 Without a node that has to take part the ring does not come to rest.
 
-  $ node_stop 2; eventually says 'cannot be reached' columbactl topology show
+  $ node_stop 2; eventually says unreachable columbactl topology show
   $ briefly columbactl topology wait --timeout 1
-  [2] columbactl: the ring does not come to rest: see `columbactl topology show`
+  [2] columbactl: the ring change has not finished: see 'columbactl topology show'

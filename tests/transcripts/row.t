@@ -79,10 +79,10 @@ A value has up to 64 KiB. Pages of such rows are short, and a scan goes on until
   [["a","b","c","d","e"],true,"e"]
   [65536]
   $ echo >> most; columba row put files ann g --stdin data < most
-  ! columba: standard input has more than 65536 bytes: a value may have that many
+  ! columba: standard input is longer than 65536 bytes, the limit for a value
   [2]
   $ columba row put files ann g --stdin data < .
-  ! columba: standard input cannot be read
+  ! columba: cannot read standard input
   [2]
 
 A range is from a key up to before another one. `next` is the cursor of the rows that follow.
@@ -93,7 +93,7 @@ A range is from a key up to before another one. `next` is the cursor of the rows
   $ columba row scan letters all --limit 1 --backwards
   ROW is
   e   e
-  ! columba: there may be more rows: --cursor goes on behind the last one
+  ! columba: there may be more rows: pass the last one to --cursor to continue
   $ keys letters all --limit 2 --cursor a
   [["b","c"],true,"c"]
   $ keys letters all --backwards --cursor c
@@ -118,4 +118,4 @@ A table shows the first 64 names, and says so where there are more.
   65 c73
   65 x
   $ cat err; columba row delete wide one row c74; quietly columba row scan wide one; cat err
-  columba: 64 of 65 columns are shown: name the others, or have all with --format json
+  columba: showing 64 of 65 columns: name the others, or use --format json to see all

@@ -43,81 +43,81 @@ All conditions have to hold. `--if-no` means a column by any rule.
 What is misspelt is said.
 
   $ misused columba row set t p r
-  ! columba: row set: it can be put, get, scan or delete
+  ! columba: row set: unknown sub-command; use put, get, scan or delete
   $ misused columba row put t p
-  ! columba: row put TABLE PARTITION ROW
+  ! columba: expected: row put TABLE PARTITION ROW
   $ misused columba row get t p
-  ! columba: row get TABLE PARTITION ROW
+  ! columba: expected: row get TABLE PARTITION ROW
   $ misused columba row scan t
-  ! columba: row scan TABLE PARTITION
+  ! columba: expected: row scan TABLE PARTITION
   $ misused columba row delete t
-  ! columba: row delete TABLE PARTITION
+  ! columba: expected: row delete TABLE PARTITION
   $ misused columba row put t p r city next=1
-  ! columba: 'city' is no column: NAME=VALUE
+  ! columba: invalid column 'city': use NAME=VALUE
   $ misused columba row delete t p r --set tags --set next=1
-  ! columba: 'tags' is no column: NAME=VALUE
+  ! columba: invalid column 'tags': use NAME=VALUE
   $ misused columba row put t p r --greatest top=9223372036854775808
-  ! columba: --greatest is a number from 0 to 9223372036854775807, not '9223372036854775808'
+  ! columba: --greatest must be a number from 0 to 9223372036854775807, not '9223372036854775808'
   $ misused columba row put t p r a=1 --expires soon
-  ! columba: --expires: 'soon' is no time from 1 s to ten years (90s, 24h, 7d)
+  ! columba: --expires: invalid duration 'soon'; use 1 s to ten years (90s, 24h, 7d)
   $ misused columba row put t p r a=1 --stamp 0
-  ! columba: --stamp is a number from 1 to 18446744073709551615, not '0'
+  ! columba: --stamp must be a number from 1 to 18446744073709551615, not '0'
   $ misused columba row scan t p --limit 0
-  ! columba: --limit is a number from 1 to 9223372036854775807, not '0'
+  ! columba: --limit must be a number from 1 to 9223372036854775807, not '0'
   $ misused columba row put t p r a=1 --if owner --if next=1
-  ! columba: 'owner' is no column: NAME=VALUE
+  ! columba: invalid column 'owner': use NAME=VALUE
   $ misused columba row put t p r a=1 --if-no owner=17
-  ! columba: --if-no 'owner=17': it takes a column's name, and no value
+  ! columba: --if-no 'owner=17': pass a column name without a value
   $ misused columba row delete t p r a=1
-  ! columba: 'a=1': delete takes a column's name, and no value; a condition is --if, an element of a set --set
+  ! columba: 'a=1': delete takes a column name without a value; use --if for a condition or --set for a set element
   $ misused columba row --hex get t 00 $'\x10\x19'
-  ! columba: --hex: '\x10\x19' is not made of pairs of hexadecimal digits
+  ! columba: --hex: '\x10\x19' must be pairs of hexadecimal digits
   $ misused columba row put t p r a=1 --if-present --if-absent
-  ! columba: --if-present and --if-absent: no row is both
+  ! columba: pass --if-present or --if-absent, not both
   $ for wrong in 'get t 123 00' 'get t 00 g0' 'put t 00 00 a=0g' 'scan t 00 --'{from,to,cursor}=x 'delete t 00 --'{from,to}=x
   > do misused columba row --hex $wrong; done | uniq -c
-        1 ! columba: --hex: '123' is not made of pairs of hexadecimal digits
-        1 ! columba: --hex: 'g0' is not made of pairs of hexadecimal digits
-        1 ! columba: --hex: '0g' is not made of pairs of hexadecimal digits
-        5 ! columba: --hex: 'x' is not made of pairs of hexadecimal digits
+        1 ! columba: --hex: '123' must be pairs of hexadecimal digits
+        1 ! columba: --hex: 'g0' must be pairs of hexadecimal digits
+        1 ! columba: --hex: '0g' must be pairs of hexadecimal digits
+        5 ! columba: --hex: 'x' must be pairs of hexadecimal digits
 
 All rows of a partition have to be meant: a bound that is empty, as a variable that is not set, is none.
 
   $ quietly columba row put t p r a=1 --set tags=vip
   $ misused columba row delete t p
-  ! columba: which row? --all removes all of them
+  ! columba: ROW is missing: name a row, or pass --all to delete all rows
   $ misused columba row delete t p --from '' --to ''
-  ! columba: which row? --all removes all of them
+  ! columba: ROW is missing: name a row, or pass --all to delete all rows
   $ misused columba row delete t p --all --for-good
-  ! columba: --for-good removes one row, which has to be named
+  ! columba: --for-good applies only to delete of one named row
 
 No option is passed over, for then more would be removed than was meant.
 
   $ misused columba row delete t p --all --if a=2
-  ! columba: conditions are for put and delete of one row
+  ! columba: conditions apply only to put and delete of one row
   $ misused columba row get t p r --if-absent
-  ! columba: conditions are for put and delete of one row
+  ! columba: conditions apply only to put and delete of one row
   $ misused columba row scan t p --serial
-  ! columba: --serial is for get
+  ! columba: --serial applies only to get
   $ for option in --set=tags=new --limit=1 --cursor=s --stamp=1 --backwards --first=a=1 --greatest=a=1
   > do misused columba row delete t p --all $option; done
-  ! columba: --set and --stamp are for put and delete of one row
-  ! columba: --limit, --cursor and --backwards are for scan
-  ! columba: --limit, --cursor and --backwards are for scan
-  ! columba: --set and --stamp are for put and delete of one row
-  ! columba: --limit, --cursor and --backwards are for scan
-  ! columba: --first, --greatest, --stdin, --expires and --replace are for put
-  ! columba: --first, --greatest, --stdin, --expires and --replace are for put
+  ! columba: --set and --stamp apply only to put and delete of one row
+  ! columba: --limit, --cursor and --backwards apply only to scan
+  ! columba: --limit, --cursor and --backwards apply only to scan
+  ! columba: --set and --stamp apply only to put and delete of one row
+  ! columba: --limit, --cursor and --backwards apply only to scan
+  ! columba: --first, --greatest, --stdin, --expires and --replace apply only to put
+  ! columba: --first, --greatest, --stdin, --expires and --replace apply only to put
   $ for option in --from=s --to=b --all --expires=1h --stdin=a --replace
   > do misused columba row delete t p r $option < /dev/null; done
-  ! columba: --from, --to and --all are for scan, and for delete without a ROW
-  ! columba: --from, --to and --all are for scan, and for delete without a ROW
-  ! columba: --from, --to and --all are for scan, and for delete without a ROW
-  ! columba: --first, --greatest, --stdin, --expires and --replace are for put
-  ! columba: --first, --greatest, --stdin, --expires and --replace are for put
-  ! columba: --first, --greatest, --stdin, --expires and --replace are for put
+  ! columba: --from, --to and --all apply only to scan, and to delete without a ROW
+  ! columba: --from, --to and --all apply only to scan, and to delete without a ROW
+  ! columba: --from, --to and --all apply only to scan, and to delete without a ROW
+  ! columba: --first, --greatest, --stdin, --expires and --replace apply only to put
+  ! columba: --first, --greatest, --stdin, --expires and --replace apply only to put
+  ! columba: --first, --greatest, --stdin, --expires and --replace apply only to put
   $ misused columba row put t p r a=2 --for-good
-  ! columba: --for-good removes one row, which has to be named
+  ! columba: --for-good applies only to delete of one named row
   $ columba row get t p r
   ROW a tags
   r   1 vip

@@ -4,15 +4,15 @@
   $ here() { columba "$@" | sed -E 's/terminal%20of%20[^.: "]*/<chat>/g'; return "${PIPESTATUS[0]}"; }
   $ printf 'thirty-two bytes, one of them \0.' >raw; od -An -v -tx1 raw >hex; printf '%064d\t\r\n' 7 >other
   $ here seal ann --new-store-key-file raw; test ! -e share
-  ! columba: this device of ann has no files yet: --store-key-file or --passphrase-file seals them when they are made
+  ! columba: this device of ann has no files yet: pass --store-key-file or --passphrase-file when they are created to encrypt them
   $ quietly columba secure refused ann; quietly columba archive create ann
   $ here seal ann </dev/null
-  ! columba: with what? --new-store-key-file FILE, or --new-passphrase-file FILE
+  ! columba: the new key is missing: pass --new-store-key-file FILE or --new-passphrase-file FILE
   [2]
   $ here seal ann --new-store-key-file raw
-  sealed ~/share/columba/ann/<chat>
-  sealed ~/share/columba/ann/<chat>.keys
-  sealed ~/share/columba/ann/secure%20terminal.keys
+  encrypted ~/share/columba/ann/<chat>
+  encrypted ~/share/columba/ann/<chat>.keys
+  encrypted ~/share/columba/ann/secure%20terminal.keys
 
 From then on they need the key, as bytes or as digits, by an option or else by a variable.
 
@@ -49,8 +49,8 @@ A file that is found unsealed, though a key is given, may have been replaced. Th
 
   $ quietly columba secure refused bob --keys bob.keys
   $ here seal bob --store bob --store-key-file raw --new-store-key-file other
-  sealed bob.keys
-  ! columba: bob.keys was not sealed before
+  encrypted bob.keys
+  ! columba: bob.keys was not encrypted before
 
 A passphrase is typed twice, unseen, and asked for where a file needs it.
 
@@ -60,18 +60,18 @@ A passphrase is typed twice, unseen, and asked for where a file needs it.
   >   tr -d '\r' <seen | sed 's/ $//'
   > }
   $ long=$(printf 'sesame %01016d' 0)
-  $ is_asked() { (($(grep -cE '(phrase|more|device|key): ' seen) >= asked)); }
+  $ is_asked() { (($(grep -cE '(phrase|device|key): ' seen) >= asked)); }
   $ typed 'columba seal bob --store bob --store-key-file other' sesam sesame
   New passphrase:
-  Once more:
+  Repeat the passphrase:
   columba: the passphrases differ: nothing was changed
   $ typed 'columba seal bob --store bob --store-key-file other' ''
   New passphrase:
-  columba: with what? --new-store-key-file FILE, or --new-passphrase-file FILE
+  columba: the new key is missing: pass --new-store-key-file FILE or --new-passphrase-file FILE
   $ typed 'columba seal bob --store bob --store-key-file other' "$long" "$long"
   New passphrase:
-  Once more:
-  sealed bob.keys
+  Repeat the passphrase:
+  encrypted bob.keys
   $ typed 'columba secure refused bob --keys bob.keys --format json' "$long"
   Passphrase of this device:
   {"rosters":0,"packages":0,"commits":0,"replays":0,"splits":0,"forgeries":0,"welcomes":0,"withheld":0,"last_ms":null}
@@ -79,51 +79,51 @@ A passphrase is typed twice, unseen, and asked for where a file needs it.
   Recovery key:
   columba: loading the archive: INVALID: that is no recovery key: one has 64 digits, 0-9 and a-f
   $ echo -n "$long" >phrase; COLUMBA_PASSPHRASE_FILE=phrase here seal bob --store bob --new-store-key-file raw
-  sealed bob.keys
+  encrypted bob.keys
   $ typed 'columba secure refused bob --keys bob.keys --store-key-file other'
   columba: opening this device's keys: WRONG_KEY: ./bob.keys: wrong store key: give the one it was sealed with
 
 It is asked for once, and only where it could help.
 
-  $ for words in 'search ann word' 'seal ann --new-store-key-file raw'; do typed "columba $words" wrong | grep -v ^sealed | cut -d : -f 1-3; done
+  $ for words in 'search ann word' 'seal ann --new-store-key-file raw'; do typed "columba $words" wrong | grep -v ^encrypted | cut -d : -f 1-3; done
   Passphrase of this device:
   columba: opening the store: WRONG_KEY
   Passphrase of this device:
   columba: sealing: WRONG_KEY
   $ typed 'columba search zoe word' | cut -d '(' -f 1 | xargs
-  columba: nothing is kept here for zoe
+  columba: this device has no store for zoe
   $ quietly columba secure refused eve --keys eve.keys
   $ COLUMBA_STORE_KEY_FILE=other here seal eve --store eve --passphrase-file phrase --new-store-key-file raw
-  sealed eve.keys
-  ! columba: eve.keys was not sealed before
+  encrypted eve.keys
+  ! columba: eve.keys was not encrypted before
 
 What is no key or no passphrase is refused.
 
   $ with() { columba search ann word "$@"; }
   $ with --store-key-file raw --passphrase-file phrase
-  ! columba: give a store key or a passphrase, not both
+  ! columba: pass a store key or a passphrase, not both
   [2]
   $ with --store-key-file nothing
   ! columba: nothing: No such file or directory
   [2]
   $ : >bad; with --passphrase-file bad
-  ! columba: bad: a key or a passphrase has 1 to 1023 bytes
+  ! columba: bad: a key or passphrase must have 1 to 1023 bytes
   [2]
   $ printf %01024d 0 >bad; with --store-key-file bad
-  ! columba: bad: a key or a passphrase has 1 to 1023 bytes
+  ! columba: bad: a key or passphrase must have 1 to 1023 bytes
   [2]
   $ printf %-1023s "$(<other)" >padded; here secure devices ann --store-key-file padded
   secure terminal  since <now>
   $ for text in %062d %066d %063dg; do printf $text 0 >bad; with --store-key-file bad; done
-  ! columba: bad: neither 64 hexadecimal digits nor 32 raw bytes
-  ! columba: bad: neither 64 hexadecimal digits nor 32 raw bytes
-  ! columba: bad: neither 64 hexadecimal digits nor 32 raw bytes
+  ! columba: bad: a key must be 64 hexadecimal digits or 32 raw bytes
+  ! columba: bad: a key must be 64 hexadecimal digits or 32 raw bytes
+  ! columba: bad: a key must be 64 hexadecimal digits or 32 raw bytes
   [2]
   $ with --passphrase-file raw
-  ! columba: raw: it has to be one line of text
+  ! columba: raw: the file must contain one line of text
   [2]
   $ here seal ann --new-passphrase-file raw
-  ! columba: raw: it has to be one line of text
+  ! columba: raw: the file must contain one line of text
   [2]
 
 Each keyspace, user and device has a place of its own in the data folder, whatever it is called.
@@ -137,8 +137,8 @@ Each keyspace, user and device has a place of its own in the data folder, whatev
   (~/.local/share/columba/cid/
   $ (unset XDG_DATA_HOME; place cid; unset HOME; command columba secure devices cid)
   (~/.local/share/columba/cid/
-  columba: there is no folder for this device's keys: --keys FILE
+  columba: no folder for this device's keys: pass --keys FILE
   [2]
   $ XDG_DATA_HOME=$PWD/raw columba secure devices cid
-  ! columba: there is no folder for this device's keys: --keys FILE
+  ! columba: no folder for this device's keys: pass --keys FILE
   [2]

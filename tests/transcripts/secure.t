@@ -23,9 +23,9 @@ A device without keys listens all the while, and so shows when something has com
   $ comes
   <now>  garden  ann: tomatoes
   $ steady plain
-  <now>  garden  ann: [for the members' devices alone: --secure is one]
+  <now>  garden  ann: [end-to-end encrypted: read it with --secure]
   $ columba history garden
-  <now>  <id1>  ann: [secure] [for the members' devices alone]
+  <now>  <id1>  ann: [secure] [end-to-end encrypted]
   $ columba secure send ann garden ripe --reply-to $id --format json; reply=$(gojq -r .id out)
   {"id":"<id2>","conversation":"garden","from":"ann","ts_ms":<now_ms>}
   $ comes --format json
@@ -67,15 +67,15 @@ What the nodes do in a member's name is refused, and counted.
   $ forged --from bob --for-me; comes --format json
   {"event":"deleted for oneself","conversation":"garden","conversation_id":"<id3>","id":"<id9>","own":true,"problem":"the nodes say that this user has deleted it, and none of the user's devices has signed that"}
   $ columba secure refused bob
-       0 rosters    lists of devices that are not their user's, or old ones
-       0 packages   keys that are broken, or another device's
-       0 commits    changes of a group that are none
-       0 replays    messages whose key was used before
-       0 splits     messages of another view of their group, or altered ones
-       3 forgeries  messages and changes that are not their sender's
-       0 welcomes   ways into a group that are broken, or lead to another
-       0 withheld   messages that have not come, though later ones have
-  The last one: <now>
+       0 rosters    forged or outdated device lists
+       0 packages   key packages that are invalid or belong to another device
+       0 commits    invalid group changes
+       0 replays    messages that reuse a key
+       0 splits     messages that were altered or come from a split group
+       3 forgeries  messages and changes with a forged sender
+       0 welcomes   invitations that are invalid or lead to another group
+       0 withheld   messages that are missing although later ones arrived
+  Most recent: <now>
 
 Members come and go, and all see the same group.
 
@@ -99,6 +99,6 @@ What fails ends with 2, and has no result.
 
   $ for act in 'add ann nowhere cid' 'send ann nowhere text' 'compare ann nowhere'
   > do command columba secure $act --format json >out 2>err; echo $? $(gojq .error.doing out); done
-  2 "changing who is in nowhere"
+  2 "changing the members of nowhere"
   2 "sending to nowhere"
-  2 "the group of nowhere"
+  2 "reading the group of nowhere"

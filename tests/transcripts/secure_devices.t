@@ -6,22 +6,22 @@ A second device reads nothing until the first one has let it in, by the digits t
   phone  since <now>
   $ secure devices ann --format json; digits=$(gojq -r .digits out)
   {"user":"ann","devices":[{"device":"phone","since_ms":<now_ms>}],"digits":"# # # # # #","linked":false,"verified":false,"problem":null}
-  ! {"program":"columba","message":"this device is not linked to ann yet, and can read nothing. On one that is: columba secure link ann 'secure terminal' # # # # # # --device 'phone'"}
+  ! {"program":"columba","message":"this device is not linked to ann yet and cannot decrypt anything. On a linked device, run: columba secure link ann 'secure terminal' # # # # # # --device 'phone'"}
   $ quietly columba sync ann --secure; grep -c "link ann 'secure terminal' $digits --device 'phone'" err
   1
   $ quietly columba sync ann --secure -d watch; grep -c "link ann 'watch' " err
   1
   $ secure link ann 'secure terminal' $digits
-  ! columba: only a linked device can do that, and this command acts as 'secure terminal', which is not. Run it where one is, with its name: --device 'phone'
+  ! columba: this needs a linked device, and 'secure terminal' is not linked. Run the command on a linked device, with its name: --device 'phone'
   [2]
   $ secure unlink ann phone
-  ! columba: only a linked device can do that, and this command acts as 'secure terminal', which is not. Run it where one is, with its name: --device 'phone'
+  ! columba: this needs a linked device, and 'secure terminal' is not linked. Run the command on a linked device, with its name: --device 'phone'
   [2]
   $ secure link ann 'secure terminal' $(tr 0-9 1-90 <<<$digits) -d phone
   ! columba: linking secure terminal: WRONG_KEY: the device secure terminal that the nodes show has other digits: if yours are those that it shows itself, somebody is between you and it
   [2]
   $ secure link ann 'secure terminal' $(printf %0200d 0) $(printf %0200d 0) -d phone
-  ! columba: these are more digits than there are to compare
+  ! columba: too many digits
   [2]
   $ secure link ann 'secure terminal' $digits -d phone
   phone  since <now>
@@ -32,16 +32,16 @@ A second device reads nothing until the first one has let it in, by the digits t
 Two people compare digits, which are the same for both.
 
   $ secure devices ann bob
-  bob has no device that reads encrypted messages yet
+  bob has no device that can read encrypted messages yet
   $ secure verify ann bob
-  bob has no device that reads encrypted messages yet
+  bob has no device that can read encrypted messages yet
   $ secure verify ann ann
-  ! columba: ann compares digits with others: with whom?
+  ! columba: ann cannot verify themselves: name another user
   [2]
   $ secure verify bob ann --keys bobs; digits=$(head -n 2 out | xargs); ls share/columba
       # # # # # #
       # # # # # #
-  ann sees the same digits (secure verify ann bob) if nobody is between you. Then:
+  ann sees the same digits (secure verify ann bob) unless someone is intercepting. If they match, run:
       columba secure verify bob ann DIGITS
   ann
   $ secure verify ann bob $(tr 0-9 1-90 <<<$digits)
@@ -52,7 +52,7 @@ Two people compare digits, which are the same for both.
   $ secure verify ann bob $digits
       # # # # # #
       # # # # # #
-  bob: digits were compared, and no device has changed there since
+  bob: verified, and no device has changed since
   $ secure verify ann bob "$digits" --format json
   {"user":"bob","devices":[{"device":"secure terminal","since_ms":<now_ms>}],"digits":"# # # # # # # # # # # #","linked":true,"verified":true,"problem":null}
 
@@ -66,7 +66,7 @@ In a terminal they are a QR code too.
 `devices unlink` ends a device's session, and tells that it keeps its keys; `secure unlink` does both.
 
   $ quietly columba sync ann -d phone; quietly columba sync ann --device old; columba devices ann unlink old
-  ! columba: if it is linked for encrypted conversations it still has their keys, can send there, and can link others. On a linked device: columba secure unlink ann 'old'
+  ! columba: if the device is linked for encrypted conversations, it still has their keys and can send messages and link other devices. To remove it, run on a linked device: columba secure unlink ann 'old'
   $ secure unlink ann 'secure terminal' -d phone
   phone  since <now>
   $ command columba devices ann | cut -d ' ' -f 1
@@ -83,14 +83,14 @@ Who has lost all devices begins anew on another one, and those who knew her are 
 
   $ secure reset ann -d "ann's"
   ann's  since <now>
-  ! columba: whoever sends next in a conversation puts the other devices out first. A thief who still has a valid identity can delay that by 60 s for each 16 members: have it revoked
-  ! columba: in a cluster without keys, nobody does before comparing digits with you
+  ! columba: the next sender in each conversation removes the other devices first. A thief with a valid identity can delay that by 60 s per 16 members, so have the identity revoked
+  ! columba: in a cluster without keys, senders do that only after comparing digits with you
   $ secure unlink ann "ann's" -d laptop
-  ! columba: only a linked device can do that, and this command acts as 'laptop', which is not. Run it where one is, with its name: --device 'DEVICE'
+  ! columba: this needs a linked device, and 'laptop' is not linked. Run the command on a linked device, with its name: --device 'DEVICE'
   [2]
   $ secure devices bob ann --keys bobs
   phone  since <now>
-  ! columba: what the nodes show as the devices of ann is refused: a device has begun anew, and nobody certifies devices here
+  ! columba: rejected the device list that the nodes returned for ann: a device has begun anew, and nobody certifies devices here
   $ columba sync bob --secure --keys bobs
   [devices] ann: what the nodes show as this user's devices is refused: a device has begun anew, and nobody certifies devices here. What was known before holds
 
@@ -102,7 +102,7 @@ A list of devices that the nodes have made up is refused, and counted.
   $ quietly columba cas "$roster" forged --revision $(gojq .revision out)
   $ secure devices bob ann --keys bobs --format json
   {"user":"ann","devices":[{"device":"phone","since_ms":<now_ms>}],"digits":"# # # # # # # # # # # #","linked":true,"verified":false,"problem":"it is older than one that was shown before"}
-  ! {"program":"columba","message":"what the nodes show as the devices of ann is refused: it is older than one that was shown before"}
+  ! {"program":"columba","message":"rejected the device list that the nodes returned for ann: it is older than one that was shown before"}
   $ columba sync bob --secure --keys bobs --format json
   {"event":"devices","conversation":null,"conversation_id":null,"id":null,"own":false,"problem":"what the nodes show as this user's devices is refused: it is older than one that was shown before. What was known before holds","by":"ann"}
   $ secure refused bob --keys bobs --format json

@@ -20,7 +20,7 @@ A file goes with an encrypted message, and is saved by the URL that only its rea
   ! columba: saving the file: INVALID: the message's file: it is no file that was sent encrypted (columba-file:…)
   [2]
   $ columba secure send ann garden look --attach nothing
-  ! columba: putting nothing: NOT_FOUND: nothing: No such file or directory
+  ! columba: uploading nothing: NOT_FOUND: nothing: No such file or directory
   [2]
 
 Its name steers no terminal.
@@ -53,7 +53,7 @@ Or at a server, which gets the authorization from the environment.
   >     print $asker "HTTP/1.1 401 No\r\nContent-Length: 0\r\n\r\n" }' >asked & node_pids[9]=$!
   $ eventually test -s asked; port=$(<asked); export no_proxy='*' COLUMBA_ENDPOINT_AUTHORIZATION='Bearer sesame'
   $ columba secure send ann garden x --attach copy --endpoint http://127.0.0.1:$port/files | sed "s/$port/PORT/"
-  ! columba: putting copy: FORBIDDEN: HTTP 401 for http://127.0.0.1:PORT/files/<id6>.0: it takes another authorization
+  ! columba: uploading copy: FORBIDDEN: HTTP 401 for http://127.0.0.1:PORT/files/<id6>.0: it takes another authorization
   $ tail -n +2 asked | steady
   Authorization: Bearer sesame
   $ columba secure save bob "${url/directory/endpoint}" third --endpoint http://127.0.0.1:$port/files | grep -o 'HTTP 401'

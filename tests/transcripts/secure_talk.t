@@ -23,7 +23,7 @@ While it waits for lines it prints what comes. No second program is that device 
   $ quietly columba send --from ann --to garden plain; eventually grep -q plain heard
   $ columba secure refused bob
   ! columba: opening this device's keys: IN_USE: ~/share/columba/bob/secure%20terminal.keys: another process has this device open
-  ! columba: end the program that is this device now, a chat perhaps; or, for a second program beside it, give it a --device of its own
+  ! columba: quit the program that is using this device (perhaps a chat), or give this one its own --device
   [2]
   $ echo parts >&7; eventually grep -q parts heard; exec 7>&-; wait $!; echo $?; tail -n 3 heard | steady
   0
@@ -47,5 +47,5 @@ A device that was unlinked ends by itself.
 What cannot be read is not the end of what was to be said.
 
   $ columba secure talk ann garden <. | grep '^!'; echo "${PIPESTATUS[0]}"
-  ! columba: standard input cannot be read: Is a directory
+  ! columba: cannot read standard input: Is a directory
   2

@@ -34,13 +34,13 @@ It may mention users, expire, and be of a medium. A dash is standard input witho
   $ echo unread | send -- -
   $ columba history trip
   <now>  <id1>  ben: Who comes?
-  <now>  <id2>  ann: (answers <id1>) I
+  <now>  <id2>  ann: (reply to <id1>) I
   <now>  <id3>  ann: (mentions 2) You two?
-  <now>  <id4>  ann: (answers <id1>, mentions everybody, for 5400 s) All of you
-  <now>  <id5>  ann: (for 86400 s) [image https://example.org/sea.png] The sea
+  <now>  <id4>  ann: (reply to <id1>, mentions everybody, TTL 5400 s) All of you
+  <now>  <id5>  ann: (TTL 86400 s) [image https://example.org/sea.png] The sea
   <now>  <id6>  ann: [system] It rains
   <now>  <id7>  ann: (mentions everybody) [text https://example.org/map] The way
-  <now>  <id8>  ann: (mentions 64, for 604800 s) Many
+  <now>  <id8>  ann: (mentions 64, TTL 604800 s) Many
   <now>  <id9>  ann: two
       lines
       
@@ -69,22 +69,22 @@ A text has up to 65472 bytes.
   $ command columba history trip --limit 1 --format json | gojq '.messages[].text | length'
   65472
   $ printf '%65472s\nmore' | columba send --from ann --to trip -
-  ! columba: the text has at least 65474 bytes: a body may have 65472 (64 KiB with its sealing)
+  ! columba: the text has at least 65474 bytes; the limit is 65472 (64 KiB once encrypted)
   [2]
   $ columba send --from ann --to trip "$(printf '%65473s')"
-  ! columba: the text has 65473 bytes: a body may have 65472 (64 KiB with its sealing)
+  ! columba: the text has 65473 bytes; the limit is 65472 (64 KiB once encrypted)
   [2]
   $ columba send --from ann --to trip - < .
-  ! columba: standard input cannot be read: Is a directory
+  ! columba: cannot read standard input: Is a directory
   [2]
 
 Who is refused is told what helps.
 
   $ columba send --from zoe --to trip Hello
-  ! columba: sending to trip: NOT_A_MEMBER: the user is not a member of the conversation; add members with: columba members add CONVERSATION USER \xe2\x80\xa6 (esc)
+  ! columba: sending to trip: NOT_A_MEMBER: the user is not a member of the conversation; add members with: columba members add CONVERSATION USER...
   [2]
   $ columba send --from ann --to nowhere Hello
-  ! columba: sending to nowhere: UNKNOWN_CONVERSATION: there is no such conversation; make it with: columba conversation create NAME --member USER \xe2\x80\xa6 (esc)
+  ! columba: sending to nowhere: UNKNOWN_CONVERSATION: there is no such conversation; create it with: columba conversation create NAME --member USER...
   [2]
 
 `columba typing` tells those who listen that somebody writes.
@@ -93,7 +93,7 @@ Who is refused is told what helps.
   $ columba typing --from ann --to trip --format json
   {"from":"ann","conversation":"trip"}
   $ columba typing --from zoe --to trip
-  ! columba: telling trip: NOT_A_MEMBER: the user is not a member of the conversation; add members with: columba members add CONVERSATION USER \xe2\x80\xa6 (esc)
+  ! columba: notifying trip: NOT_A_MEMBER: the user is not a member of the conversation; add members with: columba members add CONVERSATION USER...
   [2]
 
 With a key, texts are for those who have it; they see what was not sealed.
@@ -101,7 +101,7 @@ With a key, texts are for those who have it; they see what was not sealed.
   $ (umask 077; printf '%064d' 1 > key; printf '%064d' 2 > other)
   $ send Open; send --key-file key --mention ben --type file Secret
   $ columba history trip --limit 2 --key-file key
-  <now>  <id17>  ann: [not sealed] Open
+  <now>  <id17>  ann: [not encrypted] Open
   <now>  <id18>  ann: (mentions 1) [file] Secret
   $ columba history trip --limit 1 --key-file key --format json
   {"conversation":"trip","more":true,"messages":[{"id":"<id18>","sender":"ann","ts_ms":<now_ms>,"text":"Secret","mentions":["<id19>"],"type":"file","encrypted":true}]}

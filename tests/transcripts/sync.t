@@ -19,7 +19,7 @@ A new device begins now. Each gets everything, once; without a name it is `colum
 What could not be printed comes again.
 
   $ command columba sync bob --device phone >/dev/full
-  columba: standard output cannot be written
+  columba: cannot write to standard output
   [2]
   $ columba sync bob --device phone
   <now>  garden  ann: red
@@ -30,7 +30,7 @@ Also if the last byte is the one that does not fit into a buffer, which is then 
 
   $ quietly columba send --from ann --to garden $(printf %04061d 0); eventually says 000 columba sync bob
   $ command columba sync bob --device phone >/dev/full
-  columba: standard output cannot be written
+  columba: cannot write to standard output
   [2]
   $ command columba sync bob --device phone | wc -c
   4097
@@ -75,30 +75,30 @@ A device that is unlinked is gone for good.
   $ columba devices bob
   $ columba listen bob --device phone
   ! columba: listening for bob: UNLINKED: the device was unlinked, for good; to use it again give it another name
-  ! columba: to begin anew, give a --device that this user has not had yet
+  ! columba: to start over, pass a --device name that this user has not used before
   [2]
   $ columba devices bob unlink watch --format json
   {"error":{"code":"NOT_FOUND","text":"the user has no such device","doing":"unlinking watch","retryable":false,"outcome_unknown":false,"needed":0,"received":0,"retry_after_ms":0}}
   ! {"program":"columba","message":"unlinking watch: NOT_FOUND: the user has no such device"}
   [2]
   $ columba devices bob unlink
-  ! columba: after the user comes nothing, or: unlink DEVICE
+  ! columba: expected USER, or USER unlink DEVICE
   ! usage: columba devices USER [unlink DEVICE]
   !        columba --help lists commands and options
   [1]
   $ columba devices bob forget phone | head -n 1
-  ! columba: after the user comes nothing, or: unlink DEVICE
+  ! columba: expected USER, or USER unlink DEVICE
 
 Keys are of no use without --secure.
 
   $ columba sync bob --device laptop --keys file
-  ! columba: --keys, --store-key-file and --passphrase-file go with --secure
+  ! columba: --keys, --store-key-file and --passphrase-file apply only with --secure
   ! usage: columba sync USER [--device DEVICE] [--secure]
   !        columba --help lists commands and options
   [1]
   $ columba sync bob --store-key-file file | head -n 1; columba listen bob --passphrase-file file --device '' | head -n 1
-  ! columba: --keys, --store-key-file and --passphrase-file go with --secure
-  ! columba: --keys, --store-key-file and --passphrase-file go with --secure
+  ! columba: --keys, --store-key-file and --passphrase-file apply only with --secure
+  ! columba: --keys, --store-key-file and --passphrase-file apply only with --secure
   $ columba sync bob --device ''
   ! columba: listening: INVALID: the name of the device is missing
   [1]
@@ -110,10 +110,10 @@ Without a node `sync` fails, and `listen` goes on asking until it is ended.
   ! columba: listening for bob: * (glob)
   [2]
   $ columba devices bob --timeout 20
-  ! columba: the devices of bob: * (glob)
+  ! columba: reading the devices of bob: * (glob)
   [2]
   $ columba presence bob --timeout 20
-  ! columba: is bob there: * (glob)
+  ! columba: reading the presence of bob: * (glob)
   [2]
   $ "$(type -P columba)" listen bob --timeout 20 2>complaints & node_pids[9]=$!
   $ twice() { (($(grep -c 'listening for bob' complaints) >= 2)); }; eventually twice

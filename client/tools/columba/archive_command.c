@@ -38,7 +38,7 @@ static bool catch_up(struct archiving *it)
         columba_store_status_get(it->store, &status);
     } while (status.state != COLUMBA_STORE_LIVE && status.error.code == COLUMBA_ERROR_OK);
     if (status.state != COLUMBA_STORE_LIVE) {
-        tool_say_error(it->tool, "fetching what has come", &status.error);
+        tool_say_error(it->tool, "fetching new messages", &status.error);
     }
     return status.state == COLUMBA_STORE_LIVE;
 }
@@ -63,11 +63,12 @@ static bool create_run(struct archiving *it)
         return false;
     }
     if (!sync_run(it)) {
-        tool_say(it->tool, "it was created: 'archive sync' goes on, 'archive key' shows its key");
+        tool_say(it->tool, "the archive was created: 'archive sync' resumes the upload, 'archive "
+                           "key' shows its recovery key");
         return false;
     }
-    tool_say(it->tool, "keep this recovery key away from your devices: whoever has it reads your "
-                       "history, and nobody can make it again");
+    tool_say(it->tool, "keep this recovery key away from your devices: anyone who has it can read "
+                       "your history, and it cannot be re-created");
     return key_run(it);
 }
 
@@ -84,7 +85,7 @@ static bool join_run(struct archiving *it)
 static bool recover_run(struct archiving *it)
 {
     if (!it->recovery.passphrase && !secret_ask(&it->recovery, "Recovery key: ")) {
-        tool_say(it->tool, "with which key? --recovery-key-file FILE");
+        tool_say(it->tool, "the recovery key is missing: pass --recovery-key-file FILE");
         return false;
     }
     return join_run(it);
@@ -126,7 +127,7 @@ static bool files_open(struct archiving *it)
         it->path = command_store_path(it->tool, user, it->device, true);
     }
     if (!it->path || !it->device || asprintf(&keys, "%s.keys", it->path) < 0) {
-        tool_say(it->tool, "there is no folder for it: set HOME, or give --store FILE");
+        tool_say(it->tool, "no folder for the device store: set HOME or pass --store FILE");
         return false;
     }
     it->secure = command_secure(it->tool, user, it->device, keys);
@@ -134,7 +135,7 @@ static bool files_open(struct archiving *it)
     const struct columba_store_new open = {
         .path = it->path, .user = user, .device = it->device, .secure = it->secure};
     if (it->secure && !(it->store = store_secret_open(it->tool, &open, &error))) {
-        tool_say_error(it->tool, "opening what is kept on this device", &error);
+        tool_say_error(it->tool, "opening the device store", &error);
     }
     return it->store != NULL;
 }
@@ -161,13 +162,13 @@ static enum tool_exit archive(struct archiving *it)
     const struct action *action = action_find(it->tool);
     enum tool_exit result;
     if (!action) {
-        return tool_wrong(it->tool, "'%s' with these arguments is nothing that can be done",
+        return tool_wrong(it->tool, "'%s': unknown sub-command or wrong number of arguments",
                           it->tool->arguments[0]);
     }
     bool takes_key =
         action->run == recover_run || action->run == join_run || action->run == delete_run;
     if (it->recovery.passphrase_file && !takes_key) {
-        return tool_wrong(it->tool, "--recovery-key-file goes with recover and delete");
+        return tool_wrong(it->tool, "--recovery-key-file applies only to recover, join and delete");
     }
     if (!tool_connect(it->tool, &result)) {
         return result;
@@ -184,11 +185,14 @@ enum tool_exit archive_command(struct tool *tool, int argc, const char **argv)
 {
     struct archiving it = {.tool = tool};
     const struct poptOption table[] = {
-        {"device", 'd', POPT_ARG_STRING, &it.device, 0, "this device's name (that of chat)",
-         "DEVICE"},
-        {"store", 0, POPT_ARG_STRING, &it.path, 0, "its store, if not in your data folder", "FILE"},
+        {"device", 'd', POPT_ARG_STRING, &it.device, 0,
+         "device name (default: the one that chat uses)", "DEVICE"},
+        {"store", 0, POPT_ARG_STRING, &it.path, 0, "device store (default: in your data folder)",
+         "FILE"},
         {"recovery-key-file", 0, POPT_ARG_STRING, &it.recovery.passphrase_file, 0,
-         "of recover (else the terminal), and to delete an earlier archive", "FILE"},
+         "file with the recovery key, for recover (default: prompt) or to delete an earlier "
+         "archive",
+         "FILE"},
         STORE_KEY_OPTION(tool),
         PASSPHRASE_OPTION(tool),
         POPT_TABLEEND,

@@ -72,8 +72,8 @@ enum tool_exit cas_command(struct tool *tool, int argc, const char **argv)
     int is_removal = 0;
     const struct poptOption table[] = {
         {"revision", 'r', POPT_ARG_STRING, &revision, 0,
-         "change it only if it has this revision (0: it was never written)", "N"},
-        {"remove", 0, POPT_ARG_NONE, &is_removal, 0, "there is no value afterwards", NULL},
+         "change the value only if it has this revision (0: never written)", "N"},
+        {"remove", 0, POPT_ARG_NONE, &is_removal, 0, "remove the value", NULL},
         POPT_TABLEEND,
     };
     enum tool_exit result;
@@ -82,12 +82,13 @@ enum tool_exit cas_command(struct tool *tool, int argc, const char **argv)
         wanted.is_change = wanted.text || is_removal;
         result = TOOL_USAGE;
         if (wanted.text && is_removal) {
-            result = tool_wrong(tool, "a value or --remove, not both");
+            result = tool_wrong(tool, "pass a value or --remove, not both");
         } else if (wanted.is_change != (revision != NULL)) {
-            result =
-                tool_wrong(tool, wanted.is_change
-                                     ? "a change needs --revision N, as `columba cas NAME` shows it"
-                                     : "--revision is for a change: give a value, or --remove");
+            result = tool_wrong(
+                tool,
+                wanted.is_change
+                    ? "a change needs --revision N: 'columba cas NAME' shows the current revision"
+                    : "--revision applies only to a change: pass a value or --remove");
         } else if ((!revision ||
                     tool_number(tool, "--revision", revision, 0, INT64_MAX, &wanted.revision)) &&
                    tool_connect(tool, &result)) {

@@ -166,9 +166,8 @@ static void chat_run(struct chat *chat)
     uint64_t ticked_ms = chat_now_ms();
     bool goes_on = true;
     if (chat->is_unlinked) {
-        screen_notice(
-            chat->screen, true,
-            "this device is not linked, and reads nothing encrypted: ^C shows how to link it");
+        screen_notice(chat->screen, true,
+                      "this device is not linked and cannot decrypt: ^C shows how to link it");
     }
     while (goes_on) {
         struct screen_action action;
@@ -200,7 +199,7 @@ static void chat_end(struct tool *tool, struct chat *chat)
         columba_store_status_get(chat->store, &status);
     }
     if (status.queued > 0) {
-        tool_say(tool, "%u not sent yet: kept, and sent when this chat is opened again",
+        tool_say(tool, "%u not sent yet: they will be sent when you open this chat again",
                  status.queued);
     }
 }
@@ -255,9 +254,9 @@ static bool chat_open(struct tool *tool, struct chat *chat, const struct chat_op
     chat->asking = columba_store_requests(chat->store, 0);
     chat->screen = screen_create(chat->user);
     if (!chat->store) {
-        tool_say_error(tool, "opening what is kept on this device", &error);
+        tool_say_error(tool, "opening the device store", &error);
         if (error.code == COLUMBA_ERROR_IN_USE) {
-            tool_say(tool, "for a second chat beside it, give it a --device of its own");
+            tool_say(tool, "to run a second chat at the same time, give it its own --device");
         }
     }
     return chat->talks && chat->asking && chat->screen;
@@ -275,12 +274,9 @@ static enum tool_exit no_terminal(struct tool *tool)
 {
     const char *kind = getenv("TERM");
     if (isatty(STDIN_FILENO) && isatty(STDOUT_FILENO) && kind) {
-        return tool_wrong(tool,
-                          "this machine does not know terminals of the kind TERM=%s; most are "
-                          "like TERM=xterm",
-                          kind);
+        return tool_wrong(tool, "unknown terminal type TERM=%s: try TERM=xterm", kind);
     }
-    return tool_wrong(tool, "a chat needs a terminal; see send, history and listen");
+    return tool_wrong(tool, "chat needs a terminal; in scripts use send, history and listen");
 }
 
 static enum tool_exit chat(struct tool *tool, const struct chat_options *options)
@@ -288,11 +284,11 @@ static enum tool_exit chat(struct tool *tool, const struct chat_options *options
     struct chat chat = {.client = tool->client, .user = tool->arguments[0]};
     enum tool_exit result = TOOL_FAILED;
     if (options->is_secure && options->is_plain) {
-        result = tool_wrong(tool, "--secure or --plain, not both");
+        result = tool_wrong(tool, "pass --secure or --plain, not both");
     } else if (!isatty(STDIN_FILENO) || !isatty(STDOUT_FILENO)) {
         result = no_terminal(tool); /* before it becomes its user's first device */
     } else if (!options->path || !options->device) {
-        tool_say(tool, "there is no folder for it: set HOME, or give --store FILE");
+        tool_say(tool, "no folder for the device store: set HOME or pass --store FILE");
     } else if (chat_open(tool, &chat, options)) {
         let_signals_end_it();
         if (terminal_open(chat.screen, !options->has_no_mouse)) {
@@ -314,15 +310,15 @@ enum tool_exit chat_command(struct tool *tool, int argc, const char **argv)
     struct chat_options options = {.device = NULL};
     const struct poptOption table[] = {
         {"device", 'd', POPT_ARG_STRING, &options.device, 0,
-         "the device's name, if this user chats twice on one machine", "DEVICE"},
+         "device name; needed for a second chat of the same user on one machine", "DEVICE"},
         {"store", 0, POPT_ARG_STRING, &options.path, 0,
-         "where to keep it, if not in your data folder", "FILE"},
+         "device store (default: in your data folder)", "FILE"},
         {"secure", 0, POPT_ARG_NONE, &options.is_secure, 0,
-         "encrypt all that you write, also in conversations that were plain so far", NULL},
+         "encrypt everything you send, even in conversations that were unencrypted so far", NULL},
         {"plain", 0, POPT_ARG_NONE, &options.is_plain, 0,
-         "keep no keys: encrypt nothing, and open nothing that is encrypted", NULL},
+         "use no keys: send unencrypted and do not decrypt", NULL},
         {"no-mouse", 0, POPT_ARG_NONE, &options.has_no_mouse, 0,
-         "leave the mouse to the terminal, which marks text with it", NULL},
+         "leave the mouse to the terminal, for selecting text", NULL},
         STORE_KEY_OPTION(tool),
         PASSPHRASE_OPTION(tool),
         POPT_TABLEEND,

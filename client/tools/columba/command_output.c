@@ -89,6 +89,5 @@ const char *command_no_text(const json_t *message)
 {
     const char *type = json_string_value(json_object_get(message, "type"));
     bool is_secure = type && strcmp(type, chat_type_name(COLUMBA_TYPE_SECURE)) == 0;
-    return is_secure ? "[for the members' devices alone]"
-                     : "[not text: --format json shows the bytes]";
+    return is_secure ? "[end-to-end encrypted]" : "[not text: --format json shows the bytes]";
 }

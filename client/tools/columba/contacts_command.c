@@ -44,7 +44,7 @@ static bool pages_read(struct tool *tool, const char *user, json_t *list)
     bool is_read = true;
     for (bool more = true; is_read && more;) {
         struct columba_future *listed = columba_contacts(tool->client, &read, NULL);
-        is_read = tool_wait(tool, listed, "the contacts of %s", user);
+        is_read = tool_wait(tool, listed, "reading the contacts of %s", user);
         if (is_read) {
             const struct columba_contact_page *page = columba_future_contacts(listed);
             page_add(list, page);
@@ -90,7 +90,7 @@ static enum tool_exit rule_set(struct tool *tool, const char *user, const char *
     struct columba_future *set = other == NULL
                                      ? columba_strangers_set(tool->client, user, rule, NULL)
                                      : columba_contact_set(tool->client, user, other, rule, NULL);
-    bool is_done = tool_wait(tool, set, "setting what %s takes from %s", user,
+    bool is_done = tool_wait(tool, set, "setting the contact rule of %s for %s", user,
                              other == NULL ? "strangers" : other);
     columba_future_destroy(set);
     if (is_done && tool->is_json) {
@@ -104,7 +104,8 @@ enum tool_exit contacts_command(struct tool *tool, int argc, const char **argv)
 {
     int strangers = 0;
     const struct poptOption table[] = {
-        {"strangers", 0, POPT_ARG_NONE, &strangers, 0, "for all for whom nothing is set", NULL},
+        {"strangers", 0, POPT_ARG_NONE, &strangers, 0,
+         "set the rule for all users without a rule of their own", NULL},
         POPT_TABLEEND,
     };
     enum columba_contact_rule rule = COLUMBA_CONTACT_UNSET;
@@ -115,8 +116,8 @@ enum tool_exit contacts_command(struct tool *tool, int argc, const char **argv)
     bool lists = tool->argument_count == 1 && !strangers;
     if (!lists &&
         (tool->argument_count != (strangers ? 2 : 3) || !rule_parse(tool->arguments[1], &rule))) {
-        return tool_wrong(tool, "after the user comes nothing; or block, ask, allow or unset, and "
-                                "another user or --strangers");
+        return tool_wrong(tool, "expected USER alone, or USER, one of block, ask, allow or unset, "
+                                "and another user or --strangers");
     }
     if (!tool_connect(tool, &result)) {
         return result;

@@ -74,7 +74,7 @@ static enum tool_exit create_given(struct tool *tool, char **given, const char *
     }
     size_t count = given_count + tool->argument_count - 2;
     if (count == 0 && by == NULL) {
-        return tool_wrong(tool, "a conversation needs members");
+        return tool_wrong(tool, "a conversation needs members: pass --member USER");
     }
     if (!tool_connect(tool, &result)) {
         return result;
@@ -268,7 +268,7 @@ static enum tool_exit leave(struct tool *tool, const char *name, const char *use
 {
     enum tool_exit result;
     if (user == NULL) {
-        return tool_wrong(tool, "who leaves? --by USER");
+        return tool_wrong(tool, "--by USER is missing: name the member who leaves");
     }
     if (!tool_connect(tool, &result)) {
         return result;
@@ -301,7 +301,8 @@ static enum tool_exit run_set(struct tool *tool, const struct conversation_optio
 {
     bool is_title = strcmp(tool->arguments[0], "title") == 0;
     if (options->members || tool->argument_count != (is_title ? 3 : 2)) {
-        return tool_wrong(tool, "conversation %s", is_title ? "title NAME TITLE" : "set NAME");
+        return tool_wrong(tool, "conversation %s",
+                          is_title ? "expected: title NAME TITLE" : "expected: set NAME");
     }
     return command_set(tool, tool->arguments[1],
                        &(struct command_settings){.by = options->by,
@@ -317,11 +318,11 @@ static const char *misplaced(const struct conversation_options *options, const c
 {
     bool is_set = strcmp(what, "title") == 0 || strcmp(what, "set") == 0;
     if (options->reader && strcmp(what, "members") != 0) {
-        return "--as is for conversation members";
+        return "--as applies only to conversation members";
     }
     if (!is_set &&
         (options->history || options->may_send || options->may_add || options->retention)) {
-        return "--history, --may-send, --may-add and --retention are for conversation set";
+        return "--history, --may-send, --may-add and --retention apply only to conversation set";
     }
     return NULL;
 }
@@ -336,7 +337,7 @@ static enum tool_exit run(struct tool *tool, const struct conversation_options *
     } readers[] = {{"show", show}, {"members", show_members}, {"list", list}};
     const char *what = tool->arguments[0];
     if (tool->argument_count < 2) {
-        return tool_wrong(tool, "which %s?", strcmp(what, "list") == 0 ? "USER" : "NAME");
+        return tool_wrong(tool, "%s is missing", strcmp(what, "list") == 0 ? "USER" : "NAME");
     }
     if (misplaced(options, what)) {
         return tool_wrong(tool, "%s", misplaced(options, what));
@@ -362,28 +363,32 @@ static enum tool_exit run(struct tool *tool, const struct conversation_options *
     }
     if (strcmp(what, "leave") == 0) {
         return given || tool->argument_count > 2
-                   ? tool_wrong(tool, "conversation leave NAME --by USER")
+                   ? tool_wrong(tool, "expected: conversation leave NAME --by USER")
                    : leave(tool, tool->arguments[1], by);
     }
-    return tool_wrong(
-        tool, "conversation %s: it can be create, leave, title, set, show, members or list", what);
+    return tool_wrong(tool,
+                      "conversation %s: unknown sub-command; use create, leave, title, set, show, "
+                      "members or list",
+                      what);
 }
 
 enum tool_exit conversation_command(struct tool *tool, int argc, const char **argv)
 {
     struct conversation_options given = {0};
     const struct poptOption options[] = {
-        {"by", 0, POPT_ARG_STRING, &given.by, 0, "the user who does it", "USER"},
-        {"as", 0, POPT_ARG_STRING, &given.reader, 0, "the members as this user may see them",
+        {"by", 0, POPT_ARG_STRING, &given.by, 0, "act as this user", "USER"},
+        {"as", 0, POPT_ARG_STRING, &given.reader, 0, "members: show what this user may see",
          "USER"},
-        {"member", 0, POPT_ARG_ARGV, &given.members, 0, "a member; may be given many times",
+        {"member", 0, POPT_ARG_ARGV, &given.members, 0, "create: a member; repeat for each one",
          "USER"},
         {"history", 0, POPT_ARG_STRING, &given.history, 0,
-         "since when somebody who is added reads: start or joining", "SINCE"},
-        {"may-send", 0, POPT_ARG_STRING, &given.may_send, 0, "all or admins", "WHO"},
-        {"may-add", 0, POPT_ARG_STRING, &given.may_add, 0, "all or admins", "WHO"},
+         "set: where a new member's history begins: start or joining", "SINCE"},
+        {"may-send", 0, POPT_ARG_STRING, &given.may_send, 0, "set: who may send: all or admins",
+         "WHO"},
+        {"may-add", 0, POPT_ARG_STRING, &given.may_add, 0,
+         "set: who may add members: all or admins", "WHO"},
         {"retention", 0, POPT_ARG_STRING, &given.retention, 0,
-         "how long messages are kept that are sent from now on: 24h, 30d, or forever", "TIME"},
+         "set: how long new messages are kept: 24h, 30d or forever", "TIME"},
         POPT_TABLEEND,
     };
     enum tool_exit result;

@@ -52,7 +52,7 @@ static void devices_print(struct tool *tool, const char *user,
 static enum tool_exit devices_list(struct tool *tool, const char *user)
 {
     struct columba_future *listed = columba_devices(tool->client, user, NULL);
-    bool is_done = tool_wait(tool, listed, "the devices of %s", user);
+    bool is_done = tool_wait(tool, listed, "reading the devices of %s", user);
     if (is_done) {
         devices_print(tool, user, columba_future_devices(listed));
     }
@@ -83,8 +83,9 @@ static enum tool_exit device_unlink(struct tool *tool, const char *user, const c
     columba_future_destroy(unlinked);
     if (is_done && may_have_roster(tool, user)) {
         tool_say(tool,
-                 "if it is linked for encrypted conversations it still has their keys, can send "
-                 "there, and can link others. On a linked device: columba secure unlink %s '%s'",
+                 "if the device is linked for encrypted conversations, it still has their keys and "
+                 "can send messages and link other devices. To remove it, run on a linked device: "
+                 "columba secure unlink %s '%s'",
                  user, device);
     }
     if (is_done && tool->is_json) {
@@ -102,7 +103,7 @@ enum tool_exit devices_command(struct tool *tool, int argc, const char **argv)
     }
     bool unlinks = tool->argument_count == 3 && strcmp(tool->arguments[1], "unlink") == 0;
     if (tool->argument_count != 1 && !unlinks) {
-        return tool_wrong(tool, "after the user comes nothing, or: unlink DEVICE");
+        return tool_wrong(tool, "expected USER, or USER unlink DEVICE");
     }
     if (!tool_connect(tool, &result)) {
         return result;
@@ -120,7 +121,7 @@ enum tool_exit presence_command(struct tool *tool, int argc, const char **argv)
     }
     const char *user = tool->arguments[0];
     struct columba_future *asked = columba_presence_get(tool->client, user, NULL);
-    bool is_done = tool_wait(tool, asked, "is %s there", user);
+    bool is_done = tool_wait(tool, asked, "reading the presence of %s", user);
     const struct columba_presence *presence = columba_future_presence(asked);
     if (is_done && tool->is_json) {
         tool_print_json(tool,

@@ -51,8 +51,8 @@ static enum tool_exit change_end(struct tool *tool, const struct edit_options *o
         char text[COLUMBA_ID_TEXT_BYTES];
         columba_id_to_text(&change, text);
         tool_say(tool,
-                 "it may have been done all the same; the same command with --change %s makes "
-                 "sure, and never does it twice",
+                 "the change may have been applied; repeat the command with --change %s to apply "
+                 "it exactly once",
                  text);
     }
     columba_future_destroy(future);
@@ -169,9 +169,9 @@ static enum tool_exit change(struct tool *tool, struct edit_options *options, as
     /* Before it is done: the nodes tell of a deletion once, so signing it later reaches nobody. */
     if (ask == ask_delete && !options->is_unsigned && is_for_devices(tool, options)) {
         tool_say(tool,
-                 "the message is encrypted, and devices keep it unless one signs its deletion: "
-                 "columba secure delete USER CONVERSATION ID%s does. "
-                 "With --unsigned only the nodes delete it, and devices count that as a forgery",
+                 "the message is end-to-end encrypted, and devices keep it unless the deletion is "
+                 "signed: use columba secure delete USER CONVERSATION ID%s. With --unsigned only "
+                 "the nodes delete it, and devices count that as a forgery",
                  options->for_me ? " --for-me" : "");
         return TOOL_FAILED;
     }
@@ -185,12 +185,12 @@ static const char *column_problem(const struct tool *tool)
     if (strcmp(tool->arguments[0], "set") == 0) {
         return tool->argument_count == 3 && tool->arguments[2][0]
                    ? NULL
-                   : "set takes a name and a value, which is not empty";
+                   : "set needs a name and a non-empty value";
     }
     if (strcmp(tool->arguments[0], "remove") == 0) {
-        return tool->argument_count == 2 ? NULL : "remove takes a name";
+        return tool->argument_count == 2 ? NULL : "remove needs a name and no value";
     }
-    return "what is to be done: set, or remove?";
+    return "expected the sub-command set or remove";
 }
 
 /* The options that only this change has. */
@@ -202,16 +202,16 @@ static struct poptOption option_of(ask_change *ask, struct edit_options *options
                                    POPT_ARG_NONE,
                                    &options->is_unsigned,
                                    0,
-                                   "also an encrypted message, which devices keep",
+                                   "delete an encrypted message on the nodes only; devices keep it",
                                    NULL};
     }
     if (ask == ask_delete) {
-        return (struct poptOption){"for-me",         0,   POPT_ARG_NONE, &options->for_me, 0,
-                                   "for USER alone", NULL};
+        return (struct poptOption){
+            "for-me", 0, POPT_ARG_NONE, &options->for_me, 0, "delete it only for USER", NULL};
     }
     if (ask == ask_pin && number == 0) {
-        return (struct poptOption){"remove",       0,   POPT_ARG_NONE, &options->remove, 0,
-                                   "take it down", NULL};
+        return (struct poptOption){
+            "remove", 0, POPT_ARG_NONE, &options->remove, 0, "unpin the message", NULL};
     }
     return (struct poptOption)POPT_TABLEEND;
 }
@@ -222,10 +222,11 @@ static enum tool_exit parse_and_change(struct tool *tool, int argc, const char *
 {
     struct edit_options options = {0};
     const struct poptOption table[] = {
-        {"from", 0, POPT_ARG_STRING, &options.from, 0, "who does it", "USER"},
+        {"from", 0, POPT_ARG_STRING, &options.from, 0, "act as this user", "USER"},
         {"to", 0, POPT_ARG_STRING, &options.to, 0, "the conversation", "CONVERSATION"},
-        {"message", 0, POPT_ARG_STRING, &options.message, 0, "the message", "ID"},
-        {"change", 0, POPT_ARG_STRING, &options.change, 0, "the id of an earlier attempt", "ID"},
+        {"message", 0, POPT_ARG_STRING, &options.message, 0, "the message id", "ID"},
+        {"change", 0, POPT_ARG_STRING, &options.change, 0,
+         "retry the earlier attempt that had this change id", "ID"},
         option_of(ask, &options, 0),
         option_of(ask, &options, 1),
         POPT_TABLEEND,

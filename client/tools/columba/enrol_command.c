@@ -31,9 +31,9 @@ static bool text_write(struct tool *tool, const char *path, const char *text)
     bool is_written = file >= 0 && write(file, text, (size_t)size) == size && fsync(file) == 0;
     if (!is_written) {
         tool_say(tool, "%s: %s%s", path, strerror(errno),
-                 errno == EEXIST ? ": it may be in use; with what was certified for it, it is "
-                                   "finished: enrol FILE CERTIFIED"
-                                 : "");
+                 errno == EEXIST
+                     ? ": the key may be in use; to add its certificate, run: enrol FILE CERTIFIED"
+                     : "");
     }
     if (file >= 0) {
         close(file);
@@ -68,7 +68,7 @@ static bool text_read(struct tool *tool, const char *path, char *text)
         fclose(file);
     }
     if (!is_whole || strlen(text) != got) {
-        tool_say(tool, "%s: this is too long for an identity, or none", path);
+        tool_say(tool, "%s: not an identity file, or too long for one", path);
         return false;
     }
     return true;
@@ -78,7 +78,7 @@ static bool key_make(struct tool *tool, const char *path)
 {
     char secret[COLUMBA_IDENTITY_SECRET_BYTES], public[COLUMBA_IDENTITY_PUBLIC_BYTES];
     if (columba_identity_key(secret, public) != COLUMBA_ERROR_OK) {
-        tool_say(tool, "no key could be made: there is no randomness");
+        tool_say(tool, "cannot create a key: no source of randomness");
         return false;
     }
     bool is_written = text_keep(tool, path, secret);
@@ -98,7 +98,7 @@ static bool identity_is_whole(struct tool *tool, const char *text)
     struct columba_options *options = columba_options_create();
     bool is_whole = columba_options_set_identity(options, text) == COLUMBA_ERROR_OK;
     if (!is_whole) {
-        tool_say(tool, "key and certificate do not make an identity: %s",
+        tool_say(tool, "the key and the certificate do not form a valid identity: %s",
                  options ? columba_options_error(options) : "out of memory");
     }
     columba_options_destroy(options);
@@ -120,9 +120,9 @@ static bool key_append(struct tool *tool, const char *path, char *text)
         key && snprintf(text + used, room, "\n%.*s\n", (int)strcspn(key, "\n"), key) < (int)room;
     explicit_bzero(kept, sizeof(kept));
     if (key && !fits) {
-        tool_say(tool, "what was certified is too long for an identity");
+        tool_say(tool, "the certificate file is too long for an identity");
     } else if (!fits) {
-        tool_say(tool, "%s: there is no key in it: `enrol %s` makes one", path, path);
+        tool_say(tool, "%s: the file contains no key: create one with 'enrol %s'", path, path);
     }
     return fits;
 }
@@ -162,7 +162,7 @@ static bool identity_finish(struct tool *tool, const char *path, const char *cer
 static bool identity_take(struct tool *tool, const char *user, char *out_text)
 {
     struct columba_future *future = columba_token_use(tool->client, user, NULL);
-    bool is_done = tool_wait(tool, future, "using the token");
+    bool is_done = tool_wait(tool, future, "redeeming the token");
     if (is_done) {
         snprintf(out_text, COLUMBA_IDENTITY_TEXT_BYTES, "%s", columba_future_identity(future));
     }
@@ -234,7 +234,7 @@ static enum tool_exit token_make(struct tool *tool, const char *issuer, uint64_t
         .issuer = text, .user = user, .minutes = (uint32_t)minutes, .days = (uint32_t)days};
     struct columba_future *made = columba_token(tool->client, &wish, NULL);
     explicit_bzero(text, sizeof(text));
-    bool is_done = tool_wait(tool, made, "making a token");
+    bool is_done = tool_wait(tool, made, "creating a token");
     if (is_done && tool->is_json) {
         tool_print_json(tool,
                         json_pack("{s:s, s:s, s:s}", "token", columba_future_identity(made), "user",
@@ -252,11 +252,12 @@ enum tool_exit token_command(struct tool *tool, int argc, const char **argv)
 {
     char *issuer = NULL, *minutes_text = NULL, *days_text = NULL;
     const struct poptOption table[] = {
-        {"issuer", 0, POPT_ARG_STRING, &issuer, 0, "who certifies: `columbactl keys issuer`",
-         "FILE"},
-        {"minutes", 0, POPT_ARG_STRING, &minutes_text, 0, "how long it can be used (15)", "N"},
-        {"days", 0, POPT_ARG_STRING, &days_text, 0, "how long the identity is valid (without end)",
-         "N"},
+        {"issuer", 0, POPT_ARG_STRING, &issuer, 0,
+         "the issuer's identity, from 'columbactl keys issuer'", "FILE"},
+        {"minutes", 0, POPT_ARG_STRING, &minutes_text, 0,
+         "minutes until the token expires (default 15)", "N"},
+        {"days", 0, POPT_ARG_STRING, &days_text, 0,
+         "days until the identity expires (default: never)", "N"},
         POPT_TABLEEND,
     };
     uint64_t minutes = 0, days = 0;
@@ -264,7 +265,7 @@ enum tool_exit token_command(struct tool *tool, int argc, const char **argv)
     if (tool_parse(tool, argc, argv, table, 1, 1, &result)) {
         result = TOOL_USAGE;
         if (!issuer) {
-            tool_wrong(tool, "who certifies? --issuer FILE");
+            tool_wrong(tool, "--issuer FILE is missing");
         } else if ((!minutes_text ||
                     tool_number(tool, "--minutes", minutes_text, 1, MINUTES_MAX, &minutes)) &&
                    (!days_text || tool_number(tool, "--days", days_text, 1, DAYS_MAX, &days))) {
@@ -282,17 +283,18 @@ enum tool_exit enrol_command(struct tool *tool, int argc, const char **argv)
     char *token = NULL, *user = NULL;
     const struct poptOption table[] = {
         {"token", 0, POPT_ARG_STRING, &token, 0,
-         "what `columba token` has printed; -: it is read from standard input", "TOKEN"},
-        {"user", 0, POPT_ARG_STRING, &user, 0, "whose the token has to be", "USER"},
+         "a token from 'columba token'; - reads it from standard input", "TOKEN"},
+        {"user", 0, POPT_ARG_STRING, &user, 0, "accept the token only if it is for this user",
+         "USER"},
         POPT_TABLEEND,
     };
     enum tool_exit result;
     if (tool_parse(tool, argc, argv, table, 1, 2, &result)) {
         const char *path = tool->arguments[0];
         if (token && tool->argument_count == 2) {
-            result = tool_wrong(tool, "CERTIFIED, or a token: one of them");
+            result = tool_wrong(tool, "pass CERTIFIED or --token, not both");
         } else if (user && !token) {
-            result = tool_wrong(tool, "--user goes with --token");
+            result = tool_wrong(tool, "--user applies only with --token");
         } else if (token) {
             result = token_use(tool, path, token, user);
         } else if (tool->argument_count == 1) {

@@ -62,7 +62,7 @@ static void write_message(struct export *export, const char *conversation,
         if (export->problems++ < CHAT_PROBLEMS_SHOWN) {
             char id[COLUMBA_ID_TEXT_BYTES];
             columba_id_to_text(&message->id, id);
-            tool_say(export->tool, "%s: message %s is left out: %s", conversation, id,
+            tool_say(export->tool, "%s: skipped message %s: %s", conversation, id,
                      message->problem_text);
         }
         return;
@@ -215,28 +215,27 @@ static enum tool_exit finish(struct export *export, bool is_good)
     struct tool *tool = export->tool;
     progress_end();
     if (fflush(export->out) != 0 || ferror(export->out)) {
-        tool_say(tool, "the output cannot be written: %s", strerror(errno));
+        tool_say(tool, "cannot write the output: %s", strerror(errno));
         return TOOL_FAILED;
     }
     if (export->problems > 0) {
-        tool_say(tool,
-                 "%" PRIu64 " messages are left out, since they could not be opened: is it "
-                 "the right --key-file?",
+        tool_say(tool, "skipped %" PRIu64 " messages that could not be decrypted: check --key-file",
                  export->problems);
     }
     if (export->left_out > 0) {
-        tool_say(tool, "%" PRIu64 " reactions and columns are left out", export->left_out);
+        tool_say(tool, "%" PRIu64 " reactions and columns were not exported", export->left_out);
     }
     if (export->unsealed > 0) {
-        tool_say(tool, "%" PRIu64 " messages are stored unsealed although a key is set",
+        tool_say(tool, "%" PRIu64 " messages are stored unencrypted although a key is set",
                  export->unsealed);
     }
     if (export->from_joining > 0) {
-        tool_say(tool,
-                 "%" PRIu64
-                 " conversations have --history joining, but since when each member reads is left "
-                 "out: where an import makes them anew, their members read all of this export",
-                 export->from_joining);
+        tool_say(
+            tool,
+            "%" PRIu64
+            " conversations have --history joining, but the export omits when each member joined: "
+            "if an import re-creates them, their members can read all exported messages",
+            export->from_joining);
     }
     return is_good && export->problems == 0 ? TOOL_DONE : TOOL_FAILED;
 }
@@ -334,7 +333,7 @@ static enum tool_exit output_close(struct export *export, const char *path, enum
     if (replaces && result != TOOL_DONE) {
         unlink(export->beside);
         tool_say(export->tool, "%s is %s", path,
-                 access(path, F_OK) == 0 ? "left as it was" : "not written");
+                 access(path, F_OK) == 0 ? "unchanged" : "not written");
     }
     return result;
 }
@@ -344,8 +343,7 @@ static enum tool_exit run(struct export *export, const char *user, const char *p
     struct tool *tool = export->tool;
     enum tool_exit result;
     if (tool->argument_count == 0 && !user) {
-        return tool_wrong(tool, "which conversations? their names, or --user USER for all of a "
-                                "user");
+        return tool_wrong(tool, "nothing to export: name conversations or pass --user USER");
     }
     if (!tool_connect(tool, &result)) {
         if (!path) {
@@ -382,9 +380,10 @@ enum tool_exit export_command(struct tool *tool, int argc, const char **argv)
     struct export export = {.tool = tool, .out = stdout};
     const struct poptOption table[] = {
         {"user", 0, POPT_ARG_STRING, &user, 0,
-         "all conversations of this user, and of each only what this user may read", "USER"},
+         "export all of this user's conversations, limited to what the user may read", "USER"},
         {"output", 'o', POPT_ARG_STRING, &path, 0,
-         "write there (standard output); a plain file gets its name when it is whole", "FILE"},
+         "output file (default: standard output); a regular file appears only when it is complete",
+         "FILE"},
         POPT_TABLEEND,
     };
     enum tool_exit result;

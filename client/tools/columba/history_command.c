@@ -166,7 +166,7 @@ static void print_envelope(const json_t *message)
     json_int_t lifetime = json_integer_value(json_object_get(message, "lifetime_s"));
     const char *comma = "(";
     if (reply_to) {
-        printf("%sanswers %s", comma, reply_to);
+        printf("%sreply to %s", comma, reply_to);
         comma = ", ";
     }
     if (everybody) {
@@ -177,7 +177,7 @@ static void print_envelope(const json_t *message)
         comma = ", ";
     }
     if (lifetime > 0) {
-        printf("%sfor %lld s", comma, (long long)lifetime);
+        printf("%sTTL %lld s", comma, (long long)lifetime);
         comma = ", ";
     }
     printf("%s", comma[0] == ',' ? ") " : "");
@@ -205,7 +205,7 @@ static void print_line(const struct tool *tool, const json_t *message)
         return;
     }
     if (tool->key_file && !problem && json_is_false(json_object_get(message, "encrypted"))) {
-        printf("[not sealed] ");
+        printf("[not encrypted] ");
     }
     if (!problem) {
         print_envelope(message);
@@ -293,13 +293,13 @@ static bool choice_take(struct tool *tool, struct history *history)
         return false;
     }
     if (is_around(history) && history->limit > limit_max) {
-        tool_wrong(tool, "--around and --at show one page: --limit is at most %d",
+        tool_wrong(tool, "--around and --at show one page: --limit must be at most %d",
                    COLUMBA_PAGE_MAX_ROWS);
         return false;
     }
     history->type = history->type_name ? chat_type_of_name(history->type_name) : 0;
     if (history->type_name && history->type == 0) {
-        tool_wrong(tool, "--type: '%s' is none of text, image, file, audio, video, system",
+        tool_wrong(tool, "--type: unknown type '%s'; use text, image, file, audio, video or system",
                    history->type_name);
         return false;
     }
@@ -343,18 +343,22 @@ enum tool_exit history_command(struct tool *tool, int argc, const char **argv)
 {
     struct history history = {.limit = LIMIT_DEFAULT};
     const struct poptOption table[] = {
-        {"limit", 'n', POPT_ARG_STRING, &history.limit_text, 0, "how many messages (50)", "N"},
-        {"before", 0, POPT_ARG_STRING, &history.before, 0, "only older ones", "ID"},
-        {"after", 0, POPT_ARG_STRING, &history.after, 0, "only newer ones", "ID"},
-        {"around", 0, POPT_ARG_STRING, &history.around, 0, "those around this one", "ID"},
-        {"at", 0, POPT_ARG_STRING, &history.at, 0, "those around this time, in Unix ms", "TIME"},
-        {"sender", 0, POPT_ARG_STRING, &history.sender, 0, "only this user's", "USER"},
-        {"type", 0, POPT_ARG_STRING, &history.type_name, 0, "only of this type (image, …)", "TYPE"},
-        {"pinned", 0, POPT_ARG_NONE, &history.only_pinned, 0, "only pinned ones", NULL},
+        {"limit", 'n', POPT_ARG_STRING, &history.limit_text, 0, "number of messages (default 50)",
+         "N"},
+        {"before", 0, POPT_ARG_STRING, &history.before, 0, "only messages older than this one",
+         "ID"},
+        {"after", 0, POPT_ARG_STRING, &history.after, 0, "only messages newer than this one", "ID"},
+        {"around", 0, POPT_ARG_STRING, &history.around, 0, "messages around this one", "ID"},
+        {"at", 0, POPT_ARG_STRING, &history.at, 0,
+         "messages around this time, in Unix milliseconds", "TIME"},
+        {"sender", 0, POPT_ARG_STRING, &history.sender, 0, "only messages from this user", "USER"},
+        {"type", 0, POPT_ARG_STRING, &history.type_name, 0,
+         "only messages of this type, such as image", "TYPE"},
+        {"pinned", 0, POPT_ARG_NONE, &history.only_pinned, 0, "only pinned messages", NULL},
         {"without-deleted", 0, POPT_ARG_NONE, &history.without_deleted, 0,
-         "do not show where something was deleted", NULL},
+         "hide the placeholders of deleted messages", NULL},
         {"as", 0, POPT_ARG_STRING, &history.reader, 0,
-         "without what this user has deleted for himself", "USER"},
+         "show only what this user may read and has not deleted", "USER"},
         POPT_TABLEEND,
     };
     enum tool_exit result;

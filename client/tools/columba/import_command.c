@@ -99,7 +99,8 @@ static void job_differs(struct job *job, uint32_t count)
     struct import *import = job->import;
     import->differing += count;
     if (import->problems++ < CHAT_PROBLEMS_SHOWN) {
-        tool_say(import->tool, "importing %s: %u messages differ from what is stored; kept",
+        tool_say(import->tool,
+                 "importing %s: %u messages differ from the stored ones, which were kept",
                  import->log.conversations[job->conversation].name, count);
     }
 }
@@ -112,14 +113,17 @@ static void settings_compare(struct job *job, const struct columba_conversation 
     const struct chat_settings *said = &conversation->settings;
     if (said->history && said->history != stored->history) {
         tool_say(import->tool,
-                 "importing %s: the file has --history joining, the conversation has not; kept, so "
-                 "who is added reads everything (conversation set changes that)",
+                 "importing %s: the file has --history joining but the conversation does not; it "
+                 "was left unchanged, so new members can read everything (change that with "
+                 "conversation set)",
                  conversation->name);
     }
     bool differs = (said->kind && said->kind != stored->kind) ||
                    (said->title && strcmp(said->title, stored->title) != 0);
     if (differs) {
-        tool_say(import->tool, "importing %s: its kind or title is not the file's; kept",
+        tool_say(import->tool,
+                 "importing %s: the conversation's kind or title differs from the file's and was "
+                 "left unchanged",
                  conversation->name);
     }
 }
@@ -176,8 +180,8 @@ static void create_landed(struct flight *flight, struct columba_future *future, 
                                                        .history = conversation->settings.history};
     if (change.history) {
         tool_say(import->tool,
-                 "importing %s: --history joining holds for who is added from now on; the file's "
-                 "members read all of it, also those who had joined late",
+                 "importing %s: --history joining applies to members added from now on; the file's "
+                 "members can read everything, even those who joined late",
                  conversation->name);
     }
     if (!flight_submit(flight, columba_conversation_set(flight->client, &change, NULL), 0,
@@ -475,14 +479,16 @@ static enum tool_exit finish(struct import *import)
                  import->problems - CHAT_PROBLEMS_SHOWN);
     }
     if (import->is_aborted) {
-        tool_say(import->tool,
-                 "the import broke off; what it has done stays, and it may be run again");
+        tool_say(
+            import->tool,
+            "the import stopped early; what was imported is kept, and it is safe to run again");
         return TOOL_FAILED;
     }
     if (import->differing > 0) {
         tool_say(import->tool,
-                 "%" PRIu64 " messages differ from what is stored under their ids, which was kept: "
-                 "another key, another text, or a file that was changed (verify names them)",
+                 "%" PRIu64
+                 " messages differ from the stored messages with the same ids, which were kept; "
+                 "the key, the text or the file has changed ('columba verify' lists them)",
                  import->differing);
     }
     print_outcome(import, failed, false);
@@ -543,7 +549,7 @@ static enum tool_exit run(struct import *import, struct chat_options *options,
         return TOOL_USAGE;
     }
     if ((way->rate || way->devices) && !way->is_live) {
-        return tool_wrong(tool, "%s is of --live", way->rate ? "--rate" : "--devices");
+        return tool_wrong(tool, "%s applies only with --live", way->rate ? "--rate" : "--devices");
     }
     if (!chat_options_read(options, tool, tool->arguments[0], &import->log, &result)) {
         return result;
@@ -570,15 +576,15 @@ enum tool_exit import_command(struct tool *tool, int argc, const char **argv)
     const struct poptOption table[] = {
         CHAT_OPTIONS(&options),
         {"dry-run", 0, POPT_ARG_NONE, &way.is_dry, 0,
-         "read and check FILE, name its conversations, write nothing", NULL},
+         "check FILE and list its conversations without writing anything", NULL},
         {"live", 0, POPT_ARG_NONE, &way.is_live, 0,
-         "a test with real input: send the messages anew, now, while a device of every user "
-         "listens and some come and go; then hold what each was told against what was sent",
+         "test the cluster: replay the messages now while users' devices connect and disconnect, "
+         "then check that each device received what was sent",
          NULL},
         {"rate", 0, POPT_ARG_STRING, &way.rate, 0,
-         "of --live: messages a second (as many as the nodes take)", "N"},
+         "with --live: messages per second (default: as many as possible)", "N"},
         {"devices", 0, POPT_ARG_STRING, &way.devices, 0,
-         "of --live: at most so many of the users listen (all)", "N"},
+         "with --live: maximum number of connected users (default: all)", "N"},
         POPT_TABLEEND,
     };
     enum tool_exit result;

@@ -70,7 +70,8 @@ static bool name_add(struct tool *tool, void *state, const struct columba_inbox_
         return true;
     }
     if (!entry->name[0]) {
-        tool_say(tool, "the name of conversation %s cannot be found out now", name_of(entry, id));
+        tool_say(tool, "cannot look up the name of conversation %s now; try again",
+                 name_of(entry, id));
         return false;
     }
     char **grown = realloc((void *)names->names, (names->count + 1) * sizeof(*grown));
@@ -185,7 +186,7 @@ static void message_text(const struct tool *tool, const json_t *entry, char *out
     } else if (json_is_object(message)) {
         bool is_exposed = tool->key_file && json_is_false(json_object_get(message, "encrypted"));
         snprintf(out_text, size, "%s: %s%s", text_of(message, "sender", "?"),
-                 is_exposed ? "[not sealed] " : "", text_of(message, "text", otherwise));
+                 is_exposed ? "[not encrypted] " : "", text_of(message, "text", otherwise));
     }
 }
 
@@ -240,7 +241,8 @@ static enum tool_exit show(struct tool *tool, unsigned lists, const char *limit_
     uint64_t limit = UINT64_MAX;
     const char *user = tool->arguments[0];
     if (__builtin_popcount(lists) > 1) {
-        return tool_wrong(tool, "--unread, --main, --pinned, --archived or --requests: only one");
+        return tool_wrong(tool,
+                          "pass only one of --unread, --main, --pinned, --archived and --requests");
     }
     const enum columba_inbox_list list =
         lists ? (enum columba_inbox_list)__builtin_ctz(lists) : COLUMBA_INBOX_ALL;
@@ -269,15 +271,17 @@ enum tool_exit inbox_command(struct tool *tool, int argc, const char **argv)
     char *limit = NULL;
     const struct poptOption table[] = {
         {"unread", 0, POPT_BIT_SET, &lists, 1 << COLUMBA_INBOX_UNREAD,
-         "only those with unread messages, or marked as unread", NULL},
+         "only conversations with unread messages or marked as unread", NULL},
         {"main", 0, POPT_BIT_SET, &lists, 1 << COLUMBA_INBOX_MAIN,
-         "only those that are neither pinned nor archived", NULL},
-        {"pinned", 0, POPT_BIT_SET, &lists, 1 << COLUMBA_INBOX_PINNED, "only pinned ones", NULL},
-        {"archived", 0, POPT_BIT_SET, &lists, 1 << COLUMBA_INBOX_ARCHIVED, "only archived ones",
+         "only conversations that are neither pinned nor archived", NULL},
+        {"pinned", 0, POPT_BIT_SET, &lists, 1 << COLUMBA_INBOX_PINNED, "only pinned messages",
          NULL},
+        {"archived", 0, POPT_BIT_SET, &lists, 1 << COLUMBA_INBOX_ARCHIVED,
+         "only archived conversations", NULL},
         {"requests", 0, POPT_BIT_SET, &lists, 1 << COLUMBA_INBOX_REQUESTS, "only message requests",
          NULL},
-        {"limit", 0, POPT_ARG_STRING, &limit, 0, "at most so many; all without it", "N"},
+        {"limit", 0, POPT_ARG_STRING, &limit, 0, "maximum number of conversations (default: all)",
+         "N"},
         POPT_TABLEEND,
     };
     enum tool_exit result;

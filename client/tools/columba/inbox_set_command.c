@@ -30,7 +30,7 @@ static bool yes_or_no(struct tool *tool, const char *option, const char *text, u
         return true;
     }
     if (strcmp(text, "yes") != 0 && strcmp(text, "no") != 0) {
-        tool_wrong(tool, "%s is yes or no, not '%s'", option, text);
+        tool_wrong(tool, "%s must be yes or no, not '%s'", option, text);
         return false;
     }
     *out_flag = strcmp(text, "yes") == 0;
@@ -54,8 +54,10 @@ static bool muted_parse(struct tool *tool, const char *text, struct columba_inbo
     }
     /* A number alone could be hours as well as seconds. */
     if (text[strspn(text, "0123456789")] == '\0' || !envelope_lifetime(text, &seconds)) {
-        tool_wrong(tool, "--muted: '%s' is no time up to ten years (8h, 7d), nor ever, nor no",
-                   text);
+        tool_wrong(
+            tool,
+            "--muted: invalid value '%s'; use a duration of up to ten years (8h, 7d), ever or no",
+            text);
         return false;
     }
     choice->muted_until_ms = (uint64_t)time(NULL) * 1000 + seconds * UINT64_C(1000);
@@ -81,7 +83,7 @@ static bool choice_parse(struct tool *tool, const struct choice_options *options
         return false;
     }
     if (choice->set == 0) {
-        tool_wrong(tool, "nothing is to be set");
+        tool_wrong(tool, "nothing to set: pass at least one setting, such as --pinned yes");
         return false;
     }
     return true;
@@ -113,17 +115,20 @@ enum tool_exit inbox_set_command(struct tool *tool, int argc, const char **argv)
 {
     struct choice_options options = {0};
     const struct poptOption table[] = {
-        {"user", 0, POPT_ARG_STRING, &options.user, 0, "whose inbox", "USER"},
-        {"conversation", 0, POPT_ARG_STRING, &options.conversation, 0, "which", "CONVERSATION"},
-        {"muted", 0, POPT_ARG_STRING, &options.muted, 0, "for so long (8h, 7d), ever, or no",
-         "TIME"},
-        {"archived", 0, POPT_ARG_STRING, &options.archived, 0, "yes or no", "YES"},
-        {"pinned", 0, POPT_ARG_STRING, &options.pinned, 0, "yes or no", "YES"},
+        {"user", 0, POPT_ARG_STRING, &options.user, 0, "the inbox's owner", "USER"},
+        {"conversation", 0, POPT_ARG_STRING, &options.conversation, 0, "the conversation",
+         "CONVERSATION"},
+        {"muted", 0, POPT_ARG_STRING, &options.muted, 0,
+         "mute for a duration (8h, 7d), ever (indefinitely), or no", "TIME"},
+        {"archived", 0, POPT_ARG_STRING, &options.archived, 0,
+         "archive the conversation: yes or no", "YES"},
+        {"pinned", 0, POPT_ARG_STRING, &options.pinned, 0, "pin the conversation: yes or no",
+         "YES"},
         {"marked-unread", 0, POPT_ARG_STRING, &options.marked_unread, 0,
-         "yes or no; what was read stays read", "YES"},
-        {"draft", 0, POPT_ARG_STRING, &options.draft, 0, "what was begun; empty: nothing", "TEXT"},
-        {"accept", 0, POPT_ARG_NONE, &options.accepts, 0, "it is no message request any more",
-         NULL},
+         "mark as unread: yes or no; the read position does not move", "YES"},
+        {"draft", 0, POPT_ARG_STRING, &options.draft, 0, "save a draft; an empty text removes it",
+         "TEXT"},
+        {"accept", 0, POPT_ARG_NONE, &options.accepts, 0, "accept the message request", NULL},
         POPT_TABLEEND,
     };
     enum tool_exit result;

@@ -210,9 +210,9 @@ static void print_message(const struct tool *tool, const struct columba_message 
     } else if (message->is_deleted) {
         printf("[deleted]");
     } else if (message->type == COLUMBA_TYPE_SECURE) {
-        printf("[for the members' devices alone: --secure is one]");
+        printf("[end-to-end encrypted: read it with --secure]");
     } else {
-        printf(tool->key_file && !has_keys && !message->is_encrypted ? "[not sealed] " : "");
+        printf(tool->key_file && !has_keys && !message->is_encrypted ? "[not encrypted] " : "");
         printable_write(stdout, message->body, message->body_bytes, "    ");
         print_file(message);
         print_reactions(message);
@@ -229,7 +229,7 @@ static json_t *gap_conversations(struct tool *tool, const char *user, uint64_t s
     bool goes_on = true;
     while (goes_on) {
         struct columba_future *future = columba_inbox(tool->client, &read, NULL);
-        bool is_read = tool_wait(tool, future, "looking for what may be missing");
+        bool is_read = tool_wait(tool, future, "checking for missed events");
         const struct columba_inbox_page *page = is_read ? columba_future_inbox(future) : NULL;
         goes_on = page && page->more;
         for (size_t i = 0; page && i < page->count; i++) {
@@ -251,11 +251,11 @@ static json_t *gap_conversations(struct tool *tool, const char *user, uint64_t s
 
 static void print_gap(const struct columba_session_event *event, const json_t *conversations)
 {
-    char time[COMMAND_TIME_BYTES] = "some time";
+    char time[COMMAND_TIME_BYTES] = "an unknown time";
     if (event->at_ms != 0) {
         command_time_text(event->at_ms, time);
     }
-    printf("[gap] what came since %s may be missing here: see the histories", time);
+    printf("[gap] events since %s may be missing: read the conversations' histories", time);
     for (size_t i = 0; i < json_array_size(conversations); i++) {
         printf(i == 0 ? " of " : ", ");
         printable_put(stdout, json_string_value(json_array_get(conversations, i)));
@@ -359,7 +359,8 @@ static enum step page_take(struct tool *tool, const struct listener *listener, c
         snprintf(doing, sizeof(doing), "listening for %.40s", user);
         tool_say_error(tool, doing, error);
         if (error->code == COLUMBA_ERROR_UNLINKED) {
-            tool_say(tool, "to begin anew, give a --device that this user has not had yet");
+            tool_say(tool,
+                     "to start over, pass a --device name that this user has not used before");
         }
         bool passes = error->retryable || error->code == COLUMBA_ERROR_NO_NODE;
         step = passes ? STEP_AGAIN : STEP_FAILED;
@@ -412,8 +413,8 @@ static bool listener_open(struct tool *tool, struct listener *listener, const ch
         return listener->session != NULL;
     }
     if (listener->keys || tool->secret.key_file || tool->secret.passphrase_file) {
-        *out_exit =
-            tool_wrong(tool, "--keys, --store-key-file and --passphrase-file go with --secure");
+        *out_exit = tool_wrong(
+            tool, "--keys, --store-key-file and --passphrase-file apply only with --secure");
         return false;
     }
     const struct columba_session_new open = {
@@ -444,10 +445,11 @@ static enum tool_exit session_command(struct tool *tool, int argc, const char **
     struct listener listener = {.device = NULL};
     const struct poptOption table[] = {
         {"device", 'd', POPT_ARG_STRING, &listener.device, 0,
-         "the device's name; each gets everything (" DEVICE_DEFAULT ")", "DEVICE"},
+         "device name; each device receives every event (default " DEVICE_DEFAULT ")", "DEVICE"},
         {"secure", 0, POPT_ARG_NONE, &listener.is_secure, 0,
-         "open what is encrypted for this device (" SECURE_DEVICE_DEFAULT ")", NULL},
-        {"keys", 0, POPT_ARG_STRING, &listener.keys, 0, "the file with its keys", "FILE"},
+         "decrypt end-to-end encrypted messages (default device '" SECURE_DEVICE_DEFAULT "')",
+         NULL},
+        {"keys", 0, POPT_ARG_STRING, &listener.keys, 0, "the device's key file", "FILE"},
         STORE_KEY_OPTION(tool),
         PASSPHRASE_OPTION(tool),
         POPT_TABLEEND,

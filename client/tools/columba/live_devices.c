@@ -222,7 +222,7 @@ bool live_devices_begin(struct live_devices *devices)
         complete = now_complete;
         progress_set(complete);
         if (time(NULL) - latest > OPENING_SECONDS) {
-            tool_say(devices->tool, "only %zu of %zu devices are complete", complete,
+            tool_say(devices->tool, "only %zu of %zu devices have caught up", complete,
                      devices->count);
             return false;
         }

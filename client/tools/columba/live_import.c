@@ -226,7 +226,7 @@ static void created(struct flight *flight, struct columba_future *future, void *
     struct live *live = user;
     (void)flight;
     if (columba_future_code(future) != COLUMBA_ERROR_OK) {
-        tool_say_error(live->tool, "making a conversation", columba_future_error(future));
+        tool_say_error(live->tool, "creating a conversation", columba_future_error(future));
         live->is_aborted = true;
     }
 }
@@ -529,15 +529,15 @@ static enum tool_exit print_outcome(struct live *live, double seconds)
     if (live->tool->is_json) {
         tool_print_json(live->tool, outcome);
     } else {
-        printf("%zu messages in %zu conversations, told to %zu devices in %.1f s; %" PRIu64
-               " were missing there, %" PRIu64 " too many, %" PRIu64 " came twice; %" PRIu64
+        printf("%zu messages in %zu conversations, delivered to %zu devices in %.1f s; %" PRIu64
+               " missing, %" PRIu64 " unexpected, %" PRIu64 " duplicated; %" PRIu64
                " unread counts are wrong\n",
                live->log->message_count, live->log->conversation_count, devices->count, seconds,
                live->missing, live->extra, live->repeated, live->unread_wrong);
         json_decref(outcome);
     }
     if (live->log->bad_lines > 0) {
-        tool_say(live->tool, "%" PRIu64 " bad lines were left out", live->log->bad_lines);
+        tool_say(live->tool, "skipped %" PRIu64 " bad lines", live->log->bad_lines);
         return TOOL_FAILED;
     }
     bool is_good = live->missing + live->extra + live->repeated + live->unread_wrong == 0;
@@ -561,7 +561,7 @@ static enum tool_exit live_run(struct live *live)
     if (live->is_aborted || !live_devices_begin(devices)) {
         return TOOL_FAILED;
     }
-    tool_say(live->tool, "%zu devices listen; sending", devices->count);
+    tool_say(live->tool, "%zu devices connected; sending", devices->count);
     replay(live);
     double seconds = seconds_now() - live->began;
     if (!live->is_aborted) {

@@ -41,9 +41,11 @@ enum tool_exit mark_read_command(struct tool *tool, int argc, const char **argv)
 {
     struct mark_options options = {0};
     const struct poptOption table[] = {
-        {"user", 0, POPT_ARG_STRING, &options.user, 0, "who has read", "USER"},
-        {"conversation", 0, POPT_ARG_STRING, &options.conversation, 0, "where", "CONVERSATION"},
-        {"up-to", 0, POPT_ARG_STRING, &options.up_to, 0, "the last message read", "ID"},
+        {"user", 0, POPT_ARG_STRING, &options.user, 0, "the reader", "USER"},
+        {"conversation", 0, POPT_ARG_STRING, &options.conversation, 0, "the conversation",
+         "CONVERSATION"},
+        {"up-to", 0, POPT_ARG_STRING, &options.up_to, 0,
+         "the last message read (default: the newest)", "ID"},
         POPT_TABLEEND,
     };
     enum tool_exit result;

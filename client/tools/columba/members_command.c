@@ -20,7 +20,7 @@ struct action {
 static const struct action actions[] = {
     {"add", "adding members to", columba_members_add},
     {"remove", "removing members from", columba_members_remove},
-    {"role", "giving a role in", columba_members_set_role},
+    {"role", "setting a role in", columba_members_set_role},
 };
 
 bool command_role_from_name(const char *name, enum columba_role *out_role)
@@ -80,12 +80,13 @@ static enum tool_exit run(struct tool *tool, const char *by)
         action = strcmp(tool->arguments[0], actions[i].name) == 0 ? &actions[i] : action;
     }
     if (action == NULL) {
-        return tool_wrong(tool, "members %s: it can be add, remove or role", tool->arguments[0]);
+        return tool_wrong(tool, "members %s: unknown sub-command; use add, remove or role",
+                          tool->arguments[0]);
     }
     bool is_role = strcmp(action->name, "role") == 0;
     size_t first = is_role ? 3 : 2;
     if (tool->argument_count <= first) {
-        return tool_wrong(tool, "members %s CONVERSATION %sUSER …", action->name,
+        return tool_wrong(tool, "expected: members %s CONVERSATION %sUSER...", action->name,
                           is_role ? "ROLE " : "");
     }
     struct columba_members_change asked = {.by = by,
@@ -93,7 +94,7 @@ static enum tool_exit run(struct tool *tool, const char *by)
                                            .members = tool->arguments + first,
                                            .member_count = tool->argument_count - first};
     if (is_role && !command_role_from_name(tool->arguments[2], &asked.role)) {
-        return tool_wrong(tool, "%s is no role; it can be member, admin or owner",
+        return tool_wrong(tool, "unknown role '%s': use member, admin or owner",
                           tool->arguments[2]);
     }
     return change(tool, action, &asked);
@@ -103,7 +104,7 @@ enum tool_exit members_command(struct tool *tool, int argc, const char **argv)
 {
     char *by = NULL;
     const struct poptOption options[] = {
-        {"by", 0, POPT_ARG_STRING, &by, 0, "the member who does it", "USER"},
+        {"by", 0, POPT_ARG_STRING, &by, 0, "act as this member", "USER"},
         POPT_TABLEEND,
     };
     enum tool_exit result;

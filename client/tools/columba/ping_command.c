@@ -75,8 +75,7 @@ static void print(struct tool *tool, const char *node, const struct ping *ping)
     printable_put(stdout, node ? node : "any node");
     printf(": %ju of %ju answered", (uintmax_t)answered, (uintmax_t)ping->count);
     if (answered > 0) {
-        printf("; %.2f ms at least, %.2f on average, %.2f at most", ping->min_ms, mean_ms,
-               ping->max_ms);
+        printf("; min %.2f ms, mean %.2f ms, max %.2f ms", ping->min_ms, mean_ms, ping->max_ms);
     }
     putchar('\n');
 }
@@ -86,7 +85,7 @@ enum tool_exit ping_command(struct tool *tool, int argc, const char **argv)
     char *count = NULL;
     struct ping ping = {.count = 1};
     const struct poptOption table[] = {
-        {"count", 'n', POPT_ARG_STRING, &count, 0, "how many, one after the other (1)", "N"},
+        {"count", 'n', POPT_ARG_STRING, &count, 0, "number of pings (default 1)", "N"},
         POPT_TABLEEND,
     };
     enum tool_exit result;

@@ -90,8 +90,8 @@ static bool expiry_take(const struct row_tool *row, struct row_columns *columns)
     uint32_t seconds = 0;
     const char *text = row->options->expires;
     if (text && !envelope_lifetime(text, &seconds)) {
-        tool_wrong(row->tool, "--expires: '%s' is no time from 1 s to ten years (90s, 24h, 7d)",
-                   text);
+        tool_wrong(row->tool,
+                   "--expires: invalid duration '%s'; use 1 s to ten years (90s, 24h, 7d)", text);
         return false;
     }
     for (size_t i = 0; i < columns->count; i++) {
@@ -113,8 +113,8 @@ static enum tool_exit row_written(const struct row_tool *row, struct columba_fut
     }
     if (!is_done && columba_future_error(future)->outcome_unknown) {
         tool_say(row->tool,
-                 "it may have been done all the same; the same command with --stamp %" PRIu64
-                 " makes sure, and leaves alone what others put since",
+                 "the write may have been applied; repeat the command with --stamp %" PRIu64
+                 " to make sure without overwriting later writes",
                  columba_future_stamp(future));
     }
     columba_future_destroy(future);
@@ -129,7 +129,7 @@ static enum tool_exit row_changed(const struct row_tool *row, struct columba_fut
         page = columba_future_rows(future);
     } else if (columba_future_error(future)->outcome_unknown) {
         tool_say(row->tool,
-                 "it may have been done all the same, or be done yet: see row get --serial");
+                 "the write may have been applied, or may still be: check with row get --serial");
     }
     const bool was_changed = page && page->was_changed;
     if (page && !was_changed && !row->tool->is_json) {
@@ -221,7 +221,8 @@ static enum tool_exit range_delete(struct row_tool *row)
     enum tool_exit result = TOOL_USAGE;
     const bool has_bound = (options->from && options->from[0]) || (options->to && options->to[0]);
     if (!has_bound && !options->is_all) {
-        return tool_wrong(row->tool, "which row? --all removes all of them");
+        return tool_wrong(row->tool,
+                          "ROW is missing: name a row, or pass --all to delete all rows");
     }
     if ((!options->from || row_bytes_take(&options->given, options->from, &from)) &&
         (!options->to || row_bytes_take(&options->given, options->to, &to)) &&
@@ -344,7 +345,7 @@ static void scan_print(const struct row_tool *row, const struct scan *scan)
     }
     row_print_table(row->tool, scan->rows);
     if (scan->more) {
-        tool_say(row->tool, "there may be more rows: --cursor goes on behind the last one");
+        tool_say(row->tool, "there may be more rows: pass the last one to --cursor to continue");
     }
     json_decref(object);
 }
@@ -410,29 +411,29 @@ static const char *options_problem(const struct tool *tool, const struct row_act
     const bool deletes_range = deletes && tool->argument_count < 4;
     const bool writes_one = is_put || (deletes && !deletes_range);
     if (has_condition(options) && !writes_one) {
-        return "conditions are for put and delete of one row";
+        return "conditions apply only to put and delete of one row";
     }
     if ((given->set || options->stamp) && !writes_one) {
-        return "--set and --stamp are for put and delete of one row";
+        return "--set and --stamp apply only to put and delete of one row";
     }
     if ((given->first || given->greatest || given->input || options->expires ||
          options->replaces) &&
         !is_put) {
-        return "--first, --greatest, --stdin, --expires and --replace are for put";
+        return "--first, --greatest, --stdin, --expires and --replace apply only to put";
     }
     if ((options->limit || options->cursor || options->is_backwards) && !scans) {
-        return "--limit, --cursor and --backwards are for scan";
+        return "--limit, --cursor and --backwards apply only to scan";
     }
     if ((options->from || options->to || options->is_all) && !scans && !deletes_range) {
-        return "--from, --to and --all are for scan, and for delete without a ROW";
+        return "--from, --to and --all apply only to scan, and to delete without a ROW";
     }
     if (options->for_good && (!deletes || deletes_range)) {
-        return "--for-good removes one row, which has to be named";
+        return "--for-good applies only to delete of one named row";
     }
     if (options->if_present && options->if_absent) {
-        return "--if-present and --if-absent: no row is both";
+        return "pass --if-present or --if-absent, not both";
     }
-    return options->is_serial && action->run != row_get ? "--serial is for get" : NULL;
+    return options->is_serial && action->run != row_get ? "--serial applies only to get" : NULL;
 }
 
 static enum tool_exit run(struct tool *tool, const struct row_options *options)
@@ -442,10 +443,11 @@ static enum tool_exit run(struct tool *tool, const struct row_options *options)
         action = strcmp(tool->arguments[0], actions[i].name) == 0 ? &actions[i] : action;
     }
     if (!action) {
-        return tool_wrong(tool, "row %s: it can be put, get, scan or delete", tool->arguments[0]);
+        return tool_wrong(tool, "row %s: unknown sub-command; use put, get, scan or delete",
+                          tool->arguments[0]);
     }
     if (tool->argument_count < action->arguments) {
-        return tool_wrong(tool, "row %s TABLE PARTITION%s", action->name,
+        return tool_wrong(tool, "expected: row %s TABLE PARTITION%s", action->name,
                           action->arguments > 3 ? " ROW" : "");
     }
     const char *problem = options_problem(tool, action, options);
@@ -473,45 +475,45 @@ enum tool_exit row_command(struct tool *tool, int argc, const char **argv)
     struct row_options options = {.given = {.tool = tool}};
     const struct poptOption table[] = {
         {"first", 0, POPT_ARG_ARGV, &options.given.first, 0,
-         "put: a column whose first value stays; may be given many times, as the next two",
-         "NAME=VALUE"},
+         "put: a column that keeps its first value; repeatable", "NAME=VALUE"},
         {"greatest", 0, POPT_ARG_ARGV, &options.given.greatest, 0,
-         "put: a number, of which the greatest stays", "NAME=NUMBER"},
+         "put: a numeric column that keeps its greatest value; repeatable", "NAME=NUMBER"},
         {"set", 0, POPT_ARG_ARGV, &options.given.set, 0,
-         "put, delete: an element of a set, which may have others", "NAME=ELEMENT"},
+         "put, delete: one element of a set column; repeatable", "NAME=ELEMENT"},
         {"stdin", 0, POPT_ARG_STRING, &options.given.input, 0,
-         "put: a column whose value is standard input, as it is", "NAME"},
+         "put: read this column's value from standard input, unchanged", "NAME"},
         {"expires", 0, POPT_ARG_STRING, &options.expires, 0,
-         "put: the columns are gone after this time: 90s, 15m, 24h, 7d", "TIME"},
+         "put: TTL of the columns: 90s, 15m, 24h, 7d", "TIME"},
         {"stamp", 0, POPT_ARG_STRING, &options.stamp, 0,
-         "put, delete: repeat an earlier attempt with this stamp", "N"},
+         "put, delete: retry an earlier attempt with its write timestamp", "N"},
         {"replace", 0, POPT_ARG_NONE, &options.replaces, 0,
-         "put: the row has no other columns afterwards (but by --first and --greatest)", NULL},
+         "put: remove the row's other columns (except --first and --greatest columns)", NULL},
         {"for-good", 0, POPT_ARG_NONE, &options.for_good, 0,
-         "delete: the row, and whatever is put into it later", NULL},
+         "delete: delete the row permanently, including later writes to it", NULL},
         {"if", 0, POPT_ARG_ARGV, &options.given.has, 0,
-         "put, delete: only if the column, a plain one, has this value; may be given many times, "
-         "as the next",
-         "NAME=VALUE"},
+         "put, delete: only if this plain column has this value; repeatable", "NAME=VALUE"},
         {"if-no", 0, POPT_ARG_ARGV, &options.given.lacks, 0,
-         "put, delete: only if the row has no such column (sets are not looked at)", "NAME"},
+         "put, delete: only if the row has no such column (sets are ignored); repeatable", "NAME"},
         {"if-absent", 0, POPT_ARG_NONE, &options.if_absent, 0,
-         "put, delete: only if there is no such row", NULL},
+         "put, delete: only if the row does not exist", NULL},
         {"if-present", 0, POPT_ARG_NONE, &options.if_present, 0,
-         "put, delete: only if there is such a row", NULL},
+         "put, delete: only if the row exists", NULL},
         {"serial", 0, POPT_ARG_NONE, &options.is_serial, 0,
-         "get: finish first what was put on a condition and cut off", NULL},
+         "get: first complete any interrupted conditional write", NULL},
         {"all", 0, POPT_ARG_NONE, &options.is_all, 0,
-         "delete: all rows of the partition (but by --first and --greatest)", NULL},
-        {"from", 0, POPT_ARG_STRING, &options.from, 0, "scan, delete: the first row", "ROW"},
-        {"to", 0, POPT_ARG_STRING, &options.to, 0, "scan, delete: the first row that is not meant",
+         "delete: all rows of the partition (except --first and --greatest columns)", NULL},
+        {"from", 0, POPT_ARG_STRING, &options.from, 0,
+         "scan, delete: start of the range (inclusive)", "ROW"},
+        {"to", 0, POPT_ARG_STRING, &options.to, 0, "scan, delete: end of the range (exclusive)",
          "ROW"},
-        {"backwards", 0, POPT_ARG_NONE, &options.is_backwards, 0, "scan: the last row first", NULL},
-        {"limit", 0, POPT_ARG_STRING, &options.limit, 0, "scan: at most so many rows (100)", "N"},
+        {"backwards", 0, POPT_ARG_NONE, &options.is_backwards, 0, "scan: in descending key order",
+         NULL},
+        {"limit", 0, POPT_ARG_STRING, &options.limit, 0,
+         "scan: maximum number of rows (default 100)", "N"},
         {"cursor", 0, POPT_ARG_STRING, &options.cursor, 0,
-         "scan: go on behind this row, as \"next\" of --format json says", "ROW"},
+         "scan: continue after this row (\"next\" in the JSON output)", "ROW"},
         {"hex", 0, POPT_ARG_NONE, &options.given.is_hex, 0,
-         "partition, rows and values are given in hexadecimal digits", NULL},
+         "partition, row and values are hexadecimal", NULL},
         POPT_TABLEEND,
     };
     enum tool_exit result;

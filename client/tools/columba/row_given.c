@@ -33,7 +33,7 @@ bool row_bytes_take(const struct row_given *given, const char *text, struct row_
     for (size_t i = 0; given->is_hex && i < size; i += 2) {
         int high = digit_of(text[i]), low = high < 0 ? -1 : digit_of(text[i + 1]);
         if (low < 0) {
-            tool_wrong(given->tool, "--hex: '%s' is not made of pairs of hexadecimal digits", text);
+            tool_wrong(given->tool, "--hex: '%s' must be pairs of hexadecimal digits", text);
             free(data);
             return false;
         }
@@ -75,13 +75,13 @@ static bool column_add(const struct row_given *given, struct row_columns *column
     const char *equals = strchr(text, '=');
     struct row_bytes value = {0};
     if (!equals && needs_value) {
-        tool_wrong(given->tool, "'%s' is no column: NAME=VALUE", text);
+        tool_wrong(given->tool, "invalid column '%s': use NAME=VALUE", text);
         return false;
     }
     if (equals && !needs_value) {
         tool_wrong(given->tool,
-                   "'%s': delete takes a column's name, and no value; a condition is --if, an "
-                   "element of a set --set",
+                   "'%s': delete takes a column name without a value; use --if for a condition or "
+                   "--set for a set element",
                    text);
         return false;
     }
@@ -120,8 +120,8 @@ bool row_input_take(const struct row_given *given, struct row_columns *columns)
     if (ferror(stdin) || value.size > COLUMBA_ROW_VALUE_MAX_BYTES) {
         tool_say(given->tool,
                  ferror(stdin)
-                     ? "standard input cannot be read"
-                     : "standard input has more than 65536 bytes: a value may have that many");
+                     ? "cannot read standard input"
+                     : "standard input is longer than 65536 bytes, the limit for a value");
         free(value.data);
         return false;
     }
@@ -168,7 +168,7 @@ bool row_conditions_take(const struct row_given *given, char **texts, bool have_
     for (size_t i = 0; is_good && i < room; i++) {
         const char *text = texts[i / rules];
         if (!have_values && strchr(text, '=')) {
-            tool_wrong(given->tool, "--if-no '%s': it takes a column's name, and no value", text);
+            tool_wrong(given->tool, "--if-no '%s': pass a column name without a value", text);
             return false;
         }
         is_good = column_add(given, columns, text, (enum columba_rule)(i % rules), have_values);

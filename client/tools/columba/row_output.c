@@ -164,7 +164,7 @@ void row_print_table(struct tool *tool, const json_t *rows)
     scols_unref_table(table);
     if (json_object_size(names) > TABLE_COLUMNS_MAX) {
         tool_say(tool,
-                 "%u of %zu columns are shown: name the others, or have all with --format json",
+                 "showing %u of %zu columns: name the others, or use --format json to see all",
                  TABLE_COLUMNS_MAX, json_object_size(names));
     }
     json_decref(names);

@@ -58,8 +58,8 @@ static bool files_find(struct tool *tool, struct sealing *sealing)
     }
     if (sealing->file_count == 0) {
         tool_say(tool,
-                 "this device of %s has no files yet: --store-key-file or --passphrase-file "
-                 "seals them when they are made",
+                 "this device of %s has no files yet: pass --store-key-file or --passphrase-file "
+                 "when they are created to encrypt them",
                  tool->arguments[0]);
     }
     return sealing->file_count > 0;
@@ -72,10 +72,13 @@ static bool new_secret_get(struct tool *tool, struct tool_secret *secret)
         return secret_read(tool, secret);
     }
     if (!secret_ask(secret, "New passphrase: ")) {
-        tool_say(tool, "with what? --new-store-key-file FILE, or --new-passphrase-file FILE");
+        tool_say(
+            tool,
+            "the new key is missing: pass --new-store-key-file FILE or --new-passphrase-file FILE");
         return false;
     }
-    bool is_same = secret_ask(&again, "Once more: ") && strcmp(again.text, secret->text) == 0;
+    bool is_same =
+        secret_ask(&again, "Repeat the passphrase: ") && strcmp(again.text, secret->text) == 0;
     tool_secret_clear(&again);
     if (!is_same) {
         tool_say(tool, "the passphrases differ: nothing was changed");
@@ -92,7 +95,7 @@ static bool plain_seal(struct tool *tool, struct columba_file_reseal reseal)
     if (columba_reseal(&reseal, NULL) != COLUMBA_ERROR_OK) {
         return false;
     }
-    tool_say(tool, "%s was not sealed before", reseal.path);
+    tool_say(tool, "%s was not encrypted before", reseal.path);
     return true;
 }
 
@@ -111,7 +114,7 @@ static bool file_seal(struct tool *tool, const char *path, const struct tool_sec
     if (error.code != COLUMBA_ERROR_OK) {
         tool_say_error(tool, "sealing", &error);
     } else if (!tool->is_json) {
-        printf("sealed %s\n", path);
+        printf("encrypted %s\n", path);
     }
     return error.code == COLUMBA_ERROR_OK;
 }
@@ -134,15 +137,15 @@ enum tool_exit seal_command(struct tool *tool, int argc, const char **argv)
 {
     struct sealing sealing = {.device = NULL};
     const struct poptOption table[] = {
-        {"device", 'd', POPT_ARG_STRING, &sealing.device, 0, "the device's name", "DEVICE"},
+        {"device", 'd', POPT_ARG_STRING, &sealing.device, 0, "device name", "DEVICE"},
         {"store", 0, POPT_ARG_STRING, &sealing.store, 0,
-         "seal this store or file of keys, and FILE.keys", "FILE"},
+         "encrypt this store or key file, and FILE.keys", "FILE"},
         STORE_KEY_OPTION(tool),
         PASSPHRASE_OPTION(tool),
         {"new-store-key-file", 0, POPT_ARG_STRING, &sealing.secret.key_file, 0,
-         "from now on: 32 bytes, or 64 hexadecimal digits", "FILE"},
+         "file with the new key: 32 bytes or 64 hexadecimal digits", "FILE"},
         {"new-passphrase-file", 0, POPT_ARG_STRING, &sealing.secret.passphrase_file, 0,
-         "or a line of text (else the terminal)", "FILE"},
+         "file with the new passphrase, one line (default: prompt)", "FILE"},
         POPT_TABLEEND,
     };
     enum tool_exit result;

@@ -102,7 +102,7 @@ static enum tool_exit options_check(struct tool *tool, struct search_options *op
         free(device);
     }
     if (options->store == NULL) {
-        return tool_wrong(tool, "which store? --store FILE");
+        return tool_wrong(tool, "cannot locate the device store: pass --store FILE");
     }
     bool is_good =
         options->limit_text == NULL || tool_number(tool, "--limit", options->limit_text, 1,
@@ -124,7 +124,7 @@ static enum tool_exit search(struct tool *tool, struct search_options *options)
         .path = options->store, .user = tool->arguments[0], .is_read_only = true};
     struct columba_store *store = store_secret_open(tool, &open, &error);
     if (store == NULL && error.code == COLUMBA_ERROR_NOT_FOUND) {
-        tool_say(tool, "nothing is kept here for %s (%s): 'columba chat %s' keeps what it shows",
+        tool_say(tool, "this device has no store for %s (%s): 'columba chat %s' creates one",
                  tool->arguments[0], options->store, tool->arguments[0]);
         return TOOL_FAILED;
     }
@@ -140,13 +140,15 @@ static enum tool_exit search(struct tool *tool, struct search_options *options)
 enum tool_exit search_command(struct tool *tool, int argc, const char **argv)
 {
     struct search_options options = {.limit = 50};
-    const struct poptOption table[] = {
-        {"store", 0, POPT_ARG_STRING, &options.store, 0, "the store's file", "FILE"},
-        {"in", 0, POPT_ARG_STRING, &options.conversation, 0, "in this conversation only", "NAME"},
-        {"limit", 0, POPT_ARG_STRING, &options.limit_text, 0, "at most so many messages (50)", "N"},
-        STORE_KEY_OPTION(tool),
-        PASSPHRASE_OPTION(tool),
-        POPT_TABLEEND};
+    const struct poptOption table[] = {{"store", 0, POPT_ARG_STRING, &options.store, 0,
+                                        "device store (default: in your data folder)", "FILE"},
+                                       {"in", 0, POPT_ARG_STRING, &options.conversation, 0,
+                                        "search only this conversation", "NAME"},
+                                       {"limit", 0, POPT_ARG_STRING, &options.limit_text, 0,
+                                        "maximum number of messages (default 50)", "N"},
+                                       STORE_KEY_OPTION(tool),
+                                       PASSPHRASE_OPTION(tool),
+                                       POPT_TABLEEND};
     enum tool_exit result;
     if (tool_parse(tool, argc, argv, table, 2, 2, &result)) {
         result = search(tool, &options);

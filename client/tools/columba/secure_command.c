@@ -45,7 +45,7 @@ static void input_take(struct talk *talk)
     ssize_t got = read(STDIN_FILENO, talk->line + talk->line_bytes,
                        sizeof(talk->line) - 1 - talk->line_bytes);
     if (got < 0) {
-        tool_say(talk->tool, "standard input cannot be read: %s", strerror(errno));
+        tool_say(talk->tool, "cannot read standard input: %s", strerror(errno));
         talk->has_failed = true;
     }
     talk->has_ended = got <= 0;
@@ -207,7 +207,7 @@ static bool members_run(struct tool *tool, struct columba_secure *secure)
                                                   .member_count = tool->argument_count - 3};
     struct columba_future *changed = is_removal ? columba_secure_remove(secure, &change, NULL)
                                                 : columba_secure_add(secure, &change, NULL);
-    bool is_changed = tool_wait(tool, changed, "changing who is in %s", change.conversation);
+    bool is_changed = tool_wait(tool, changed, "changing the members of %s", change.conversation);
     if (is_changed && tool->is_json) {
         json_t *members = json_array();
         for (size_t i = 0; i < change.member_count; i++) {
@@ -269,13 +269,13 @@ static bool usage_check(struct tool *tool, const struct action *action,
     struct columba_id message;
     const char *problem = NULL;
     if ((options->reply_to || options->attach) && action->run_so != send_run) {
-        problem = "--reply-to and --attach go with send";
+        problem = "--reply-to and --attach apply only to send";
     } else if (options->for_me && action->run_so != delete_run) {
-        problem = "--for-me goes with delete";
+        problem = "--for-me applies only to delete";
     } else if (options->type && !options->attach) {
-        problem = "--type goes with --attach";
+        problem = "--type applies only with --attach";
     } else if (has_place && !options->attach && action->run_so != save_run) {
-        problem = "--directory, --endpoint and --endpoint-ca go with --attach, and with save";
+        problem = "--directory, --endpoint and --endpoint-ca apply only with --attach and to save";
     }
     if (problem) {
         tool_wrong(tool, "%s", problem);
@@ -293,7 +293,7 @@ static enum tool_exit action_run(struct tool *tool, struct secure_options *optio
     const struct action *action = action_find(tool);
     enum tool_exit result;
     if (!action) {
-        return tool_wrong(tool, "'%s' with these arguments is nothing that can be done",
+        return tool_wrong(tool, "'%s': unknown sub-command or wrong number of arguments",
                           tool->arguments[0]);
     }
     if (!usage_check(tool, action, options)) {
@@ -322,23 +322,25 @@ enum tool_exit secure_command(struct tool *tool, int argc, const char **argv)
     struct secure_options options = {.device = NULL};
     const struct poptOption table[] = {
         {"device", 'd', POPT_ARG_STRING, &options.device, 0,
-         "the device's name (" SECURE_DEVICE_DEFAULT ")", "DEVICE"},
-        {"keys", 0, POPT_ARG_STRING, &options.keys, 0, "the file with its keys", "FILE"},
-        {"reply-to", 0, POPT_ARG_STRING, &options.reply_to, 0, "of send: the message it answers",
+         "device name (default '" SECURE_DEVICE_DEFAULT "')", "DEVICE"},
+        {"keys", 0, POPT_ARG_STRING, &options.keys, 0, "the device's key file", "FILE"},
+        {"reply-to", 0, POPT_ARG_STRING, &options.reply_to, 0, "send: the message to reply to",
          "ID"},
-        {"attach", 0, POPT_ARG_STRING, &options.attach, 0, "of send: a file that goes with it",
-         "FILE"},
-        {"type", 0, POPT_ARG_STRING, &options.type, 0, "the file's: image/jpeg", "TYPE"},
-        {"for-me", 0, POPT_ARG_NONE, &options.for_me, 0, "of delete: on the devices of USER alone",
+        {"attach", 0, POPT_ARG_STRING, &options.attach, 0, "send: a file to attach", "FILE"},
+        {"type", 0, POPT_ARG_STRING, &options.type, 0,
+         "the attachment's media type, such as image/jpeg", "TYPE"},
+        {"for-me", 0, POPT_ARG_NONE, &options.for_me, 0, "delete: only on USER's own devices",
          NULL},
         {"directory", 0, POPT_ARG_STRING, &options.place.directory, 0,
-         "where encrypted files are, if not on the nodes", "DIRECTORY"},
+         "keep encrypted attachments in this folder instead of on the nodes", "DIRECTORY"},
         STORE_KEY_OPTION(tool),
         PASSPHRASE_OPTION(tool),
         {"endpoint", 0, POPT_ARG_STRING, &options.place.endpoint, 0,
-         "or the HTTP server that has them; it is sent $COLUMBA_ENDPOINT_AUTHORIZATION", "URL"},
+         "keep encrypted attachments on this HTTP server, which is sent "
+         "$COLUMBA_ENDPOINT_AUTHORIZATION",
+         "URL"},
         {"endpoint-ca", 0, POPT_ARG_STRING, &options.place.ca_file, 0,
-         "who certifies that server, if not one whom the system trusts", "FILE"},
+         "CA certificate of that server (default: the system's CAs)", "FILE"},
         POPT_TABLEEND,
     };
     enum tool_exit result;

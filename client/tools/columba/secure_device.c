@@ -27,13 +27,13 @@ bool command_is_linked(struct tool *tool, struct columba_secure *secure, const c
     bool is_out = person && !person->is_linked;
     if (is_out && advice == ADVISE_ANOTHER_DEVICE) {
         tool_say(tool,
-                 "only a linked device can do that, and this command acts as '%s', which is not. "
-                 "Run it where one is, with its name: --device '%s'",
+                 "this needs a linked device, and '%s' is not linked. Run the command on a linked "
+                 "device, with its name: --device '%s'",
                  name, linked_name(person));
     } else if (is_out) {
         tool_say(tool,
-                 "this device is not linked to %s yet, and can read nothing. On one that is: "
-                 "columba secure link %s '%s' %s --device '%s'",
+                 "this device is not linked to %s yet and cannot decrypt anything. On a linked "
+                 "device, run: columba secure link %s '%s' %s --device '%s'",
                  person->user, person->user, name, person->digits, linked_name(person));
         qr_code_print(stderr, person->digits);
     }
@@ -53,7 +53,7 @@ struct columba_secure *command_secure(struct tool *tool, const char *user, const
     char *path = NULL;
     if (!keys && (!store || asprintf(&path, "%s.keys", store) < 0)) {
         free(store);
-        tool_say(tool, "there is no folder for this device's keys: --keys FILE");
+        tool_say(tool, "no folder for this device's keys: pass --keys FILE");
         return NULL;
     }
     struct columba_secure_new open = {.path = keys ? keys : path, .user = user, .device = name};
@@ -66,9 +66,8 @@ struct columba_secure *command_secure(struct tool *tool, const char *user, const
     if (!secure) {
         tool_say_error(tool, "opening this device's keys", &error);
         if (error.code == COLUMBA_ERROR_IN_USE) {
-            tool_say(tool,
-                     "end the program that is this device now, a chat perhaps; or, for a second "
-                     "program beside it, give it a --device of its own");
+            tool_say(tool, "quit the program that is using this device (perhaps a chat), or give "
+                           "this one its own --device");
         }
     }
     free(store);

@@ -26,7 +26,7 @@ bool secure_attach(struct tool *tool, struct columba_secure *secure, const char 
     const struct columba_secure_upload attach = {
         .path = path, .type = type, .directory = place->directory, .endpoint = endpoint_of(place)};
     *out_file = columba_secure_attach(secure, &attach, NULL);
-    return tool_wait(tool, *out_file, "putting %s", path);
+    return tool_wait(tool, *out_file, "uploading %s", path);
 }
 
 bool secure_save(struct tool *tool, struct columba_secure *secure, const struct file_place *place)

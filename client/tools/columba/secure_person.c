@@ -37,7 +37,7 @@ static void person_json(struct tool *tool, const struct columba_secure_user *per
 static void nobody_print(const char *user)
 {
     printable_put(stdout, user);
-    printf(" has no device that reads encrypted messages yet\n");
+    printf(" has no device that can read encrypted messages yet\n");
 }
 
 static void devices_print(const struct columba_secure_user *person)
@@ -59,12 +59,12 @@ static const struct columba_secure_user *person_ask(struct tool *tool,
                                                     struct columba_future **out_future)
 {
     *out_future = columba_secure_person(secure, user, NULL);
-    if (!tool_wait(tool, *out_future, "the devices of %s", user)) {
+    if (!tool_wait(tool, *out_future, "reading the devices of %s", user)) {
         return NULL;
     }
     const struct columba_secure_user *person = columba_future_secure_person(*out_future);
     if (person->problem[0]) {
-        tool_say(tool, "what the nodes show as the devices of %s is refused: %s", user,
+        tool_say(tool, "rejected the device list that the nodes returned for %s: %s", user,
                  person->problem);
     }
     return person;
@@ -95,7 +95,7 @@ static bool digits_join(struct tool *tool, size_t first, char *out)
     for (size_t i = first; i < tool->argument_count; i++) {
         size_t more = strlen(tool->arguments[i]);
         if (more > DIGITS_MAX_BYTES - 1 - size) {
-            tool_say(tool, "these are more digits than there are to compare");
+            tool_say(tool, "too many digits");
             return false;
         }
         memcpy(out + size, tool->arguments[i], more);
@@ -131,10 +131,10 @@ static bool session_end(struct tool *tool, const char *user, const char *device)
                    tool_wait(tool, ended, "ending the session of %s", device);
     columba_future_destroy(ended);
     if (!is_done) {
-        tool_say(
-            tool,
-            "it reads nothing encrypted any more. For the rest: columba devices %s unlink '%s'",
-            user, device);
+        tool_say(tool,
+                 "the device can no longer read encrypted messages. To end its session too, run: "
+                 "columba devices %s unlink '%s'",
+                 user, device);
     }
     return is_done;
 }
@@ -150,12 +150,14 @@ bool secure_unlink_run(struct tool *tool, struct columba_secure *secure)
 bool secure_reset_run(struct tool *tool, struct columba_secure *secure)
 {
     bool is_done = changed_wait(tool, secure, columba_secure_reset(secure, NULL),
-                                "a new beginning for", tool->arguments[1]);
+                                "resetting the devices of", tool->arguments[1]);
     if (is_done) {
-        tool_say(tool, "whoever sends next in a conversation puts the other devices out first. A "
-                       "thief who still has a valid identity can delay that by 60 s for each 16 "
-                       "members: have it revoked");
-        tool_say(tool, "in a cluster without keys, nobody does before comparing digits with you");
+        tool_say(
+            tool,
+            "the next sender in each conversation removes the other devices first. A thief with a "
+            "valid identity can delay that by 60 s per 16 members, so have the identity revoked");
+        tool_say(tool,
+                 "in a cluster without keys, senders do that only after comparing digits with you");
     }
     return is_done;
 }
@@ -174,10 +176,10 @@ static void number_print(const struct columba_secure_user *person, const char *u
     qr_code_print(stdout, person->digits);
     printable_put(stdout, person->user);
     if (person->is_verified) {
-        printf(": digits were compared, and no device has changed there since\n");
+        printf(": verified, and no device has changed since\n");
     } else {
-        printf(" sees the same digits (secure verify %s %s) if nobody is between you. Then:\n"
-               "    columba secure verify %s %s DIGITS\n",
+        printf(" sees the same digits (secure verify %s %s) unless someone is intercepting. If "
+               "they match, run:\n    columba secure verify %s %s DIGITS\n",
                person->user, user, user, person->user);
     }
 }
@@ -201,7 +203,7 @@ bool secure_verify_run(struct tool *tool, struct columba_secure *secure)
 {
     const char *other = tool->arguments[2];
     if (strcmp(other, tool->arguments[1]) == 0) {
-        tool_say(tool, "%s compares digits with others: with whom?", other);
+        tool_say(tool, "%s cannot verify themselves: name another user", other);
         return false;
     }
     if (!verified(tool, secure, other)) {
@@ -222,7 +224,7 @@ bool secure_compare_run(struct tool *tool, struct columba_secure *secure)
 {
     const char *conversation = tool->arguments[2];
     struct columba_future *future = columba_secure_compare(secure, conversation, NULL);
-    bool is_done = tool_wait(tool, future, "the group of %s", conversation);
+    bool is_done = tool_wait(tool, future, "reading the group of %s", conversation);
     const struct columba_secure_group *group = columba_future_secure_group(future);
     if (is_done && tool->is_json) {
         tool_print_json(tool, json_pack("{s:s, s:I, s:I, s:s}", "conversation", conversation,
@@ -246,14 +248,15 @@ static void refusals_print(struct tool *tool, const struct columba_secure_refusa
         uint64_t count;
         const char *text;
     } kinds[] = {
-        {"rosters", refused->rosters, "lists of devices that are not their user's, or old ones"},
-        {"packages", refused->packages, "keys that are broken, or another device's"},
-        {"commits", refused->commits, "changes of a group that are none"},
-        {"replays", refused->replays, "messages whose key was used before"},
-        {"splits", refused->splits, "messages of another view of their group, or altered ones"},
-        {"forgeries", refused->forgeries, "messages and changes that are not their sender's"},
-        {"welcomes", refused->welcomes, "ways into a group that are broken, or lead to another"},
-        {"withheld", refused->withheld, "messages that have not come, though later ones have"},
+        {"rosters", refused->rosters, "forged or outdated device lists"},
+        {"packages", refused->packages,
+         "key packages that are invalid or belong to another device"},
+        {"commits", refused->commits, "invalid group changes"},
+        {"replays", refused->replays, "messages that reuse a key"},
+        {"splits", refused->splits, "messages that were altered or come from a split group"},
+        {"forgeries", refused->forgeries, "messages and changes with a forged sender"},
+        {"welcomes", refused->welcomes, "invitations that are invalid or lead to another group"},
+        {"withheld", refused->withheld, "messages that are missing although later ones arrived"},
     };
     const size_t count = sizeof(kinds) / sizeof(kinds[0]);
     if (tool->is_json) {
@@ -272,7 +275,7 @@ static void refusals_print(struct tool *tool, const struct columba_secure_refusa
     if (refused->last_ms > 0) {
         char time[COMMAND_TIME_BYTES];
         command_time_text(refused->last_ms, time);
-        printf("The last one: %s\n", time);
+        printf("Most recent: %s\n", time);
     }
 }
 
@@ -283,7 +286,7 @@ bool secure_refused_run(struct tool *tool, struct columba_secure *secure)
     if (code == COLUMBA_ERROR_OK) {
         refusals_print(tool, &refused);
     } else {
-        tool_say(tool, "this device's keys cannot be read: %s", columba_error_name(code));
+        tool_say(tool, "cannot read this device's keys: %s", columba_error_name(code));
     }
     return code == COLUMBA_ERROR_OK;
 }

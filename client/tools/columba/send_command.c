@@ -71,8 +71,8 @@ static enum tool_exit send_text(struct tool *tool, const struct send_options *op
         char text[COLUMBA_ID_TEXT_BYTES];
         columba_id_to_text(&message, text);
         tool_say(tool,
-                 "it may have been sent all the same; the same command with --id %s makes "
-                 "sure, and never sends it twice",
+                 "the message may have been sent; repeat the command with --id %s to send it "
+                 "exactly once",
                  text);
     }
     columba_future_destroy(sent);
@@ -84,7 +84,7 @@ static bool read_input(struct tool *tool, char *buffer, struct slice *out_body)
 {
     size_t size = fread(buffer, 1, COLUMBA_BODY_MAX_BYTES + 2, stdin);
     if (ferror(stdin)) {
-        tool_say(tool, "standard input cannot be read: %s", strerror(errno));
+        tool_say(tool, "cannot read standard input: %s", strerror(errno));
         return false;
     }
     COLUMBA_ASSERT(size <= COLUMBA_BODY_MAX_BYTES + 2);
@@ -105,12 +105,13 @@ static enum tool_exit envelope_make(struct tool *tool, struct send_options *opti
         return TOOL_USAGE;
     }
     if (options->expires && !envelope_lifetime(options->expires, &envelope->lifetime_s)) {
-        return tool_wrong(tool, "--expires: '%s' is no time from 1 s to ten years (90s, 24h, 7d)",
+        return tool_wrong(tool,
+                          "--expires: invalid duration '%s'; use 1 s to ten years (90s, 24h, 7d)",
                           options->expires);
     }
     for (size_t i = 0; options->mentions && options->mentions[i]; i++) {
         if (i == COLUMBA_MENTIONS_MAX) {
-            return tool_wrong(tool, "--mention: at most %d; --mention-everybody is for more",
+            return tool_wrong(tool, "--mention: at most %d users; use --mention-everybody for more",
                               COLUMBA_MENTIONS_MAX);
         }
         mentions[i] = columba_user_id(options->mentions[i]);
@@ -128,12 +129,13 @@ static enum tool_exit check_and_send(struct tool *tool, struct send_options *opt
         return tool_wrong(tool, "%s is missing", options->from ? "--to" : "--from");
     }
     if (options->to && options->to_user) {
-        return tool_wrong(tool, "--to a conversation or --to-user, not both");
+        return tool_wrong(tool, "pass --to or --to-user, not both");
     }
     options->type = options->type_name ? chat_type_of_name(options->type_name) : 0;
     if (options->type_name && options->type == 0) {
-        return tool_wrong(tool, "--type: '%s' is none of text, image, file, audio, video, system",
-                          options->type_name);
+        return tool_wrong(
+            tool, "--type: unknown type '%s'; use text, image, file, audio, video or system",
+            options->type_name);
     }
     char direct[COLUMBA_NAME_MAX_BYTES + 1];
     if (options->to_user) {
@@ -151,7 +153,7 @@ static enum tool_exit check_and_send(struct tool *tool, struct send_options *opt
         return TOOL_FAILED;
     }
     if (body.size > COLUMBA_BODY_MAX_BYTES) {
-        tool_say(tool, "the text has %s%zu bytes: a body may have %d (64 KiB with its sealing)",
+        tool_say(tool, "the text has %s%zu bytes; the limit is %d (64 KiB once encrypted)",
                  body.data == (const uint8_t *)buffer ? "at least " : "", body.size,
                  COLUMBA_BODY_MAX_BYTES);
         return TOOL_FAILED;
@@ -174,18 +176,20 @@ enum tool_exit send_command(struct tool *tool, int argc, const char **argv)
         {"from", 0, POPT_ARG_STRING, &options.from, 0, "the sender", "USER"},
         {"to", 0, POPT_ARG_STRING, &options.to, 0, "the conversation", "CONVERSATION"},
         {"to-user", 0, POPT_ARG_STRING, &options.to_user, 0,
-         "in its place: the direct conversation with this user", "USER"},
-        {"id", 0, POPT_ARG_STRING, &options.id, 0, "the id of an earlier attempt", "ID"},
-        {"reply-to", 0, POPT_ARG_STRING, &options.reply_to, 0, "the message it answers", "ID"},
-        {"mention", 0, POPT_ARG_ARGV, &options.mentions, 0, "who is mentioned; again for more",
+         "send to the direct conversation with this user", "USER"},
+        {"id", 0, POPT_ARG_STRING, &options.id, 0,
+         "retry the earlier attempt that had this change id", "ID"},
+        {"reply-to", 0, POPT_ARG_STRING, &options.reply_to, 0, "the message to reply to", "ID"},
+        {"mention", 0, POPT_ARG_ARGV, &options.mentions, 0, "mention this user; repeatable",
          "USER"},
         {"mention-everybody", 0, POPT_ARG_NONE, &options.mentions_everybody, 0,
-         "all members are mentioned", NULL},
+         "mention all members", NULL},
         {"expires", 0, POPT_ARG_STRING, &options.expires, 0,
-         "it is gone after this time: 90s, 15m, 24h, 7d", "TIME"},
+         "TTL of the message: 90s, 15m, 24h, 7d", "TIME"},
         {"type", 0, POPT_ARG_STRING, &options.type_name, 0,
          "text, image, file, audio, video or system", "TYPE"},
-        {"media-url", 0, POPT_ARG_STRING, &options.media_url, 0, "where its medium lies", "URL"},
+        {"media-url", 0, POPT_ARG_STRING, &options.media_url, 0, "URL of the attached media",
+         "URL"},
         POPT_TABLEEND,
     };
     enum tool_exit result;

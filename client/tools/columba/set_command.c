@@ -33,7 +33,7 @@ static bool word_number(struct tool *tool, const char *option, const char *given
         *out_number = strcmp(given, names[i]) == 0 ? i : *out_number;
     }
     if (given && *out_number == 0) {
-        tool_wrong(tool, "%s %s: it can be %s or %s", option, given, names[1], names[2]);
+        tool_wrong(tool, "%s %s: must be %s or %s", option, given, names[1], names[2]);
         return false;
     }
     return true;
@@ -46,10 +46,10 @@ static bool retention_number(struct tool *tool, const char *given, uint32_t *out
     if (given && strcmp(given, "forever") == 0) {
         *out_s = COLUMBA_RETENTION_FOREVER;
     } else if (given && !envelope_lifetime(given, out_s)) {
-        tool_wrong(tool,
-                   "--retention %s: it can be forever, or a time from 1 s to ten years (90s, "
-                   "24h, 7d)",
-                   given);
+        tool_wrong(
+            tool,
+            "--retention %s: must be forever, or a duration from 1 s to ten years (90s, 24h, 7d)",
+            given);
         return false;
     }
     return true;
@@ -68,7 +68,8 @@ enum tool_exit command_set(struct tool *tool, const char *conversation,
         return TOOL_USAGE;
     }
     if (!settings->title && history + may_send + may_add == 0 && retention_s == 0) {
-        return tool_wrong(tool, "set what? --history, --may-send, --may-add or --retention");
+        return tool_wrong(tool,
+                          "nothing to set: pass --history, --may-send, --may-add or --retention");
     }
     if (!tool_connect(tool, &result)) {
         return result;
@@ -82,7 +83,7 @@ enum tool_exit command_set(struct tool *tool, const char *conversation,
                                                        .may_add = (enum columba_who)may_add,
                                                        .retention_s = retention_s};
     struct columba_future *set = columba_conversation_set(tool->client, &change, NULL);
-    bool is_done = tool_wait(tool, set, "setting what holds in %s", conversation);
+    bool is_done = tool_wait(tool, set, "changing the settings of %s", conversation);
     if (is_done && tool->is_json) {
         tool_print_json(tool, json_pack("{s:s, s:s}", "conversation", conversation, "done", "set"));
     }

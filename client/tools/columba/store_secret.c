@@ -19,7 +19,7 @@ static bool text_read(struct tool *tool, const char *path, struct tool_secret *s
     size_t size = fread(secret->text, 1, sizeof(secret->text), file);
     fclose(file);
     if (size == 0 || size == sizeof(secret->text)) {
-        tool_say(tool, "%s: a key or a passphrase has 1 to %zu bytes", path,
+        tool_say(tool, "%s: a key or passphrase must have 1 to %zu bytes", path,
                  sizeof(secret->text) - 1);
         return false;
     }
@@ -35,7 +35,7 @@ static bool key_take(struct tool *tool, struct tool_secret *secret, size_t size)
     } else if (sodium_hex2bin(secret->bytes, COLUMBA_KEY_BYTES, secret->text, size, " \t\r\n",
                               &size, NULL) != 0 ||
                size != COLUMBA_KEY_BYTES) {
-        tool_say(tool, "%s: neither 64 hexadecimal digits nor 32 raw bytes", secret->key_file);
+        tool_say(tool, "%s: a key must be 64 hexadecimal digits or 32 raw bytes", secret->key_file);
         return false;
     }
     secret->key = secret->bytes;
@@ -47,7 +47,7 @@ static bool passphrase_take(struct tool *tool, struct tool_secret *secret, size_
 {
     size_t line = strcspn(secret->text, "\r\n");
     if (line + strspn(secret->text + line, "\r\n") != size) {
-        tool_say(tool, "%s: it has to be one line of text", secret->passphrase_file);
+        tool_say(tool, "%s: the file must contain one line of text", secret->passphrase_file);
         return false;
     }
     secret->text[line] = '\0';
@@ -59,7 +59,7 @@ bool secret_read(struct tool *tool, struct tool_secret *secret)
 {
     size_t size;
     if (secret->key_file && secret->passphrase_file) {
-        tool_say(tool, "give a store key or a passphrase, not both");
+        tool_say(tool, "pass a store key or a passphrase, not both");
         return false;
     }
     if (secret->key_file) {

@@ -13,12 +13,15 @@
 #define STORE_KEY_OPTION(tool)                                                                     \
     {                                                                                              \
         "store-key-file", 0, POPT_ARG_STRING, &(tool)->secret.key_file, 0,                         \
-            "the key of this device's files (COLUMBA_STORE_KEY_FILE)", "FILE"                      \
+            "file with the key that encrypts this device's files (default: "                       \
+            "$COLUMBA_STORE_KEY_FILE)",                                                            \
+            "FILE"                                                                                 \
     }
 #define PASSPHRASE_OPTION(tool)                                                                    \
     {                                                                                              \
         "passphrase-file", 0, POPT_ARG_STRING, &(tool)->secret.passphrase_file, 0,                 \
-            "or their passphrase (COLUMBA_PASSPHRASE_FILE, else the terminal)", "FILE"             \
+            "file with their passphrase instead (default: $COLUMBA_PASSPHRASE_FILE, or prompt)",   \
+            "FILE"                                                                                 \
     }
 
 /* Reads the file that it names, if any. False: said. */

@@ -16,7 +16,7 @@ static enum tool_exit typing_tell(struct tool *tool, const char *from, const cha
         return result;
     }
     struct columba_future *told = columba_typing(tool->client, from, to, NULL);
-    bool is_done = tool_wait(tool, told, "telling %s", to);
+    bool is_done = tool_wait(tool, told, "notifying %s", to);
     columba_future_destroy(told);
     if (is_done && tool->is_json) {
         tool_print_json(tool, json_pack("{s:s, s:s}", "from", from, "conversation", to));
@@ -29,8 +29,8 @@ enum tool_exit typing_command(struct tool *tool, int argc, const char **argv)
     char *from = NULL;
     char *to = NULL;
     const struct poptOption table[] = {
-        {"from", 0, POPT_ARG_STRING, &from, 0, "who is writing", "USER"},
-        {"to", 0, POPT_ARG_STRING, &to, 0, "where", "CONVERSATION"},
+        {"from", 0, POPT_ARG_STRING, &from, 0, "the user who is typing", "USER"},
+        {"to", 0, POPT_ARG_STRING, &to, 0, "the conversation", "CONVERSATION"},
         POPT_TABLEEND,
     };
     enum tool_exit result;

@@ -198,8 +198,8 @@ static enum tool_exit finish(struct verify *verify)
     }
     if (verify->unsealed > 0) {
         tool_say(tool,
-                 "%" PRIu64 " messages are stored unsealed although a key is set: whoever runs "
-                 "the nodes can read them and could have written them",
+                 "%" PRIu64 " messages are stored unencrypted although a key is set: the nodes' "
+                 "operator can read them and could have forged them",
                  verify->unsealed);
     }
     if (tool->is_json) {

@@ -9,10 +9,9 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "client/tools/columbactl/columbactl_commands.h"
 #include "client/tools/columbactl/columbactl_data_keys.h"
 #include "client/tools/columbactl/columbactl_each.h"
-#include "client/tools/columbactl/columbactl_keys.h"
-#include "client/tools/columbactl/columbactl_keyspace.h"
 #include "client/tools/columbactl/columbactl_tables.h"
 #include "client/tools/columbactl/columbactl_tasks.h"
 #include "client/tools/columbactl/columbactl_topology.h"
@@ -35,61 +34,6 @@ enum ctl_flag {
     CTL_TASK = 64,    /* the node begins a task: what is shown is how that has ended */
 };
 
-/* X(name, arguments, argument count, flags, show, text) */
-#define CTL_COMMANDS(X)                                                                            \
-    X(status, "[--watch] ", 0, CTL_WATCHES, show_status,                                           \
-      "the nodes: up or down, load, what they own")                                                \
-    X(ring, "[--watch] ", 0, CTL_WATCHES, show_ring, "the tokens of all nodes in order")           \
-    X(info, "", 0, CTL_READS, show_info, "the node: memory, CPU, latencies, counters")             \
-    X(metrics, "", 0, CTL_READS, show_metrics, "the same in the text format of Prometheus")        \
-    X(netstats, "[--watch] ", 0, CTL_WATCHES, show_netstats,                                       \
-      "what goes from and to the node because of the ring, or for others that were away")          \
-    X(describecluster, "", 0, CTL_READS, show_cluster, "the cluster and its keyspace")             \
-    X(describering, "", 0, CTL_READS, show_ring_ranges,                                            \
-      "the ranges of the ring: behind which token, up to which, and their replicas")               \
-    X(getendpoints, "conversation|user NAME ", 2, CTL_READS, show_endpoints,                       \
-      "the replicas of a conversation or user")                                                    \
-    X(gossipinfo, "", 0, CTL_READS, show_gossip, "what gossip has spread")                         \
-    X(directories, "", 0, CTL_READS, show_directories,                                             \
-      "the data directory that the node remembers of each other one")                              \
-    X(forgetdirectory, "NAME ", 1, CTL_ONE_NODE, NULL,                                             \
-      "take the next data directory that node NAME comes with, whatever it lacks")                 \
-    X(hints, "list|pause|resume|truncate ", 1, CTL_ONE_NODE, show_hints,                           \
-      "what the node keeps for others that have missed it: show it, stop sending it, drop it")     \
-    X(repair, "[--range AFTER:UP_TO | --keyspace NAME] [--table NAMES] [--detach] [status] ", 1,   \
-      CTL_ONE_NODE | CTL_MAY_LACK, show_repair,                                                    \
-      "compare the node's rows with the other replicas' now, mend what differs, and wait for "     \
-      "it;\n"                                                                                      \
-      "status: through when each range is repaired")                                               \
-    X(tasks, "list | tasks show|wait|abort ID ", 2, CTL_ONE_NODE | CTL_MAY_LACK, show_tasks,       \
-      "what takes long on the node: how far it is, wait for it, stop it")                          \
-    X(topology, "show|history|wait [--watch] | topology abort [NAME...] [--dry-run] ", 1,          \
-      CTL_MAY_LACK | CTL_WATCHES | CTL_REPEATS, show_topology,                                     \
-      "who is in the ring, and how far a change of it is; what became of it; wait for the\n"       \
-      "end of a change, or take it back: all of it, or what these nodes do")                       \
-    X(decommission, "[NAME...] [--dry-run] ", 0, CTL_ONE_NODE | CTL_PLANS | CTL_REPEATS,           \
-      show_topology,                                                                               \
-      "have the node, or these, leave the cluster: others get what it holds, then it ends")        \
-    X(removenode, "NAME... [--accept-data-loss] [--dry-run] ", 1,                                  \
-      CTL_PLANS | CTL_REPEATS | CTL_LOSES, show_topology,                                          \
-      "take nodes that are gone for good out of the cluster, all at once")                         \
-    X(move, "NAME TOKENS [--dry-run] ", 2, CTL_PLANS, show_topology,                               \
-      "have a node keep more of all data, or less: beside others with 16 tokens one with 32 has\n" \
-      "twice as much")                                                                             \
-    X(alter, "replication DC=N[,...] | alter consistency read|write=LEVEL[,...] [--dry-run] ", 2,  \
-      CTL_PLANS, show_topology,                                                                    \
-      "keep N replicas of everything in data centre DC, in those not named it stays; or set the\n" \
-      "level of reads or writes that name none")                                                   \
-    X(datakeys, "", 0, CTL_ONE_NODE, show_data_keys,                                               \
-      "which keys the nodes' files, snapshots and backups are encrypted under, and which are\n"    \
-      "needed no more")                                                                            \
-    X(flush, "", 0, CTL_ONE_NODE, NULL, "write what is in memory to sorted files")                 \
-    X(compact, "", 0, CTL_ONE_NODE | CTL_TASK, NULL,                                               \
-      "merge all sorted files, under the newest data key if there is one")                         \
-    X(drain, "", 0, CTL_ONE_NODE, NULL,                                                            \
-      "stop taking requests, end those under way, flush; then the node can be stopped")            \
-    X(version, "", 0, CTL_READS, show_version, "the node's version")
-
 struct ctl_command {
     const char *name;
     size_t argument_count;
@@ -98,9 +42,30 @@ struct ctl_command {
 };
 
 static const struct ctl_command ctl_commands[] = {
-#define X(name, arguments, count, flag, show, text) {#name, count, flag, show},
-    CTL_COMMANDS(X)
-#undef X
+    {"status", 0, CTL_WATCHES, show_status},
+    {"ring", 0, CTL_WATCHES, show_ring},
+    {"info", 0, CTL_READS, show_info},
+    {"metrics", 0, CTL_READS, show_metrics},
+    {"netstats", 0, CTL_WATCHES, show_netstats},
+    {"describecluster", 0, CTL_READS, show_cluster},
+    {"describering", 0, CTL_READS, show_ring_ranges},
+    {"getendpoints", 2, CTL_READS, show_endpoints},
+    {"gossipinfo", 0, CTL_READS, show_gossip},
+    {"directories", 0, CTL_READS, show_directories},
+    {"forgetdirectory", 1, CTL_ONE_NODE, NULL},
+    {"hints", 1, CTL_ONE_NODE, show_hints},
+    {"repair", 1, CTL_ONE_NODE | CTL_MAY_LACK, show_repair},
+    {"tasks", 2, CTL_ONE_NODE | CTL_MAY_LACK, show_tasks},
+    {"topology", 1, CTL_MAY_LACK | CTL_WATCHES | CTL_REPEATS, show_topology},
+    {"decommission", 0, CTL_ONE_NODE | CTL_PLANS | CTL_REPEATS, show_topology},
+    {"removenode", 1, CTL_PLANS | CTL_REPEATS | CTL_LOSES, show_topology},
+    {"move", 2, CTL_PLANS, show_topology},
+    {"alter", 2, CTL_PLANS, show_topology},
+    {"datakeys", 0, CTL_ONE_NODE, show_data_keys},
+    {"flush", 0, CTL_ONE_NODE, NULL},
+    {"compact", 0, CTL_ONE_NODE | CTL_TASK, NULL},
+    {"drain", 0, CTL_ONE_NODE, NULL},
+    {"version", 0, CTL_READS, show_version},
 };
 
 /* What the node is asked: it does not know how its answer is shown. */
@@ -184,7 +149,8 @@ static enum tool_exit ask(struct tool *tool, const struct ctl_command *command, 
     enum tool_exit result;
     if (command->flags & CTL_ONE_NODE) {
         if (!is_node_clear(tool, node) && !are_nodes_named(tool, command)) {
-            return tool_wrong(tool, "which node? --node, or one --contact only");
+            return tool_wrong(tool,
+                              "this command acts on one node: pass --node, or a single --contact");
         }
         tool->timeout_ms = tool->timeout_ms ? tool->timeout_ms : TIMEOUT_LONG_MS;
     }
@@ -215,6 +181,7 @@ static enum tool_exit ask(struct tool *tool, const struct ctl_command *command, 
     if (is_done && print_answer(tool, command, columba_future_json(asked))) {
         result = TOOL_DONE;
     } else if (asked && columba_future_code(asked) == COLUMBA_ERROR_INVALID) {
+        tool_suggest_subcommand(tool);
         result = TOOL_USAGE;
     }
     columba_future_destroy(asked);
@@ -228,7 +195,8 @@ static enum tool_exit task_wait(struct tool *tool, const struct ctl_command *com
     enum tool_exit result;
     tool->timeout_ms = tool->timeout_ms ? tool->timeout_ms : TIMEOUT_LONG_MS;
     if (!is_node_clear(tool, node)) {
-        return tool_wrong(tool, "which node? --node, or one --contact only");
+        return tool_wrong(tool,
+                          "this command acts on one node: pass --node, or a single --contact");
     }
     if (!tool_connect(tool, &result)) {
         return result;
@@ -363,18 +331,19 @@ static enum tool_exit run_parsed(struct tool *tool, const struct ctl_command *co
         endpoints_take(tool, arguments);
     }
     if (!is_word_of_topology(tool)) {
-        return tool_wrong(tool, "'%s': show, history, wait or abort?",
+        return tool_wrong(tool, "unexpected '%s': use show, history, wait or abort",
                           tool->arguments[tool->argument_count - 1]);
     }
     if (given->is_dry && (command->flags & CTL_PLANS) == 0 &&
         !is_asked(tool, "topology", "abort")) {
-        return tool_wrong(tool, "--dry-run goes with abort: the others change nothing");
+        return tool_wrong(tool, "--dry-run applies only to abort");
     }
     if (given->watches && is_asked(tool, "topology", "abort")) {
-        return tool_wrong(tool, "--watch would take back one change after the other");
+        return tool_wrong(tool,
+                          "--watch cannot be used with abort: it would abort every new change");
     }
     if (!range_take(tool, &range) || (given->tables && !is_order)) {
-        return tool_wrong(tool, "status is that of all ranges and tables");
+        return tool_wrong(tool, "--range and --table do not apply to repair status");
     }
     if (command->show == show_repair) {
         repair_take(tool, arguments);
@@ -402,36 +371,40 @@ static enum tool_exit run_parsed(struct tool *tool, const struct ctl_command *co
                           : ask(tool, command, given->node, waits);
 }
 
-static enum tool_exit run_command(struct tool *tool, int argc, const char **argv)
+enum tool_exit ctl_run(struct tool *tool, int argc, const char **argv)
 {
     const struct ctl_command *command = command_named(tool->command);
     struct given given = {0};
     const struct poptOption end = POPT_TABLEEND;
-    const struct poptOption dry = {"dry-run",     0, POPT_ARG_NONE,
-                                   &given.is_dry, 0, "say what would move, and change nothing",
-                                   NULL};
+    const struct poptOption dry = {
+        "dry-run",     0, POPT_ARG_NONE,
+        &given.is_dry, 0, "show what would move without changing anything",
+        NULL};
     const struct poptOption loses = {"accept-data-loss",
                                      0,
                                      POPT_ARG_NONE,
                                      &given.accepts_loss,
                                      0,
-                                     "though something is nowhere else",
+                                     "proceed even if some data has no other replica",
                                      NULL};
     const struct poptOption again = {
-        "watch", 'w', POPT_ARG_NONE, &given.watches, 0, "again every 2 s, until interrupted", NULL};
-    const struct poptOption node = {
-        "node", 'n', POPT_ARG_STRING, &given.node, 0, "the node to ask: address or name", "NODE"};
+        "watch", 'w', POPT_ARG_NONE, &given.watches, 0, "refresh every 2 s until interrupted",
+        NULL};
+    const struct poptOption node = {"node",      'n', POPT_ARG_STRING,
+                                    &given.node, 0,   "the node to contact, by address or name",
+                                    "NODE"};
     const struct poptOption of_repair[] = {
         node,
         {"range", 0, POPT_ARG_STRING, &given.range, 0,
-         "only what lies behind one token of the ring and up to another one", "AFTER:UP_TO"},
+         "only this token range (start exclusive, end inclusive)", "AFTER:UP_TO"},
         {"table", 0, POPT_ARG_STRING, &given.tables, 0,
-         "only these tables, with commas: message, member, inbox, ...; wide: all of applications",
+         "only these tables, comma-separated: message, member, inbox, ...; wide means all "
+         "application tables",
          "NAMES"},
         {"detach", 'd', POPT_ARG_VAL, &given.detaches, 1,
-         "begin it and end; `tasks` shows how far it is", NULL},
+         "start the repair and return; 'columbactl tasks' shows its progress", NULL},
         {"wait", 'w', POPT_ARG_VAL, &given.detaches, 0,
-         "until all is compared, as without --detach", NULL},
+         "wait until the repair is finished (the default)", NULL},
         POPT_TABLEEND,
     };
     const struct poptOption of_others[] = {
@@ -461,32 +434,10 @@ int main(int argc, char **argv)
 {
     static const struct tool_manual manual = {
         .section = "8",
-        .purpose = "administration of a Columba cluster",
-        .description = "Asks one node about itself and about the cluster as it sees it, or tells "
-                       "it what to do. \\-\\-format json prints the node\\(aqs answer as it is.",
-    };
-    static const struct tool_command commands[] = {
-#define X(name, arguments, count, flag, show, text)                                                \
-    {#name, arguments "[--node NODE]", text, run_command},
-        CTL_COMMANDS(X)
-#undef X
-#define X(name, arguments, text) {#name, arguments "[--node NODE]", text, each_##name},
-            EACH_COMMANDS(X)
-#undef X
-                {"keyspace", KEYSPACE_ARGUMENTS,
-                 "keyspaces: users, conversations and rows of their own, for `columba "
-                 "--keyspace`;\n"
-                 "how long messages are kept there, and at which levels it is read and written",
-                 keyspace_run},
-        {"keys",
-         "init | keys list | keys [revoke|rotate] node|operator|service|user|issuer NAME | "
-         "keys rotate | keys [rotate] data",
-         "make a cluster's key, or the identity of one whom it certifies; revoke it, or\n"
-         "replace its key, or the cluster's; data: make a key for nodes' files (data_key_file),\n"
-         "or add a new one; no node is asked",
-         keys_run},
+        .purpose = "administer a Columba cluster",
+        .description = "Inspects and administers a cluster through one of its nodes. \\-\\-format "
+                       "json prints the node\\(aqs reply unchanged.",
     };
     struct tool tool = {.program = "columbactl", .manual = &manual, .is_administrator = true};
-    return (int)tool_run(&tool, argc, (const char **)(void *)argv, commands,
-                         sizeof(commands) / sizeof(commands[0]));
+    return (int)tool_run(&tool, argc, (const char **)(void *)argv, ctl_command_table);
 }

@@ -13,8 +13,9 @@
 #include "client/tools/common/printable.h"
 
 #define TITLE                                                                                      \
-    "# The keys of the files of Columba nodes (data_key_file). The last one writes, the others\n"  \
-    "# read. Without them neither data nor backups can be read: keep a copy somewhere else.\n"
+    "# Data keys of Columba nodes (data_key_file). The last key encrypts new files; the others "   \
+    "only\n# decrypt. Data and backups are unreadable without these keys: keep a copy somewhere "  \
+    "else.\n"
 /* A key with its comment. */
 #define LINES_BYTES 160u
 
@@ -29,7 +30,7 @@ static bool text_read(struct tool *tool, const char *path, struct key_file *file
 {
     FILE *stream = fopen(path, "re");
     if (stream == NULL) {
-        tool_say(tool, "%s: %s: `keys data` makes a first key", path, strerror(errno));
+        tool_say(tool, "%s: %s: create the first key with 'keys data'", path, strerror(errno));
         return false;
     }
     setvbuf(stream, NULL, _IONBF, 0); /* a buffer would keep a copy */
@@ -52,7 +53,7 @@ static void key_append(struct key_file *file, char out_id[DATA_KEY_ID_TEXT_BYTES
     data_key_id_text(file->keys.of[0].id, out_id);
     show_time((json_int_t)wall_clock_ms(), now);
     file->size += (size_t)snprintf(file->text + file->size, LINES_BYTES,
-                                   "\n# The key %s, made %s\n%s\n", out_id, now, digits);
+                                   "\n# Key %s, created %s\n%s\n", out_id, now, digits);
     sodium_memzero(given, sizeof given);
     sodium_memzero(digits, sizeof digits);
 }
@@ -101,11 +102,11 @@ static void key_show(const char *key, const json_t *use, bool is_all_read)
     fputs("  ", stdout);
     if (!writes && json_integer_value(stored) == 0 &&
         json_array_size(snapshots) + json_array_size(backups) == 0) {
-        puts(is_all_read ? "needed no more" : "perhaps needed by a backup");
+        puts(is_all_read ? "no longer needed" : "perhaps needed by a backup");
         return;
     }
     show_bytes(stored, bytes);
-    printf("%s%s of the store", writes ? "new files; " : is_missing ? "NOT GIVEN; " : "", bytes);
+    printf("%s%s of the store", writes ? "new files; " : is_missing ? "KEY MISSING; " : "", bytes);
     show_names("; snapshots ", snapshots);
     show_names("; backups ", backups);
     putchar('\n');
@@ -121,6 +122,6 @@ void show_data_keys(const json_t *answer)
         key_show(key, use, unread == NULL);
     }
     if (unread != NULL) {
-        printf("Not all backups can be read, so keep every key: %s\n", unread);
+        printf("Some backups cannot be read, so keep every key: %s\n", unread);
     }
 }

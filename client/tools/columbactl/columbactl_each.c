@@ -40,7 +40,7 @@ static json_t *nodes_up(struct tool *tool, bool *out_all)
         if (show_state(node)[0] == 'U') {
             json_array_append_new(names, json_string(name));
         } else {
-            tool_say(tool, "%s is down and was left out", name);
+            tool_say(tool, "%s is down and was skipped", name);
             *out_all = false;
         }
     }
@@ -153,10 +153,10 @@ static void verified_show(const char *node, const json_t *result)
     printf(": %" JSON_INTEGER_FORMAT " rows, %s read, ",
            json_integer_value(json_object_get(result, "rows")), bytes);
     if (damaged == 0) {
-        puts("nothing is damaged");
+        puts("no corruption found");
         return;
     }
-    printf("%" JSON_INTEGER_FORMAT " damaged places\n", damaged);
+    printf("%" JSON_INTEGER_FORMAT " corrupt ranges\n", damaged);
     json_array_foreach(json_object_get(result, "places"), i, place)
     {
         fputs("  ", stdout);
@@ -253,7 +253,7 @@ static bool nodes_verify(struct tool *tool, const void *options, const json_t *n
 
 #define NODE_OPTION(node)                                                                          \
     {                                                                                              \
-        "node", 'n', POPT_ARG_STRING, &(node), 0, "this node only: address or name", "NODE"        \
+        "node", 'n', POPT_ARG_STRING, &(node), 0, "only this node, by address or name", "NODE"     \
     }
 
 enum tool_exit each_verify(struct tool *tool, int argc, const char **argv)
@@ -339,7 +339,7 @@ enum tool_exit each_snapshot(struct tool *tool, int argc, const char **argv)
         bool lists = strcmp(order, "list") == 0 && tool->argument_count == 1;
         result = creates || deletes ? each_run(tool, node, nodes_snapshot, NULL)
                  : lists            ? each_run(tool, node, nodes_snapshots_list, NULL)
-                                    : tool_wrong(tool, "create, list or delete which snapshot?");
+                         : tool_wrong(tool, "expected create [NAME], list, or delete NAME");
     }
     free(node);
     return result;
@@ -394,10 +394,10 @@ static void backups_show(const json_t *answer)
         json_int_t damaged = json_integer_value(json_object_get(item, "damaged"));
         printable_put(stdout, show_text(item, "label"));
         show_names(" of ", json_object_get(item, "nodes"));
-        fputs(backup_is_whole(item) ? ": whole" : ": NOT whole", stdout);
-        show_names("; lacks ", json_object_get(item, "lacks"));
+        fputs(backup_is_whole(item) ? ": complete" : ": INCOMPLETE", stdout);
+        show_names("; missing ", json_object_get(item, "lacks"));
         if (damaged > 0) {
-            printf("; %" JSON_INTEGER_FORMAT " damaged files", damaged);
+            printf("; %" JSON_INTEGER_FORMAT " corrupt files", damaged);
         }
         putchar('\n');
     }
@@ -447,27 +447,30 @@ enum tool_exit each_backup(struct tool *tool, int argc, const char **argv)
     const struct poptOption options[] = {
         NODE_OPTION(given.node),
         {"to", 't', POPT_ARG_STRING, &given.to, 0,
-         "where to, on every node (default: its backup_directory)", "DIR"},
-        {"label", 'l', POPT_ARG_STRING, &given.label, 0, "its name (default: the time)", "LABEL"},
+         "destination folder on each node (default: its backup_directory)", "DIR"},
+        {"label", 'l', POPT_ARG_STRING, &given.label, 0,
+         "name of the backup (default: the current time)", "LABEL"},
         {"keep", 'k', POPT_ARG_STRING, &given.keep, 0,
-         "delete older backups, so that N stay (default: all)", "N"},
+         "keep only the newest N backups (default: all)", "N"},
         {"snapshot", '\0', POPT_ARG_STRING, &given.snapshot, 0,
-         "of that snapshot, to snapshot-NAME in backup_directory", "NAME"},
+         "back up this snapshot, to snapshot-NAME in backup_directory", "NAME"},
         POPT_TABLEEND,
     };
     if (tool_parse(tool, argc, argv, options, 0, 2, &result)) {
         bool verifies = tool->argument_count > 0 && strcmp(tool->arguments[0], "verify") == 0;
         if (tool->argument_count > 0 && !verifies) {
-            result = tool_wrong(tool, "backup --to DIR, or backup verify DIR?");
+            result =
+                tool_wrong(tool, "unexpected argument: use backup --to DIR, or backup verify DIR");
         } else if (verifies && (given.to || given.label || given.keep || given.snapshot)) {
-            result = tool_wrong(tool, "backup verify [DIR] checks all that are there: it goes "
-                                      "without --to, --label, --keep and --snapshot");
+            result = tool_wrong(tool, "backup verify checks all backups: --to, --label, --keep and "
+                                      "--snapshot do not apply");
         } else if (verifies) {
             result = backups_verify(tool, given.node);
         } else if (given.snapshot) {
-            result = given.to || given.label || given.keep
-                         ? tool_wrong(tool, "--snapshot goes without --to, --label and --keep")
-                         : each_run(tool, given.node, nodes_snapshot_backup, &given);
+            result =
+                given.to || given.label || given.keep
+                    ? tool_wrong(tool, "--snapshot cannot be combined with --to, --label or --keep")
+                    : each_run(tool, given.node, nodes_snapshot_backup, &given);
         } else if (given.keep && !tool_number(tool, "--keep", given.keep, 1, 1000000, &keep)) {
             result = TOOL_USAGE;
         } else {

@@ -61,7 +61,7 @@ static void identity_show(struct libscols_table *table, const json_t *row)
         {"cluster", "the cluster's key"}, {"before", "the key before"}, {"issuer", "an issuer"}};
     const json_t *expires = json_object_get(row, "expires_ms");
     const char *problem = json_string_value(json_object_get(row, "problem"));
-    char until[SHOW_TIME_BYTES] = "for ever";
+    char until[SHOW_TIME_BYTES] = "no expiry";
     struct libscols_line *line = scols_table_new_line(table, NULL);
     if (json_is_integer(expires)) {
         show_time(json_integer_value(expires), until);
@@ -106,7 +106,7 @@ enum tool_exit identities_run(struct tool *tool, const char *folder)
         return TOOL_FAILED;
     }
     if (identity_load(path, &anybody, problem) != COLUMBA_OK) {
-        tool_say(tool, "%s (`keys init` makes the cluster's)", problem);
+        tool_say(tool, "%s (create the cluster key with 'keys init')", problem);
         return TOOL_FAILED;
     }
     struct identities identities = {.tool = tool, .cluster = anybody.cluster, .all = json_array()};

@@ -87,8 +87,8 @@ void show_info(const json_t *answer)
     line_bytes("Resident memory", json_object_get(answer, "rss_bytes"));
     line_number("Client connections", integer(connections, "clients"));
     line_number("Node connections", integer(connections, "nodes"));
-    line_number("Connections possible", integer(answer, "connections_max"));
-    line_number("Open files possible", integer(answer, "open_files_max"));
+    line_number("Connection limit", integer(answer, "connections_max"));
+    line_number("Open file limit", integer(answer, "open_files_max"));
     line("Engine", show_text(engine, "name"));
     line_bytes("  on disk", json_object_get(engine, "bytes_on_disk"));
     line_bytes("  in memory", json_object_get(engine, "bytes_in_memory"));

@@ -75,7 +75,7 @@ static bool signer_read(struct tool *tool, const struct keys *keys, struct ident
     if (identity_load(keys->signer == NULL ? path : keys->signer, out_signer, problem) !=
         COLUMBA_OK) {
         tool_say(tool, "%s%s", problem,
-                 keys->signer == NULL ? " (`keys init` makes the cluster's)" : "");
+                 keys->signer == NULL ? " (create the cluster key with 'keys init')" : "");
         return false;
     }
     return true;
@@ -87,12 +87,14 @@ static bool key_read(struct tool *tool, enum certificate_kind kind, const char *
 {
     size_t got = 0;
     if (kind == CERTIFICATE_ISSUER || kind == CERTIFICATE_NODE) {
-        tool_wrong(tool, "--key: the %s's own key is made here", certificate_kind_name(kind));
+        tool_wrong(tool, "--key does not apply: the %s's key is always generated here",
+                   certificate_kind_name(kind));
         return false;
     }
     if (sodium_hex2bin(out_key, NOISE_KEY_BYTES, digits, strlen(digits), NULL, &got, NULL) != 0 ||
         got != NOISE_KEY_BYTES) {
-        tool_wrong(tool, "--key: 64 hexadecimal digits, as `columba enrol FILE` prints them");
+        tool_wrong(tool,
+                   "--key must be the 64 hexadecimal digits that 'columba enrol FILE' prints");
         return false;
     }
     return true;
@@ -121,7 +123,7 @@ static enum tool_exit somebody_make(struct tool *tool, const struct keys *keys,
         return TOOL_FAILED;
     }
     if (replaces && access(path, F_OK) != 0) {
-        tool_say(tool, "%s: %s: `keys %s %s` makes a first one", path, strerror(errno),
+        tool_say(tool, "%s: %s: create it first with 'keys %s %s'", path, strerror(errno),
                  certificate_kind_name(kind), name);
         identity_wipe(&signer);
         return TOOL_FAILED;
@@ -135,8 +137,8 @@ static enum tool_exit somebody_make(struct tool *tool, const struct keys *keys,
         identity_wipe(&made);
     } else {
         tool_say(tool,
-                 "that key may not sign for a %s: only the cluster's own (cluster.key) signs "
-                 "all, and an issuer's signs for users",
+                 "that key cannot sign for a %s: the cluster key (cluster.key) signs any identity, "
+                 "an issuer only users",
                  certificate_kind_name(kind));
     }
     sodium_memzero(seed, sizeof seed);
@@ -153,7 +155,7 @@ static void stranger_warn(struct tool *tool, const struct keys *keys, enum certi
     if (identity_file_path(tool, keys->directory, tool->arguments[2], certificate_kind_name(kind),
                            path) &&
         access(path, F_OK) != 0) {
-        tool_say(tool, "%s is not there: is the name right? It is revoked all the same", path);
+        tool_say(tool, "%s does not exist: check the name. It was revoked anyway", path);
     }
 }
 
@@ -191,8 +193,8 @@ static enum tool_exit somebody_revoke(struct tool *tool, const struct keys *keys
     bool is_line_open; /* an editor has left the last one without its end */
     if (list_is_full(path, &is_line_open)) {
         tool_say(tool,
-                 "%s has %u lines, and nodes take no more: delete those whose certificates have "
-                 "ended, or revoke an issuer in place of its users",
+                 "%s has %u lines, the most that nodes accept: delete entries whose certificates "
+                 "have expired, or revoke an issuer instead of its users",
                  path, REVOKED_MAX);
         return TOOL_FAILED;
     }
@@ -235,13 +237,13 @@ static const char *option_astray(const struct tool *tool, const struct keys *key
 {
     const bool has_name = tool->argument_count > (revokes || rotates ? 2u : 1u);
     if (keys->overlap != NULL && !(rotates && tool->argument_count == 1)) {
-        return "--overlap is for the cluster's key; anybody else's old one counts until it is "
-               "revoked";
+        return "--overlap applies only to rotating the cluster key; any other old key stays valid "
+               "until it is revoked";
     }
     if ((keys->days != NULL || keys->signer != NULL) && (!has_name || revokes)) {
-        return "--days and --signer are for an identity that is made";
+        return "--days and --signer apply only when creating an identity";
     }
-    return keys->key != NULL && !has_name ? "--key is somebody's: whose?" : NULL;
+    return keys->key != NULL && !has_name ? "--key applies only to a named identity" : NULL;
 }
 
 static enum tool_exit keys_make(struct tool *tool, const struct keys *keys)
@@ -265,7 +267,7 @@ static enum tool_exit keys_make(struct tool *tool, const struct keys *keys)
         return cluster_rotate(tool, keys);
     }
     if (tool->argument_count == 1 && revokes) {
-        return tool_wrong(tool, "whom? keys revoke node|operator|service|user|issuer NAME");
+        return tool_wrong(tool, "expected: keys revoke node|operator|service|user|issuer NAME");
     }
     if (tool->argument_count == place + 1 && !revokes &&
         strcmp(tool->arguments[place], "data") == 0) {
@@ -274,12 +276,13 @@ static enum tool_exit keys_make(struct tool *tool, const struct keys *keys)
     enum certificate_kind kind = certificate_kind_find(slice_of_text(tool->arguments[place]));
     if (kind == CERTIFICATE_NONE) {
         return tool_wrong(tool,
-                          "'%s' is no kind of identity: node, operator, service, user, issuer; "
-                          "nor is it init, list, data, rotate or revoke",
+                          "'%s' is neither a kind of identity (node, operator, service, user, "
+                          "issuer) nor init, list, data, rotate or revoke",
                           tool->arguments[place]);
     }
     if (tool->argument_count != place + 2 || !name_is_file(tool->arguments[place + 1], kind)) {
-        return tool_wrong(tool, "whose name, without spaces and / and not beginning with a dot?");
+        return tool_wrong(tool,
+                          "expected one NAME without spaces or / that does not start with a dot");
     }
     if (keys->days != NULL && !tool_number(tool, "--days", keys->days, 1, DAYS_MAX, &days)) {
         return TOOL_USAGE;
@@ -292,17 +295,18 @@ enum tool_exit keys_run(struct tool *tool, int argc, const char **argv)
 {
     struct keys keys = {0};
     const struct poptOption table[] = {
-        {"in", 0, POPT_ARG_STRING, &keys.directory, 0, "where the files lie (.)", "DIR"},
+        {"in", 0, POPT_ARG_STRING, &keys.directory, 0,
+         "folder of the key files (default: the current one)", "DIR"},
         {"signer", 0, POPT_ARG_STRING, &keys.signer, 0,
-         "who certifies: an issuer, for users (DIR/cluster.key)", "FILE"},
-        {"days", 0, POPT_ARG_STRING, &keys.days, 0, "how long it is valid (without end)", "N"},
+         "sign with this key; an issuer can sign users (default: DIR/cluster.key)", "FILE"},
+        {"days", 0, POPT_ARG_STRING, &keys.days, 0,
+         "days until the identity expires (default: never)", "N"},
         {"key", 0, POPT_ARG_STRING, &keys.key, 0,
-         "the public half of a key that stays on its device: columba enrol; revoke: only that "
-         "device",
+         "certify this public key from 'columba enrol'; with revoke, revoke only that device",
          "PUBLIC"},
         {"overlap", 0, POPT_ARG_STRING, &keys.overlap, 0,
-         "rotate: how many days what the cluster's key before has signed still counts "
-         "(" OVERLAP_DAYS "); 0: it was stolen",
+         "rotate: days for which identities signed by the old cluster key stay valid "
+         "(default " OVERLAP_DAYS "); use 0 if the key was stolen",
          "N"},
         POPT_TABLEEND,
     };

@@ -52,7 +52,7 @@ static void retention_text(const json_t *retention, char out_text[TEXT_BYTES])
         i++;
     }
     if (seconds == 0) {
-        snprintf(out_text, TEXT_BYTES, "for ever");
+        snprintf(out_text, TEXT_BYTES, "no expiry");
     } else {
         snprintf(out_text, TEXT_BYTES, "%" JSON_INTEGER_FORMAT "%c", seconds / units[i].seconds,
                  units[i].unit);
@@ -61,7 +61,7 @@ static void retention_text(const json_t *retention, char out_text[TEXT_BYTES])
 
 void show_keyspaces(const json_t *keyspaces)
 {
-    static const char *const columns[] = {"Keyspace", "Replicas", "Read", "Write", "Kept", ""};
+    static const char *const columns[] = {"Keyspace", "Replicas", "Read", "Write", "Retention", ""};
     struct libscols_table *table = scols_new_table();
     const json_t *keyspace;
     size_t i;
@@ -159,7 +159,7 @@ static enum tool_exit change(struct tool *tool, const char **words, size_t count
         if (tool->is_json) {
             tool_print_json(tool, json_pack("{s:s, s:I}", "dropped", words[1], "version", version));
         } else {
-            printf("%s is dropped; the nodes remove what it held\n", words[1]);
+            printf("dropped %s; the nodes are deleting its data\n", words[1]);
         }
         return TOOL_DONE;
     }
@@ -197,7 +197,8 @@ static enum tool_exit changed(struct tool *tool, const struct keyspace *keyspace
         }
     }
     if (strcmp(words[0], "alter") == 0 && count == 2) {
-        return tool_wrong(tool, "what is to change? --consistency, --retention, --replication");
+        return tool_wrong(tool,
+                          "nothing to change: pass --consistency, --retention or --replication");
     }
     if (keyspace->is_dry) {
         words[count++] = "--dry-run";
@@ -213,22 +214,23 @@ static enum tool_exit check(struct tool *tool, const struct keyspace *keyspace, 
     const char *word = tool->arguments[0];
     const bool lists = strcmp(word, "list") == 0;
     if (!lists && !changes && !drops && strcmp(word, "describe") != 0) {
-        return tool_wrong(tool, "'%s': list, create, alter, describe or drop?", word);
+        return tool_wrong(
+            tool, "unknown sub-command '%s': use list, create, alter, describe or drop", word);
     }
     if (lists != (tool->argument_count == 1)) {
-        return tool_wrong(tool, lists ? "list shows all of them" : "which keyspace?");
+        return tool_wrong(tool, lists ? "list takes no name" : "the keyspace name is missing");
     }
     if (!changes && (keyspace->replication || keyspace->retention)) {
-        return tool_wrong(tool, "--replication and --retention are for create and alter");
+        return tool_wrong(tool, "--replication and --retention apply only to create and alter");
     }
     if (!changes && !drops && keyspace->is_dry) {
-        return tool_wrong(tool, "--dry-run is for create, alter and drop");
+        return tool_wrong(tool, "--dry-run applies only to create, alter and drop");
     }
     const char *name = tool->arguments[1];
     if (drops && !keyspace->is_dry && (!keyspace->typed || strcmp(keyspace->typed, name) != 0)) {
         return tool_wrong(tool,
-                          "all users, conversations and rows of %s would be gone for good: if that "
-                          "is meant, say its name again, --yes-drop %s",
+                          "this permanently deletes all users, conversations and rows of %s: "
+                          "confirm with --yes-drop %s",
                           name, name);
     }
     return TOOL_DONE;
@@ -264,12 +266,13 @@ enum tool_exit keyspace_run(struct tool *tool, int argc, const char **argv)
     struct keyspace keyspace = {0};
     const struct poptOption table[] = {
         {"retention", 0, POPT_ARG_STRING, &keyspace.retention, 0,
-         "how long messages are kept: 30d, 12h; 0: for ever", "TIME"},
+         "how long messages are kept: 30d, 12h; 0 means forever", "TIME"},
         {"replication", 0, POPT_ARG_STRING, &keyspace.replication, 0,
-         "replicas of its own in each data centre (default: the cluster's)", "DC=N[,...]"},
-        {"yes-drop", 0, POPT_ARG_STRING, &keyspace.typed, 0, "drop it: its name once more", "NAME"},
+         "replicas per data centre (default: the cluster's)", "DC=N[,...]"},
+        {"yes-drop", 0, POPT_ARG_STRING, &keyspace.typed, 0,
+         "confirm a drop by repeating the keyspace name", "NAME"},
         {"dry-run", 0, POPT_ARG_NONE, &keyspace.is_dry, 0,
-         "say what would move, and change nothing", NULL},
+         "show what would move without changing anything", NULL},
         POPT_TABLEEND,
     };
     enum tool_exit result;

@@ -6,8 +6,6 @@
 
 #include "client/tools/common/tool.h"
 
-#define KEYSPACE_ARGUMENTS "list | keyspace create|alter|describe|drop NAME "
-
 enum tool_exit keyspace_run(struct tool *tool, int argc, const char **argv);
 /* Each a line: of `keyspace list` and `describecluster`. */
 void show_keyspaces(const json_t *keyspaces);

@@ -16,20 +16,21 @@
 
 /* X(object or "", member, divisor, name, type, text): what is told beside the counters. */
 #define METRICS(X)                                                                                 \
-    X("nodes", "live", 1, "nodes_live", "gauge", "nodes that this one sees up, itself included")   \
-    X("nodes", "down", 1, "nodes_down", "gauge", "nodes of the ring that it does not see up")      \
-    X("node", "load_bytes", 1, "load_bytes", "gauge", "what the node holds")                       \
-    X("engine", "disk_free_bytes", 1, "disk_free_bytes", "gauge", "free on its disk")              \
+    X("nodes", "live", 1, "nodes_live", "gauge",                                                   \
+      "nodes that this node sees as up, including itself")                                         \
+    X("nodes", "down", 1, "nodes_down", "gauge",                                                   \
+      "nodes of the ring that this node does not see as up")                                       \
+    X("node", "load_bytes", 1, "load_bytes", "gauge", "size of the node's data")                   \
+    X("engine", "disk_free_bytes", 1, "disk_free_bytes", "gauge", "free space on the node's disk") \
     X("engine", "compaction_pending_bytes", 1, "compaction_pending_bytes", "gauge",                \
-      "what compaction has still to write anew")                                                   \
-    X("connections", "clients", 1, "clients", "gauge", "connections of clients")                   \
-    X("", "connections_max", 1, "clients_max", "gauge",                                            \
-      "connections of clients that are possible")                                                  \
+      "data waiting for compaction")                                                               \
+    X("connections", "clients", 1, "clients", "gauge", "open client connections")                  \
+    X("", "connections_max", 1, "clients_max", "gauge", "limit on client connections")             \
     X("clock", "offset_ms", 1e3, "clock_offset_seconds", "gauge",                                  \
-      "the node's clock less the median of the others'")                                           \
-    X("", "uptime_ms", 1e3, "uptime_seconds", "gauge", "time since the node's start")              \
-    X("", "rss_bytes", 1, "resident_bytes", "gauge", "memory that the process uses")               \
-    X("", "cpu_us", 1e6, "cpu_seconds_total", "counter", "CPU time that the process used")
+      "the node's clock minus the median of the other nodes' clocks")                              \
+    X("", "uptime_ms", 1e3, "uptime_seconds", "gauge", "time since the node started")              \
+    X("", "rss_bytes", 1, "resident_bytes", "gauge", "resident memory of the process")             \
+    X("", "cpu_us", 1e6, "cpu_seconds_total", "counter", "CPU time used by the process")
 
 /* A label's value: what would end it is escaped. */
 static void value_put(const char *text)
@@ -78,7 +79,7 @@ static void sample_put(const struct sample *sample, double value)
 static void info_put(const json_t *answer)
 {
     const json_t *node = json_object_get(answer, "node");
-    family_put("info", "gauge", "who the node is; always 1");
+    family_put("info", "gauge", "identifies the node in its labels; always 1");
     printf("columba_info{node=\"");
     value_put(show_text(node, "name"));
     putchar('"');
@@ -128,7 +129,7 @@ static void latencies_put(const json_t *latencies, const char *node)
 {
     const char *of;
     json_t *latency;
-    family_put("latency_seconds", "histogram", "how long clients' requests, and commits, took");
+    family_put("latency_seconds", "histogram", "latency of client requests and commits");
     json_object_foreach((json_t *)(uintptr_t)latencies, of, latency)
     {
         latency_put(of, latency, node);

@@ -42,13 +42,13 @@ static bool somebody_renew(void *context, const char *path, enum certificate_kin
     }
     if (error != COLUMBA_OK) {
         rotation->left++;
-        tool_say(rotation->tool, "left as it is: %s", problem);
+        tool_say(rotation->tool, "unchanged: %s", problem);
         return true;
     }
     bool is_written = true;
     if (!certify_again(&rotation->cluster, &rotation->before, &identity)) {
         rotation->left++;
-        tool_say(rotation->tool, "left as it is: %s: the cluster's key has not signed it", path);
+        tool_say(rotation->tool, "unchanged: %s: not signed by the cluster key", path);
     } else {
         is_written =
             identity_file_write_somebody(rotation->tool, path, kind, name, &identity, true) &&
@@ -69,15 +69,15 @@ static bool cluster_read(const struct rotation *rotation, uint64_t now_ms, uint6
         return false;
     }
     if (identity_load(path, out_cluster, problem) != COLUMBA_OK) {
-        tool_say(tool, "%s (`keys init` makes the cluster's)", problem);
+        tool_say(tool, "%s (create the cluster key with 'keys init')", problem);
         return false;
     }
     uint64_t before_ms = out_cluster->cluster.before_until_ms;
     if (until_ms != 0 && before_ms > now_ms) {
         show_time((json_int_t)before_ms, day);
         tool_say(tool,
-                 "the key was changed lately, and the one before counts until %s: change it again "
-                 "after that. If it was stolen: --overlap 0, and neither of them counts any more",
+                 "the key was rotated recently and the previous key is valid until %s: rotate "
+                 "again after that. If a key was stolen, use --overlap 0, which invalidates both",
                  day);
         identity_wipe(out_cluster);
         return false;
@@ -89,14 +89,14 @@ static void advice_tell(struct tool *tool, uint64_t until_ms)
 {
     char day[SHOW_TIME_BYTES];
     if (until_ms == 0) {
-        tool_say(tool, "Nobody is let in without his new file: give the nodes theirs now, all at "
-                       "once, then everybody else");
+        tool_say(tool, "The old identity files are no longer valid: give all nodes their new files "
+                       "now, at the same time, then everyone else");
         return;
     }
     show_time((json_int_t)until_ms, day);
     tool_say(tool,
-             "Give the nodes their files, then everybody else. What the key before has signed "
-             "counts until %s",
+             "Give the nodes their new files, then everyone else. Identities signed by the "
+             "previous key are valid until %s",
              day);
 }
 
@@ -109,7 +109,7 @@ static enum tool_exit rotation_make(struct rotation *rotation, uint64_t until_ms
         !identity_file_write_cluster(tool, rotation->folder, &rotation->cluster, true) ||
         !identity_file_path(tool, rotation->folder, "cluster", "identity", path) ||
         !path_tell(rotation, path)) {
-        tool_say(tool, "the key is not changed yet: give the command again");
+        tool_say(tool, "the key has not been rotated yet: run the command again");
         return TOOL_FAILED;
     }
     if (tool->is_json) {
@@ -120,8 +120,8 @@ static enum tool_exit rotation_make(struct rotation *rotation, uint64_t until_ms
     advice_tell(tool, until_ms);
     if (rotation->left > 0) {
         tool_say(tool,
-                 "the key is changed, but %u files are left as they are: `keys rotate KIND NAME` "
-                 "makes one anew",
+                 "the key was rotated, but %u files are unchanged: re-create each with 'keys "
+                 "rotate KIND NAME'",
                  rotation->left);
     }
     return rotation->left > 0 ? TOOL_FAILED : TOOL_DONE;

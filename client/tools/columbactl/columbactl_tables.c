@@ -61,7 +61,7 @@ static bool make_printable(json_t *value, unsigned depth)
 bool show_answer(struct tool *tool, void (*show)(const json_t *answer), json_t *answer)
 {
     if (!make_printable(answer, 0)) {
-        tool_say(tool, "the node's answer cannot be shown: --format json prints it as it is");
+        tool_say(tool, "cannot display the node's reply: --format json prints it unchanged");
         return false;
     }
     show(answer);
@@ -174,8 +174,7 @@ static void status_of_datacenter(const json_t *nodes, const char *datacenter)
     size_t i;
     const json_t *node;
     print_underlined("Datacenter: ", datacenter);
-    puts("Status=Up/Down\n|/ State=Normal/Leaving/Joining/Aside (wrong clock)/Full (disk)/"
-         "Rebuilding");
+    puts("Status=Up/Down\n|/ State=Normal/Leaving/Joining/A=clock skew/Full (disk)/Rebuilding");
     scols_table_new_column(table, "--", 0, 0);
     scols_table_new_column(table, "Address", 0, 0);
     scols_table_new_column(table, "Load", 0, 0);
@@ -223,7 +222,7 @@ static void clock_print(const json_t *node)
            show_text(node, "name"), away_ms / 1000, (int)(away_ms % 1000 / 100),
            offset_ms < 0 ? "behind" : "ahead of",
            json_is_true(json_object_get(node, "clock_wrong"))
-               ? ": it takes no requests from clients until that is mended"
+               ? ": it rejects client requests until its clock is corrected"
                : "");
 }
 
@@ -231,7 +230,7 @@ static void hints_print(const json_t *node)
 {
     json_int_t hints = json_integer_value(json_object_get(node, "hints"));
     if (hints > 0) {
-        printf("\n%s: %" JSON_INTEGER_FORMAT " messages that it missed are kept for it here\n",
+        printf("\n%s: this node holds %" JSON_INTEGER_FORMAT " hints for it\n",
                show_text(node, "name"), hints);
     }
 }
@@ -385,7 +384,7 @@ void show_directories(const json_t *answer)
     struct libscols_table *table = scols_new_table();
     scols_table_new_column(table, "Node", 0, 0);
     scols_table_new_column(table, "Directory", 0, 0);
-    scols_table_new_column(table, "Made", 0, 0);
+    scols_table_new_column(table, "Created", 0, 0);
     json_array_foreach(json_object_get(answer, "directories"), i, directory)
     {
         char made[SHOW_TIME_BYTES];
@@ -423,10 +422,10 @@ void show_hints(const json_t *answer)
     }
     print_and_free(table);
     if (json_array_size(json_object_get(answer, "nodes")) == 0) {
-        puts("No node has missed anything that is kept here.");
+        puts("This node holds no hints.");
     }
     if (json_is_true(json_object_get(answer, "paused"))) {
-        puts("Paused: nothing is sent to them.");
+        puts("Hint delivery is paused.");
     }
 }
 
@@ -478,14 +477,14 @@ void show_repair(const json_t *answer)
     }
     json_int_t held_up = number_of(answer, "held_up");
     json_int_t left = number_of(answer, "left") - held_up;
-    printf("%" JSON_INTEGER_FORMAT " rows differed since the node's start, %" JSON_INTEGER_FORMAT
-           " were written to replicas that were behind\n",
+    printf("%" JSON_INTEGER_FORMAT " rows differed since the node started, %" JSON_INTEGER_FORMAT
+           " were written to stale replicas\n",
            number_of(answer, "differences"), number_of(answer, "repairs"));
     if (left > 0) {
-        printf("%" JSON_INTEGER_FORMAT " pieces of the ring are still to be compared\n", left);
+        printf("%" JSON_INTEGER_FORMAT " repair segments are pending\n", left);
     }
     if (held_up > 0) {
-        printf("%" JSON_INTEGER_FORMAT " wait for nodes that cannot be reached\n", held_up);
+        printf("%" JSON_INTEGER_FORMAT " are waiting for unreachable nodes\n", held_up);
     }
 }
 

@@ -49,7 +49,7 @@ void show_progress(const json_t *task, char out_text[TASK_PROGRESS_BYTES])
         (size_t)snprintf(out_text, TASK_PROGRESS_BYTES, "%s%s%s%s%s", done, has_total ? " of " : "",
                          has_total ? all : "", is_counted ? " " : "", is_counted ? unit : "");
     if (awaited != NULL && used < TASK_PROGRESS_BYTES) {
-        used += (size_t)snprintf(out_text + used, TASK_PROGRESS_BYTES - used, ", waits for %s",
+        used += (size_t)snprintf(out_text + used, TASK_PROGRESS_BYTES - used, ", waiting for %s",
                                  awaited);
     } else if (strcmp(show_text(task, "state"), "running") == 0 && used < TASK_PROGRESS_BYTES) {
         used += (size_t)snprintf(out_text + used, TASK_PROGRESS_BYTES - used, ", %s/s", pace);
@@ -68,7 +68,7 @@ static void result_text(const json_t *task, char *out_text, size_t size)
     char counts[64] = "";
     if (found > 0) {
         snprintf(counts, sizeof counts,
-                 "%" JSON_INTEGER_FORMAT " differed, %" JSON_INTEGER_FORMAT " mended", found,
+                 "%" JSON_INTEGER_FORMAT " differed, %" JSON_INTEGER_FORMAT " repaired", found,
                  number_of(task, "mended"));
     }
     snprintf(out_text, size, "%s%s%s", counts, *counts && text ? "; " : "", text ? text : "");

@@ -24,21 +24,21 @@ static const char *progress_text(const json_t *node, json_int_t version)
 {
     const char *state = show_text(node, "state");
     if (!json_is_true(json_object_get(node, "there"))) {
-        return "cannot be reached";
+        return "unreachable";
     }
     if (number_of(node, "version") < version) {
-        return "works by an older version";
+        return "on an older ring version";
     }
     if (number_of(node, "refuses") < version) {
-        return "waits for the others";
+        return "waiting for other nodes";
     }
     if (json_is_true(json_object_get(node, "rebuilding"))) {
-        return "gets what its place had";
+        return "rebuilding";
     }
     if (number_of(node, "settled") < version) {
-        return strcmp(state, "joining") == 0   ? "gets what will be its"
-               : strcmp(state, "leaving") == 0 ? "hands over what it has"
-                                               : "gets or removes what moves";
+        return strcmp(state, "joining") == 0   ? "receiving its ranges"
+               : strcmp(state, "leaving") == 0 ? "handing over its ranges"
+                                               : "streaming or cleaning up";
     }
     return "done";
 }
@@ -73,13 +73,13 @@ static void plan_show(const json_t *answer)
     size_t i;
     const json_t *move;
     scols_table_new_column(table, "Node", 0, 0);
-    scols_table_new_column(table, "Gets", 0, SCOLS_FL_RIGHT);
+    scols_table_new_column(table, "Receives", 0, SCOLS_FL_RIGHT);
     scols_table_new_column(table, "Size", 0, SCOLS_FL_RIGHT);
     json_array_foreach(json_object_get(answer, "moves"), i, move)
     {
         struct libscols_line *line = scols_table_new_line(table, NULL);
         char share[SHOW_BYTES];
-        snprintf(share, sizeof share, "%.1f%% of all",
+        snprintf(share, sizeof share, "%.1f%% of all data",
                  100 * json_number_value(json_object_get(move, "share")));
         show_bytes(json_object_get(move, "bytes"), size);
         scols_line_set_data(line, 0, show_text(move, "node"));
@@ -105,7 +105,7 @@ static void history_show(const json_t *history)
                show_text(entry, "text"));
     }
     if (json_array_size(history) == 0) {
-        puts("The ring has not changed since this node is part of it.");
+        puts("The ring has not changed since this node joined.");
     }
 }
 
@@ -118,7 +118,7 @@ static void peers_show(const json_t *answer)
     scols_table_new_column(table, "Address", 0, 0);
     scols_table_new_column(table, "Connection", 0, 0);
     scols_table_new_column(table, "Unsent", 0, SCOLS_FL_RIGHT);
-    scols_table_new_column(table, "Has missed", 0, SCOLS_FL_RIGHT);
+    scols_table_new_column(table, "Hints", 0, SCOLS_FL_RIGHT);
     json_array_foreach(json_object_get(answer, "peers"), i, peer)
     {
         struct libscols_line *line = scols_table_new_line(table, NULL);
@@ -146,7 +146,7 @@ void show_netstats(const json_t *answer)
     const json_t *task;
     show_bytes(json_object_get(answer, "received_bytes"), received);
     show_bytes(json_object_get(answer, "sent_bytes"), sent);
-    printf("Node: %s, received %s, sent %s since its start\n", show_text(answer, "node"), received,
+    printf("Node: %s, received %s, sent %s since it started\n", show_text(answer, "node"), received,
            sent);
     peers_show(answer);
     json_array_foreach(tasks, i, task)
@@ -156,14 +156,14 @@ void show_netstats(const json_t *answer)
         printf("%s: %s\n", show_text(task, "kind"), progress);
     }
     if (json_array_size(tasks) == 0) {
-        puts("No range moves to this node.");
+        puts("No ranges are streaming to this node.");
     }
     if (number_of(answer, "streamed_rows") > 0) {
         show_bytes(json_object_get(answer, "streamed_bytes"), received);
         printf("%" JSON_INTEGER_FORMAT " rows were streamed to it, %s\n",
                number_of(answer, "streamed_rows"), received);
     }
-    printf("%" JSON_INTEGER_FORMAT " pieces of the ring are to be compared with other nodes\n",
+    printf("%" JSON_INTEGER_FORMAT " repair segments are pending\n",
            number_of(answer, "comparisons_left"));
 }
 
@@ -206,17 +206,17 @@ void show_topology(const json_t *answer)
         return;
     }
     if (!json_is_array(json_object_get(answer, "nodes"))) {
-        printf("The ring changes: version %" JSON_INTEGER_FORMAT
-               ". `columbactl topology wait` waits for the end of it\n",
+        printf("The ring is changing: version %" JSON_INTEGER_FORMAT
+               ". 'columbactl topology wait' waits until it is stable\n",
                version);
         return;
     }
-    printf("Version %" JSON_INTEGER_FORMAT " of the ring, %s\n", version,
-           json_is_true(json_object_get(answer, "changing")) ? "which is changing" : "at rest");
+    printf("Ring version %" JSON_INTEGER_FORMAT ", %s\n", version,
+           json_is_true(json_object_get(answer, "changing")) ? "changing" : "stable");
     replication_show(answer);
     nodes_show(answer);
     if (waits_for != NULL) {
-        printf("Waits: %s\n", waits_for);
+        printf("Queued: %s\n", waits_for);
     }
 }
 
@@ -272,9 +272,9 @@ static struct columba_future *follow(struct tool *tool, const char *node, json_i
         columba_future_destroy(asked);
         nanosleep(&pause, NULL);
     }
-    tool_say(tool, version == 0 ? "the ring does not come to rest: see `columbactl topology show`"
-                                : "it is decided, but not all nodes work by it yet: see "
-                                  "`columbactl topology show`");
+    tool_say(tool, version == 0 ? "the ring change has not finished: see 'columbactl topology show'"
+                                : "the change is committed, but not all nodes have applied it yet: "
+                                  "see 'columbactl topology show'");
     return NULL;
 }
 
@@ -402,7 +402,7 @@ struct columba_future *topology_change(struct tool *tool, const char *node)
             return asked;
         }
         if (!is_told && outlook == OUTLOOK_BUSY) {
-            tool_say(tool, "%s: this waits for its turn", columba_future_error(asked)->text);
+            tool_say(tool, "%s: this change is queued", columba_future_error(asked)->text);
             is_told = true;
         }
         if (outlook == OUTLOOK_REST) {

@@ -117,10 +117,11 @@ bool identity_file_write_text(struct tool *tool, const char *path, const char *t
     bool is_written =
         replaces ? text_replace(path, mode, text) : text_write(path, mode, text, NULL);
     if (!is_written) {
-        tool_say(tool, "%s: %s%s", path, strerror(errno),
-                 errno == EEXIST ? ": it may be in use; move it away to have a new one, or have "
-                                   "`keys rotate` replace it"
-                                 : "");
+        tool_say(
+            tool, "%s: %s%s", path, strerror(errno),
+            errno == EEXIST
+                ? ": the file may be in use; move it away first, or replace it with 'keys rotate'"
+                : "");
         return false;
     }
     folder_sync_for(tool, path);
@@ -145,8 +146,8 @@ bool identity_file_write_somebody(struct tool *tool, const char *path, enum cert
     bool is_secret = identity->has_key || identity->has_signing;
     snprintf(comment, sizeof comment, "The %s %s of a Columba cluster. %s",
              certificate_kind_name(kind), name,
-             is_secret ? "Whoever has this file is taken for it."
-                       : "No secret: the line `key` of the device belongs to it.");
+             is_secret ? "Keep it secret: anyone who has this file can use this identity."
+                       : "Not secret: it is valid only with the device's own `key` line.");
     return identity_file_write(tool, path, comment, identity, replaces);
 }
 
@@ -159,15 +160,15 @@ bool identity_file_write_cluster(struct tool *tool, const char *folder,
     if (!identity_file_path(tool, folder, "cluster", "identity", public_path) ||
         !identity_file_path(tool, folder, "cluster", "key", secret_path) ||
         !identity_file_write(tool, public_path,
-                             "Whom clients of this Columba cluster trust. No secret.", &anybody,
-                             replaces)) {
+                             "The key that clients of this Columba cluster trust. Not secret.",
+                             &anybody, replaces)) {
         return false;
     }
     /* The key comes last: until it is there, all can be done again. */
     bool is_written =
         identity_file_write(tool, secret_path,
-                            "The key of a Columba cluster. Whoever has this file can be everybody: "
-                            "keep it where no node and nobody else can read it.",
+                            "The key of a Columba cluster. Anyone who has this file can create any "
+                            "identity: keep it secret, and off the nodes.",
                             cluster, replaces);
     if (!is_written && !replaces) {
         unlink(public_path);

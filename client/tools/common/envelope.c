@@ -57,7 +57,7 @@ static const char *read_reply(const json_t *value, struct columba_envelope *enve
 {
     bool is_id = json_is_string(value) &&
                  columba_id_from_text(json_string_value(value), &envelope->reply_to);
-    return !value || is_id ? NULL : "\"reply_to\" is no message's id";
+    return !value || is_id ? NULL : "\"reply_to\" is not a message id";
 }
 
 static int id_order(const void *a, const void *b)
@@ -72,12 +72,12 @@ static const char *read_mentions(const json_t *value, struct envelope_read *read
     size_t i;
     const json_t *mention;
     if (value && (!json_is_array(value) || json_array_size(value) > COLUMBA_MENTIONS_MAX)) {
-        return "\"mentions\" is no list of up to 64 users";
+        return "\"mentions\" must be a list of up to 64 users";
     }
     json_array_foreach(value, i, mention)
     {
         if (!json_is_string(mention)) {
-            return "\"mentions\" has something that is neither a user's name nor an id";
+            return "\"mentions\" has an entry that is neither a user name nor an id";
         }
         if (!columba_id_from_text(json_string_value(mention), &read->mentions[i])) {
             read->mentions[i] = columba_user_id(json_string_value(mention));
@@ -116,10 +116,10 @@ static const char *read_numbers(const json_t *object, struct columba_envelope *e
     const json_t *bytes = json_object_get(object, "media_bytes");
     json_int_t seconds = json_integer_value(lifetime);
     if (lifetime && (seconds <= 0 || seconds > COLUMBA_LIFETIME_MAX_S)) {
-        return "\"lifetime_s\" is no number of seconds up to ten years";
+        return "\"lifetime_s\" must be a number of seconds, up to ten years";
     }
     if (bytes && json_integer_value(bytes) <= 0) {
-        return "\"media_bytes\" is no size";
+        return "\"media_bytes\" is not a valid size";
     }
     envelope->lifetime_s = (uint32_t)seconds;
     envelope->media_bytes = (uint64_t)json_integer_value(bytes);

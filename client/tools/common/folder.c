@@ -14,8 +14,8 @@ void folder_sync_for(struct tool *tool, const char *path)
     snprintf(copy, sizeof(copy), "%s", path);
     int folder = open(dirname(copy), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (folder < 0 || fsync(folder) != 0) {
-        tool_say(tool, "%s is written, but may not outlast a crash: its folder: %s", path,
-                 strerror(errno));
+        tool_say(tool, "%s was written but may not survive a crash: cannot sync its folder: %s",
+                 path, strerror(errno));
     }
     if (folder >= 0) {
         close(folder);

@@ -35,7 +35,8 @@ static bool keyspace_set(struct tool *tool, struct columba_options *options,
 {
     const char *keyspace = tool_keyspace(tool);
     if (tool->is_administrator && tool->keyspace && !tool->is_about_keyspace) {
-        *out_exit = tool_wrong(tool, "--keyspace: this is about the whole cluster");
+        *out_exit =
+            tool_wrong(tool, "--keyspace does not apply: this command is about the whole cluster");
         return false;
     }
     const char *name = tool->keyspace ? "--keyspace" : "COLUMBA_KEYSPACE";
@@ -64,7 +65,8 @@ static bool options_fill(struct tool *tool, struct columba_options *options,
         enum columba_consistency level;
         if (!columba_consistency_from_name(tool->consistency, &level)) {
             *out_exit =
-                tool_wrong(tool, "--consistency: there is no level '%s'", tool->consistency);
+                tool_wrong(tool, "--consistency: there is no level '%s'; --help lists the levels",
+                           tool->consistency);
             return false;
         }
         if (!option_set(tool, options, "--consistency",
@@ -152,28 +154,28 @@ static void set_locale(void)
 }
 
 enum tool_exit tool_run(struct tool *tool, int argc, const char **argv,
-                        const struct tool_command *commands, size_t count)
+                        const struct tool_command *commands)
 {
     /* A line in one write: unbuffered, programs that share a log mix their letters. */
     static char line[2 * BUFSIZ];
     setvbuf(stderr, line, _IOLBF, sizeof(line));
     set_locale();
+    tool->commands = commands;
     int left_count = 0;
     const char **left = NULL;
-    enum tool_exit result =
-        tool_parse_globals(tool, argc, argv, commands, count, &left_count, &left);
+    enum tool_exit result = tool_parse_globals(tool, argc, argv, &left_count, &left);
     if (result == TOOL_DONE && left_count > 0) {
-        const struct tool_command *command = tool_find_command(tool, commands, count, left[0]);
+        const struct tool_command *command = tool_find_command(tool, left[0]);
         result = TOOL_USAGE;
         if (command) {
             tool->command = command->name;
-            tool->usage = command->arguments;
+            tool->chosen = command;
             result = command->run(tool, left_count, left);
         }
     }
     tool_print_failure(tool, result);
     if (fflush(stdout) != 0 || ferror(stdout)) {
-        tool_say(tool, "standard output cannot be written");
+        tool_say(tool, "cannot write to standard output");
         result = TOOL_FAILED;
     }
     tool_clear(tool);

@@ -17,6 +17,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 
 #include <columba.h>
 
@@ -41,9 +42,11 @@ struct tool_secret {
 };
 
 struct tool {
-    const char *program; /* "columba" */
-    const char *command; /* "history"; NULL before one was chosen */
-    const char *usage;   /* the arguments of the command, for messages */
+    const char *program;                             /* "columba" */
+    const char *command;                             /* "history"; NULL before one was chosen */
+    const struct tool_command *commands;             /* ends with a row without a name */
+    const struct tool_command *chosen;               /* the row of `command` */
+    void (*visit)(const struct poptOption *options); /* see tool_options_visit */
     const struct tool_manual *manual;
     char *contact;
     char *keyspace;
@@ -69,17 +72,35 @@ struct tool {
     struct tool_secret secret;
 };
 
-/* A command of a program: X-macro tables of these make the help. */
+/* A row of a program's command table. Help, manual page, completion, suggestions and
+ * docs/reference/commands.md are all made from these rows. Texts are ASCII. */
 struct tool_command {
+    const char *heading; /* starts a new group in --help; NULL: the same group */
     const char *name;
-    const char *arguments; /* "CONVERSATION [--limit N]" */
-    const char *text;
     enum tool_exit (*run)(struct tool *tool, int argc, const char **argv);
+    const char *summary; /* one line of at most 61 columns */
+    /* One form a line. Lower-case words that start a form ("add|remove ...") are sub-commands. */
+    const char *usage;
+    const char *text;     /* one paragraph a line; it is wrapped when printed */
+    const char *examples; /* shell lines of at most 78 columns */
 };
+
+/* The row of the `completion` command, which every program has. */
+#define TOOL_COMPLETION_ROW(program)                                                               \
+    {                                                                                              \
+        .name = "completion", .run = tool_completion_command,                                      \
+        .summary = "print a completion script for bash or zsh", .usage = "bash|zsh",               \
+        .text =                                                                                    \
+            "Prints a script that completes commands, sub-commands and options. Installing "       \
+            "Columba puts these scripts where the shells find them; from a build tree, source "    \
+            "the output.",                                                                         \
+        .examples = program " completion bash >" program ".bash"                                   \
+    }
+enum tool_exit tool_completion_command(struct tool *tool, int argc, const char **argv);
 
 /* A whole program of commands: globals, the command, its run function, everything let go. */
 enum tool_exit tool_run(struct tool *tool, int argc, const char **argv,
-                        const struct tool_command *commands, size_t count);
+                        const struct tool_command *commands);
 /* Makes tool->client. False: said why; *out_exit says how to end. */
 bool tool_connect(struct tool *tool, enum tool_exit *out_exit);
 /* The options of a client as the globals say, for programs that need more of it. */
@@ -95,12 +116,15 @@ const char *tool_keyspace(const struct tool *tool);
 /* The options before the command's name. TOOL_DONE: go on with *out_argc, *out_argv, the command
  * first; anything else, or *out_argc 0: the program ends with it (help and version were printed).
  */
-enum tool_exit tool_parse_globals(struct tool *tool, int argc, const char **argv,
-                                  const struct tool_command *commands, size_t count, int *out_argc,
+enum tool_exit tool_parse_globals(struct tool *tool, int argc, const char **argv, int *out_argc,
                                   const char ***out_argv);
-/* Finds the command of that name; NULL, with a message that names those there are. */
-const struct tool_command *tool_find_command(struct tool *tool, const struct tool_command *commands,
-                                             size_t count, const char *name);
+/* Fills a table of this many rows with the options that every command takes. */
+#define TOOL_GLOBAL_OPTIONS 11
+void tool_global_options(struct tool *tool, struct poptOption *out_table);
+/* Finds the command of that name; NULL, with a message that suggests the nearest one. */
+const struct tool_command *tool_find_command(struct tool *tool, const char *name);
+/* Prints "did you mean" if the first argument is a mistyped sub-command. */
+void tool_suggest_subcommand(const struct tool *tool);
 /* The command's own options (`options` may be NULL), the global ones among them; what is left are
  * tool->arguments. False: it was wrong (TOOL_USAGE, said), or help was asked for and printed. */
 bool tool_parse(struct tool *tool, int argc, const char **argv, const struct poptOption *options,
@@ -133,12 +157,21 @@ void tool_print_failure(struct tool *tool, enum tool_exit result);
 /* {"error": …} of what has failed; the caller owns it. */
 json_t *tool_failure_json(struct tool *tool);
 
-/* ---- manual: tool_manual.c ---------------------------------------------------------------------
- */
+/* ---- help: tool_help.c, tool_manual.c ---- */
 
+void tool_help_program(const struct tool *tool, const struct poptOption *globals);
+void tool_help_command(const struct tool *tool, const struct poptOption *options);
+/* The forms of the chosen command. */
+void tool_help_usage(const struct tool *tool, FILE *out);
+/* Calls `visit` with a command's own options (possibly NULL). They are local to its run function,
+ * which is therefore called; tool_parse hands them over and makes it return. */
+void tool_options_visit(const struct tool *tool, const struct tool_command *command,
+                        void (*visit)(const struct poptOption *options));
+/* Steps through the sub-commands in `usage`; *cursor starts as NULL. False after the last one. */
+#define TOOL_NAME_BYTES 32
+bool tool_subcommand_next(const char *usage, const char **cursor, char *out_name);
 /* Prints the program's manual page, made of the tables that --help prints. */
-void tool_manual_print(struct tool *tool, const struct tool_command *commands, size_t count,
-                       const struct poptOption *globals);
+void tool_manual_print(const struct tool *tool, const struct poptOption *globals);
 /* The options of one command, in the page. */
 void tool_manual_options(const struct poptOption *options);
 

@@ -79,8 +79,9 @@ enum tool_exit tool_wrong(struct tool *tool, const char *format, ...)
     remember(tool, "USAGE", text);
     tool->was_misused = true;
     if (!tool->is_json) {
-        if (tool->command) {
-            fprintf(stderr, "usage: %s %s %s\n", tool->program, tool->command, tool->usage);
+        if (tool->chosen) {
+            tool_suggest_subcommand(tool);
+            tool_help_usage(tool, stderr);
         }
         fprintf(stderr, "       %s --help lists commands and options\n", tool->program);
     }
@@ -91,17 +92,17 @@ static const char *advice(const struct columba_error_info *error)
 {
     switch (error->code) {
     case COLUMBA_ERROR_UNKNOWN_CONVERSATION:
-        return "; make it with: columba conversation create NAME --member USER …";
+        return "; create it with: columba conversation create NAME --member USER...";
     case COLUMBA_ERROR_NO_NODE:
-        return "; name nodes that run with --contact or COLUMBA_CONTACT";
+        return "; pass running nodes with --contact or COLUMBA_CONTACT";
     case COLUMBA_ERROR_FORBIDDEN:
         /* Endpoints forbid too, and nodes for other reasons: only the words tell them apart. */
         return strstr(error->text, "speaks for this user") == NULL
                    ? ""
                    : "; name this user with --by, --from or --user. Rows, values and imports need "
-                     "a service's identity";
+                     "a service identity";
     case COLUMBA_ERROR_NOT_A_MEMBER:
-        return "; add members with: columba members add CONVERSATION USER …";
+        return "; add members with: columba members add CONVERSATION USER...";
     default:
         return "";
     }
@@ -165,7 +166,7 @@ void tool_print_json(struct tool *tool, json_t *object)
 json_t *tool_failure_json(struct tool *tool)
 {
     if (!tool->error) {
-        remember(tool, "FAILED", "standard error says what happened");
+        remember(tool, "FAILED", "see standard error for details");
     }
     return json_pack("{s:O}", "error", tool->error);
 }

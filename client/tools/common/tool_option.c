@@ -1,5 +1,5 @@
 /*
- * The options of the programs, and the help made of them.
+ * The options of the programs.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -8,32 +8,33 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "client/tools/common/suggestion.h"
 #include "client/tools/common/tool.h"
 
-#define NAMES_BYTES 1024
-/* Where the texts of options begin. */
-#define HELP_COLUMN 27
 /* A day: longer is a slip of the hand. */
 #define TIMEOUT_MAX_MS 86400000u
 
-#define GLOBAL_OPTIONS_COUNT 11
-static void global_options(struct tool *tool, struct poptOption *out_table)
+void tool_global_options(struct tool *tool, struct poptOption *out_table)
 {
-    const struct poptOption table[GLOBAL_OPTIONS_COUNT] = {
+    const struct poptOption table[TOOL_GLOBAL_OPTIONS] = {
         {"contact", 0, POPT_ARG_STRING, &tool->contact, 0,
-         "nodes to ask (COLUMBA_CONTACT, else 127.0.0.1)", "HOST[:PORT],…"},
+         "nodes to connect to (default: $COLUMBA_CONTACT, or 127.0.0.1)", "HOST[:PORT],..."},
         {"keyspace", 0, POPT_ARG_STRING, &tool->keyspace, 0,
-         "where users, conversations and rows are (COLUMBA_KEYSPACE)", "NAME"},
+         "keyspace to use (default: $COLUMBA_KEYSPACE)", "NAME"},
         {"consistency", 0, POPT_ARG_STRING, &tool->consistency, 0,
          "ONE, TWO, THREE, QUORUM, ALL, LOCAL_ONE, LOCAL_QUORUM, EACH_QUORUM", "LEVEL"},
         {"key-file", 0, POPT_ARG_STRING, &tool->key_file, 0,
-         "seal and open bodies with the key in FILE (32 bytes, or 64 hexadecimal digits)", "FILE"},
+         "encrypt and decrypt message bodies with the key in FILE (32 bytes or 64 hexadecimal "
+         "digits)",
+         "FILE"},
         {"identity", 0, POPT_ARG_STRING, &tool->identity, 0,
-         "whom to trust, and who asks (COLUMBA_IDENTITY); without one: plain connections", "FILE"},
-        {"format", 0, POPT_ARG_STRING, &tool->format, 0, "json: one object on standard output",
-         "text|json"},
+         "authenticate with this identity file (default: $COLUMBA_IDENTITY); without one, "
+         "connections are unencrypted",
+         "FILE"},
+        {"format", 0, POPT_ARG_STRING, &tool->format, 0,
+         "json prints one object on standard output", "text|json"},
         {"timeout", 0, POPT_ARG_STRING, &tool->timeout, 0,
-         "time for one call, retries included (10000)", "MS"},
+         "time limit per request, including retries (default 10000)", "MS"},
         {"version", 0, POPT_ARG_NONE, &tool->show_version, 0, "print the version", NULL},
         {"help", 'h', POPT_ARG_NONE, &tool->show_help, 0, "print this help", NULL},
         {"manual", 0, POPT_ARG_NONE | POPT_ARGFLAG_DOC_HIDDEN, &tool->show_manual, 0,
@@ -43,57 +44,9 @@ static void global_options(struct tool *tool, struct poptOption *out_table)
     memcpy(out_table, table, sizeof(table));
 }
 
-/* How wide a text stands, in characters: none of ours is wider than one. */
-static int columns_of(const char *text)
-{
-    int columns = 0;
-    for (; *text; text++) {
-        columns += ((unsigned char)*text & 0xc0) != 0x80;
-    }
-    return columns;
-}
-
-static void print_options(const struct poptOption *options)
-{
-    for (; options && options->longName; options++) {
-        if (options->argInfo & POPT_ARGFLAG_DOC_HIDDEN) {
-            continue;
-        }
-        const char *argument = options->argDescrip ? options->argDescrip : "";
-        printf("  --%s %s", options->longName, argument);
-        int width = 5 + columns_of(options->longName) + columns_of(argument);
-        printf("%*s%s\n", width < HELP_COLUMN ? HELP_COLUMN - width : 1, "", options->descrip);
-    }
-}
-
-static void print_commands(const struct tool *tool, const struct tool_command *commands,
-                           size_t count, const struct poptOption *globals)
-{
-    printf("usage: %s [OPTION…] COMMAND [ARGUMENT…]\n\ncommands\n", tool->program);
-    for (size_t i = 0; i < count; i++) {
-        printf("  %s %s\n        ", commands[i].name, commands[i].arguments);
-        for (const char *text = commands[i].text; *text; text++) {
-            fputs(*text == '\n' ? "\n        " : (char[]){*text, '\0'}, stdout);
-        }
-        putchar('\n');
-    }
-    printf("\noptions of every command\n");
-    print_options(globals);
-    printf("\n%s COMMAND --help lists the options of a command.\n"
-           "Exit codes: 0 done, 1 usage, 2 failed.\n",
-           tool->program);
-}
-
 static void print_version(const struct tool *tool)
 {
     printf("%s %s\n", tool->program, columba_version());
-}
-
-static void print_command(const struct tool *tool, const struct poptOption *options)
-{
-    printf("usage: %s %s %s\n", tool->program, tool->command, tool->usage);
-    print_options(options);
-    printf("options of every command: %s --help\n", tool->program);
 }
 
 bool tool_number(struct tool *tool, const char *option, const char *text, uint64_t min,
@@ -104,8 +57,8 @@ bool tool_number(struct tool *tool, const char *option, const char *text, uint64
     errno = 0;
     unsigned long long number = text[0] >= '0' && text[0] <= '9' ? strtoull(text, &end, 10) : 0;
     if (!end || *end || errno != 0 || number < min || number > max) {
-        tool_wrong(tool, "%s is a number from %" PRIu64 " to %" PRIu64 ", not '%s'", option, min,
-                   max, text);
+        tool_wrong(tool, "%s must be a number from %" PRIu64 " to %" PRIu64 ", not '%s'", option,
+                   min, max, text);
         return false;
     }
     *out_number = number;
@@ -118,7 +71,7 @@ static enum tool_exit check_values(struct tool *tool)
     tool->is_json |= tool->format && strcmp(tool->format, "json") == 0;
     tool->is_json &= !tool->format || strcmp(tool->format, "text") != 0;
     if (tool->format && !tool->is_json && strcmp(tool->format, "text") != 0) {
-        return tool_wrong(tool, "--format is text or json, not '%s'", tool->format);
+        return tool_wrong(tool, "--format must be text or json, not '%s'", tool->format);
     }
     if (tool->timeout &&
         !tool_number(tool, "--timeout", tool->timeout, 1, TIMEOUT_MAX_MS, &timeout_ms)) {
@@ -140,17 +93,41 @@ static bool asks_for_json(int argc, const char **argv)
     return false;
 }
 
+static void offer_options(struct suggestion *suggestion, const struct poptOption *options)
+{
+    for (; options && options->longName; options++) {
+        suggestion_offer(suggestion, options->longName);
+    }
+}
+
+static enum tool_exit unknown_option(struct tool *tool, const char *given,
+                                     const struct poptOption *own)
+{
+    struct poptOption globals[TOOL_GLOBAL_OPTIONS];
+    char typed[SUGGESTION_BYTES + 1] = "";
+    struct suggestion suggestion = {.typed = typed};
+    if (strncmp(given, "--", 2) == 0) {
+        snprintf(typed, sizeof(typed), "%.*s", (int)strcspn(given + 2, "="), given + 2);
+    }
+    tool_global_options(tool, globals);
+    offer_options(&suggestion, own);
+    offer_options(&suggestion, globals);
+    if (suggestion.name[0]) {
+        return tool_wrong(tool, "%s: unknown option; did you mean --%s?", given, suggestion.name);
+    }
+    return tool_wrong(tool, "%s: unknown option%s", given,
+                      tool->command ? " (put -- before an argument that starts with a dash)" : "");
+}
+
 /* Runs popt over everything; TOOL_USAGE with a message for what it refuses. */
-static enum tool_exit read_options(struct tool *tool, poptContext context)
+static enum tool_exit read_options(struct tool *tool, poptContext context,
+                                   const struct poptOption *own)
 {
     int code;
     while ((code = poptGetNextOpt(context)) > 0) {
     }
-    if (code == POPT_ERROR_BADOPT && tool->command) {
-        return tool_wrong(tool,
-                          "%s: there is no such option (what is no option but begins with a dash "
-                          "comes after --)",
-                          poptBadOption(context, POPT_BADOPTION_NOALIAS));
+    if (code == POPT_ERROR_BADOPT) {
+        return unknown_option(tool, poptBadOption(context, POPT_BADOPTION_NOALIAS), own);
     }
     if (code < -1) {
         return tool_wrong(tool, "%s: %s", poptBadOption(context, POPT_BADOPTION_NOALIAS),
@@ -168,16 +145,15 @@ static size_t count_arguments(const char **arguments)
     return count;
 }
 
-enum tool_exit tool_parse_globals(struct tool *tool, int argc, const char **argv,
-                                  const struct tool_command *commands, size_t count, int *out_argc,
+enum tool_exit tool_parse_globals(struct tool *tool, int argc, const char **argv, int *out_argc,
                                   const char ***out_argv)
 {
-    struct poptOption options[GLOBAL_OPTIONS_COUNT];
-    global_options(tool, options);
+    struct poptOption options[TOOL_GLOBAL_OPTIONS];
+    tool_global_options(tool, options);
     tool->is_json = asks_for_json(argc, argv);
     poptContext context =
         poptGetContext(tool->program, argc, argv, options, POPT_CONTEXT_POSIXMEHARDER);
-    enum tool_exit result = read_options(tool, context);
+    enum tool_exit result = read_options(tool, context, NULL);
     int left_count = (int)count_arguments(poptGetArgs(context));
     *out_argc = 0;
     if (result != TOOL_DONE) {
@@ -185,11 +161,11 @@ enum tool_exit tool_parse_globals(struct tool *tool, int argc, const char **argv
     } else if (tool->show_version) {
         print_version(tool);
     } else if (tool->show_help) {
-        print_commands(tool, commands, count, options);
+        tool_help_program(tool, options);
     } else if (tool->show_manual) {
-        tool_manual_print(tool, commands, count, options);
+        tool_manual_print(tool, options);
     } else if (left_count == 0) {
-        result = tool_wrong(tool, "which command?");
+        result = tool_wrong(tool, "a command is missing");
     } else {
         *out_argc = left_count;
         *out_argv = &argv[argc - left_count];
@@ -198,21 +174,39 @@ enum tool_exit tool_parse_globals(struct tool *tool, int argc, const char **argv
     return result;
 }
 
-const struct tool_command *tool_find_command(struct tool *tool, const struct tool_command *commands,
-                                             size_t count, const char *name)
+const struct tool_command *tool_find_command(struct tool *tool, const char *name)
 {
-    char names[NAMES_BYTES] = "";
-    size_t used = 0;
-    for (size_t i = 0; i < count; i++) {
+    const struct tool_command *commands = tool->commands;
+    struct suggestion suggestion = {.typed = name};
+    for (size_t i = 0; commands[i].name; i++) {
         if (strcmp(commands[i].name, name) == 0) {
             return &commands[i];
         }
-        int wrote =
-            snprintf(names + used, sizeof(names) - used, "%s%s", i ? ", " : "", commands[i].name);
-        used = wrote > 0 && used + (size_t)wrote < sizeof(names) ? used + (size_t)wrote : used;
+        suggestion_offer(&suggestion, commands[i].name);
     }
-    tool_wrong(tool, "there is no command '%s': %s", name, names);
+    if (suggestion.name[0]) {
+        tool_wrong(tool, "there is no command '%s'; did you mean '%s'?", name, suggestion.name);
+    } else {
+        tool_wrong(tool, "there is no command '%s'", name);
+    }
     return NULL;
+}
+
+void tool_suggest_subcommand(const struct tool *tool)
+{
+    if (tool->is_json || tool->argument_count == 0) {
+        return;
+    }
+    char name[TOOL_NAME_BYTES];
+    const char *cursor = NULL;
+    struct suggestion suggestion = {.typed = tool->arguments[0]};
+    while (tool_subcommand_next(tool->chosen->usage, &cursor, name)) {
+        suggestion_offer(&suggestion, name);
+    }
+    if (suggestion.distance > 0) {
+        fprintf(stderr, "%s: did you mean '%s %s'?\n", tool->program, tool->command,
+                suggestion.name);
+    }
 }
 
 static bool check_arguments(struct tool *tool, size_t arguments_min, size_t arguments_max)
@@ -226,7 +220,7 @@ static bool check_arguments(struct tool *tool, size_t arguments_min, size_t argu
         return false;
     }
     if (tool->argument_count > arguments_max) {
-        tool_wrong(tool, "'%s' is one argument too many (a text with spaces stands in quotes)",
+        tool_wrong(tool, "unexpected argument '%s' (quote text that contains spaces)",
                    tool->arguments[arguments_max]);
         return false;
     }
@@ -237,8 +231,8 @@ bool tool_parse(struct tool *tool, int argc, const char **argv, const struct pop
                 size_t arguments_min, size_t arguments_max, enum tool_exit *out_exit)
 {
     static const struct poptOption none[] = {POPT_TABLEEND};
-    struct poptOption globals[GLOBAL_OPTIONS_COUNT];
-    global_options(tool, globals);
+    struct poptOption globals[TOOL_GLOBAL_OPTIONS];
+    tool_global_options(tool, globals);
     struct poptOption table[] = {
         {NULL, 0, POPT_ARG_INCLUDE_TABLE,
          (void *)(options ? (struct poptOption *)(uintptr_t)options
@@ -247,13 +241,13 @@ bool tool_parse(struct tool *tool, int argc, const char **argv, const struct pop
         {NULL, 0, POPT_ARG_INCLUDE_TABLE, globals, 0, NULL, NULL},
         POPT_TABLEEND,
     };
-    if (tool->show_manual) {
+    if (tool->visit) {
         *out_exit = TOOL_DONE;
-        tool_manual_options(options);
+        tool->visit(options);
         return false;
     }
     tool->context = poptGetContext(tool->program, argc, argv, table, 0);
-    *out_exit = read_options(tool, tool->context);
+    *out_exit = read_options(tool, tool->context, options);
     if (*out_exit != TOOL_DONE) {
         return false;
     }
@@ -262,7 +256,7 @@ bool tool_parse(struct tool *tool, int argc, const char **argv, const struct pop
         return false;
     }
     if (tool->show_help) {
-        print_command(tool, options);
+        tool_help_command(tool, options);
         return false;
     }
     *out_exit = TOOL_USAGE;

@@ -35,7 +35,7 @@ bool byte_source_open(struct byte_source *source, const char *path)
         return fail(source, "%s", strerror(errno));
     }
     if (fstat(source->fd, &about) == 0 && S_ISDIR(about.st_mode)) {
-        return fail(source, "it is a folder: --format slack reads those of Slack");
+        return fail(source, "this is a folder: use --format slack for a Slack export");
     }
     source->input = malloc(INPUT_BYTES);
     return source->input ? true : fail(source, "out of memory");
@@ -100,10 +100,11 @@ static bool count_rest(struct byte_source *source)
             return false;
         }
     } while (available(source) > 0);
-    return fail(source,
-                "%" PRIu64 " bytes after the end of the compressed data are no gzip data and would "
-                "not be read; take them out, or compress them too",
-                rest);
+    return fail(
+        source,
+        "%" PRIu64
+        " bytes after the end of the gzip data would be ignored: remove them, or compress them too",
+        rest);
 }
 
 static ssize_t read_compressed(struct byte_source *source, void *out_bytes, size_t size)
@@ -136,10 +137,10 @@ static ssize_t read_compressed(struct byte_source *source, void *out_bytes, size
             }
             inflateReset(inflater);
         } else if (code == Z_BUF_ERROR && source->at_end) {
-            fail(source, "the compressed file ends too early");
+            fail(source, "the compressed file is truncated");
             return -1;
         } else if (code != Z_OK && code != Z_BUF_ERROR) {
-            fail(source, "the compressed data are damaged: %s",
+            fail(source, "the compressed data is corrupt: %s",
                  inflater->msg ? inflater->msg : zError(code));
             return -1;
         }
@@ -182,7 +183,7 @@ static bool begin(struct byte_source *source)
 static ssize_t mark_at(struct byte_source *source, const uint8_t *bytes, size_t size)
 {
     if (size >= 2 && (memcmp(bytes, "\xff\xfe", 2) == 0 || memcmp(bytes, "\xfe\xff", 2) == 0)) {
-        fail(source, "this is UTF-16: make UTF-8 of it with iconv -f UTF-16 -t UTF-8");
+        fail(source, "this is UTF-16: convert it with iconv -f UTF-16 -t UTF-8");
         return -1;
     }
     return size >= 3 && memcmp(bytes, "\xef\xbb\xbf", 3) == 0 ? 3 : 0;

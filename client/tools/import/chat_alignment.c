@@ -172,7 +172,7 @@ static void page_landed(struct flight *flight, struct columba_future *future, vo
         }
     } else if (code != COLUMBA_ERROR_UNKNOWN_CONVERSATION) {
         if (!alignment->has_failed) {
-            tool_say_error(alignment->tool, "looking for what is stored already",
+            tool_say_error(alignment->tool, "checking for messages that are already stored",
                            columba_future_error(future));
         }
         alignment->has_failed = true;
@@ -204,8 +204,8 @@ bool chat_align(struct chat_log *log, struct tool *tool, struct flight *flight)
     }
     if (alignment.displaced > 0) {
         tool_say(tool,
-                 "%zu messages find no room between the stored ones of their time: they stand "
-                 "beside those, not where the file has them",
+                 "%zu messages do not fit between stored messages with the same time: they are "
+                 "placed next to those, not in the file's order",
                  alignment.displaced);
     }
     return !alignment.has_failed;

@@ -302,14 +302,15 @@ static bool take_stamped(struct irc *irc, uint64_t line, const struct chat_time 
         return true;
     }
     if (!is_known && irc->day.year > 0) {
-        chat_reading_bad(reading, line, "there is no such day");
+        chat_reading_bad(reading, line, "invalid date");
         return true;
     }
     if (!is_known) {
-        return chat_reading_fail(reading,
-                                 "line %" PRIu64 " has a time and no day, and no line "
-                                 "before it tells one: --date YYYY-MM-DD does",
-                                 line);
+        return chat_reading_fail(
+            reading,
+            "line %" PRIu64
+            " has a time but no date, and no earlier line has one: pass --date YYYY-MM-DD",
+            line);
     }
     if (is_action) {
         snprintf(action, sizeof(action), "/me %s", said);
@@ -344,7 +345,7 @@ static const char *as_utf8(struct irc *irc, const char *line, size_t size, uint6
     }
     *grown = '\0';
     chat_reading_leave_out(irc->reading, number,
-                           "the encoding of a line in Latin-1 (its text is kept)");
+                           "the Latin-1 encoding of a line (its text is kept)");
     return irc->converted;
 }
 
@@ -368,7 +369,8 @@ static bool take_line(struct irc *irc, uint64_t number, char *line, size_t size)
     if (strncmp(text, "===", 3) == 0 || strncmp(text, "***", 3) == 0) {
         chat_reading_leave_out(irc->reading, number, "an event (a join, a part, a mode)");
     } else {
-        chat_reading_bad(irc->reading, number, "no line of an IRC log: it begins with no time");
+        chat_reading_bad(irc->reading, number,
+                         "not an IRC log line: it does not start with a time");
     }
     return true;
 }
@@ -441,7 +443,7 @@ bool chat_irc_read(struct chat_reading *reading)
         goes_on = result == LINE_OK || result == LINE_TOO_LONG;
         is_failed = result == LINE_FAILED;
         if (result == LINE_TOO_LONG) {
-            chat_reading_bad(reading, lines.number, "longer than 2 MiB: no message is");
+            chat_reading_bad(reading, lines.number, "longer than 2 MiB, too long for a message");
         } else if (result == LINE_OK && !take_line(&irc, lines.number, line, size)) {
             line_reader_close(&lines);
             free(irc.converted);

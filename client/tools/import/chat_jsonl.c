@@ -43,7 +43,7 @@ static bool take_text(struct chat_reading *reading, uint64_t line, const json_t 
 {
     const json_t *value = json_object_get(object, key);
     if (!json_is_string(value)) {
-        chat_reading_bad(reading, line, "\"%s\" is %s", key, value ? "not a text" : "missing");
+        chat_reading_bad(reading, line, "\"%s\" is %s", key, value ? "not a string" : "missing");
         return false;
     }
     *out_text = slice_of_json(value);
@@ -78,9 +78,9 @@ static bool take_type(struct chat_reading *reading, uint64_t line, const json_t 
         *out_type = 0;
     }
     if (*out_type == 0) {
-        chat_reading_bad(reading, line,
-                         "\"type\" is none of text, image, file, audio, video, "
-                         "system, or a number from 1 to 255");
+        chat_reading_bad(
+            reading, line,
+            "\"type\" must be text, image, file, audio, video, system, or a number from 1 to 255");
     }
     return *out_type != 0;
 }
@@ -97,7 +97,7 @@ static bool take_id(struct chat_reading *reading, uint64_t line, const json_t *o
         snprintf(number, number_bytes, "%" JSON_INTEGER_FORMAT, json_integer_value(value));
         *out_id = slice_of_text(number);
     } else if (value && !json_is_null(value)) {
-        chat_reading_bad(reading, line, "\"id\" is neither a text nor a whole number");
+        chat_reading_bad(reading, line, "\"id\" must be a string or a whole number");
         return false;
     }
     return true;
@@ -126,7 +126,7 @@ static bool take_hex(struct chat_reading *reading, uint64_t line, const json_t *
         bytes[i] = (uint8_t)((unsigned)high << 4 | (unsigned)low);
     }
     if (!is_good) {
-        chat_reading_bad(reading, line, "\"%s\" is no even number of hexadecimal digits", key);
+        chat_reading_bad(reading, line, "\"%s\" must be an even number of hexadecimal digits", key);
     }
     *out_bytes = bytes;
     *out_text = slice_of(bytes, size);
@@ -243,7 +243,7 @@ static void drop_foreign_reply(struct chat_reading *reading, uint64_t line, json
         json_is_integer(value) ||
         (json_is_string(value) && !columba_id_from_text(json_string_value(value), &id));
     if (is_foreign) {
-        chat_reading_leave_out(reading, line, "a \"reply_to\" that is no id of Columba's");
+        chat_reading_leave_out(reading, line, "a \"reply_to\" that is not a Columba id");
     }
     if (is_foreign || json_is_null(value)) {
         json_object_del(object, "reply_to");
@@ -256,7 +256,7 @@ static bool take_envelope(struct chat_reading *reading, const json_t *object,
     const char *problem = envelope_read_json(object, beside);
     if (!problem && !entry->media_url.size &&
         (beside->envelope.media_hash || beside->envelope.media_bytes > 0)) {
-        problem = "size or hash of a medium without its \"media_url\"";
+        problem = "a media size or hash without \"media_url\"";
     }
     if (problem) {
         chat_reading_bad(reading, entry->line, "%s", problem);
@@ -274,7 +274,7 @@ static bool take_message(struct chat_reading *reading, uint64_t line, const json
     uint8_t *url = NULL;
     char number[32];
     if (json_object_get(object, "problem")) {
-        chat_reading_bad(reading, line, "its text could not be opened when it was written here");
+        chat_reading_bad(reading, line, "the message could not be decrypted when it was exported");
         return true;
     }
     bool is_good = take_url(reading, line, object, &url, &entry.media_url) &&
@@ -297,7 +297,7 @@ static bool take_object(struct chat_reading *reading, uint64_t line, json_t *obj
     const json_t *members = json_object_get(object, "members");
     if (json_object_get(object, "error") && !json_object_get(object, "conversation")) {
         chat_reading_bad(reading, line,
-                         "the export that wrote this has failed, so it is not whole: export again");
+                         "this file is from a failed export and is incomplete: export again");
         return true;
     }
     if (!take_text(reading, line, object, "conversation", &conversation)) {
@@ -327,9 +327,8 @@ static bool is_document(struct chat_reading *reading, uint64_t line, const char 
     if (line != 1 || (text[0] != '[' && !is_open)) {
         return false;
     }
-    chat_reading_fail(reading,
-                      "this is one JSON document, not JSON Lines: --format telegram or slack "
-                      "reads what those export; else make lines of it (jq -c '.[]')");
+    chat_reading_fail(reading, "this is one JSON document, not JSON Lines: use --format telegram "
+                               "or slack for their exports, or convert it with jq -c '.[]'");
     return true;
 }
 
@@ -366,7 +365,7 @@ static bool read_lines(struct chat_reading *reading, struct line_reader *lines)
             }
             break;
         case LINE_TOO_LONG:
-            chat_reading_bad(reading, lines->number, "longer than 2 MiB: no message is");
+            chat_reading_bad(reading, lines->number, "longer than 2 MiB, too long for a message");
             break;
         case LINE_END:
             return true;

@@ -115,10 +115,10 @@ static void tell_order(struct chat_reading *reading)
     }
     if (messages > 0 && !reading->options->is_unordered) {
         reading->options->say(reading->options->user, CHAT_NOTE, first_line,
-                              "this message is older than one before it in its conversation");
+                              "this message is older than an earlier one in its conversation");
         chat_reading_note(reading,
-                          "%" PRIu64 " messages in %zu conversations are not in the order of "
-                          "their times: they were sorted (--sort expects that)",
+                          "%" PRIu64 " messages in %zu conversations were out of time order and "
+                          "have been sorted (--sort hides this note)",
                           messages, conversations);
     }
 }
@@ -173,10 +173,11 @@ static bool number_messages(struct chat_reading *reading, struct chat_conversati
         step = is_next ? step : chat_place_step(count_of_time(conversation, i));
         place = is_next ? place + step : CHAT_PLACE_FIRST;
         if (place == CHAT_PLACES_MAX) {
-            return chat_reading_fail(reading,
-                                     "%u messages of one conversation have the time of "
-                                     "line %" PRIu64 ": ids for so many there are not",
-                                     CHAT_PLACES_MAX - CHAT_PLACE_FIRST, message->line);
+            return chat_reading_fail(
+                reading,
+                "%u messages of one conversation have the same time as line %" PRIu64
+                ": too many to give each an id",
+                CHAT_PLACES_MAX - CHAT_PLACE_FIRST, message->line);
         }
         message->place = place;
         chat_message_make_id(message);
@@ -205,7 +206,7 @@ static void order_ids(struct chat_reading *reading, struct chat_conversation *co
     chat_conversation_order(conversation);
     for (size_t i = 0; i < conversation->message_count; i++) {
         if (count > 0 && id_order(&messages[count - 1], &messages[i]) == 0) {
-            chat_reading_bad(reading, messages[i].line, "the id of line %" PRIu64 " once more",
+            chat_reading_bad(reading, messages[i].line, "duplicate of the id in line %" PRIu64,
                              messages[count - 1].line);
         } else {
             messages[count++] = messages[i];
@@ -320,13 +321,14 @@ static void tell_rest(struct chat_reading *reading)
 {
     for (size_t i = 0; i < CHAT_LEFT_OUT_MAX && reading->left_out[i].count > 0; i++) {
         const struct chat_left_out *left = &reading->left_out[i];
-        chat_reading_note(reading, "%s is left out %" PRIu64 " times, first in %s %" PRIu64,
+        chat_reading_note(reading, "%s was skipped %" PRIu64 " times, first in %s %" PRIu64,
                           left->what, left->count, reading->unit, left->line);
     }
     if (reading->seconds > 0) {
         chat_reading_note(reading,
-                          "%" PRIu64 " times lie in the first three years after 1970, the first in "
-                          "%s %" PRIu64 ": are they seconds? milliseconds are expected",
+                          "%" PRIu64
+                          " times are within three years of 1970, the first in %s %" PRIu64
+                          ": they may be seconds, but milliseconds are expected",
                           reading->seconds, reading->unit, reading->seconds_line);
     }
     tell_order(reading);

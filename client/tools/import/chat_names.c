@@ -185,7 +185,8 @@ bool chat_conversation_name(struct chat_reading *reading, char *out_name)
     }
     if (is_any(path, streams) || is_any(out_name, common)) {
         return chat_reading_fail(
-            reading, "its name does not tell which conversation it is: --conversation NAME does");
+            reading,
+            "cannot derive a conversation name from the file name: pass --conversation NAME");
     }
     return true;
 }

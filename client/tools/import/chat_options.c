@@ -102,7 +102,7 @@ static bool check_date(struct chat_options *options)
                   strcmp(again, date) == 0)) {
         return true;
     }
-    tool_wrong(options->tool, "--date: '%s' is no day, as YYYY-MM-DD", date);
+    tool_wrong(options->tool, "--date: invalid date '%s'; use YYYY-MM-DD", date);
     return false;
 }
 
@@ -135,7 +135,7 @@ bool chat_options_read(struct chat_options *options, struct tool *tool, const ch
     }
     if (!format && log->message_count == 0 && options->bad_lines > 0) {
         tool_say(tool,
-                 "%s: no line of it is a message; --format says what it is: slack, telegram, "
+                 "%s: no line is a message; choose the format with --format slack, telegram, "
                  "whatsapp or irc",
                  path);
     }

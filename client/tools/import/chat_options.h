@@ -31,30 +31,30 @@ struct chat_options {
      POPT_ARG_ARGV,                                                                                \
      &(options)->formats,                                                                          \
      0,                                                                                            \
-     "of FILE: jsonl (the usual), slack, telegram, whatsapp, irc; and text or json, of the "       \
-     "output",                                                                                     \
+     "format of FILE: jsonl (default), slack, telegram, whatsapp or irc; or of the output: text "  \
+     "or json",                                                                                    \
      "FORMAT"},                                                                                    \
         {"conversation",                                                                           \
          0,                                                                                        \
          POPT_ARG_STRING,                                                                          \
          &(options)->conversation,                                                                 \
          0,                                                                                        \
-         "its name, where the file has none (whatsapp, irc; else the file's name, or its "         \
-         "folder's for _chat.txt or a day)",                                                       \
+         "conversation name for whatsapp and irc (default: the file's name, or its folder's for "  \
+         "_chat.txt or a date)",                                                                   \
          "NAME"},                                                                                  \
         {"date",           0, POPT_ARG_STRING,                                                     \
-         &(options)->date, 0, "the day of the first line of an irc log that tells only times",     \
+         &(options)->date, 0, "date of the first line of an IRC log that has only times",          \
          "YYYY-MM-DD"},                                                                            \
         {"timezone",                                                                               \
          0,                                                                                        \
          POPT_ARG_STRING,                                                                          \
          &(options)->timezone,                                                                     \
          0,                                                                                        \
-         "of times that have none: Europe/Berlin (UTC)",                                           \
+         "time zone of times without one, such as Europe/Berlin (default UTC)",                    \
          "ZONE"},                                                                                  \
     {                                                                                              \
         "sort", 0, POPT_ARG_NONE, &(options)->sort, 0,                                             \
-            "messages out of order are expected: sort them and say nothing", NULL                  \
+            "sort out-of-order messages without a warning", NULL                                   \
     }
 
 /* Reads the file, with messages, and gives the tool more time for its calls unless --timeout has

@@ -77,8 +77,8 @@ void chat_reading_note(struct chat_reading *reading, const char *format, ...)
 void chat_reading_tell_zone(struct chat_reading *reading)
 {
     if (!reading->options->timezone && reading->draft_count > 0) {
-        chat_reading_note(reading, "its times have no zone and are taken as UTC; --timezone "
-                                   "Europe/Berlin, say, tells another");
+        chat_reading_note(reading, "the file's times have no zone and are read as UTC; set one "
+                                   "with --timezone, such as Europe/Berlin");
     }
 }
 
@@ -106,7 +106,7 @@ void chat_reading_leave_out(struct chat_reading *reading, uint64_t line, const c
         struct chat_left_out *left = &reading->left_out[i];
         if (left->count == 0) {
             snprintf(left->what, sizeof(left->what), "%s",
-                     i + 1 < CHAT_LEFT_OUT_MAX ? what : "other things");
+                     i + 1 < CHAT_LEFT_OUT_MAX ? what : "other content");
             left->line = line;
         }
         if (strncmp(left->what, what, sizeof(left->what) - 1) == 0 || i + 1 == CHAT_LEFT_OUT_MAX) {
@@ -127,7 +127,7 @@ static bool take_name(struct chat_reading *reading, uint64_t line, const char *w
 {
     size_t size = COLUMBA_NAME_MAX_BYTES;
     if (name.size == 0 || name.size > COLUMBA_NAME_MAX_BYTES) {
-        chat_reading_bad(reading, line, "\"%s\" has %zu bytes: 1 to %d are possible", what,
+        chat_reading_bad(reading, line, "\"%s\" has %zu bytes; it must have 1 to %d", what,
                          name.size, COLUMBA_NAME_MAX_BYTES);
         return false;
     }
@@ -158,13 +158,13 @@ static bool check_time(struct chat_reading *reading, const struct chat_entry *en
     bool is_ahead = id_ms > now_ms + (int64_t)CHAT_AHEAD_MAX_MS;
     if (entry->ts_ms < 0) {
         chat_reading_bad(reading, entry->line,
-                         "its time lies before 1970 (%" PRId64 " ms), which cannot be stored",
+                         "the time is before 1970 (%" PRId64 " ms) and cannot be stored",
                          entry->ts_ms);
         return false;
     }
     if (is_ahead || entry->ts_ms > COLUMBA_TIME_MAX_MS) {
         chat_reading_bad(reading, entry->line,
-                         "its time %" PRId64 " lies in the future (milliseconds are expected)",
+                         "the time %" PRId64 " is in the future (milliseconds are expected)",
                          is_ahead ? id_ms : entry->ts_ms);
         return false;
     }
@@ -181,14 +181,14 @@ static bool check(struct chat_reading *reading, const struct chat_entry *entry, 
         return false;
     }
     if (entry->text.size > COLUMBA_BODY_MAX_BYTES) {
-        chat_reading_bad(reading, entry->line, "the text has %zu bytes: a body may have %d",
+        chat_reading_bad(reading, entry->line, "the text has %zu bytes; the limit is %d",
                          entry->text.size, COLUMBA_BODY_MAX_BYTES);
         return false;
     }
     if (entry->media_url.size > COLUMBA_MEDIA_URL_MAX_BYTES ||
         (entry->media_url.size > 0 && memchr(entry->media_url.data, '\0', entry->media_url.size))) {
         chat_reading_bad(reading, entry->line,
-                         "the media URL has %zu bytes: up to %d without NUL are possible",
+                         "the media URL has %zu bytes; it must have at most %d, and no NUL",
                          entry->media_url.size, COLUMBA_MEDIA_URL_MAX_BYTES);
         return false;
     }
@@ -301,7 +301,7 @@ bool chat_reading_take(struct chat_reading *reading, const struct chat_entry *en
     const struct columba_envelope *envelope = entry->envelope;
     if (envelope && envelope->lifetime_s > 0 &&
         (uint64_t)id_ms + envelope->lifetime_s * UINT64_C(1000) <= reading->options->now_ms) {
-        chat_reading_leave_out(reading, entry->line, "a message whose lifetime is over");
+        chat_reading_leave_out(reading, entry->line, "an expired message");
         return true;
     }
     struct chat_draft *draft = draft_new(reading);

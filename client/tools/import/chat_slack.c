@@ -57,7 +57,8 @@ static json_t *load(struct slack *slack, const char *path, bool is_needed)
         chat_reading_bad(slack->reading, 0, "%s: not JSON: %.150s in line %d", path, error.text,
                          error.line);
     } else if (!json_is_array(document)) {
-        chat_reading_bad(slack->reading, 0, "%s: it is no list, as Slack's are", path);
+        chat_reading_bad(slack->reading, 0, "%s: not a JSON list, as a Slack export would have",
+                         path);
         json_decref(document);
         document = NULL;
     }
@@ -433,15 +434,15 @@ bool chat_slack_read(struct chat_reading *reading)
     struct stat about;
     bool is_read = stat(path, &about) == 0;
     if (!is_read) {
-        chat_reading_fail(reading, "it is not there; an export of Slack is a folder, unpacked");
+        chat_reading_fail(reading, "not found; a Slack export must be an unpacked folder");
     } else if (S_ISDIR(about.st_mode)) {
         is_read = take_folder(&slack, path);
         if (is_read && slack.number == 0) {
-            is_read = chat_reading_fail(reading, "there are no messages in its folders: it is no "
-                                                 "export of Slack");
+            is_read =
+                chat_reading_fail(reading, "not a Slack export: its folders contain no messages");
         }
     } else if (strlen(path) > 4 && strcasecmp(&path[strlen(path) - 4], ".zip") == 0) {
-        is_read = chat_reading_fail(reading, "unpack it first, and give its folder");
+        is_read = chat_reading_fail(reading, "unpack it first, and pass the folder");
     } else {
         is_read = chat_conversation_name(reading, slack.conversation) && take_day(&slack, path);
     }

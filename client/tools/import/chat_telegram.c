@@ -180,7 +180,7 @@ static bool take_message(struct telegram *telegram, const json_t *message)
     const char *file = "";
     struct chat_entry entry = {.line = ++telegram->number};
     if (!json_is_object(message) || !take_time(message, telegram->last_ms, &entry.ts_ms)) {
-        chat_reading_bad(reading, entry.line, "it is no message with a date");
+        chat_reading_bad(reading, entry.line, "not a message with a date");
         return true;
     }
     telegram->last_ms = entry.ts_ms;
@@ -312,7 +312,7 @@ bool chat_telegram_read(struct chat_reading *reading)
     if (telegram->walk.has_failed) {
         chat_reading_fail(reading, "%s", telegram->walk.source.problem);
     } else if (is_read && telegram->number == 0) {
-        is_read = chat_reading_fail(reading, "it has no \"messages\": it is no export of Telegram");
+        is_read = chat_reading_fail(reading, "not a Telegram export: it has no \"messages\"");
     }
     json_walk_close(&telegram->walk);
     free(telegram->text);

@@ -270,7 +270,7 @@ static bool take_line(struct whatsapp *chat, uint64_t number, char *line, size_t
         return message_go_on(&chat->messages[chat->count - 1], line);
     }
     if (*skip_marks(line) != '\0') {
-        chat_reading_bad(chat->reading, number, "no message of WhatsApp begins like this");
+        chat_reading_bad(chat->reading, number, "not the start of a WhatsApp message");
     }
     return true;
 }
@@ -324,8 +324,7 @@ static bool is_day_first(const struct whatsapp *chat)
     }
     if (!is_clear) {
         chat_reading_note(chat->reading,
-                          "whether the day or the month comes first cannot be "
-                          "told: the %s is taken for it",
+                          "cannot tell whether the day or the month comes first: assuming the %s",
                           has_half ? "month" : "day");
     }
     return !has_half;
@@ -383,11 +382,11 @@ static bool hand_over(struct whatsapp *chat, const char *conversation,
     struct chat_entry entry = {.conversation = slice_of_text(conversation), .line = message->line};
     COLUMBA_ASSERT(message->body <= message->text_bytes);
     if (is_own(chat, message)) {
-        chat_reading_leave_out(reading, message->line, "a line of WhatsApp's own");
+        chat_reading_leave_out(reading, message->line, "a WhatsApp system line");
         return true;
     }
     if (!chat_time_ms(&time, chat->last_ms, &entry.ts_ms)) {
-        chat_reading_bad(reading, message->line, "there is no such day");
+        chat_reading_bad(reading, message->line, "invalid date");
         return true;
     }
     chat->last_ms = entry.ts_ms;
@@ -429,7 +428,8 @@ static bool read_lines(struct whatsapp *chat, struct line_reader *lines)
             break;
         case LINE_TOO_LONG:
             chat->is_in_message = false; /* it may have begun another one */
-            chat_reading_bad(chat->reading, lines->number, "longer than 2 MiB: no message is");
+            chat_reading_bad(chat->reading, lines->number,
+                             "longer than 2 MiB, too long for a message");
             break;
         case LINE_END:
             return true;

@@ -52,7 +52,7 @@ int json_walk_peek(struct json_walk *walk)
 bool json_walk_take(struct json_walk *walk, char byte)
 {
     if (json_walk_peek(walk) != byte) {
-        return fail(walk, "the JSON document is damaged or breaks off");
+        return fail(walk, "the JSON document is invalid or truncated");
     }
     walk->begin++;
     return true;
@@ -99,7 +99,7 @@ json_t *json_walk_value(struct json_walk *walk)
                                  JSON_DECODE_ANY | JSON_DISABLE_EOF_CHECK | JSON_ALLOW_NUL, &error);
     if (!value) {
         char what[BYTE_SOURCE_PROBLEM_BYTES];
-        snprintf(what, sizeof(what), "the JSON document is damaged: %.100s", error.text);
+        snprintf(what, sizeof(what), "the JSON document is invalid: %.100s", error.text);
         fail(walk, what);
     }
     return value;
@@ -128,7 +128,7 @@ json_t *json_walk_key(struct json_walk *walk, bool *is_first)
     *is_first = false;
     json_t *key = json_walk_value(walk);
     if (!json_is_string(key) || !json_walk_take(walk, ':')) {
-        fail(walk, "the JSON document is damaged or breaks off");
+        fail(walk, "the JSON document is invalid or truncated");
         json_decref(key);
         return NULL;
     }

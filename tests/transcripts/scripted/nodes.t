@@ -18,7 +18,7 @@ What columbactl shows of nodes. `?` is before what it asks; node/shell/admin/adm
   Datacenter: dc1
   ===============
   Status=Up/Down
-  |/ State=Normal/Leaving/Joining/Aside (wrong clock)/Full (disk)/Rebuilding
+  |/ State=Normal/Leaving/Joining/A=clock skew/Full (disk)/Rebuilding
   -- Address Load       Tokens Owns (effective) Host ID Rack
   UN a:7411  1023 bytes 16     66.7%            id-a    r-a
   UJ b:7411  1.0 KiB    32     100.0%           id-b    r-b
@@ -27,7 +27,7 @@ What columbactl shows of nodes. `?` is before what it asks; node/shell/admin/adm
   Datacenter: dc2
   ===============
   Status=Up/Down
-  |/ State=Normal/Leaving/Joining/Aside (wrong clock)/Full (disk)/Rebuilding
+  |/ State=Normal/Leaving/Joining/A=clock skew/Full (disk)/Rebuilding
   -- Address Load       Tokens Owns (effective) Host ID Rack
   UA d:7411  1.5 GiB    ?      ?                id-d    r-d
   UF e:7411  2.0 TiB    ?      ?                id-e    r-e
@@ -37,11 +37,11 @@ What columbactl shows of nodes. `?` is before what it asks; node/shell/admin/adm
   
   b: its clock is 2.9 s behind the other nodes'
   
-  c: 1 messages that it missed are kept for it here
+  c: this node holds 1 hints for it
   
-  d: its clock is 61.1 s ahead of the other nodes': it takes no requests from clients until that is mended
+  d: its clock is 61.1 s ahead of the other nodes': it rejects client requests until its clock is corrected
   
-  g: 12 messages that it missed are kept for it here
+  g: this node holds 12 hints for it
   $ ctl ring
   ? ring
   Datacenter: dc1
@@ -80,7 +80,7 @@ The keyspace of the environment counts where one is meant; to name one elsewhere
   ? ring two
   ? repair
   $ briefly columbactl status --keyspace two
-  [1] columbactl: --keyspace: this is about the whole cluster
+  [1] columbactl: --keyspace does not apply: this command is about the whole cluster
 
   $ answers '{node:{host_id:"id", name:"a\\1", address:"a:7411", datacenter:"dc1", rack:"r1", load_bytes:2048},
   >   cluster:"local", keyspace:"chat", version:"0.1.0", mode:"draining", uptime_ms:61500, start_count:3,
@@ -107,8 +107,8 @@ The keyspace of the environment counts where one is meant; to name one elsewhere
   Resident memory            : 3.0 MiB
   Client connections         : 4
   Node connections           : 5
-  Connections possible       : 6
-  Open files possible        : 7
+  Connection limit           : 6
+  Open file limit            : 7
   Engine                     : rocksdb
     on disk                  : 8 bytes
     in memory                : 9 bytes
@@ -129,29 +129,29 @@ The keyspace of the environment counts where one is meant; to name one elsewhere
     queued                             17  waiting (now)
   $ ctl metrics | sed '/^# HELP/{N; s/\n# TYPE [a-z_]*/ #/}'
   ? info
-  # HELP columba_info who the node is; always 1 # gauge
+  # HELP columba_info identifies the node in its labels; always 1 # gauge
   columba_info{node="a\\1",cluster="local",datacenter="dc1",rack="r1",version="0.1.0"} 1
-  # HELP columba_nodes_live nodes that this one sees up, itself included # gauge
+  # HELP columba_nodes_live nodes that this node sees as up, including itself # gauge
   columba_nodes_live{node="a\\1"} 18
-  # HELP columba_nodes_down nodes of the ring that it does not see up # gauge
+  # HELP columba_nodes_down nodes of the ring that this node does not see as up # gauge
   columba_nodes_down{node="a\\1"} 19
-  # HELP columba_load_bytes what the node holds # gauge
+  # HELP columba_load_bytes size of the node's data # gauge
   columba_load_bytes{node="a\\1"} 2048
-  # HELP columba_disk_free_bytes free on its disk # gauge
+  # HELP columba_disk_free_bytes free space on the node's disk # gauge
   columba_disk_free_bytes{node="a\\1"} 20
-  # HELP columba_compaction_pending_bytes what compaction has still to write anew # gauge
+  # HELP columba_compaction_pending_bytes data waiting for compaction # gauge
   columba_compaction_pending_bytes{node="a\\1"} 11
-  # HELP columba_clients connections of clients # gauge
+  # HELP columba_clients open client connections # gauge
   columba_clients{node="a\\1"} 4
-  # HELP columba_clients_max connections of clients that are possible # gauge
+  # HELP columba_clients_max limit on client connections # gauge
   columba_clients_max{node="a\\1"} 6
-  # HELP columba_clock_offset_seconds the node's clock less the median of the others' # gauge
+  # HELP columba_clock_offset_seconds the node's clock minus the median of the other nodes' clocks # gauge
   columba_clock_offset_seconds{node="a\\1"} -0.25
-  # HELP columba_uptime_seconds time since the node's start # gauge
+  # HELP columba_uptime_seconds time since the node started # gauge
   columba_uptime_seconds{node="a\\1"} 61.5
-  # HELP columba_resident_bytes memory that the process uses # gauge
+  # HELP columba_resident_bytes resident memory of the process # gauge
   columba_resident_bytes{node="a\\1"} 3145728
-  # HELP columba_cpu_seconds_total CPU time that the process used # counter
+  # HELP columba_cpu_seconds_total CPU time used by the process # counter
   columba_cpu_seconds_total{node="a\\1"} 2.5
   # HELP columba_sends_total messages (now) sent # counter
   columba_sends_total{node="a\\1"} 16
@@ -159,7 +159,7 @@ The keyspace of the environment counts where one is meant; to name one elsewhere
   columba_bare_total{node="a\\1"} 0
   # HELP columba_queued waiting (now) # gauge
   columba_queued{node="a\\1"} 17
-  # HELP columba_latency_seconds how long clients' requests, and commits, took # histogram
+  # HELP columba_latency_seconds latency of client requests and commits # histogram
   columba_latency_seconds_bucket{node="a\\1",of="send",le="0.001"} 2
   columba_latency_seconds_bucket{node="a\\1",of="send",le="+Inf"} 15
   columba_latency_seconds_sum{node="a\\1",of="send"} 0.5
@@ -186,8 +186,8 @@ The keyspace of the environment counts where one is meant; to name one elsewhere
   \t0.2.0: [c] (esc)
   
   Keyspaces:
-  Keyspace Replicas Read Write Kept
-  chat              ?    ?     for ever
+  Keyspace Replicas Read Write Retention
+  chat              ?    ?     no expiry
   $ answers '{nodes:[{name:"a", address:"a:7411", state:"up", incarnation:3, values:{load:"12", "x\u001b":"y"}}, {name:"b"}]}'
   $ ctl gossipinfo
   ? gossipinfo
@@ -202,7 +202,7 @@ The keyspace of the environment counts where one is meant; to name one elsewhere
   $ answers '{directories:[{name:"b", directory_id:"d-1", made_ms:1700000000999}, {name:"c", made_ms:86400000}]}'
   $ TZ=EAST-5 ctl directories
   ? directories
-  Node Directory Made
+  Node Directory Created
   b    d-1       2023-11-14 22:13:20Z
   c    ?         1970-01-02 00:00:00Z
   $ answers '{version:"0.1.0", protocol_min:2, protocol_max:5}'; ctl version
@@ -215,18 +215,18 @@ The keyspace of the environment counts where one is meant; to name one elsewhere
   Node Messages    Size Since
   b        1200 4.0 KiB 2023-11-14 22:13:20Z
   c           1 9 bytes 2023-11-14 22:14:21Z
-  Paused: nothing is sent to them.
+  Hint delivery is paused.
   $ answers '{paused:false, nodes:[]}'; ctl hints truncate
   ? hints truncate
-  No node has missed anything that is kept here.
+  This node holds no hints.
   $ answers '{keys:{plain:{store_bytes:5}, k1:{given:true, store_bytes:0}, k2:{given:true, snapshots:["s1", "s2"], store_bytes:0},
   >   k3:{given:false, backups:["b1"], store_bytes:0}, k4:{given:true, writes:true, store_bytes:0}}}'
   $ ctl datakeys
   ? datakeys
   plain  5 bytes of the store
-  k1  needed no more
+  k1  no longer needed
   k2  0 bytes of the store; snapshots s1, s2
-  k3  NOT GIVEN; 0 bytes of the store; backups b1
+  k3  KEY MISSING; 0 bytes of the store; backups b1
   k4  new files; 0 bytes of the store
 
   $ answers '{node:"a", received_bytes:100, sent_bytes:2048, comparisons_left:6, streamed_rows:1, streamed_bytes:300,
@@ -234,18 +234,18 @@ The keyspace of the environment counts where one is meant; to name one elsewhere
   >   tasks:[{kind:"gain", state:"running", unit:"thousandths", done:851, total:1000, per_s:25, left_s:6}]}'
   $ ctl netstats
   ? netstats
-  Node: a, received 100 bytes, sent 2.0 KiB since its start
-  Node Address Connection  Unsent Has missed
-  b    b:7411  open       1 bytes    2 bytes
-  c    ?       none             ?          ?
+  Node: a, received 100 bytes, sent 2.0 KiB since it started
+  Node Address Connection  Unsent   Hints
+  b    b:7411  open       1 bytes 2 bytes
+  c    ?       none             ?       ?
   gain: 85.1%, 2.5%/s, 6 s left
   1 rows were streamed to it, 300 bytes
-  6 pieces of the ring are to be compared with other nodes
+  6 repair segments are pending
   $ answers '{node:"a", tasks:[], streamed_rows:0}'; ctl netstats
   ? netstats
-  Node: a, received ?, sent ? since its start
-  No range moves to this node.
-  0 pieces of the ring are to be compared with other nodes
+  Node: a, received ?, sent ? since it started
+  No ranges are streaming to this node.
+  0 repair segments are pending
 
 What is refused as wrong is a matter of usage, all else a failure. So is an answer that is none, or
 deeper than any.
@@ -253,6 +253,7 @@ deeper than any.
   $ answers 'INVALID usage: hints list'; ctl hints lost
   ? hints lost
   ! columbactl: hints: INVALID: usage: hints list
+  ! columbactl: did you mean 'hints list'?
   [1]
   $ answers 'NOT_FOUND nothing is remembered'; ctl forgetdirectory b
   ? forgetdirectory b
@@ -269,7 +270,7 @@ deeper than any.
   $ deep 16; ctl version | sed -n 2p; deep 17; ctl version
   ReleaseVersion: 1
   ? version
-  ! columbactl: the node's answer cannot be shown: --format json prints it as it is
+  ! columbactl: cannot display the node's reply: --format json prints it unchanged
   [2]
 
 What changes one node has to be told which. What only reads asks any.
@@ -277,9 +278,9 @@ What changes one node has to be told which. What only reads asks any.
   $ export CONTACT=$SCRIPTED_NODE,$SCRIPTED_NODE; answers '{}'
   $ for words in drain flush compact 'forgetdirectory b' 'hints pause' 'tasks abort 1' 'tasks wait 1' decommission \
   >     'decommission --dry-run'; do ctl $words | head -1; done | uniq -c
-        9 ! columbactl: which node? --node, or one --contact only
+        9 ! columbactl: this command acts on one node: pass --node, or a single --contact
   $ briefly columbactl drain --contact $CONTACT
-  [1] columbactl: which node? --node, or one --contact only
+  [1] columbactl: this command acts on one node: pass --node, or a single --contact
   $ ctl drain --node node1; ctl drain --contact $SCRIPTED_NODE; ctl status
   ? drain
   ? drain
@@ -315,4 +316,4 @@ Nobody else is asked in place of a node that is named, and none for longer than 
   $ script -qec "columbactl ring --watch --format json --contact $SCRIPTED_NODE 2>err" /dev/null </dev/null | cut -c-9
   {"error":
   $ briefly columbactl info --watch | cut -c-50
-  [1] columbactl: --watch: there is no such option (
+  [1] columbactl: --watch: unknown option (put -- be

@@ -29,16 +29,16 @@ The time is over.
   ? removenode a
   ? topology show
   ? topology agreed
-  ! columbactl: b stands in the way: this waits for its turn
-  ! columbactl: the ring does not come to rest: see `columbactl topology show`
+  ! columbactl: b stands in the way: this change is queued
+  ! columbactl: the ring change has not finished: see 'columbactl topology show'
   ! columbactl: removenode: UNAVAILABLE: b stands in the way
   $ answers '{version:7}' '{version:6}'; ctl keyspace alter two --replication dc1=2 --timeout 1999 >said
   [2]
   $ grep '^!' said
-  ! columbactl: it is decided, but not all nodes work by it yet: see `columbactl topology show`
+  ! columbactl: the change is committed, but not all nodes have applied it yet: see 'columbactl topology show'
 
 No other node is waited for in place of the one that is named.
 
   $ answers '{changing:false, waits_for:null}'; ctl topology wait --node b --timeout 1
-  ! columbactl: the ring does not come to rest: see `columbactl topology show`
+  ! columbactl: the ring change has not finished: see 'columbactl topology show'
   [2]

@@ -9,10 +9,10 @@ What takes long on a node is a task, which columbactl waits for.
   >   {id:"1.3", kind:"repair", state:"failed", unit:"rows", done:1, per_s:5, found:1, mended:0, text:"b is away"}]}'
   $ ctl tasks list
   ? tasks list
-  Task Kind   State   Progress                    Result
-  1.1  repair running 8 of 40 pieces, waits for b 14 differed, 13 mended
-  1.2  verify running 2.0 KiB, 10 bytes/s         so far
-  1.3  repair failed  1 rows                      1 differed, 0 mended; b is away
+  Task Kind   State   Progress                      Result
+  1.1  repair running 8 of 40 pieces, waiting for b 14 differed, 13 repaired
+  1.2  verify running 2.0 KiB, 10 bytes/s           so far
+  1.3  repair failed  1 rows                        1 differed, 0 repaired; b is away
   $ answers "$runs" "$done"; ctl tasks wait 1.7; ctl tasks abort 1.7 | head -1
   ? tasks show 1.7 (2 times)
   Task Kind State Progress Result
@@ -64,7 +64,7 @@ A terminal shows how far it is, until it is over.
   ? repair
   ? tasks show 1.7
   ? repair progress
-  5 rows differed since the node's start, 4 were written to replicas that were behind
+  5 rows differed since the node started, 4 were written to stale replicas
   $ ctl repair --range 5:70 --table message,inbox --detach --wait | head -3
   ? repair 5:70 --table message,inbox
   ? tasks show 1.7
@@ -76,14 +76,14 @@ A terminal shows how far it is, until it is over.
   [2]
   $ answers '{task:"1.7", differences:5, repairs:4, left:3, held_up:1}'; ctl repair --detach --table inbox
   ? repair --table inbox
-  5 rows differed since the node's start, 4 were written to replicas that were behind
-  2 pieces of the ring are still to be compared
-  1 wait for nodes that cannot be reached
+  5 rows differed since the node started, 4 were written to stale replicas
+  2 repair segments are pending
+  1 are waiting for unreachable nodes
   $ answers '{task:null, left:1, held_up:1}' '{left:1}'; ctl repair
   ? repair
   ? repair progress
-  0 rows differed since the node's start, 0 were written to replicas that were behind
-  1 pieces of the ring are still to be compared
+  0 rows differed since the node started, 0 were written to stale replicas
+  1 repair segments are pending
   $ answers '{task:null}' 'NOT_FOUND gone'; ctl repair
   ? repair
   ? repair progress
@@ -96,10 +96,10 @@ A terminal shows how far it is, until it is over.
   2023-11-14 22:13:20Z a b c    chat               5
   not known yet        a        two               70
   $ briefly columbactl repair status --range 5:70; briefly columbactl repair status --table message
-  [1] columbactl: status is that of all ranges and tables
-  [1] columbactl: status is that of all ranges and tables
+  [1] columbactl: --range and --table do not apply to repair status
+  [1] columbactl: --range and --table do not apply to repair status
   $ briefly columbactl repair status --keyspace two
-  [1] columbactl: --keyspace: this is about the whole cluster
+  [1] columbactl: --keyspace does not apply: this command is about the whole cluster
 
 With several contacts all nodes that are up are asked. One that fails does not stop the others.
 
@@ -113,7 +113,7 @@ With several contacts all nodes that are up are asked. One that fails does not s
   ? tasks show 1.7
   ? repair progress
   node1:
-  5 rows differed since the node's start, 0 were written to replicas that were behind
+  5 rows differed since the node started, 0 were written to stale replicas
   ! columbactl: node1: task 1.7 failed: no room
   [2]
   $ answers "$all" '{left:1}' '{left:2}'; ctl repair --detach --format json
@@ -124,8 +124,8 @@ With several contacts all nodes that are up are asked. One that fails does not s
   ? status
   ? datakeys
   node1:
-  k\x1b  needed no more
-  ! columbactl: b is down and was left out
+  k\x1b  no longer needed
+  ! columbactl: b is down and was skipped
   [2]
   $ answers 'NOT_FOUND gone'; ctl tasks list
   ? status
@@ -144,10 +144,10 @@ With several contacts all nodes that are up are asked. One that fails does not s
   ? verify
   ? tasks show 1.7
   ? verify result
-  node1: 3 rows, 9 bytes read, 1 damaged places
+  node1: 3 rows, 9 bytes read, 1 corrupt ranges
     7.sst
     \x1b[m
-  node1: 12 rows, 2.0 KiB read, nothing is damaged
+  node1: 12 rows, 2.0 KiB read, no corruption found
   [2]
   $ answers "$begun" "$done" "$whole"; ctl verify --node node1 --format json
   ? verify
@@ -224,8 +224,8 @@ Of backups the newest has to be whole, and no file of any damaged.
   ? backup verify there
   ? tasks show 1.7
   ? backup result
-  two of a: NOT whole; lacks b, c
-  one of a, b: whole
+  two of a: INCOMPLETE; missing b, c
+  one of a, b: complete
   $ checked "$good, $part"; ctl backup verify --format json
   ? backup verify ''
   ? tasks show 1.7
@@ -236,13 +236,13 @@ Of backups the newest has to be whole, and no file of any damaged.
   ? backup verify ''
   ? tasks show 1.7
   ? backup result
-  one of a: NOT whole; 1 damaged files
+  one of a: INCOMPLETE; 1 corrupt files
   [2]
   $ checked "$good" '"a/7.sst differs", "b/8.sst too"'; ctl backup verify
   ? backup verify ''
   ? tasks show 1.7
   ? backup result
-  one of a, b: whole
+  one of a, b: complete
     a/7.sst differs
     b/8.sst too
   [2]
@@ -265,7 +265,7 @@ Programs get one object, which has what has failed too. No name steers a termina
   $ answers "$begun" "$failed"; ctl backup --node node1 --format json | grep '^{'
   {"nodes":[{"id":"1.7","state":"failed","text":"no room","node":"node1"}]}
   $ red='"\u001b[31m"'; checked "{label:$red, nodes:[$red]}" "$red"; ctl backup verify | tail -2
-  \x1b[31m of \x1b[31m: whole
+  \x1b[31m of \x1b[31m: complete
     \x1b[31m
   $ answers "{task:\"1\", state:\"done\", text:$red, snapshots:[{name:$red}]}"
   $ for words in backup 'snapshot list'; do ctl $words --node node1 | tail -1; done
@@ -278,13 +278,13 @@ Programs get one object, which has what has failed too. No name steers a termina
 What is refused:
 
   $ for words in delete 'list old' make 'make old'; do briefly columbactl snapshot $words; done | uniq -c
-        4 [1] columbactl: create, list or delete which snapshot?
+        4 [1] columbactl: expected create [NAME], list, or delete NAME
   $ briefly columbactl backup there; briefly columbactl backup --keep 0; briefly columbactl verify a
-  [1] columbactl: backup --to DIR, or backup verify DIR?
-  [1] columbactl: --keep is a number from 1 to 1000000, not '0'
-  [1] columbactl: 'a' is one argument too many (a text with spaces stands in quotes)
+  [1] columbactl: unexpected argument: use backup --to DIR, or backup verify DIR
+  [1] columbactl: --keep must be a number from 1 to 1000000, not '0'
+  [1] columbactl: unexpected argument 'a' (quote text that contains spaces)
   $ for option in to label keep; do briefly columbactl backup --snapshot old --$option 1; done | uniq -c
-        3 [1] columbactl: --snapshot goes without --to, --label and --keep
+        3 [1] columbactl: --snapshot cannot be combined with --to, --label or --keep
   $ for words in verify 'backup verify' 'tasks wait 1' 'topology wait' 'keyspace list'; do
   >     briefly columbactl $words --identity nothing; done | uniq -c
         5 [2] columbactl: --identity: IO: nothing: No such file or directory

@@ -8,25 +8,25 @@ The ring, its changes, and keyspaces.
   >   $(member f leaving true 7 7 6), $(member g moving true 7 7 6), $(member h normal true 7 7 7)]}"
   $ ctl topology
   ? topology
-  Version 7 of the ring, which is changing
+  Ring version 7, changing
   Replicas: dc1=3,dc2=1, becoming dc1=5
   Node Address State   Progress
-  a    a:7411  normal  cannot be reached
-  b    b:7411  normal  works by an older version
-  c    c:7411  normal  waits for the others
-  d    d:7411  normal  gets what its place had
-  e    e:7411  joining gets what will be its
-  f    f:7411  leaving hands over what it has
-  g    g:7411  moving  gets or removes what moves
+  a    a:7411  normal  unreachable
+  b    b:7411  normal  on an older ring version
+  c    c:7411  normal  waiting for other nodes
+  d    d:7411  normal  rebuilding
+  e    e:7411  joining receiving its ranges
+  f    f:7411  leaving handing over its ranges
+  g    g:7411  moving  streaming or cleaning up
   h    h:7411  normal  done
-  Waits: a is away
+  Queued: a is away
   $ answers '{history:[{version:2, unix_ms:1700000000000, text:"b joins"}, {version:3, unix_ms:1700000061000, text:"b is in"}]}'
   $ ctl topology history; answers '{history:[]}'; ctl topology history
   ? topology history
   2023-11-14 22:13:20Z  version 2: b joins
   2023-11-14 22:14:21Z  version 3: b is in
   ? topology history
-  The ring has not changed since this node is part of it.
+  The ring has not changed since this node joined.
 
 `topology wait` asks until nothing changes and nothing is waited for.
 
@@ -34,7 +34,7 @@ The ring, its changes, and keyspaces.
   $ here=$(member node1 normal true 7 7 7); rest=$(ring false null "$here") busy=$(ring true null "$here")
   $ answers "$busy" "$(ring false '"b"')" 'NOT_FOUND gone' "$rest"; ctl topology wait
   ? topology agreed (4 times)
-  Version 7 of the ring, at rest
+  Ring version 7, stable
   Replicas: dc1=3
   Node  Address    State  Progress
   node1 node1:7411 normal done
@@ -44,9 +44,9 @@ The ring, its changes, and keyspaces.
   $ answers '{moves:[{node:"a", share:0.255, bytes:2048}, {node:"b", share:1, bytes:5}], bytes:4096, seconds:12}'
   $ ctl move a 32 --dry-run
   ? move a 32 --dry-run
-  Node          Gets    Size
-  a     25.5% of all 2.0 KiB
-  b    100.0% of all 5 bytes
+  Node           Receives    Size
+  a     25.5% of all data 2.0 KiB
+  b    100.0% of all data 5 bytes
   Nothing was changed. It would move 4.0 KiB, in about 12 s
   $ for words in decommission 'removenode a b --accept-data-loss' 'alter replication dc1=5' 'topology abort a b'; do
   >     ctl $words --dry-run | head -1; done
@@ -66,7 +66,7 @@ begin together. Where that does not answer, the node itself is told.
   $ answers "$(ring false null "$others, $here")" "$rest" '{version:8}'; ctl decommission
   ? topology show (2 times)
   ? decommission me
-  The ring changes: version 8. `columbactl topology wait` waits for the end of it
+  The ring is changing: version 8. 'columbactl topology wait' waits until it is stable
   $ ctl move a 32 | head -2; CONTACT=$SCRIPTED_NODE,$SCRIPTED_NODE ctl decommission a b | head -2
   ? topology show (2 times)
   ? move a 32
@@ -77,7 +77,7 @@ begin together. Where that does not answer, the node itself is told.
   ? decommission
   $ answers '{version:8}'; ctl removenode {a..p} | head -1; briefly columbactl removenode {a..q}
   ? removenode a b c d e f g h i j k l m n o p
-  [1] columbactl: 'q' is one argument too many (a text with spaces stands in quotes)
+  [1] columbactl: unexpected argument 'q' (quote text that contains spaces)
 
 A change waits for its turn, and says so once. What the node did not know yet is asked again.
 
@@ -92,8 +92,8 @@ A change waits for its turn, and says so once. What the node did not know yet is
   ? removenode a
   ? topology show
   ? removenode a
-  The ring changes: version 8. `columbactl topology wait` waits for the end of it
-  ! columbactl: b joins: this waits for its turn
+  The ring is changing: version 8. 'columbactl topology wait' waits until it is stable
+  ! columbactl: b joins: this change is queued
   $ answers 'INVALID a is alive'; ctl removenode a
   ? removenode a
   ! columbactl: removenode: INVALID: a is alive
@@ -114,21 +114,22 @@ Only what comes too early is taken back at a second try.
   [1]
 
   $ briefly columbactl topology shw; briefly columbactl topology show more; briefly columbactl topology wait more
-  [1] columbactl: 'shw': show, history, wait or abort?
-  [1] columbactl: 'more': show, history, wait or abort?
-  [1] columbactl: 'more': show, history, wait or abort?
+  [1] columbactl: unexpected 'shw': use show, history, wait or abort
+  columbactl: did you mean 'topology show'?
+  [1] columbactl: unexpected 'more': use show, history, wait or abort
+  [1] columbactl: unexpected 'more': use show, history, wait or abort
   $ briefly columbactl topology show --dry-run; briefly columbactl topology abort --watch
-  [1] columbactl: --dry-run goes with abort: the others change nothing
-  [1] columbactl: --watch would take back one change after the other
+  [1] columbactl: --dry-run applies only to abort
+  [1] columbactl: --watch cannot be used with abort: it would abort every new change
   $ for words in 'status --dry-run' 'move a 1 --accept-data-loss' 'move a 1 --watch' 'move a' 'move a 1 2' removenode 'repair a b'; do
   >     briefly columbactl $words | cut -c-60; done
-  [1] columbactl: --dry-run: there is no such option (what is 
-  [1] columbactl: --accept-data-loss: there is no such option 
-  [1] columbactl: --watch: there is no such option (what is no
+  [1] columbactl: --dry-run: unknown option (put -- before an 
+  [1] columbactl: --accept-data-loss: unknown option (put -- b
+  [1] columbactl: --watch: unknown option (put -- before an ar
   [1] columbactl: an argument is missing
-  [1] columbactl: '2' is one argument too many (a text with sp
+  [1] columbactl: unexpected argument '2' (quote text that con
   [1] columbactl: an argument is missing
-  [1] columbactl: 'b' is one argument too many (a text with sp
+  [1] columbactl: unexpected argument 'b' (quote text that con
 
 Keyspaces:
 
@@ -136,9 +137,9 @@ Keyspaces:
   $ answers "{keyspaces:[$(keyspace chat 0 '' ', default:true'), $(keyspace a 172800 ', dc2:2, dc3:1' ', own_replication:true'),
   >   $(keyspace b 90000), $(keyspace c 3660), $(keyspace d 61)]}"; ctl keyspace list
   ? keyspace list
-  Keyspace Replicas          Read Write Kept
-  chat     dc1=3             ONE  ALL   for ever default
-  a        dc1=3,dc2=2,dc3=1 ONE  ALL   2d       own replicas
+  Keyspace Replicas          Read Write Retention
+  chat     dc1=3             ONE  ALL   no expiry default
+  a        dc1=3,dc2=2,dc3=1 ONE  ALL   2d        own replicas
   b        dc1=3             ONE  ALL   25h
   c        dc1=3             ONE  ALL   61m
   d        dc1=3             ONE  ALL   61s
@@ -158,7 +159,7 @@ A change is done when all nodes that are there work by it; where data move, when
   ? keyspace create two consistency read=QUORUM,write=QUORUM retention 1m replication dc1=2
   ? topology show (3 times)
   ? keyspace describe two
-  Keyspace Replicas Read Write Kept
+  Keyspace Replicas Read Write Retention
   two      dc1=3    ONE  ALL   1m
   $ answers '{version:7}' "$known" "$two"; ctl keyspace alter two --consistency read=ONE | grep '^?'
   ? keyspace alter two consistency read=ONE
@@ -172,7 +173,7 @@ A change is done when all nodes that are there work by it; where data move, when
   $ answers '{version:6}' "$known"; ctl keyspace drop two --yes-drop two --consistency ONE
   ? keyspace drop two
   ? topology show
-  two is dropped; the nodes remove what it held
+  dropped two; the nodes are deleting its data
   $ ctl keyspace drop two --yes-drop two --format json | tail -1
   {"dropped":"two","version":6}
   $ answers '{moves:[], bytes:0, seconds:0}'; ctl keyspace drop two --dry-run
@@ -182,16 +183,16 @@ A change is done when all nodes that are there work by it; where data move, when
   ? keyspace create two consistency read=ONE,write=ONE retention 0 replication dc1=1 --dry-run
 
   $ briefly columbactl keyspace make two; briefly columbactl keyspace list two; briefly columbactl keyspace describe
-  [1] columbactl: 'make': list, create, alter, describe or drop?
-  [1] columbactl: list shows all of them
-  [1] columbactl: which keyspace?
+  [1] columbactl: unknown sub-command 'make': use list, create, alter, describe or drop
+  [1] columbactl: list takes no name
+  [1] columbactl: the keyspace name is missing
   $ ctl keyspace alter two | head -1
-  ! columbactl: what is to change? --consistency, --retention, --replication
+  ! columbactl: nothing to change: pass --consistency, --retention or --replication
   $ briefly columbactl keyspace drop two --retention 1d; briefly columbactl keyspace list --replication dc1=1
-  [1] columbactl: --replication and --retention are for create and alter
-  [1] columbactl: --replication and --retention are for create and alter
+  [1] columbactl: --replication and --retention apply only to create and alter
+  [1] columbactl: --replication and --retention apply only to create and alter
   $ briefly columbactl keyspace describe two --dry-run
-  [1] columbactl: --dry-run is for create, alter and drop
+  [1] columbactl: --dry-run applies only to create, alter and drop
   $ briefly columbactl keyspace drop two; briefly columbactl keyspace drop two --yes-drop twofold | cut -c-50
-  [1] columbactl: all users, conversations and rows of two would be gone for good: if that is meant, say its name again, --yes-drop two
-  [1] columbactl: all users, conversations and rows 
+  [1] columbactl: this permanently deletes all users, conversations and rows of two: confirm with --yes-drop two
+  [1] columbactl: this permanently deletes all users

@@ -62,9 +62,9 @@ static void a_narrow_list_says_what_is_wrong(void **state)
     (void)state;
     struct screen *screen = screen_of(8, 50);
     screen_stand(screen, "unlinked", false);
-    assert_true(shows(screen, " the last row says why\n\n\n\nfind:  unlinked"));
+    assert_true(shows(screen, " see the last line\n\n\n\nfind:  unlinked"));
     screen_stand(screen, "offline", true);
-    assert_true(shows(screen, " nothing is here yet\n no node answers yet\n\n\n\nfind:  offline"));
+    assert_true(shows(screen, " nothing here yet\n no node reachable\n\n\n\nfind:  offline"));
     screen_notice(screen, true, "no node answers");
     assert_true(shows(screen, "find:  no node answers"));
     screen_destroy(screen);
@@ -147,9 +147,9 @@ static void who_is_writing_is_shown_for_a_while(void **state)
     struct screen *screen = screen_of(10, 80);
     open_talk(screen, "picnic");
     talk_set_writer(screen->open, "bob", NOON + 1);
-    assert_true(shows(screen, "bob is writing"));
+    assert_true(shows(screen, "bob is typing"));
     talk_set_writer(screen->open, "bob", NOON);
-    assert_false(shows(screen, "bob is writing"));
+    assert_false(shows(screen, "bob is typing"));
     screen_destroy(screen);
 }
 
@@ -478,7 +478,7 @@ static void messages_are_found_from_the_list_and_shown_where_they_stand(void **s
     struct talk *talk = screen_talk(screen, "picnic");
     screen_type(screen, slice_of_text("number 42"));
     assert_string_equal(screen_search(screen), "number 42");
-    assert_true(shows(screen, "nothing here has that"));
+    assert_true(shows(screen, "no matches"));
     screen_put_hit(screen, talk, 43, NOON, "bob: number 42.");
     assert_true(shows(screen, "▌ bob: number 42."));
     screen_press(screen, SCREEN_ENTER);

@@ -56,7 +56,7 @@ static void a_question_has_the_keys_and_the_line_above_it_to_itself(void **state
     SHOWS("search for: ab\n");
     static char text[1999];
     screen_type(screen, slice_of(memset(text, 'x', sizeof(text)), sizeof(text)));
-    assert_int_equal(style_of(screen, "that is too long"), STYLE_TROUBLE);
+    assert_int_equal(style_of(screen, "too long"), STYLE_TROUBLE);
     screen->chosen = NULL;
     screen_click(screen, 3, 3);
     assert_int_equal(screen->mode, SCREEN_IN_TALK);
@@ -103,7 +103,7 @@ static void without_a_conversation_no_key_or_click_leads_into_one(void **state)
     screen_click(screen, 3, 50);
     screen_click_menu(screen, 3, 50);
     screen_press(screen, SCREEN_TAB);
-    assert_int_equal(style_of(screen, "nothing is unread"), STYLE_FAINT);
+    assert_int_equal(style_of(screen, "no unread messages"), STYLE_FAINT);
     assert_int_equal(style_of(screen, "pic"), STYLE_TEXT);
     ASKS("");
     says(screen, 1, "bob", "hi");
@@ -246,7 +246,7 @@ static void one_letter_is_a_text_also_with_the_cursor_before_it(void **state)
     screen_stand(screen, "unlinked", false);
     SHOWS("✎ x");
     type_and_go_back(screen, "z");
-    SHOWS("nothing here has that");
+    SHOWS("no matches");
     HIDES("unlinked");
     type_and_go_back(screen, "z");
     assert_string_equal(screen_search(screen), "zz");
@@ -258,7 +258,7 @@ static void one_letter_is_a_text_also_with_the_cursor_before_it(void **state)
     screen_press(screen, SCREEN_NEW);
     type_and_go_back(screen, "a,b");
     screen_press(screen, SCREEN_ENTER);
-    SHOWS("its name:");
+    SHOWS("name:");
     type_and_go_back(screen, "n");
     screen_press(screen, SCREEN_ENTER);
     ASKS("create - n; ");
@@ -273,11 +273,11 @@ static void one_message_is_news_and_any_trouble_a_reason_why_nothing_is_there(vo
     struct screen *screen = *state;
     screen_resize(screen, 8, 80);
     screen_stand(screen, "unlinked", false);
-    SHOWS("\n nothing is here yet    │   ↑ ↓ Enter");
+    SHOWS("\n nothing here yet       │   ↑ ↓ Enter");
     open_talk(screen, "picnic");
     screen_loaded(screen, screen->open, false);
     screen->open->is_loading = true;
-    SHOWS("nothing of it is on this device yet");
+    SHOWS("no messages on this device yet");
     struct talk *garden = screen_talk(screen, "garden");
     garden->unread = 1;
     SHOWS(" 1 new │");

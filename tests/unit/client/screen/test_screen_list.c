@@ -22,7 +22,7 @@ static void an_entry_has_its_count_and_what_goes_on_in_it(void **state)
     talk_set_preview(screen->talks[1], "bob: hello");
     assert_true(draft_insert(&screen->talks[2]->draft, slice_of_text("begun"), 100));
     SHOWS("▌t1.                                   11:59\n"
-          "▌ bob is writing…                       999\n"
+          "▌ bob is typing…                        999\n"
           " t2.                                   11:58\n"
           "  bob: hello                           999+\n"
           " t3.                                   11:57\n"
@@ -128,7 +128,7 @@ static void tab_leads_to_what_is_unread_and_two_keys_to_the_neighbours(void **st
     ASKS("choose t4.; load t4.; read t4.; ");
     screen_count(screen, screen->talks[1], 0);
     screen_press(screen, SCREEN_TAB);
-    SHOWS("nothing is unread");
+    SHOWS("no unread messages");
     screen_loaded(screen, screen->open, false);
     screen_press(screen, SCREEN_NEXT);
     ASKS("");
@@ -163,7 +163,7 @@ static void the_corner_does_what_stands_in_it(void **state)
     screen_click(screen, 5, 39);
     SHOWS("F1 help");
     screen_click(screen, 0, 32);
-    SHOWS("any of them leads back");
+    SHOWS("press any key to go back");
     screen_click(screen, 5, 5);
     screen_press(screen, SCREEN_ENTER);
     SHOWS("Esc list");
@@ -203,9 +203,9 @@ static void only_two_need_no_name_for_their_conversation(void **state)
     screen_press(screen, SCREEN_NEW);
     type(screen, "bob, carol");
     SHOWS("▌t1."); /* a question is no search */
-    SHOWS("with whom (bob, carol): bob, carol\n");
+    SHOWS("members (bob, carol): bob, carol\n");
     press(screen, SCREEN_ENTER, 2);
-    SHOWS("a conversation of more than two needs a name");
+    SHOWS("a group conversation needs a name");
     ASKS("");
     enter(screen, "three");
     ASKS("create - three; ");
@@ -320,7 +320,7 @@ static void all_messages_are_searched_from_the_second_letter_and_in_the_list_onl
     struct screen *screen = list_of(state, 1);
     type(screen, "h");
     assert_string_equal(screen_search(screen), "");
-    SHOWS(" nothing here has that\n older ones: F3 in one\n");
+    SHOWS(" no matches\n F3 in a chat: older\n");
     type(screen, "e");
     assert_string_equal(screen_search(screen), "he");
     screen_resize(screen, 10, 150);
@@ -341,16 +341,16 @@ static void a_new_conversation_is_asked_for_once_and_opens_only_for_who_has_wait
     SHOWS("find:");
     screen_press(screen, SCREEN_NEW);
     enter(screen, "bob");
-    SHOWS("\nits name (Enter: none):\n");
+    SHOWS("\nname (Enter: none):\n");
     press(screen, SCREEN_ENTER, 2);
     SHOWS("one moment…");
     ASKS("create - ; ");
     screen_press(screen, SCREEN_NEW);
     enter(screen, "bob, eve");
     screen_created(screen, screen->talks[0]);
-    SHOWS("\nits name:\n");
+    SHOWS("\nname:\n");
     screen_press(screen, SCREEN_ENTER);
-    assert_int_equal(style_of(screen, "a conversation of"), STYLE_TROUBLE);
+    assert_int_equal(style_of(screen, "a group conversation"), STYLE_TROUBLE);
     screen_press(screen, SCREEN_HELP);
     screen_press(screen, SCREEN_QUIT);
     ASKS("quit -; ");
@@ -453,7 +453,7 @@ static void a_name_is_found_by_any_part_or_by_the_beginnings_of_words(void **sta
     talk_set_title(screen->chosen, "Emile Straße 4b, e-mail дом");
     for (size_t i = 0; i < COUNT(cases); i++) {
         type(screen, cases[i][0]);
-        SHOWS(cases[i][1][0] == '+' ? "▌Emile" : "nothing here has that");
+        SHOWS(cases[i][1][0] == '+' ? "▌Emile" : "no matches");
         screen_press(screen, SCREEN_ESCAPE);
     }
 }
@@ -475,7 +475,7 @@ static void a_letter_of_the_menu_sets_one_thing_and_closes_it(void **state)
     struct talk *talk = screen->open, *other = screen->chosen = screen->talks[0];
     talk->is_request = true;
     talk->muted_until_ms = NOON + 1;
-    SHOWS("a request");
+    SHOWS(" request: F4");
     for (size_t i = 0; i < COUNT(steps); i++) {
         char after[8];
         choose(screen, steps[i].letter);

@@ -97,9 +97,9 @@ static void each_part_of_the_list_has_its_place_and_style(void **state)
                   " <1 strong>pinned <18 faint>12:00 <24 bar>│ \n"
                   " <17 faint>📌 <21 unread>2 <24 bar>│ <27 faint>… \n"
                   "<0 chosen>▌<1 strong>open <17 faint>16 Dec <24 bar>│ \n"
-                  "<0 chosen>▌ bob, eve are writing… <24 bar>│ \n"
+                  "<0 chosen>▌ bob, eve are typing… <24 bar>│ \n"
                   " <1 strong>marked <18 faint>2 Dec <24 bar>│ \n"
-                  " <2 chosen>bob is writing… <21 unread>• <24 bar>│ \n"
+                  " <2 chosen>bob is typing… <21 unread>• <24 bar>│ \n"
                   " <1 strong>muted <17 faint>25 Oct <24 bar>│ \n"
                   " <2 faint>bob: a text t… 🔇 <21 quiet>2 <24 bar>│ \n"
                   " <1 text>plain <17 faint>12 Aug <24 bar>│ \n"
@@ -107,7 +107,7 @@ static void each_part_of_the_list_has_its_place_and_style(void **state)
                   " <1 strong>asks <24 bar>│ \n"
                   " <12 faint>request <21 quiet>2 <24 bar>│ \n"
                   " <1 faint>old Oct 2025 <24 bar>│ \n"
-                  " <21 faint>📦 <24 bar>│ ─ <28 faint>bob, eve are writing… <50 bar>─\n"
+                  " <21 faint>📦 <24 bar>│ ─ <28 faint>bob, eve are typing… <49 bar>─\n"
                   " <24 bar>│ <26 chosen>› \n");
 
     talk_set_writer(talks[1], NULL, NOON + 1);
@@ -118,7 +118,7 @@ static void each_part_of_the_list_has_its_place_and_style(void **state)
     looks(screen, " <1 head>alice <35 aside>2 new · F1 help\n"
                   " <1 strong>pinned <38 faint>12:00 📌 <48 unread>2 \n"
                   "<0 chosen>▌<1 strong>open <44 faint>16 Dec\n"
-                  " <1 strong>marked <16 chosen>bob is writing… <41 faint>2 Dec <48 unread>• \n"
+                  " <1 strong>marked <16 chosen>bob is typing… <41 faint>2 Dec <48 unread>• \n"
                   " <1 strong>muted <16 faint>bob: a text that do… 25 Oct 🔇 <48 quiet>2 \n"
                   " <1 text>plain <16 chosen>✎ <18 faint>so 12 Aug\n"
                   " <1 strong>asks <39 faint>request <48 quiet>2 \n"
@@ -141,25 +141,25 @@ static void a_screen_without_anything_says_why_and_what_to_do(void **state)
           " <1 head>alice <24 bar>│ <73 aside>F1 help\n"
           " <24 bar>│ \n"
           " <1 faint>no conversations yet <24 bar>│ <28 faint>↑ ↓ Enter open a conversation \n"
-          " <1 faint>F2 begins one <24 bar>│ <28 faint>a few letters find one, or a message \n"
-          " <24 bar>│ <28 faint>F2 begin a new one \n"
+          " <1 faint>F2 starts one <24 bar>│ <28 faint>type to search names and messages \n"
+          " <24 bar>│ <28 faint>F2 start a conversation \n"
           " <24 bar>│ ─\n"
           "<0 faint>find: <24 bar>│ \n");
     screen_stand(screen, "offline", true);
     screen_press(screen, SCREEN_NEW);
     type(screen, "bob");
-    SHOWS(" nothing is here yet ");
-    assert_int_equal(style_of(screen, "with whom"), STYLE_STRONG);
+    SHOWS(" nothing here yet ");
+    assert_int_equal(style_of(screen, "members ("), STYLE_STRONG);
     open_talk(screen, "picnic");
     screen_loaded(screen, screen->open, false);
-    SHOWS("│  nothing of it is on this device yet");
+    SHOWS("│  no messages on this device yet");
     screen_resize(screen, 3, 40);
     screen_press(screen, SCREEN_ESCAPE);
     assert_int_equal(style_of(screen, "offline"), STYLE_TROUBLE);
     screen_press(screen, SCREEN_HELP);
-    looks(screen, " <1 strong>Keys <16 faint>any of them leads back \n"
+    looks(screen, " <1 strong>Keys <16 faint>press any key to go back\n"
                   " <1 chosen>Enter <16 text>send \n"
-                  " <1 chosen>Alt+Enter <16 text>a line break \n");
+                  " <1 chosen>Alt+Enter <16 text>insert a line break \n");
 }
 
 static void beside_the_list_each_part_of_a_conversation_keeps_to_its_side(void **state)
@@ -317,21 +317,21 @@ static void the_help_has_every_key_and_sign(void **state)
     struct screen *screen = *state;
     screen_resize(screen, 15, 48);
     screen_press(screen, SCREEN_HELP);
-    expect_text(screen, " Keys           any of them leads back\n"
+    expect_text(screen, " Keys           press any key to go back\n"
                         " Enter          send\n"
-                        " Alt+Enter      a line break\n"
+                        " Alt+Enter      insert a line break\n"
                         " ↑              reply to, react to, edit, delete\n"
-                        " PgUp PgDn End  scroll, and back to the newest\n"
-                        " Esc            the list: type a name, or a word\n"
-                        " Tab            the next unread conversation\n"
-                        " Ctrl+P Ctrl+N  the one above, below\n"
-                        " F2             a new one, or more members\n"
-                        " F3             search here; again: further back\n"
+                        " PgUp PgDn End  scroll; End jumps to the newest\n"
+                        " Esc            conversations; type to search\n"
+                        " Tab            next unread conversation\n"
+                        " Ctrl+P Ctrl+N  previous, next conversation\n"
+                        " F2             new conversation, or add members\n"
+                        " F3             search here; again for older\n"
                         " F4             pin, mute, archive, mark unread\n"
-                        " ○ … ✓          waits, is leaving, is stored\n"
-                        " ✓✓ ✗           at all (coloured: read), failed\n"
-                        " 🔒             what you write is encrypted\n"
-                        " Ctrl+C         end\n");
+                        " ○ … ✓          queued, sending, stored\n"
+                        " ✓✓ ✗           delivered (colour: read), failed\n"
+                        " 🔒             your messages are encrypted\n"
+                        " Ctrl+C         quit\n");
     assert_int_equal(screen->picture.cursor_row, -1);
 }
 
@@ -358,17 +358,17 @@ static void each_notice_waits_for_those_that_matter_more(void **state)
     screen_notice(screen, false, "%s", "");
     assert_int_equal(style_of(screen, " y accept"), STYLE_CHOSEN);
     screen_press(screen, SCREEN_ESCAPE);
-    assert_int_equal(style_of(screen, " Enter changes"), STYLE_CHOSEN);
+    assert_int_equal(style_of(screen, " Enter saves"), STYLE_CHOSEN);
     screen_press(screen, SCREEN_ESCAPE);
     assert_int_equal(style_of(screen, text + 60), STYLE_CHOSEN);
     screen_press(screen, SCREEN_ESCAPE);
-    assert_int_equal(style_of(screen, " a request: "), STYLE_CHOSEN);
+    assert_int_equal(style_of(screen, " request: "), STYLE_CHOSEN);
     screen_press(screen, SCREEN_ESCAPE);
     assert_int_equal(style_of(screen, text), STYLE_TROUBLE);
     screen_stand(screen, "", false);
     assert_int_equal(style_of(screen, " ↓ 300 new: End "), STYLE_FAINT);
     screen_wheel(screen, 3, 200, 20);
-    SHOWS("0. is writing… ─");
+    SHOWS("0. is typing… ─");
     talk_set_writer(talk, NULL, 0);
     SHOWS("─ Enter opens · F4 accept, block ─");
     screen_press(screen, SCREEN_DOWN);

@@ -108,7 +108,7 @@ static void the_line_below_says_what_matters_most(void **state)
     SHOWS("\n …\n");
     HIDES("↑");
     screen_loaded(screen, screen->open, false);
-    SHOWS("nothing was said here yet");
+    SHOWS("no messages yet");
     bob_counts(screen, 1, 20);
     screen_press(screen, SCREEN_PAGE_UP);
     SHOWS("─ ↓ more: End ─");
@@ -118,7 +118,7 @@ static void the_line_below_says_what_matters_most(void **state)
     screen_stand(screen, "offline", true);
     assert_int_equal(style_of(screen, "offline"), STYLE_TROUBLE);
     screen->open->is_request = true;
-    SHOWS("─ a request: F4 accepts or blocks ─");
+    SHOWS("─ request: F4 accepts or blocks ─");
     screen_notice(screen, true, "refused");
     assert_int_equal(style_of(screen, "refused"), STYLE_TROUBLE);
     screen_notice(screen, false, "done");
@@ -255,7 +255,7 @@ static void the_letters_that_are_offered_for_a_message_are_those_that_work(void 
     } cases[] = {
 #define REPLY "─ reply to "
 #define REACT "─ 1 👍 2 ❤ 3 😂 4 😮 5 😢 6 🙏 or yours ─"
-#define EDIT "─ Enter changes the message · Esc leaves it ─"
+#define EDIT "─ Enter saves the edit · Esc cancels ─"
 #define OWN "─ delete for e everyone · m me only · Esc ─"
 #define HIS "─ delete for m me only · b block · Esc ─"
         {"bob",
@@ -338,7 +338,7 @@ static void a_reaction_is_as_long_as_the_nodes_take_it(void **state)
         type(screen, "x");
     }
     screen_press(screen, SCREEN_ENTER);
-    assert_int_equal(style_of(screen, "that is too long for a reaction"), STYLE_TROUBLE);
+    assert_int_equal(style_of(screen, "too long for a reaction"), STYLE_TROUBLE);
     ASKS("");
     screen_press(screen, SCREEN_DELETE_LEFT);
     screen_press(screen, SCREEN_ENTER);
@@ -361,7 +361,7 @@ static void what_is_found_stands_out_with_what_follows_it(void **state)
     search(screen, "m20");
     IN_SIGHT("19-25");
     assert_int_equal(style_of(screen, "m20."), STYLE_FOUND);
-    SHOWS("F3 the one before · Esc ends");
+    SHOWS("F3 previous match · Esc closes");
     screen_press(screen, SCREEN_ESCAPE);
     assert_int_equal(style_of(screen, "m40."), STYLE_TEXT);
     search(screen, "m40");
@@ -512,7 +512,7 @@ static void a_word_is_found_at_its_beginning_and_not_in_what_is_deleted(void **s
     search(screen, "one two");
     assert_int_equal(style_of(screen, "two, one"), STYLE_FOUND);
     assert_int_equal(style_of(screen, "two д"), STYLE_TEXT);
-    assert_int_equal(style_of(screen, "F3 the one"), STYLE_FAINT);
+    assert_int_equal(style_of(screen, "F3 previous"), STYLE_FAINT);
     screen_press(screen, SCREEN_FIND);
     assert_int_equal(style_of(screen, "no older message"), STYLE_TROUBLE);
 }

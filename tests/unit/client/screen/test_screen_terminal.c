@@ -242,7 +242,7 @@ static void control_keys_draw_all_anew_and_stop_the_program_and_none_is_text(voi
     signal(SIGTSTP, usual);
     assert_int_equal(stops, 1);
     xterm_sends(screen, "\033\033OP\7"); /* Alt and F1, and a key that means nothing */
-    SHOWS("any of them leads back");
+    SHOWS("press any key to go back");
 }
 
 /* A click into the window chooses a message, and "de" would delete it for everyone. */

@@ -143,7 +143,7 @@ static void a_draft_is_as_long_as_a_message_may_be(void **state)
     assert_int_equal(screen->open->draft.bytes, sizeof(text));
     type(screen, "b");
     assert_int_equal(screen->open->draft.bytes, sizeof(text));
-    assert_string_equal(screen->notice, "that is too long for one message");
+    assert_string_equal(screen->notice, "too long for one message");
     talk_edit(screen->open, &(struct post){.number = 1, .text = text, .text_bytes = sizeof(text)});
     assert_int_equal(screen->open->draft.bytes, sizeof(text));
     draft_clear(&screen->open->draft);
@@ -225,12 +225,12 @@ static void the_keys_are_explained_until_one_is_pressed(void **state)
     screen_resize(screen, 16, 60);
     SHOWS("│   ↑ ↓ Enter  open a conversation\n");
     screen_press(screen, SCREEN_HELP);
-    SHOWS(" Keys           any of them leads back\n Enter          send\n");
-    SHOWS("\n Ctrl+C         end\n\n");
+    SHOWS(" Keys           press any key to go back\n Enter          send\n");
+    SHOWS("\n Ctrl+C         quit\n\n");
     screen_press(screen, SCREEN_DOWN);
-    SHOWS("F2  begin a new one");
+    SHOWS("F2  start a conversation");
     screen_press(screen, SCREEN_NEW);
-    HIDES("F2  begin a new one");
+    HIDES("F2  start a conversation");
 }
 
 static void what_is_pasted_has_plain_line_breaks_and_nothing_that_cannot_be_shown(void **state)

@@ -130,14 +130,8 @@ int __real_main(int argc, char **argv);
 
 static int columba_main(int argc, char **argv)
 {
-    static const struct tool_command commands[] = {
-#define X(name, function, arguments, text) {name, arguments, text, function},
-        COLUMBA_COMMANDS(X)
-#undef X
-    };
     struct tool tool = {.program = "columba"};
-    const enum tool_exit code = tool_run(&tool, argc, (const char **)(void *)argv, commands,
-                                         sizeof(commands) / sizeof(commands[0]));
+    const enum tool_exit code = tool_run(&tool, argc, (const char **)(void *)argv, command_table);
     static const struct tool_secret wiped;
     return memcmp(&tool.secret, &wiped, sizeof(wiped)) == 0 ? (int)code : -1;
 }

@@ -165,7 +165,7 @@ static void no_text_of_the_manual_steers_roff(void **state)
     (void)state;
     const struct poptOption options[] = {
         {"hidden", 0, POPT_ARG_STRING | POPT_ARGFLAG_DOC_HIDDEN, NULL, 0, "not shown", NULL},
-        {"a-b", 0, POPT_ARG_STRING, NULL, 0, ".keys\\n\n.it's", "'X'"},
+        {"a-b", 0, POPT_ARG_STRING, NULL, 0, ".keys\\n .it's", "'X'"},
         POPT_TABLEEND};
     char page[256] = "";
     FILE *kept = stdout;

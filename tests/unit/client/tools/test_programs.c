@@ -85,10 +85,10 @@ static void what_is_wrong_with_the_cluster_ends_the_work_on_a_log_and_is_said_on
         const char *end;
         int next; /* is not asked */
     } rows[] = {
-        {"import", MESSAGE_HISTORY_READ, ERR_INVALID, "looking for what is stored already: ", 1, "",
-         MESSAGE_CONVERSATION_CREATE},
-        {"verify", MESSAGE_HISTORY_READ, ERR_INVALID, "looking for what is stored already: ", 1, "",
-         0},
+        {"import", MESSAGE_HISTORY_READ, ERR_INVALID,
+         "checking for messages that are already stored: ", 1, "", MESSAGE_CONVERSATION_CREATE},
+        {"verify", MESSAGE_HISTORY_READ, ERR_INVALID,
+         "checking for messages that are already stored: ", 1, "", 0},
         {"import", MESSAGE_CONVERSATION_CREATE, ERR_INVALID, "importing c", 20,
          "… 20 more failures", MESSAGE_CONVERSATION_GET},
         {"import", MESSAGE_CONVERSATION_GET, ERR_INVALID, "importing c", 20,
@@ -96,16 +96,16 @@ static void what_is_wrong_with_the_cluster_ends_the_work_on_a_log_and_is_said_on
         {"import", MESSAGE_HISTORY_IMPORT, ERR_INVALID, "importing c", 20,
          "40 conversations failed", MESSAGE_INBOX_IMPORT},
         {"import", MESSAGE_CONVERSATION_CREATE, ERR_MALFORMED, "importing c", 1,
-         "the import broke off", MESSAGE_CONVERSATION_GET},
-        {"import", MESSAGE_HISTORY_IMPORT, ERR_UNAVAILABLE, "importing c", 1, "it may be run again",
-         MESSAGE_INBOX_IMPORT},
+         "the import stopped early", MESSAGE_CONVERSATION_GET},
+        {"import", MESSAGE_HISTORY_IMPORT, ERR_UNAVAILABLE, "importing c", 1,
+         "it is safe to run again", MESSAGE_INBOX_IMPORT},
         {"verify", VERIFYING, ERR_INVALID, "reading c", COUNT, "0 different, 40 unchecked", 0},
         {"verify", VERIFYING, ERR_MALFORMED, "reading c", 1, " 0 missing", 0},
         {"verify", VERIFYING, ERR_UNAVAILABLE, "reading c", 1,
          " 0 missing, 0 extra, 0 different, 40 unchecked", 0},
-        {"export c0 c1 -o", MESSAGE_HISTORY_READ, ERR_INVALID, "reading c", 1, "left as it was", 0},
+        {"export c0 c1 -o", MESSAGE_HISTORY_READ, ERR_INVALID, "reading c", 1, "unchanged", 0},
         {"export c0 -o", MESSAGE_MEMBERS_READ, ERR_INVALID, "INVALID", 1, "", MESSAGE_HISTORY_READ},
-        {"import --live", MESSAGE_CONVERSATION_CREATE, ERR_INVALID, "making a conversation: ", 0,
+        {"import --live", MESSAGE_CONVERSATION_CREATE, ERR_INVALID, "creating a conversation: ", 0,
          "", MESSAGE_MARK_READ},
         {"import --live", MESSAGE_MARK_READ, ERR_INVALID, "marking as read: ", 0, "", MESSAGE_SYNC},
         {"import --live", MESSAGE_SYNC, ERR_UNLINKED, "ann: UNLINKED", 1, "", MESSAGE_SEND},
@@ -137,7 +137,7 @@ static void what_is_wrong_with_the_cluster_ends_the_work_on_a_log_and_is_said_on
     node->script = first_is_worse;
     node->asked[MESSAGE_CONVERSATION_CREATE] = 0;
     assert_int_equal(columba("import %s", file), 2);
-    said("the import broke off");
+    said("the import stopped early");
     assert_true(node->asked[MESSAGE_CONVERSATION_CREATE] < COUNT);
     node->script = NULL;
     /* An inbox may not have got the message yet. */
@@ -156,7 +156,7 @@ static void messages_that_are_stored_otherwise_are_counted_and_fail_the_import(v
     write_lines(conversations, 2);
     node->differing = 2;
     assert_int_equal(columba("--format json import %s", file), 2);
-    said("importing a: 2 messages differ from what is stored; kept");
+    said("importing a: 2 messages differ from the stored ones, which were kept");
     said("\"failed\":0,\"differing\":4");
     node->differing = 0;
     assert_int_equal(columba("--format json import %s", file), 0);
@@ -292,7 +292,7 @@ static void an_export_has_each_conversation_once_and_keeps_who_may_read_the_file
     }
     fake_refuse(node, (struct message_status){.error = ERR_INVALID});
     assert_int_equal(columba("export a --output %s", file), 2);
-    said("is left as it was");
+    said("is unchanged");
     node->fault = FAKE_WELL;
     assert_int_equal(columba("verify %s", file), 0);
     said("2 messages, 0 missing");
@@ -304,7 +304,7 @@ static void a_number_is_digits_only_and_within_its_bounds(void **state)
     static const char *const wrong[] = {"0", "86400001", "5000s", "+5000", "''"};
     for (size_t i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++) {
         assert_int_equal(columba("--timeout %s ping", wrong[i]), 1);
-        said("--timeout is a number from 1 to 86400000");
+        said("--timeout must be a number from 1 to 86400000");
     }
     assert_int_equal(columba("--timeout 86400000 ping"), 0);
 }
@@ -387,8 +387,8 @@ static void a_gap_is_told_with_the_conversations_where_something_came_since(void
     node->script = gap_tell;
     gap_since_ms = 61000;
     assert_int_equal(columba("sync ann"), 0);
-    assert_string_equal(output, "[gap] what came since 1970-01-01 00:01:01Z may be missing here: "
-                                "see the histories of a, b\n");
+    assert_string_equal(output, "[gap] events since 1970-01-01 00:01:01Z may be missing: read the "
+                                "conversations' histories of a, b\n");
     assert_int_equal(columba("sync ann --format json"), 0);
     assert_string_equal(
         output, "{\"event\":\"gap\",\"conversation\":null,\"conversation_id\":null,"
@@ -402,17 +402,18 @@ static void a_gap_is_told_with_the_conversations_where_something_came_since(void
     gap_since_ms = 0;
     node->has_unfollowed = true;
     assert_int_equal(columba("sync ann"), 0);
-    said("since some time may be missing here: see the histories of a, b, c\\u{e0041}\n"
+    said("since an unknown time may be missing: read the conversations' histories of a, b, "
+         "c\\u{e0041}\n"
          "[more channels than are followed] see the inbox for the others\n");
     fake_refuse(node, (struct message_status){.error = ERR_UNKNOWN_CONVERSATION});
     node->refused_type = MESSAGE_CONVERSATION_GET; /* their names */
     assert_int_equal(columba("sync ann"), 0);
-    said("see the histories\n");
+    said("read the conversations' histories\n");
     fake_refuse(node, (struct message_status){.error = ERR_INVALID});
     node->refused_type = MESSAGE_INBOX_READ;
     assert_int_equal(columba("sync ann"), 0);
-    said("looking for what may be missing: INVALID");
-    said("see the histories\n");
+    said("checking for missed events: INVALID");
+    said("read the conversations' histories\n");
 }
 
 static bool last_question_refuse(struct fake_node *fake, const struct message *request,
@@ -483,7 +484,7 @@ static void a_send_of_unknown_outcome_tells_the_id_it_had(void **state)
     fake_refuse(node, (struct message_status){.error = ERR_TIMEOUT, .outcome_unknown = true});
     node->refused_type = MESSAGE_SEND;
     assert_int_equal(columba("--timeout 300 send --from ann --to a hello"), 2);
-    said("it may have been sent all the same");
+    said("the message may have been sent");
     const char *id = strstr(output, "--id ");
     assert_non_null(id);
     char text[COLUMBA_ID_TEXT_BYTES];
@@ -528,18 +529,19 @@ static void a_change_of_unknown_outcome_tells_how_to_make_sure(void **state)
                      2);
     memcpy(&change, &node->last_change, sizeof(change));
     columba_id_to_text(&change, id);
-    snprintf(advice, sizeof(advice), "all the same; the same command with --change %s makes", id);
+    snprintf(advice, sizeof(advice), "been applied; repeat the command with --change %s to apply",
+             id);
     said(advice);
     said("{\"error\":{\"code\":\"INVALID\"");
     said("\"retryable\":false,\"outcome_unknown\":true");
     assert_int_equal(columba("row put t p r a=1"), 2);
-    snprintf(advice, sizeof(advice), "the same command with --stamp %ju makes sure",
+    snprintf(advice, sizeof(advice), "repeat the command with --stamp %ju to make sure",
              (uintmax_t)row_asked.stamp);
     said(advice);
     assert_int_equal(columba("row delete t p r --stamp 4294967297"), 2);
     assert_int_equal(row_asked.stamp, 4294967297);
     assert_int_equal(columba("row put t p r a=1 --if-absent"), 2);
-    said("or be done yet: see row get --serial");
+    said("or may still be: check with row get --serial");
     assert_int_equal(columba("row get t p r --serial"), 2);
     assert_int_equal(row_asked.consistency, CONSISTENCY_SERIAL);
     assert_int_equal(columba("row get t p r"), 2);
@@ -622,7 +624,8 @@ static void an_inbox_says_where_it_does_not_know_the_count_or_the_name(void **st
     said("\"unread\":10000,\"unread_is_at_least\":true,\"has_left\":false");
     said("\"unread\":null,\"unread_is_at_least\":false,\"has_left\":true");
     assert_int_equal(columba("conversation list ann"), 2);
-    said("columba: the name of conversation 60b9bb1f-0000-0b06-cba8-922449e3ed44 cannot be found");
+    said("columba: cannot look up the name of conversation 60b9bb1f-0000-0b06-cba8-922449e3ed44 "
+         "now");
     assert_int_equal(columba("conversation create a ann"), 2);
 }
 
@@ -721,8 +724,7 @@ static void pings_are_timed_each_by_itself_and_without_the_connecting(void **sta
     output[fread(output, 1, sizeof(output) - 1, pipe)] = '\0';
     assert_int_equal(pclose(pipe), 0);
     double all_ms = monotonic_ms() - welcome_ms;
-    assert_int_equal(sscanf(output,
-                            "any node: 3 of 3 answered; %lf ms at least, %lf on average, %lf",
+    assert_int_equal(sscanf(output, "any node: 3 of 3 answered; min %lf ms, mean %lf ms, max %lf",
                             &least, &mean, &most),
                      3);
     const double rounding = 0.03, middle = 3 * mean - least - most;

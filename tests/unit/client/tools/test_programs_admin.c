@@ -171,7 +171,7 @@ static void what_takes_long_has_its_time_unless_another_is_given(void **state)
         questions[0] = '\0';
         ended(ctl_command("%s --contact a:b", rows[i].words), 1, "--contact: ");
         ended(ctl_command("%s --identity nothing", rows[i].words), 2, "--identity: ");
-        ended(ctl_command("%s --help", rows[i].words), 0, "options of every command");
+        ended(ctl_command("%s --help", rows[i].words), 0, "lists the global options");
         ended(ctl_command("%s a b", rows[i].words), 1, "usage: ");
         assert_string_equal(questions, "");
     }
@@ -179,7 +179,7 @@ static void what_takes_long_has_its_time_unless_another_is_given(void **state)
     ended(ctl_command("keys"), 1, "an argument is missing");
     ended(ctl_command("keyspace"), 1, "an argument is missing");
     ended(ctl_command("snapshot"), 1, "an argument is missing");
-    ended(ctl_command("snapshot create a b"), 1, "too many");
+    ended(ctl_command("snapshot create a b"), 1, "unexpected argument");
     ended(ctl_command("--manual"), 0, ".TH columbactl 8 ");
 }
 
@@ -236,32 +236,30 @@ static void all_of_an_answer_is_shown_or_the_command_fails(void **state)
         {"netstats",
          "{`tasks`:[{`unit`:`" LONG "`,`waits_for`:`b`,`left_s`:1},"
          "{`unit`:`" LONG "`,`state`:`running`}]}|",
-         0, "x\n0 pieces"},
-        {"tasks show 1 -n b", "{`waits_for`:`b`,`left_s`:4}|", 0, "waits for b, 4 s left"},
+         0, "x\n0 repair segments"},
+        {"tasks show 1 -n b", "{`waits_for`:`b`,`left_s`:4}|", 0, "waiting for b, 4 s left"},
 
         {"status", "{`nodes`:[{`state`:`up`,`leaving`:true,`rebuilding`:true}]}|", 0, "\nUL "},
         {"status", "{`nodes`:[{`state`:`up`,`joining`:false,`disk_full`:false}]}|", 0, "\nUN "},
         {"status", "{`nodes`:[{`clock_offset_ms`:1,`clock_wrong`:false}]}|", 0, "nodes'\n"},
-        {"datakeys -n b", "{`keys`:{`k`:{`writes`:false}}}|", 0, "k  needed no more"},
+        {"datakeys -n b", "{`keys`:{`k`:{`writes`:false}}}|", 0, "k  no longer needed"},
         {"keyspace list", "{`keyspaces`:[{`default`:false,`own_replication`:true}]}|", 0,
          "own rep"},
         {"keyspace list", "{`keyspaces`:[{`name`:`a\\u202e`}]}|", 0, "a\\u{202e}"},
         {"keyspace list", "{`keyspaces`:[{`replication`:{`" LONG "`:1,`b`:2}}]}|", 0, " b=2 "},
         {"keyspace list", "{`keyspaces`:[{`read_consistency`:`a\\u202e`}]}|", 0, "a\\u{202e}"},
-        {"keyspace list", "{`a`:" DEEP "}|", 2, "cannot be shown"},
+        {"keyspace list", "{`a`:" DEEP "}|", 2, "cannot display"},
         {"tasks list", BOTH "{`tasks`:[{`text`:`a\\u202e`}]}|", 0, "a\\u{202e}"},
-        {"tasks list", BOTH "{`a`:" DEEP "}|", 2, "cannot be shown"},
+        {"tasks list", BOTH "{`a`:" DEEP "}|", 2, "cannot display"},
         {"datakeys -n b", "{`keys`:{`k`:{}},`unread`:`x: why`}|", 0,
-         "k  perhaps needed by a backup\nNot all backups can be read, so keep every key: x: why\n"},
+         "k  perhaps needed by a backup\nSome backups cannot be read, so keep every key: x: why\n"},
         {"keyspace list", NO, 2, "keyspace list: UNAVAILABLE"},
         {"version", "[1]|", 2, "not a JSON object"},
         {"version", "no|", 2, "not a JSON object"},
-        {"version", "{`a`:[" DEEP ",1],`b`:1}|", 2, "cannot be shown"},
-        {"version", THRICE(THRICE("{`a`:{`a`:")) "1" THRICE(THRICE("}}")) "|", 2,
-         "cannot be shown"},
-        {"tasks wait 1 -n b", "{`state`:`done`,`a`:" DEEP "}|", 2, "cannot be shown"},
-        {"topology wait", "{`changing`:false,`waits_for`:null,`a`:" DEEP "}|", 2,
-         "cannot be shown"},
+        {"version", "{`a`:[" DEEP ",1],`b`:1}|", 2, "cannot display"},
+        {"version", THRICE(THRICE("{`a`:{`a`:")) "1" THRICE(THRICE("}}")) "|", 2, "cannot display"},
+        {"tasks wait 1 -n b", "{`state`:`done`,`a`:" DEEP "}|", 2, "cannot display"},
+        {"topology wait", "{`changing`:false,`waits_for`:null,`a`:" DEEP "}|", 2, "cannot display"},
         {"compact -n b", DONE "{`id`:`1`,`state`:`failed`}|", 2, ": b: task 1 failed\n"},
         {"verify", DOWN DONE, 2, "b\\x1b: 0 rows"},
         {"backup", DOWN DONE, 2, "b\\x1b: done"},
@@ -276,24 +274,24 @@ static void all_of_an_answer_is_shown_or_the_command_fails(void **state)
         {"verify --format json", NO, 2, "{`error`:{`code`:`UNAVAILABLE`"},
         {"verify -n b --format json", "{}|", 2, "{`nodes`:[]}"},
         {"backup verify --format json", "{}|", 2, "{`error`:{`code`:`FAILED`"},
-        {"drain", DONE, 1, "which node?"},
-        {"tasks show 1", DONE, 1, "which node?"},
-        {"forgetdirectory list", DONE, 1, "which node?"},
-        {"repair --range 1:2 --keyspace k", DONE, 1, "--keyspace: "},
-        {"topology --dry-run", DONE, 1, "goes with abort"},
-        {"topology wait --dry-run", DONE, 1, "goes with abort"},
-        {"topology history a", DONE, 1, "'a': show"},
-        {"keyspace list --dry-run", DONE, 1, "is for create"},
-        {"keyspace describe k --retention 1d", DONE, 1, "are for create"},
-        {"keyspace drop kk --yes-drop k", DONE, 1, "for good"},
-        {"keyspace drop", DONE, 1, "which keyspace?"},
-        {"backup --keep 1000001", DONE, 1, "is a number"},
-        {"keys rotate --key 00", DONE, 1, "whose?"},
-        {"keys init --signer s", DONE, 1, "an identity that is made"},
-        {"keys node n --overlap 1", DONE, 1, "the cluster's key"},
-        {"keys data a b", DONE, 1, "no kind"},
-        {"tasks wait 1", DONE, 1, "which node?"},
-        {"keyspace alter k", DONE, 1, "what is to change?"},
+        {"drain", DONE, 1, "acts on one node"},
+        {"tasks show 1", DONE, 1, "acts on one node"},
+        {"forgetdirectory list", DONE, 1, "acts on one node"},
+        {"repair --range 1:2 --keyspace k", DONE, 1, "--keyspace does not apply"},
+        {"topology --dry-run", DONE, 1, "applies only to abort"},
+        {"topology wait --dry-run", DONE, 1, "applies only to abort"},
+        {"topology history a", DONE, 1, "'a': use show"},
+        {"keyspace list --dry-run", DONE, 1, "applies only to create"},
+        {"keyspace describe k --retention 1d", DONE, 1, "apply only to create"},
+        {"keyspace drop kk --yes-drop k", DONE, 1, "permanently deletes"},
+        {"keyspace drop", DONE, 1, "the keyspace name is missing"},
+        {"backup --keep 1000001", DONE, 1, "must be a number"},
+        {"keys rotate --key 00", DONE, 1, "only to a named identity"},
+        {"keys init --signer s", DONE, 1, "when creating an identity"},
+        {"keys node n --overlap 1", DONE, 1, "rotating the cluster key"},
+        {"keys data a b", DONE, 1, "neither a kind"},
+        {"tasks wait 1", DONE, 1, "acts on one node"},
+        {"keyspace alter k", DONE, 1, "nothing to change"},
     };
     contacts_double();
     for (size_t i = 0; i < COUNT_OF(rows); i++) {
@@ -302,7 +300,7 @@ static void all_of_an_answer_is_shown_or_the_command_fails(void **state)
     for (unsigned k = 1; fault_is_due("open_memstream", k, ENOMEM); k++) {
         const int code = answered("version", "{`version`:`\\u001b`,`a`:[`b`,1]}|");
         const bool has_failed = fault_end() != NULL;
-        ended(code, has_failed ? 2 : 0, has_failed ? "cannot be shown" : "\\x1b");
+        ended(code, has_failed ? 2 : 0, has_failed ? "cannot display" : "\\x1b");
     }
     fault_set("calloc", 1, ENOMEM);
     ended(answered("backup -n b", DONE), 2, "");
@@ -363,7 +361,7 @@ static void every_node_of_an_answer_counts_for_what_is_asked_next(void **state)
     ended(answered("status -wn b --format json", "{}|{}|" NO), 2, "{}\n{}\n");
     assert_string_equal(questions, THRICE("b:status|"));
     ended(answered("keyspace alter k --replication dc1=2 --timeout 20000", BUSY), 2,
-          "not come to rest");
+          "has not finished");
     assert_true(!inside.out[0] && !strstr(questions, "describe"));
 }
 
@@ -434,32 +432,32 @@ static void what_is_rare_in_an_answer_is_shown_as_what_it_is(void **state)
          "\n?       r3   Up     Leaving ?    ?        ?\n?       r2   Down   Joining "},
         {"status", ALIKE, " r1\n\nDatacenter: dc10\n================\n"},
         {"status", "{`nodes`:[{`clock_offset_ms`:-1099,`hints`:2}]}|",
-         " 1.0 s behind the other nodes'\n\n?: 2 mess"},
+         " 1.0 s behind the other nodes'\n\n?: this node holds 2 hints"},
         {"describering", "{`ranges`:[{`token`:`5`}]}|", " 5                    5 \n"},
         {"directories", "{`directories`:[{`made_ms`:5000000000999}]}|", " 2128-06-11 08:53:20Z"},
         {"hints list", "{`paused`:false,`nodes`:[{`bytes`:1048575}]}|",
          " 1024.0 KiB 1970-01-01 00:00:00Z\n$"},
         {"repair status", "{`ranges`:[{`replicas`:[`" LONG "`,`b`]}]}|", LONG " b "},
-        {"repair -d", "{`left`:2,`held_up`:2}|", "behind\n2 wait for"},
+        {"repair -d", "{`left`:2,`held_up`:2}|", "stale replicas\n2 are waiting for"},
         {"tasks list",
          "{`state`:`aborting`,`unit`:`u`,`total`:0,`left_s`:0,`mended`:1,`text`:`" LONG "`}|",
          " 0 of 0 u, 0 s left " LONG},
         {"tasks list", "{`state`:`running`,`unit`:`thousandths`,`done`:5,`per_s`:0.9}|",
          " 0.5%, 0.1%/s "},
         {"datakeys", "{`keys`:{`plains`:{`store_bytes`:4294967296},`w`:{`writes`:true}}}|",
-         "plains  NOT GIVEN; 4.0 GiB of the store\nw  new files; "},
+         "plains  KEY MISSING; 4.0 GiB of the store\nw  new files; "},
         {"keyspace describe k", "{`default`:true,`own_replication`:true,`retention_s`:1}|",
-         " 1s   default"},
+         " 1s        default"},
         {"keyspace list", "{`keyspaces`:[{`replication`:{`a`:1}},{`own_replication`:false}]}|",
-         "\n?                 ?    ?     for ever \n"},
+         "\n?                 ?    ?     no expiry \n"},
         {"topology",
          RINGS(7, "{`there`:true,`version`:8,`refuses`:8,`settled`:8,`rebuilding`:false}"),
          " done\n$"},
         {"topology",
          RINGS(7, "{`there`:true,`version`:7,`refuses`:7,`settled`:7,`rebuilding`:true}"),
-         "its place had"},
+         " rebuilding"},
         {"topology", RINGS(7, "{`there`:true,`rebuilding`:true},{}"),
-         "older version\n?    ?       ?     cannot be"},
+         "older ring version\n?    ?       ?     unreachable"},
         {"topology history", "{`history`:[{`text`:`t`}]}|", "version 0: t\n$"},
         {"metrics", "{`shell`:{`" THRICE(THRICE("123456789")) "`:0.5}}|",
          "789_total{node=`?`} 0.5\n"},
@@ -468,8 +466,8 @@ static void what_is_rare_in_an_answer_is_shown_as_what_it_is(void **state)
         {"gossipinfo", "{`nodes`:[{},{`values`:{`a`:`1`,`b\\n`:`\\n`,`c\\n`:`3`}}]}|",
          "  a:1\n  b\\x0a:\\x0a\n  c\\x0a:3\n$"},
         {"backup verify", DONE DONE "{`backups`:[{`damaged`:2,`lacks`:[`a`]},{`lacks`:[`b`]},{}]}|",
-         "?: NOT whole; lacks a; 2 damaged files\n?: NOT whole; lacks b\n?: whole\n$"},
-        {"verify -n b", DONE DONE "{`places`:[`p`]}|", "nothing is damaged\n$"},
+         "?: INCOMPLETE; missing a; 2 corrupt files\n?: INCOMPLETE; missing b\n?: complete\n$"},
+        {"verify -n b", DONE DONE "{`places`:[`p`]}|", "no corruption found\n$"},
     };
     for (size_t i = 0; i < COUNT_OF(rows); i++) {
         const int code = answered(rows[i][0], rows[i][1]);
@@ -500,7 +498,7 @@ static void a_file_of_keys_is_made_or_it_is_said_why_not(void **state)
             }
             const int code = (rows[i][0][0] == 'e' ? command : ctl_command)("%s", rows[i][0]);
             const bool has_failed = fault_end() != NULL;
-            const bool is_warning = strstr(inside.err, "outlast") != NULL;
+            const bool is_warning = strstr(inside.err, "survive a crash") != NULL;
             ended(code, has_failed && !is_warning ? 2 : 0, has_failed ? "Input/output error" : "");
             assert_true(!made || (access(made, F_OK) == 0) == (code == 0));
             assert_true(!made || (inside.out[0] != '\0') == (code == 0));
@@ -555,13 +553,13 @@ static void a_new_key_of_the_cluster_that_leaves_somebody_out_is_no_success(void
     ended(ctl_command("keys rotate"), 2, "");
     assert_string_equal(inside.err,
                         "columbactl: ./unreadable.node: Is a directory\n"
-                        "columbactl: the key is not changed yet: give the command again\n");
+                        "columbactl: the key has not been rotated yet: run the command again\n");
     assert_int_equal(rmdir("unreadable.node"), 0);
     file_add("damaged.user", "nonsense");
     ended(ctl_command("keys rotate --format json"), 2,
           "{`files`:[`./n.node`,`./cluster.identity`],");
-    assert_non_null(strstr(inside.err, "the key is changed, but 1 files are left as they are"));
-    ended(ctl_command("keys rotate"), 2, "the key was changed lately");
+    assert_non_null(strstr(inside.err, "the key was rotated, but 1 files are unchanged"));
+    ended(ctl_command("keys rotate"), 2, "the key was rotated recently");
 }
 
 int commands_admin_tests(void)

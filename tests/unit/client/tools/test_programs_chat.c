@@ -281,7 +281,7 @@ static void a_chat_that_cannot_begin_says_why_and_reads_its_key_once(void **stat
     unsetenv("TERM");
     assert_true(pipe(ends) == 0 && dprintf(ends[1], "%064d", 1) == 64 && close(ends[1]) == 0);
     snprintf(options, sizeof(options), "--store sealed --store-key-file /dev/fd/%d", ends[0]);
-    ended(chat_with(NULL, options), 1, "a chat needs a terminal");
+    ended(chat_with(NULL, options), 1, "chat needs a terminal");
     close(ends[0]);
     ended(command("search alice x --store sealed"), 2, "it is sealed");
     ended(command("secure refused alice --keys sealed.keys"), 2, "it is sealed");

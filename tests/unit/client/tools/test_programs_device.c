@@ -40,9 +40,9 @@ static void what_a_device_is_refused_fails_its_command(void **state)
         static const char *const rows[][3] = {
             {"devices alice bob", NULL, "the devices of bob: "},
             {"verify alice bob", NULL, "the devices of bob: "},
-            {"reset alice", NULL, "a new beginning for alice: "},
+            {"reset alice", NULL, "resetting the devices of alice: "},
             {"send alice garden y", NULL, "sending to garden: "},
-            {"remove alice garden bob", NULL, "changing who is in garden: "},
+            {"remove alice garden bob", NULL, "changing the members of garden: "},
             {"edit alice garden", "y", "changing a message in garden: "},
             {"react alice garden", "y", "changing a message in garden: "},
             {"delete alice garden", "", "changing a message in garden: "},
@@ -58,7 +58,7 @@ static void what_a_device_is_refused_fails_its_command(void **state)
     }
     refusals_set(0, 0);
     ended(command("secure verify alice bob %0200d %0199d", 0, 0), 2, "verifying bob: ");
-    ended(command("secure verify alice bob %0200d %0200d", 0, 0), 2, "more digits than");
+    ended(command("secure verify alice bob %0200d %0200d", 0, 0), 2, "too many digits");
     fault_set("calloc", 1, ENOMEM);
     ended(command("secure talk alice garden"), 2, "out of memory");
 }
@@ -75,11 +75,12 @@ static void a_device_that_is_out_but_keeps_its_session_is_a_failure(void **state
     assert_int_equal(node->asked[MESSAGE_DEVICE_UNLINK], 0);
     refusals_set(1, MESSAGE_DEVICE_UNLINK);
     ended(command("secure unlink alice phone"), 2,
-          "ending the session of phone: FORBIDDEN: not now\ncolumba: it reads nothing encrypted "
-          "any more. For the rest: columba devices alice unlink 'phone'\n");
+          "ending the session of phone: FORBIDDEN: not now\n"
+          "columba: the device can no longer read encrypted messages. To end its session too, run: "
+          "columba devices alice unlink 'phone'\n");
     ended(command("secure devices alice 'odd\U000e0041'"), 0, "odd\\u{e0041} has no device");
     ended(command("secure refused alice"), 0, " 0 withheld ");
-    assert_null(strstr(inside.out, "last one"));
+    assert_null(strstr(inside.out, "Most recent"));
 }
 
 static void a_message_with_a_file_is_of_the_files_kind(void **state)
@@ -132,7 +133,7 @@ static void no_key_is_shown_of_an_archive_that_is_not_made_and_filled(void **sta
     assert_true(times_in(inside.err, "\n") == 1 && !inside.out[0]);
     node->script = large_rows_refuse;
     ended(command("archive create alice -d a"), 2,
-          "not now\ncolumba: it was created: 'archive sync'");
+          "not now\ncolumba: the archive was created: 'archive sync'");
     assert_true(times_in(inside.err, "\n") == 2 && !inside.out[0]);
     ended(command("archive key alice -d a --format json"), 0, "`loaded`:0,`unsaved`:1,");
     ended(command("archive key alice -d a"), 0, "");
@@ -158,7 +159,7 @@ static void a_secret_that_cannot_be_read_leaves_no_file_unsealed(void **state)
     file_add("lines", "a\nb");
     ended(command("secure refused alice --keys old"), 0, "");
     for (size_t i = 0; i < COUNT_OF(commands); i++) {
-        ended(command("%s --store-key-file lines", commands[i]), 2, "neither 64 hexadecimal");
+        ended(command("%s --store-key-file lines", commands[i]), 2, "must be 64 hexadecimal");
         ended(command("%s --passphrase-file lines", commands[i]), 2, "one line of text");
         assert_true(times_in(inside.err, "\n") == 1 && !inside.out[0]);
         assert_true(access("new", F_OK) != 0 && access("new.keys", F_OK) != 0);
@@ -169,10 +170,10 @@ static void a_secret_that_cannot_be_read_leaves_no_file_unsealed(void **state)
     unsetenv("COLUMBA_STORE_KEY_FILE");
     ended(code, 2, "out of memory");
     fault_set("open_memstream", 1, ENOMEM);
-    ended(command("secure devices alice"), 2, "there is no folder");
+    ended(command("secure devices alice"), 2, "no folder for");
     for (unsigned k = 1; k <= 2; k++) {
         fault_set("mkdir", k, EACCES);
-        ended(command("secure devices alice"), 2, "there is no folder");
+        ended(command("secure devices alice"), 2, "no folder for");
     }
 }
 
@@ -184,7 +185,7 @@ static void nothing_is_sealed_with_a_passphrase_that_was_not_typed_twice(void **
     const char *const rows[][4] = {{"differ", "sesame", NULL},
                                    {"differ", "sesame", "", NULL},
                                    {"differ", "sesame", "sesam", NULL},
-                                   {"with what?", longest, longest, NULL}};
+                                   {"the new key is missing", longest, longest, NULL}};
     inside.is_terminal = true;
     inside.is_output_piped = true; /* it is asked for all the same */
     ended(command("seal alice --store old"), 2, "has no files yet");
@@ -200,7 +201,7 @@ static void nothing_is_sealed_with_a_passphrase_that_was_not_typed_twice(void **
     file_add("key", "%064d", 1);
     file_add("old.keys", "This is something else.");
     ended(command("seal alice --store old -d phone --new-store-key-file key"), 2, "WRONG_STORE");
-    assert_string_equal(inside.out, "sealed old\n");
+    assert_string_equal(inside.out, "encrypted old\n");
     inside.is_terminal = false;
     ended(command("secure refused alice --keys old"), 2, "it is sealed");
     assert_null(strstr(inside.err, "Passphrase"));
@@ -226,7 +227,8 @@ static void a_damaged_file_is_not_taken_for_an_empty_one(void **state)
                      "DELETE FROM sqlite_schema WHERE tbl_name = 'change' AND type = 'index'");
     ended(command("search alice word --store store --format json"), 2, "`code`:`CORRUPT`");
     sql_run("store.keys", "DROP TABLE refusals");
-    ended(command("secure refused alice -d a --keys store.keys"), 2, "keys cannot be read");
+    ended(command("secure refused alice -d a --keys store.keys"), 2,
+          "cannot read this device's keys");
 }
 
 int commands_device_tests(void)

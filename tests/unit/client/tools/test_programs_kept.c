@@ -84,7 +84,7 @@ static void whom_an_issuer_of_the_key_before_has_signed_for_is_listed_as_of_that
     ended(ctl_command("keys issuer data"), 0, "./data.issuer\n");
     ended(ctl_command("keys user 'a\tb.' --signer data.issuer"), 0, "");
     assert_int_equal(rename("a\tb..user", "aside"), 0);
-    ended(ctl_command("keys rotate --overlap 36500 --format json"), 0, "counts until 2");
+    ended(ctl_command("keys rotate --overlap 36500 --format json"), 0, "valid until 2");
     assert_true(strtoull(strrchr(inside.out, ':') + 1, NULL, 10) / 86400000 >=
                 fake_unix_ms() / 86400000 + 36499);
     assert_int_equal(rename("aside", "a.user"), 0);
@@ -92,10 +92,10 @@ static void whom_an_issuer_of_the_key_before_has_signed_for_is_listed_as_of_that
     assert_int_equal(times_in(inside.out, "`expires_ms`:null,"), 2);
     assert_int_equal(times_in(inside.out, "`problem`:null}"), 2);
     file_add("cluster.revoked", "\n");
-    ended(ctl_command("keys revoke user 'a b'"), 0, "./a b.user is not there");
+    ended(ctl_command("keys revoke user 'a b'"), 0, "./a b.user does not exist");
     assert_memory_equal(text_of("cluster.revoked"), "\nuser a b 1", 11);
-    failed(ctl_command("keys rotate issuer a"), "`keys issuer a` makes a first one");
-    failed(ctl_command("keys rotate user a --signer a.user"), "may not sign for a user");
+    failed(ctl_command("keys rotate issuer a"), "with 'keys issuer a'");
+    failed(ctl_command("keys rotate user a --signer a.user"), "cannot sign for a user");
     assert_true(unlink("cluster.key") == 0 && unlink("cluster.identity") == 0);
     file_add("cluster.key", "nonsense");
     file_add("cluster.identity", "nonsense");
@@ -121,7 +121,8 @@ static void an_identity_is_finished_whole_or_stays_as_it_was(void **state)
     failed(command("enrol new"), "new: No space left on device\n");
     assert_int_not_equal(access("new", F_OK), 0);
     file_add("other", "keys 1\nkeys 2\n# key 3\n");
-    failed(command("enrol other ada.user"), "other: there is no key in it: `enrol other` makes");
+    failed(command("enrol other ada.user"),
+           "other: the file contains no key: create one with 'enrol other'");
     failed(command("enrol key -- -x"), "-x: No such file");
     const int room =
         COLUMBA_IDENTITY_TEXT_BYTES - (int)(strlen(before) + strlen(text_of("ada.user")));
@@ -140,7 +141,7 @@ static void an_archive_is_recovered_by_a_key_that_is_typed_and_not_without_one(v
     ended(command("archive create alice -d a --format json"), 0, "`recovery_key`:`");
     ended(command("archive key alice -d a"), 0, "");
     assert_int_equal(sscanf(inside.out, "%71s", key), 1);
-    failed(command("archive recover alice -d b"), "with which key?");
+    failed(command("archive recover alice -d b"), "the recovery key is missing");
     inside.is_terminal = true;
     inside.typed = (const char *[]){key, NULL};
     ended(command("archive recover alice -d b --format json"), 0,
@@ -148,7 +149,7 @@ static void an_archive_is_recovered_by_a_key_that_is_typed_and_not_without_one(v
     assert_string_equal(inside.err, "Recovery key: ");
     node->refused_type = MESSAGE_SYNC;
     fake_refuse(node, (struct message_status){.error = ERR_UNLINKED});
-    failed(command("archive delete alice -d a"), "fetching what has come: UNLINKED");
+    failed(command("archive delete alice -d a"), "fetching new messages: UNLINKED");
     ended(command("archive key alice -d a"), 0, key);
     ended(command("archive key alice -d b"), 0, key);
 }
@@ -330,38 +331,38 @@ static void the_first_thing_that_is_wrong_is_said_and_ends_it(void **state)
 {
     (void)state;
     static const char *const rows[][2] = {
-        {"token a --issuer x --minutes 0 --days 0", "--minutes is a number"},
-        {"token a --minutes 0", "who certifies?"},
-        {"enrol a b --token t --user u", "one of them"},
-        {"enrol a b --user u", "--user goes with --token"},
+        {"token a --issuer x --minutes 0 --days 0", "--minutes must be a number"},
+        {"token a --minutes 0", "--issuer FILE is missing"},
+        {"enrol a b --token t --user u", "not both"},
+        {"enrol a b --user u", "--user applies only with --token"},
         {"enrol a --token columba-token", "a token begins with"},
-        {"import x --rate 0 --devices 0", "--rate is a number"},
-        {"import x --rate 1 --devices 1 --dry-run", "--rate is of --live"},
+        {"import x --rate 0 --devices 0", "--rate must be a number"},
+        {"import x --rate 1 --devices 1 --dry-run", "--rate applies only with --live"},
         {"import x --format csv --format tsv --timezone no", "no format 'csv'"},
         {"verify x --timezone Europe/../UTC --date no", "no zone"},
-        {"verify x --date 2023-02-29", "is no day"},
+        {"verify x --date 2023-02-29", "invalid date"},
         {"pin --from a --to c --message x --change y", "--message: 'x'"},
         {"react x", "--from is missing"},
         {"react x --from a", "--to is missing"},
         {"cas v x --remove", "not both"},
         {"cas v ''", "a change needs"},
-        {"contacts a ban --strangers", "after the user"},
-        {"conversation members", "which NAME?"},
+        {"contacts a ban --strangers", "expected USER"},
+        {"conversation members", "NAME is missing"},
         {"conversation leave c d --by a", "leave NAME --by"},
         {"chat a -d b --secure --plain", "not both"},
-        {"archive sync a b", "'sync' with these"},
-        {"keys node n --key 00 --days 0", "--days is a number"},
-        {"keys list --days 1", "an identity that is made"},
-        {"keys rotate data --key 00", "whose?"},
-        {"keys revoke node n --key 00", "node's own key"},
-        {"keys revoke node ../n", "whose name"},
-        {"keys revoke --overlap 1", "--overlap is for"},
-        {"keys rotate --overlap x", "is a number"},
-        {"keyspace drop k --replication dc1=1 --yes-drop k", "are for create"},
+        {"archive sync a b", "'sync': unknown sub-command or wrong number"},
+        {"keys node n --key 00 --days 0", "--days must be a number"},
+        {"keys list --days 1", "when creating an identity"},
+        {"keys rotate data --key 00", "only to a named identity"},
+        {"keys revoke node n --key 00", "node's key is always generated"},
+        {"keys revoke node ../n", "expected one NAME"},
+        {"keys revoke --overlap 1", "--overlap applies only to"},
+        {"keys rotate --overlap x", "must be a number"},
+        {"keyspace drop k --replication dc1=1 --yes-drop k", "apply only to create"},
         {"keyspace drop k --yes-drop K", "--yes-drop k\n"},
-        {"backup a b", "or backup verify DIR?"},
-        {"repair --dry-run", "no such option"},
-        {"decommission --accept-data-loss", "no such option"},
+        {"backup a b", "or backup verify DIR"},
+        {"repair --dry-run", "unknown option"},
+        {"decommission --accept-data-loss", "unknown option"},
         {"getendpoints user", "an argument is missing"},
         {"tasks", "an argument is missing"}};
     for (size_t i = 0; i < COUNT_OF(rows); i++) {

@@ -288,8 +288,9 @@ static void each_thing_that_a_node_does_wrong_is_counted_and_fails_a_replay(void
     replay_prepare(LOST TWICE TWICE TO_ALL, &(struct replay){0});
     inside.is_terminal = true;
     ended(command("import log --live"), 2,
-          "2 were missing there, 1 too many, 4 came twice; 0 unread counts are wrong");
-    assert_non_null(strstr(inside.out, "4 messages in 2 conversations, told to 3 devices in "));
+          "2 missing, 1 unexpected, 4 duplicated; 0 unread counts are wrong");
+    assert_non_null(
+        strstr(inside.out, "4 messages in 2 conversations, delivered to 3 devices in "));
     assert_true(strstr(inside.err, "#] 3/3 ") && strstr(inside.err, " ] 0/4 "));
     assert_string_equal(inside.err + strlen(inside.err) - 4, "\r\033[K");
 }
@@ -363,7 +364,7 @@ static void a_replay_outlasts_what_passes_and_has_no_verdict_after_anything_else
     replay_prepare("x", &(struct replay){.opening_ms = 55000});
     ended(command("import log --live --format json"), 0, ALL_WELL);
     replay_prepare("x", &(struct replay){.opening_ms = 90000});
-    ended(command("import log --live"), 2, "only 1 of 3 devices are complete");
+    ended(command("import log --live"), 2, "only 1 of 3 devices have caught up");
 
     assert_int_equal(node->asked[MESSAGE_SEND], 0);
 }
@@ -556,9 +557,9 @@ static void a_replay_sends_all_bytes_and_each_count_of_its_verdict_is_its_own(vo
     replay_prepare(TO_ALL LOST TWICE LOST TWICE LOST "x", &(struct replay){.miscounted = B_WRONG});
     log_add("b", "u2", 99, "x\\u0000yz");
     ended(command("import log --live"), 2,
-          "6 were missing there, 1 too many, 4 came twice; 2 unread counts are wrong\n");
+          "6 missing, 1 unexpected, 4 duplicated; 2 unread counts are wrong\n");
     LOCKED(was_heard_whole = memmem(node->heard, node->heard_bytes, "x\0yz", 4) != NULL);
-    assert_true(was_heard_whole && strstr(inside.err, "columba: 3 devices listen; sending\n"));
+    assert_true(was_heard_whole && strstr(inside.err, "columba: 3 devices connected; sending\n"));
     replay_prepare(LOST LOST, &(struct replay){0});
     ended(command("import log --live --format json"), 2, VERDICT(0, 0, 4, 0, 0));
     replay_prepare(TWICE, &(struct replay){0});

@@ -299,7 +299,7 @@ static void a_dry_run_names_twenty_conversations_and_steers_no_terminal(void **s
     ended(command("import log --dry-run"), 0, "\n  c20\\u{e0041}\n  … 1 more\n");
     ended(command("import log --dry-run --format json"), 0, "`c20\\udb40\\udc41`]}");
     file_add("day.json", "[{`ts`:`1714521659`},{`ts`:`1714521661`}]");
-    ended(command("import day.json --format slack --dry-run"), 2, "day.json: message 2: its time");
+    ended(command("import day.json --format slack --dry-run"), 2, "day.json: message 2: the time");
     assert_non_null(strstr(inside.out, "1 messages"));
     file_add("#a_2024-04-01.log", "12:00 <x> y\n");
     ended(command("import '#a_2024-04-01.log' --format irc --timezone UTC --dry-run"), 0, "  #a\n");
@@ -335,7 +335,7 @@ static void an_export_that_cannot_be_written_ends_at_once_and_leaves_nothing(voi
     node->asked[MESSAGE_HISTORY_READ] = 0;
     const int code = command("export a b -o copy");
     setrlimit(RLIMIT_FSIZE, &before);
-    ended(code, 2, "the output cannot be written");
+    ended(code, 2, "cannot write the output");
     assert_int_equal(node->asked[MESSAGE_HISTORY_READ], 1);
     only_these_are_there("copy*", 0);
     assert_true(signal(SIGHUP, SIG_DFL) == SIG_IGN);
@@ -414,7 +414,7 @@ static void each_count_of_a_verification_is_its_own(void **state)
     ended(command("verify log --key-file key --format json"), 2,
           "{`messages`:17,`missing`:4,`extra`:5,`different`:3,`conversations`:2,`bad_lines`:1,`"
           "unsealed`:6,`unchecked`:7}\n");
-    assert_non_null(strstr(inside.err, "`6 messages are stored unsealed"));
+    assert_non_null(strstr(inside.err, "`6 messages are stored unencrypted"));
     ended(command("verify log"), 2, "17 messages, 4 missing, 5 extra, 3 different, 7 unchecked\n");
     assert_int_equal(times_in(inside.err, "00000000-0017-7"), 4);
     assert_int_equal(times_in(inside.err, "\n"), 4 + 5 + 3 + 2);
@@ -462,7 +462,7 @@ static void every_member_who_is_there_gets_a_row_whatever_stands_before(void **s
     ended(command("import day --format irc --format jsonl --dry-run --timezone "
                   "America/Argentina/Buenos_Aires"),
           2, "day: line 1: ");
-    assert_null(strstr(inside.err, "--format says"));
+    assert_null(strstr(inside.err, "choose the format with --format"));
 }
 
 /* Pages of two, and a message is stored once. */
@@ -526,15 +526,15 @@ static void an_export_counts_what_it_leaves_out_in_all_conversations_and_goes_on
                       "aab"[i % 3], id),
               0, "");
     }
-    ended(command("export a b c b"), 2, "columba: 2 messages are left out, since");
+    ended(command("export a b c b"), 2, "columba: skipped 2 messages that could not be decrypted");
     assert_true(times_in(inside.out, "`text`:`m") == 3 && times_in(inside.out, "`members`") == 3);
     assert_true(strstr(inside.err, "columba: 3 reactions") && !strstr(inside.err, "unsealed"));
     const mode_t usual = umask(0);
     ended(command("export c a --user x --key-file key -o copy"), 0,
           "5 messages in 4 conversations\n");
     assert_int_equal(umask(usual), 0);
-    assert_non_null(
-        strstr(inside.err, "5 reactions and columns are left out\ncolumba: 3 messages are stored"));
+    assert_non_null(strstr(
+        inside.err, "5 reactions and columns were not exported\ncolumba: 3 messages are stored"));
     assert_true(stat("copy", &about) == 0 && (about.st_mode & 07777) == 0666 &&
                 chmod("copy", 02751) == 0);
     ended(command("export c -o copy"), 0, "");
@@ -574,7 +574,7 @@ static void no_bar_stays_and_each_is_full_though_a_message_was_not_to_be_sent(vo
     ended(command("verify log"), 0, "#] 3/3 ");
     assert_string_equal(inside.err + strlen(inside.err) - 4, "\r\033[K");
     node->script = inboxes_break;
-    ended(command("import log"), 2, "the import broke off");
+    ended(command("import log"), 2, "the import stopped early");
     assert_string_equal(inside.out, "");
 }
 
@@ -609,7 +609,7 @@ static void a_last_stamp_comes_first_and_one_line_without_room_is_said(void **st
         log_add(i ? "b" : "a", "x", 7 + i, "new");
     }
     ended(command("import old"), 0, "");
-    ended(command("import log"), 0, "columba: 1 messages find no room");
+    ended(command("import log"), 0, "columba: 1 messages do not fit");
     for (unsigned i = 0; i < 2; i++) {
         ended(command("export %c", "ab"[i]), 0, "`new`");
         assert_int_equal(strstr(inside.out, "`old`") < strstr(inside.out, "`new`"), i);

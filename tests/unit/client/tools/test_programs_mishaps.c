@@ -113,7 +113,8 @@ static void requests_are_refused(const char *format)
             refused++;
             asked = 0;
             const int code = command("%s --format %s", commands[i].words, format);
-            const size_t said = times_in(inside.err, "not now") + times_in(inside.err, "found out");
+            const size_t said =
+                times_in(inside.err, "not now") + times_in(inside.err, "cannot look up");
             ended(code, (int)(2 * said), "");
             failures += code != 0;
             const bool is_json = format[0] == 'j', has_sum = i < 2 || strstr(inside.line, "ping");
@@ -170,8 +171,8 @@ static void nothing_is_done_with_a_word_too_many_a_wrong_option_or_the_wish_for_
     for (size_t i = 0; i < COUNT_OF(commands) + COUNT_OF(others); i++) {
         const bool is_other = i >= COUNT_OF(commands);
         const char *words = is_other ? others[i - COUNT_OF(commands)] : commands[i].words;
-        ended(command("%s --help", words), 0, "options of every command");
-        ended(command("%s --nonsense", words), 1, "no such option");
+        ended(command("%s --help", words), 0, "lists the global options");
+        ended(command("%s --nonsense", words), 1, "unknown option");
         ended(command("%s --consistency SOME", words), 1, "no level");
         ended(command("%s --key-file nothing", words), 2, "--key-file: IO");
         assert_int_equal(times_in(inside.err, "\n"), 1);
@@ -189,12 +190,12 @@ static void nothing_is_done_with_a_word_too_many_a_wrong_option_or_the_wish_for_
     for (size_t i = 0; i < COUNT_OF(short_ones); i++) {
         ended(command("%s", short_ones[i]), 1, "an argument is missing");
     }
-    ended(command("seal alice more"), 1, "too many");
-    ended(command("chat alice more"), 1, "too many");
-    ended(command("enrol a b more"), 1, "too many");
-    ended(command("ping -n x"), 1, "is a number from");
-    ended(command("row put t p r a=1 --stamp 18446744073709551616"), 1, "is a number from");
-    ended(command("search alice word --limit 10001"), 1, "is a number from");
+    ended(command("seal alice more"), 1, "unexpected argument");
+    ended(command("chat alice more"), 1, "unexpected argument");
+    ended(command("enrol a b more"), 1, "unexpected argument");
+    ended(command("ping -n x"), 1, "must be a number from");
+    ended(command("row put t p r a=1 --stamp 18446744073709551616"), 1, "must be a number from");
+    ended(command("search alice word --limit 10001"), 1, "must be a number from");
     assert_int_equal(asked, 0);
 }
 

@@ -52,7 +52,7 @@ static bool outcome;
 static void programs_get_the_first_reason_and_one_even_where_none_was_said(void **state)
 {
     (void)state;
-    static const char *const texts[] = {"standard error says what happened", "out of memory",
+    static const char *const texts[] = {"see standard error for details", "out of memory",
                                         "out of memory"};
     for (size_t said = 0; said < 3; said++) {
         tool_begin(true);
@@ -87,10 +87,8 @@ static void sentences_have_room_for_the_longest_names(void **state)
     ended(command("row get %0512d %0512d %0200d", 1, 2, 3), 2, "02: FORBIDDEN: no\n");
     ended(command("receipts garden %03000d", 1), 1, "01' is not a message id");
     ended(command("search alice x --store-key-file %03000d", 1), 2, "01: File name too long\n");
-#define X(name, function, arguments, text) ", " name
-    ended(command("pi"), 1, &(COLUMBA_COMMANDS(X) "\n")[2]);
-#undef X
-    ended(command("inbox alice one two"), 1, "'one' is one argument too many");
+    ended(command("%03000d", 1), 1, "01'\n");
+    ended(command("inbox alice one two"), 1, "unexpected argument 'one'");
     ended(command("ping --timeout 86400000"), 2, "");
     assert_int_equal(inside.timeout_ms, 86400000);
 }
@@ -115,7 +113,7 @@ static void a_format_is_named_in_full_and_a_mistake_goes_before_help(void **stat
     }
     ended(command("--format=json --nonsense"), 1, "{`error`:{`code`:`USAGE`");
     ended(command("--version ping"), 0, "columba ");
-    ended(command("-h ping"), 0, "\ncommands\n");
+    ended(command("-h ping"), 0, "\nMessages:\n");
     assert_int_equal(node->asked[MESSAGE_HELLO], 0);
 }
 
@@ -223,9 +221,9 @@ static void a_document_is_walked_as_it_would_be_parsed_whichever_byte_it_lacks(v
     for (int before_end = 1; before_end < 40; before_end += 9) {
         assert_string_equal(walk_compare((int)JSON_WALK_BYTES - before_end, whole), "");
     }
-    assert_string_equal(walk_compare(0, "{1 :2}"), "the JSON document is damaged or breaks off");
-    assert_string_equal(walk_compare(0, "{x:2}"), "the JSON document is damaged: no such value");
-    assert_non_null(strstr(walk_compare(0, "{`\\x`:2}"), "damaged: invalid escape"));
+    assert_string_equal(walk_compare(0, "{1 :2}"), "the JSON document is invalid or truncated");
+    assert_string_equal(walk_compare(0, "{x:2}"), "the JSON document is invalid: no such value");
+    assert_non_null(strstr(walk_compare(0, "{`\\x`:2}"), "is invalid: invalid escape"));
 }
 
 static void names_keep_their_numbers_while_they_become_many_and_memory_fails(void **state)
@@ -342,16 +340,16 @@ static void a_file_says_what_it_is_and_only_one_without_a_secret_is_for_all(void
         assert_true(WITH_TOOL(
             identity_file_write_somebody(&tool, "ada", CERTIFICATE_USER, "ada", &ada, true)));
         file_is("ada", secrets > 0 ? 0600 : 0644,
-                secrets > 0 ? "# The user ada of a Columba cluster. Whoever has this file is"
-                            : "# The user ada of a Columba cluster. No secret: the line");
+                secrets > 0 ? "# The user ada of a Columba cluster. Keep it secret: anyone"
+                            : "# The user ada of a Columba cluster. Not secret: it is valid only");
     }
     assert_true(WITH_TOOL(identity_file_write_cluster(&tool, NULL, &cluster, false)));
-    file_is("cluster.identity", 0644, "# Whom clients of this Columba cluster trust.");
+    file_is("cluster.identity", 0644, "# The key that clients of this Columba cluster trust.");
     file_is("cluster.key", 0600, "# The key of a Columba cluster.");
     fault_set("write", 1, FAULT_SHORT);
     assert_true(WITH_TOOL(identity_file_write_text(&tool, "text", "in two halves", 0640, false)));
     ended(WITH_TOOL(identity_file_write_text(&tool, "text", "other", 0600, false)), false,
-          "p: text: File exists: it may be in use; move it away");
+          "p: text: File exists: the file may be in use; move it away");
     fault_set("write", 1, FAULT_NOTHING);
     assert_false(WITH_TOOL(identity_file_write_text(&tool, "text", "other", 0600, true)));
     file_is("text", 0640, "in two halves");
@@ -377,7 +375,7 @@ static void a_passphrase_is_all_of_its_line_and_is_read_once(void **state)
         unlink("secret");
         file_add("secret", "%s", rows[i][0]);
         ended(WITH_TOOL(passphrase_is(rows[i][1] ? rows[i][1] : "")), rows[i][1] != NULL,
-              rows[i][1] ? "" : "p: secret: it has to be one line");
+              rows[i][1] ? "" : "p: secret: the file must contain one line");
     }
     fault_set("strdup", 1, ENOMEM);
     ended(WITH_TOOL(store_secret_read(&tool)), false, "out of memory");
@@ -446,7 +444,7 @@ static void all_files_of_both_devices_are_sealed_up_to_the_first_that_cannot_be(
     file_add("other", "%064d", 2);
     file_add("short", "%062d", 2);
     ended(command("seal alice --store-key-file key --new-store-key-file short"), 2,
-          "columba: short: neither");
+          "columba: short: a key must be");
     ended(command("seal alice --new-store-key-file key --new-passphrase-file key"), 2, "not both");
     ended(command("seal alice --new-store-key-file key --format json"), 0, "secure%20terminal`,`");
     assert_true(times_in(inside.out, "/alice/") == 4 && times_in(inside.out, ".keys`") == 2 &&
@@ -483,7 +481,7 @@ static void a_device_that_is_not_linked_names_the_first_that_is(void **state)
         SQLITE_OK);
     sqlite3_close(database);
     ended(command("secure refused alice -d watch --keys watch"), 0, "\n 70000 withheld ");
-    ended(0, 0, "The last one: 1970-01-01 00:01:01Z\n");
+    ended(0, 0, "Most recent: 1970-01-01 00:01:01Z\n");
     ended(command("secure refused alice -d watch --keys watch --format json"), 0,
           "`withheld`:70000,`last_ms`:61000}");
 }
@@ -507,7 +505,7 @@ static void an_encrypted_message_and_its_changes_are_told_by_the_ids_that_nodes_
     ended(command("secure verify alice bob"), 0, "columba secure verify alice bob DIGITS\n");
     ended(command("secure verify alice alice2"), 0, "alice2 has no device");
     file_add("file", "%070000d", 1);
-    ended(command("secure send alice garden x --attach nothing"), 2, "putting nothing");
+    ended(command("secure send alice garden x --attach nothing"), 2, "uploading nothing");
     ended(command("secure send alice garden x --attach file --directory ."), 0, "");
     ended(command("sync bob --secure"), 0, "[file, 70000 bytes: ");
     char *url = strstr(inside.out, "'columba-file:");
@@ -524,7 +522,7 @@ static void each_option_of_a_device_is_let_go_again(void **state)
     ended(command("archive key alice --store-key-file key"), 2, "it has no archive");
     ended(command("search alice word --in garden --limit 1 --store-key-file key"), 0, "");
     ended(command("search alice ' ' --store-key-file key"), 2, "no word");
-    ended(command("search bob word"), 2, "nothing is kept here");
+    ended(command("search bob word"), 2, "this device has no store");
     ended(command("sync bob --secure -d pad --keys keys"), 0, "");
     ended(command("secure reset bob -d pad --keys keys --format json"), 0, "`linked`:true");
     ended(command("secure add bob garden alice -d pad --keys keys --format json"), 0,
@@ -541,7 +539,7 @@ static void each_option_of_a_device_is_let_go_again(void **state)
     ended(command("fetch %s %s --format json", garden, message), 0, "`text`:`x`");
     static char large[COLUMBA_ROW_VALUE_MAX_BYTES + 2];
     inside.input = memset(large, 'x', sizeof(large) - 1);
-    ended(command("row put t p r --stdin a"), 2, "more than 65536 bytes");
+    ended(command("row put t p r --stdin a"), 2, "longer than 65536 bytes");
 }
 
 static bool first_send_refuse(struct fake_node *fake, const struct message *request,

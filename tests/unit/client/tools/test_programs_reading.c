@@ -40,7 +40,7 @@ static void who_has_a_key_is_told_what_was_not_sealed_wherever_it_is_shown(void 
     }
     node->script = previews_tell;
     for (size_t i = 0; i < COUNT_OF(commands); i++) {
-        ended(command("%s --key-file key", commands[i]), 0, " bob: [not sealed] open\n");
+        ended(command("%s --key-file key", commands[i]), 0, " bob: [not encrypted] open\n");
         ended(0, 0, " bob: secret\n");
         ended(0, 0, " bob: [deleted]\n");
         ended(0, 0, " : [what is stored does not parse as a message]\n");
@@ -246,7 +246,7 @@ static void a_preview_is_long_enough_and_says_what_is_no_text(void **state)
     ended(command("import log"), 0, "");
     node->script = previews_tell;
     ended(command("inbox alice"), 0, text);
-    ended(0, 0, " eve: [for the members' devices alone]\n");
+    ended(0, 0, " eve: [end-to-end encrypted]\n");
     ended(0, 0, " eve: [not text: --format json shows the bytes]\n");
 }
 
@@ -267,7 +267,7 @@ static void an_event_says_what_keeps_its_text_from_being_shown(void **state)
          "0  bob: [no]\n",
          "\"conversation\":null,\"conversation_id\":\"" ID(9)},
         {{COLUMBA_SESSION_MESSAGE, .message = {.type = COLUMBA_TYPE_SECURE, .is_encrypted = true}},
-         "0  bob: [for the members' devices alone: --secure is one]\n",
+         "0  bob: [end-to-end encrypted: read it with --secure]\n",
          "\"encrypted\":true,\"by\""},
         {{COLUMBA_SESSION_REACTION, .message = {.reactions = reactions, .reaction_count = 3}},
          "[reaction by eve] [not encrypted] bob:   {a b c}\n",
@@ -335,7 +335,7 @@ static void behind_a_gap_the_inbox_is_read_only_as_far_as_the_gap_goes(void **st
                                     {.type = MESSAGE_INBOX}};
     answers_set(MESSAGE_INBOX_READ, pages, 2);
     node->script = gap_tell;
-    ended(command("sync alice"), 0, "see the histories of garden\n");
+    ended(command("sync alice"), 0, "read the conversations' histories of garden\n");
     const struct message_inbox_read *read = &requests_of(1)->inbox_read;
     assert_true(read->limit == COLUMBA_INBOX_MAX_ROWS && read->list == COLUMBA_INBOX_ALL);
 }
@@ -374,7 +374,7 @@ static void a_setting_that_is_wrong_keeps_the_right_ones_from_being_set(void **s
     static const char *const wrong[] = {"history", "may-send", "may-add", "retention"};
     answers_set(MESSAGE_CONVERSATION_SET, &taken, 1);
     for (size_t i = 0; i < COUNT_OF(wrong); i++) {
-        ended(command("conversation title garden Yard --%s x", wrong[i]), 1, "x: it can be ");
+        ended(command("conversation title garden Yard --%s x", wrong[i]), 1, "x: must be ");
     }
     printed(command("conversation set garden --may-send all --may-add all"), "");
     printed(command("conversation set garden --history start --may-send all"), "");
@@ -512,7 +512,7 @@ static void a_ping_is_timed_across_the_turn_of_a_second(void **state)
     const uint64_t began_ms = fake_unix_ms();
     node->script = next_second_await;
     ended(command("ping"), 0, "1 of 1 answered; ");
-    const double ms = atof(strchr(inside.out, ';') + 1);
+    const double ms = atof(strchr(inside.out, ';') + strlen("; min"));
     assert_true(ms >= 1 && ms <= (double)(fake_unix_ms() - began_ms + 1));
 }
 

@@ -82,9 +82,11 @@ static void the_error_for_programs_is_the_last_one_with_a_code(void **state)
     assert_non_null(strstr(inside.err, "ID_CONFLICT: no`}"));
     fake_refuse(node, (struct message_status){.error = ERR_NOT_A_MEMBER, .needed = 1});
     ended(command("row put t p r a=1"), 2, "(1 replicas needed, 0 answered); add members");
-    assert_null(strstr(inside.err, "all the same"));
+    assert_null(strstr(inside.err, "may have been applied"));
     ended(command("ping 'a\033' -n 2"), 2, "a\\x1b: 0 of 2 answered\n");
-    ended(command("seal --help"), 0, "\n  --new-passphrase-file FILE or a line");
+    ended(
+        command("seal --help"), 0,
+        "\n  --new-passphrase-file FILE\n                            file with the new passphrase");
     ended(command("--help --format json"), 0, "usage: ");
     assert_null(strstr(inside.out, "`error`"));
     setenv("COLUMBA_IDENTITY", "nothing", 1);
@@ -104,13 +106,13 @@ static void all_columns_and_reactions_of_a_message_are_shown(void **state)
     ended(command("column set b 2 %s", of), 0, "");
     ended(command("history garden --format json"), 0,
           "`columns`:[{`name`:`a`,`value`:`1`},{`name`:`b`,`value`:`2`}]");
-    ended(command("history garden"), 0, "alice: (mentions 1, for 3600 s) x\n");
-    ended(command("export garden"), 0, "2 reactions and columns are left out");
+    ended(command("history garden"), 0, "alice: (mentions 1, TTL 3600 s) x\n");
+    ended(command("export garden"), 0, "2 reactions and columns were not exported");
     ended(command("edit y %s", of), 0, "");
     ended(command("react z %s", of), 0, "");
     file_add("key", "%064d", 1);
     ended(command("send --from alice --to garden --key-file key x"), 0, "");
-    ended(command("export garden"), 2, "1 messages are left out, since");
+    ended(command("export garden"), 2, "skipped 1 messages that could not be decrypted");
     ended(command("delete %s", of), 0, "");
     ended(command("export garden --key-file key"), 0, "");
     assert_string_equal(inside.err, "");
@@ -139,11 +141,12 @@ static void what_a_command_looks_up_by_the_way_it_reads_as_its_user(void **state
     ended(command("import log"), 0, "");
     LOCKED(id_to_text(&node->rows[0].message, id), node->has_gap = true);
     node->script = strangers_refuse;
-    ended(command("delete --from alice --to garden --message %s", id), 2, "is encrypted");
+    ended(command("delete --from alice --to garden --message %s", id), 2,
+          "is end-to-end encrypted");
     assert_int_equal(node->asked[MESSAGE_CHANGE], 0);
     ended(command("export --user alice"), 0, "`plain`");
     conversation_name("b");
-    ended(command("sync alice -d phone"), 0, "see the histories of garden, b\n");
+    ended(command("sync alice -d phone"), 0, "read the conversations' histories of garden, b\n");
 }
 
 static bool roles_tell(struct fake_node *fake, const struct message *request,

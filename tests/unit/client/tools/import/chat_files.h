@@ -87,7 +87,7 @@ static inline void read_text(const char *format, const char *name, const char *c
 {
     write_file(name, content);
     if (!read_log(format, name, (struct chat_log_options){0})) {
-        fail_msg("%s is refused: %s", name, said);
+        fail_msg("%s: %s", name, said);
     }
 }
 
@@ -173,8 +173,8 @@ static inline void rows_are_read(const char *format, const char *frame, const st
 
 #define ROWS(format, frame, ...)                                                                   \
     rows_are_read(format, frame, (const struct row[]){__VA_ARGS__, {0}})
-#define ONCE(what, unit) "n 0 " what " is left out 1 times, first in " unit " 1\n"
-#define TOO_LONG "longer than 2 MiB: no message is\n"
+#define ONCE(what, unit) "n 0 " what " was skipped 1 times, first in " unit " 1\n"
+#define TOO_LONG "longer than 2 MiB, too long for a message\n"
 
 /* 2024-05-01 00:00:00 UTC */
 #define MAY_1 "1714521600"

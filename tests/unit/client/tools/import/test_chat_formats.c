@@ -26,7 +26,7 @@ static void both_kinds_of_whatsapp_files_are_read(void **state)
         "Ben@1704067200:IMG-20240101-WA0001.jpg (file attached)|Ben@1704067260:at 12:30 - ok?|");
     assert_string_equal(chat.conversations[0].messages[1].media_url, "IMG-20240101-WA0001.jpg");
     assert_int_equal(chat.conversations[0].messages[1].type, COLUMBA_TYPE_IMAGE);
-    assert_true(was_said("a line of WhatsApp's own is left out 1 times"));
+    assert_true(was_said("a WhatsApp system line was skipped 1 times"));
 
     read_text("whatsapp", "WhatsApp Chat - Cy/_chat.txt",
               "\ufeff[31.12.23, 23:59:01] Ann: one\r\n"
@@ -45,7 +45,7 @@ static void the_order_of_day_and_month_follows_from_the_file(void **state)
     has(0, "us", "Ann@1704200700:a|Ann@1705104000:b|");
     read_text("whatsapp", "us2.txt", "1/2/24, 1:05 p. m. - Ann: a\n");
     has(0, "us2", "Ann@1704200700:a|");
-    assert_true(was_said("the month is taken for it"));
+    assert_true(was_said("the month"));
     read_text("whatsapp", "eu.txt",
               "30.1.2024, 08:00 - Ann: a\n"
               "1.2.2024, 08:00 - Ann: b\n");
@@ -59,10 +59,10 @@ static void the_order_of_day_and_month_follows_from_the_file(void **state)
     has(0, "iso", "Ann@1706774400:a|");
     read_text("whatsapp", "fi.txt", "[1.2.2024 klo 8.00.05] Ann: a\n");
     has(0, "fi", "Ann@1706774405:a|");
-    assert_true(was_said("the day is taken for it"));
+    assert_true(was_said("the day"));
 }
 
-#define NO_BEGIN "b 1 no message of WhatsApp begins like this\n"
+#define NO_BEGIN "b 1 not the start of a WhatsApp message\n"
 
 static void stamps_of_whatsapp_are_read_in_all_their_forms_and_no_others(void **state)
 {
@@ -75,12 +75,12 @@ static void stamps_of_whatsapp_are_read_in_all_their_forms_and_no_others(void **
          {"\u202a2024-5-1 \u202c1:02 -", "01:02:00 a: x|"},
          {"2024-5-1 0:02 pm -", "12:02:00 a: x|"}, {"2024-5-1 1:02]", NO_BEGIN},
          {"2024-5-1 1:02: -", NO_BEGIN}, {"2024\n2024-5-1 1:02 -", "01:02:00 a: x|" NO_BEGIN},
-         {"2024-2-30 1:02 - b: y\n2024-5-1 1:02 -", "01:02:00 a: x|b 1 there is no such day\n"},
+         {"2024-2-30 1:02 - b: y\n2024-5-1 1:02 -", "01:02:00 a: x|b 1 invalid date\n"},
          {"2/1/24 1:02 am - b: y\n1/2/24 1:02 am -",
           "2024-01-02 01:02:00 b: y|2024-02-01 01:02:00 a: x|"},
          {"3/3/24 1:02 - b: y\n4/5/24 1:02 am -",
-          "2024-03-03 01:02:00 b: y|2024-04-05 01:02:00 a: x|n 0 whether the day or the month "
-          "comes first cannot be told: the month is taken for it\n"},
+          "2024-03-03 01:02:00 b: y|2024-04-05 01:02:00 a: x|n 0 cannot tell whether the day or "
+          "the month comes first: assuming the month\n"},
          {"3/3/24 1:02 - b: y\n4/4/24 1:02 - c: z\n2024-5-1 1:02 -",
           "2024-03-03 01:02:00 b: y|2024-04-04 01:02:00 c: z|01:02:00 a: x|"},
          {"2024-5-1 13:02 pm -", NO_BEGIN}, {"2024-5-1 1:02 xm -", NO_BEGIN},
@@ -90,13 +90,11 @@ static void stamps_of_whatsapp_are_read_in_all_their_forms_and_no_others(void **
          {"2024-5-1 1h02 -", NO_BEGIN}, {"2024-5-1 1: -", NO_BEGIN}, {"2024-5-1 :02 -", NO_BEGIN},
          {"2024-5/1 1:02 -", NO_BEGIN}, {"2024_5_1 1:02 -", NO_BEGIN},
          {"[2024-5-1 1:02 -", NO_BEGIN}, {"2024-5-1 1:02 +", NO_BEGIN},
-         {"2024-2-30 1:02 -", "b 1 there is no such day\n"},
-         {"1969-12-31 23:59:59 -",
-          "b 1 its time lies before 1970 (-1000 ms), which cannot be stored\n"},
+         {"2024-2-30 1:02 -", "b 1 invalid date\n"},
+         {"1969-12-31 23:59:59 -", "b 1 the time is before 1970 (-1000 ms) and cannot be stored\n"},
          {"1/2/24 1:02 am - b: y\n3/3/24 1:02 -",
-          "2024-01-02 01:02:00 b: y|2024-03-03 01:02:00 a: x|"
-          "n 0 whether the day or the month comes first cannot be told: the month is taken for "
-          "it\n"},
+          "2024-01-02 01:02:00 b: y|2024-03-03 01:02:00 a: x|n 0 cannot tell whether the day or "
+          "the month comes first: assuming the month\n"},
          {"13/1/24 1:02 am -", "2024-01-13 01:02:00 a: x|"},
          {"\b\n2024-5-1 1:02 -", "01:02:00 a: x|b 1 " TOO_LONG});
 }
@@ -118,13 +116,13 @@ static void a_message_of_whatsapp_may_be_empty_or_tell_of_a_file(void **state)
          {"a: img-1.jpg (y)", "00:00:00 a: img-1.jpg (y)|"},
          {"a: IMG-1 (y.)", "00:00:00 a: IMG-1 (y.)|"}, {"a: A.B- (y)", "00:00:00 a: A.B- (y)|"});
     assert_true(read_log("whatsapp", "log", (struct chat_log_options){0}));
-    assert_true(was_said("its times have no zone and are taken as UTC"));
+    assert_true(was_said("the file's times have no zone and are read as UTC"));
 }
 
 static void what_whatsapp_says_itself_has_no_sender(void **state)
 {
     (void)state;
-#define OWN ONCE("a line of WhatsApp's own", "line")
+#define OWN ONCE("a WhatsApp system line", "line")
     ROWS("whatsapp", "2024-5-1 0:00 - %s\n", {"a changed the subject from `x` to `b: c`", OWN},
          {"a hat den Betreff zu „b: c“ geändert", OWN}, {"a a créé le groupe « b: c »", OWN},
          {"a `b` c: `x`", "00:00:00 a `b` c: `x`|"}, {"a 6`: x", "00:00:00 a 6`: x|"},
@@ -149,7 +147,7 @@ static void what_whatsapp_says_itself_has_no_sender(void **state)
 static void a_stamp_that_is_not_understood_is_no_part_of_the_message_before(void **state)
 {
     (void)state;
-#define LOST(line) "b " line " no message of WhatsApp begins like this\n"
+#define LOST(line) "b " line " not the start of a WhatsApp message\n"
     ROWS(
         "whatsapp", "2024-5-1 0:00 - a: x\n%s\n2024-5-1 0:01 - a: y\nz\n",
         {"1.5.24, 10:00 nachm. - b: c\nd", "00:00:00 a: x|00:01:00 a: y\nz|" LOST("2") LOST("3")},
@@ -241,7 +239,7 @@ static void a_chat_of_telegram(void **state)
     assert_int_equal(messages[2].type, COLUMBA_TYPE_IMAGE);
     assert_int_equal(messages[3].type, COLUMBA_TYPE_AUDIO);
     assert_null(messages[3].media_url);
-    assert_true(was_said("\"reactions\" is left out 1 times, first in message 3"));
+    assert_true(was_said("\"reactions\" was skipped 1 times, first in message 3"));
     assert_int_equal(chat.bad_lines, 0);
 }
 
@@ -270,7 +268,7 @@ static void all_chats_of_telegram(void **state)
     has(0, "B (1)", "Ann (user1)@" MAY_1 ":one|");
 }
 
-#define NO_DATE "b 1 it is no message with a date\n"
+#define NO_DATE "b 1 not a message with a date\n"
 #define TELEGRAM_FRAME "{`name`:`log`,`messages`:[{`from`:`a`,`date`:`2024-05-01T01:02:03`,%s}]}"
 
 static void messages_of_telegram_have_times_and_media(void **state)
@@ -322,8 +320,8 @@ static void a_chat_of_telegram_has_a_name_in_any_case(void **state)
     assert_string_equal(chat.conversations[0].name + 398, "0 (7)");
 }
 
-#define BROKEN "f 0 the JSON document is damaged or breaks off\n"
-#define DAMAGED "f 0 the JSON document is damaged: "
+#define BROKEN "f 0 the JSON document is invalid or truncated\n"
+#define DAMAGED "f 0 the JSON document is invalid: "
 
 static void what_is_no_export_of_telegram_is_refused(void **state)
 {
@@ -340,7 +338,7 @@ static void what_is_no_export_of_telegram_is_refused(void **state)
         {"{`chats`:[]}", BROKEN}, {"{,", DAMAGED "no such value\n"},
         {"{`a`:0.00000000000000000000000000000000000000000000000000000000000000000000001}", BROKEN},
         {"{`a`:nil}", DAMAGED "no such value\n"},
-        {"{}", "f 0 it has no `messages`: it is no export of Telegram\n"},
+        {"{}", "f 0 not a Telegram export: it has no `messages`\n"},
         {"PK\x03\x04", "f 0 this is a zip archive: unpack it first\n"});
 }
 
@@ -387,9 +385,9 @@ static void a_folder_of_slack(void **state)
     assert_string_equal(general->messages[2].media_url, "https://f/a.png");
     assert_int_equal(general->member_count, 5); /* carol, who only reads, among them */
     assert_int_equal(chat.bad_lines, 1);
-    assert_true(was_said("a second file of a message is left out 1 times"));
-    assert_true(was_said("\"thread_ts\" is left out 1 times"));
-    assert_true(was_said("\"reactions\" is left out 1 times"));
+    assert_true(was_said("a second file of a message was skipped 1 times"));
+    assert_true(was_said("\"thread_ts\" was skipped 1 times"));
+    assert_true(was_said("\"reactions\" was skipped 1 times"));
 }
 
 static void what_is_no_folder_of_slack_is_refused(void **state)
@@ -398,7 +396,7 @@ static void what_is_no_folder_of_slack_is_refused(void **state)
     assert_false(read_log("slack", "nowhere", (struct chat_log_options){0}));
     write_file("empty/users.json", "[]");
     assert_false(read_log("slack", "empty", (struct chat_log_options){0}));
-    assert_true(was_said("no export of Slack"));
+    assert_true(was_said("not a Slack export"));
     write_file("export.Zip", "PK");
     assert_false(read_log("slack", "export.Zip", (struct chat_log_options){0}));
     assert_true(was_said("unpack it first"));
@@ -420,7 +418,7 @@ static void a_day_of_slack_has_senders_references_and_files(void **state)
          {"`ts`:`" MAY_1 ".07`,`username`:` n\\u200e`", "00:00:00.070 n: |"},
          {"`user`:`\\u200eU`,`x`:`\\u0000`", "00:00:00 U: |"},
          {"`text`:`<u|a|b> <u|ux> <>`", "00:00:00 slack: a|b (u) ux (u) |"},
-         {"`files`:[{},{},{}]", "00:00:00 slack: |n 0 a second file of a message is left out 2 "
+         {"`files`:[{},{},{}]", "00:00:00 slack: |n 0 a second file of a message was skipped 2 "
                                 "times, first in message 1\n"},
          {"`files`:null,`file`:{`permalink`:`p`}", "00:00:00 slack:  {file p}|"},
          {"`ts`:`0`", "1970-01-01 00:00:00 slack: |"},
@@ -438,7 +436,7 @@ static void a_day_of_slack_has_senders_references_and_files(void **state)
          {"`subtype`:`reply_broadcast`", "00:00:00 slack: |"},
          {"`attachments`:[]", "00:00:00 slack: |" ONCE("`attachments`", "message")},
          {"`ts`:`1900000000`",
-          "b 1 its time 1900000000000 lies in the future (milliseconds are expected)\n"});
+          "b 1 the time 1900000000000 is in the future (milliseconds are expected)\n"});
     write_file("log", "[{`ts`:`-1`},{`ts`:`99999999999999999`},3]");
     assert_true(read_log("slack", "log", (struct chat_log_options){0}));
     assert_int_equal(chat.bad_lines, 3);
@@ -475,7 +473,7 @@ static void what_has_days_or_members_in_slack_is_a_conversation(void **state)
     assert_string_equal(chat.conversations[2].members[1].name, "Ann A");
     write_file("odd/g/1.json", "{}");
     assert_false(read_log("slack", "odd", (struct chat_log_options){0}));
-    assert_true(was_said("odd/g/1.json: it is no list, as Slack's are"));
+    assert_true(was_said("odd/g/1.json: not a JSON list, as a Slack export would have"));
 }
 
 static void who_made_a_channel_of_slack_owns_it_unless_they_have_left(void **state)

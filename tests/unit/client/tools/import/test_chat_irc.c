@@ -17,8 +17,8 @@ static void irssi_logs_tell_the_day_in_lines_of_their_own(void **state)
     has(0, "#garden",
         "ann@1714521660:hello|ben@1714521660:hi <there>|ann@1714521720:/me waves|"
         "ann@1714608000:next|");
-    assert_true(was_said("an event (a join, a part, a mode) is left out 1 times"));
-    assert_true(was_said("taken as UTC; --timezone"));
+    assert_true(was_said("an event (a join, a part, a mode) was skipped 1 times"));
+    assert_true(was_said("read as UTC; set one with --timezone"));
     assert_int_equal(chat.bad_lines, 0);
 }
 
@@ -67,7 +67,7 @@ static void bracketed_times_take_the_day_from_the_files_name_and_go_past_midnigh
         "ann@1714607999:late|ben@1714608001:early|ben@1714608003:a notice|"
         "éve@1714608004:café|");
     assert_int_equal(chat.bad_lines, 1);
-    assert_true(was_said("b 6 no line of an IRC log"));
+    assert_true(was_said("b 6 not an IRC log line"));
     assert_true(was_said("Latin-1"));
 }
 
@@ -83,8 +83,8 @@ static void a_time_without_a_day_needs_one(void **state)
 }
 
 #define EVENT ONCE("an event (a join, a part, a mode)", "line")
-#define NO_DAY "b 1 there is no such day\n"
-#define NO_TIME "b 1 no line of an IRC log: it begins with no time\n"
+#define NO_DAY "b 1 invalid date\n"
+#define NO_TIME "b 1 not an IRC log line: it does not start with a time\n"
 
 static void stamps_of_irc_are_read_in_all_their_forms_and_no_others(void **state)
 {
@@ -132,8 +132,8 @@ static void lines_of_irc_are_messages_actions_notices_or_events(void **state)
          {" <a@b!> x", "00:00:00 a@b!: x|"},
          {" <a> --- Day changed Jun 3 2024", "00:00:00 a: --- Day changed Jun 3 2024|"},
          {" <a> \xe9\xe9\n00:01 <a> \xe8",
-          "00:00:00 a: éé|00:01:00 a: è|n 0 the encoding of a line in Latin-1 (its text is kept) "
-          "is left out 2 times, first in line 1\n"},
+          "00:00:00 a: éé|00:01:00 a: è|n 0 the Latin-1 encoding of a line (its text is kept) was "
+          "skipped 2 times, first in line 1\n"},
          {" * a has joined", EVENT}, {" * a has left", EVENT}, {" * a (b@c) has joined #d", EVENT},
          {" * a has left #d (e)", EVENT}, {" * a has quit (e)", EVENT},
          {" * a has changed the topic to: b", EVENT}, {" * a is now known as b", EVENT},
@@ -145,7 +145,7 @@ static void lines_of_irc_are_messages_actions_notices_or_events(void **state)
          {" * a (sadly) has left", "00:00:00 a: /me (sadly) has left|"},
          {" * a thinks b has joined", "00:00:00 a: /me thinks b has joined|"},
          {" <a> \xbf\x80\xff", "00:00:00 a: ¿\xc2\x80ÿ|" ONCE(
-                                   "the encoding of a line in Latin-1 (its text is kept)", "line")},
+                                   "the Latin-1 encoding of a line (its text is kept)", "line")},
          {" <a\x01> x", "b 1 the name in `sender` contains a control character\n"});
 }
 
@@ -159,16 +159,16 @@ static void the_day_of_irc_goes_on_by_marks_and_by_times_that_fall(void **state)
          {"Session Close: abc 1 2020 Aug 5 2024", "23:00:00 a: x|2024-08-05 01:00:00 a: y|"},
          {"--- Log opened Mon Jun  3 02:00 2024", "23:00:00 a: x|2024-06-03 01:00:00 a: y|"},
          {"2024-06-03 00:30 -!- b", "23:00:00 a: x|2024-06-03 01:00:00 a: y|n 0 an event (a join, "
-                                    "a part, a mode) is left out 1 times, first in line 2\n"},
+                                    "a part, a mode) was skipped 1 times, first in line 2\n"},
          {"Session Time: Sep 6 24", "23:00:00 a: x|2024-05-02 01:00:00 a: y|"},
          {"**** ENDING LOGGING AT Oct 7 2024", "23:00:00 a: x|2024-10-07 01:00:00 a: y|"},
          {"2024-12-31 13:00:01 <a> z",
           "23:00:00 a: x|2024-12-31 13:00:01 a: z|2025-01-01 01:00:00 a: y|"});
     ROWS("irc", "%s",
-         {"13:00 <a> x\n01:00 <a> y\n",
-          "01:00:00 a: y|13:00:00 a: x|n 2 this message is older than "
-          "one before it in its conversation\nn 0 1 messages in 1 conversations are not in the "
-          "order of their times: they were sorted (--sort expects that)\n"});
+         {"13:00 <a> x\n01:00 <a> y\n", "01:00:00 a: y|13:00:00 a: x|n 2 this message is older "
+                                        "than an earlier one in its conversation\n"
+                                        "n 0 1 messages in 1 conversations were out of time order "
+                                        "and have been sorted (--sort hides this note)\n"});
     ROWS("irc", "%s",
          {"Dec 31 23:59 <a> x\nJan 01 00:01 <a> y\nFeb 01 00:01 <a> z\n",
           "2024-12-31 23:59:00 a: x|2025-01-01 00:01:00 a: y|2025-02-01 00:01:00 a: z|"},
@@ -252,7 +252,7 @@ static void a_year_and_a_day_are_not_guessed(void **state)
     (void)state;
     write_file("2024-05-01/a.log", "May 01 00:00 <a> x\n");
     assert_false(read_log("irc", "2024-05-01/a.log", (struct chat_log_options){0}));
-    assert_true(was_said("line 1 has a time and no day"));
+    assert_true(was_said("line 1 has a time but no date"));
     read_text("irc", "log", "2024-07-01 00:00 <a> x\nJan 01 00:00 <a> y\n");
     has(0, "log", "a@1704067200:y|a@1719792000:x|");
     read_text("irc", "log", "00:00 -!- a has joined\n");

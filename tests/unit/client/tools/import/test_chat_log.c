@@ -24,7 +24,7 @@ static void what_a_message_says_beside_its_text_is_read(void **state)
         "{\"conversation\":\"b\",\"sender\":\"ann\",\"ts_ms\":8,\"text\":\"x\"}\n"));
     assert_int_equal(log.message_count, 2);
     assert_int_equal(said.count, 2);
-    assert_non_null(strstr(notes.text, "whose lifetime is over"));
+    assert_non_null(strstr(notes.text, "an expired message"));
     const struct columba_envelope *envelope = log.conversations[0].messages[0].envelope;
     struct columba_id reply_to;
     assert_true(columba_id_from_text(id, &reply_to));
@@ -241,15 +241,15 @@ static void times_that_look_like_seconds_are_said(void **state)
         read_text(&log, LINE("c", "a", "0", "the first day") LINE("c", "a", "1600000000", "s")));
     assert_int_equal(log.message_count, 2);
     assert_int_equal(log.conversations[0].messages[0].ts_ms, 0);
-    assert_non_null(strstr(notes.text, "line 2: are they seconds?"));
+    assert_non_null(strstr(notes.text, "line 2: they may be seconds"));
     chat_log_clear(&log);
     assert_true(read_text(&log,
                           LINE("a", "a", "100000000", "") LINE("b", "a", "100000000000", "")
                               LINE("c", "a", "100000001", "") LINE("d", "a", "99999999999", "")
                                   LINE("e", "a", "1700000060000", "")));
     assert_int_equal(log.message_count, 5);
-    assert_string_equal(notes.text, "0: 2 times lie in the first three years after 1970, the first "
-                                    "in line 3: are they seconds? milliseconds are expected\n");
+    assert_string_equal(notes.text, "0: 2 times are within three years of 1970, the first in line "
+                                    "3: they may be seconds, but milliseconds are expected\n");
     chat_log_clear(&log);
 }
 
@@ -280,7 +280,7 @@ static void what_a_line_says_besides_is_carried_or_told(void **state)
     assert_true(conversation->members[1].has_marker);
     assert_true(columba_id_is_zero(&conversation->members[1].marker));
     assert_int_equal(log.bad_lines, 1);
-    assert_non_null(strstr(notes.text, "\"mood\" is left out 1 times, first in line 2"));
+    assert_non_null(strstr(notes.text, "\"mood\" was skipped 1 times, first in line 2"));
     chat_log_clear(&log);
 }
 
@@ -440,11 +440,11 @@ __attribute__((format(printf, 2, 3))) static void read_made(struct chat_log *log
 #define IN_C "`conversation`:`c`,"
 #define BY_A IN_C "`sender`:`a`,`ts_ms`:1,"
 #define SAYS BY_A "`text`:`x`,"
-#define NO_HEX "\"text_hex\" is no even number of hexadecimal digits"
+#define NO_HEX "\"text_hex\" must be an even number of hexadecimal digits"
 #define NO_TYPE                                                                                    \
-    "\"type\" is none of text, image, file, audio, video, system, or a number from 1 to 255"
+    "\"type\" must be text, image, file, audio, video, system, or a number from 1 to 255"
 #define NO_MEMBER "\"members\" is not a list of names, or of objects with name and read_up_to"
-#define NO_MEDIUM "size or hash of a medium without its \"media_url\""
+#define NO_MEDIUM "a media size or hash without \"media_url\""
 #define HASH "`media_hash`:`000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f`"
 
 static void each_bad_line_has_its_reason(void **state)
@@ -453,7 +453,7 @@ static void each_bad_line_has_its_reason(void **state)
     static const char *const rows[][2] = {
         {"`sender`:`a`", "\"conversation\" is missing"},
         {"`conversation`:`c`", "\"sender\" is missing"},
-        {IN_C "`sender`:1", "\"sender\" is not a text"},
+        {IN_C "`sender`:1", "\"sender\" is not a string"},
         {IN_C "`members`:[],`sender`:`a`", "\"ts_ms\" is missing"},
         {IN_C "`members`:[],`text`:`x`", "\"sender\" is missing"},
         {IN_C "`members`:[],`ts_ms`:1", "\"sender\" is missing"},
@@ -464,23 +464,24 @@ static void each_bad_line_has_its_reason(void **state)
         {SAYS "`type`:true", NO_TYPE},
         {SAYS "`type`:`images`", NO_TYPE},
         {SAYS "`type`:`ima`", NO_TYPE},
-        {SAYS "`media_url_hex`:`7`", "\"media_url_hex\" is no even number of hexadecimal digits"},
-        {BY_A "`text`:null,`text_hex`:null", "\"text\" is not a text"},
+        {SAYS "`media_url_hex`:`7`",
+         "\"media_url_hex\" must be an even number of hexadecimal digits"},
+        {BY_A "`text`:null,`text_hex`:null", "\"text\" is not a string"},
         {IN_C "`members`:[{}]", NO_MEMBER},
-        {SAYS "`id`:1.5", "\"id\" is neither a text nor a whole number"},
-        {SAYS "`problem`:`WRONG_KEY`", "its text could not be opened when it was written here"},
-        {SAYS "`reply_to`:[1]", "\"reply_to\" is no message's id"},
+        {SAYS "`id`:1.5", "\"id\" must be a string or a whole number"},
+        {SAYS "`problem`:`WRONG_KEY`", "the message could not be decrypted when it was exported"},
+        {SAYS "`reply_to`:[1]", "\"reply_to\" is not a message id"},
         {SAYS "`media_bytes`:1", NO_MEDIUM},
         {SAYS HASH, NO_MEDIUM},
         {SAYS "`media_url`:`a\\u0000`",
-         "the media URL has 2 bytes: up to 2048 without NUL are possible"},
+         "the media URL has 2 bytes; it must have at most 2048, and no NUL"},
         {"`text`:1,`text`:2", "not JSON: duplicate object key near '\"text\"' at column 16"},
         {IN_C "`members`:`a`", "\"members\" is not a list"},
         {IN_C "`members`:[1]", NO_MEMBER},
         {IN_C "`members`:[{`name`:`a`,`read_up_to`:`x`}]", NO_MEMBER},
-        {IN_C "`members`:[``]", "\"members\" has 0 bytes: 1 to 512 are possible"},
+        {IN_C "`members`:[``]", "\"members\" has 0 bytes; it must have 1 to 512"},
         {"`conversation`:``,`members`:[`a`]",
-         "\"conversation\" has 0 bytes: 1 to 512 are possible"},
+         "\"conversation\" has 0 bytes; it must have 1 to 512"},
         {"`conversation`:`\\n`,`members`:[],`created_at_ms`:1",
          "the name in \"conversation\" contains a control character"},
         {"`conversation`:`\\n`,`sender`:`a`,`ts_ms`:1,`text`:``",
@@ -506,7 +507,7 @@ static void a_reply_by_an_id_of_the_file_is_a_message_without_that_link(void **s
     assert_true(log.message_count == 3 && log.bad_lines == 0 && !log.messages[1].envelope);
     assert_string_equal(
         notes.text,
-        "0: a \"reply_to\" that is no id of Columba's is left out 2 times, first in line 2\n");
+        "0: a \"reply_to\" that is not a Columba id was skipped 2 times, first in line 2\n");
     chat_log_clear(&log);
 }
 
@@ -522,7 +523,7 @@ static void names_urls_and_lifetimes_have_their_limits(void **state)
                   (unsigned long long)NOW_MS - 4999999999 - (unsigned)over);
         assert_int_equal(log.bad_lines, over ? 2 : 0);
         assert_int_equal(log.message_count, over ? 0 : 2);
-        assert_true(!over || strstr(said.texts[0], "has 513 bytes: 1 to 512"));
+        assert_true(!over || strstr(said.texts[0], "has 513 bytes; it must have 1 to 512"));
         chat_log_clear(&log);
     }
 }
@@ -591,7 +592,7 @@ static void of_all_that_is_said_of_a_conversation_the_most_holds(void **state)
     assert_memory_equal(&c->members[1].marker, &marker, sizeof(marker));
     assert_true(log.message_count == 2 && c->message_count == 1 && !c->messages[0].has_foreign_id);
     assert_true(said.count == 1 && said.lines[0] == 3);
-    assert_string_equal(said.texts[0], "the id of line 2 once more");
+    assert_string_equal(said.texts[0], "duplicate of the id in line 2");
     chat_log_clear(&log);
 }
 
@@ -604,8 +605,8 @@ static void of_many_kinds_that_are_left_out_the_last_are_told_together(void **st
         sprintf(keys + strlen(keys), ",`%040d`:1", i);
     }
     read_made(&log, "{" SAYS "`id`:1%s}\n{" SAYS "`%040d`:1}\n", keys, 14);
-    assert_non_null(strstr(notes.text, "014\" is left out 2 times, first in line 1\n"
-                                       "0: other things is left out 3 times, first in line 1\n"));
+    assert_non_null(strstr(notes.text, "014\" was skipped 2 times, first in line 1\n"
+                                       "0: other content was skipped 3 times, first in line 1\n"));
     chat_log_clear(&log);
 }
 
@@ -664,8 +665,8 @@ static void all_that_an_export_writes_is_read_without_a_remark(void **state)
                   "1") ",`id`:`%036d`,`texts`:1,`tex`:1}",
               (unsigned long long)NOW_MS, 1);
     const struct chat_message *message = &log.messages[0];
-    assert_string_equal(notes.text, "0: \"texts\" is left out 1 times, first in line 3\n0: \"tex\" "
-                                    "is left out 1 times, first in line 3\n");
+    assert_string_equal(notes.text, "0: \"texts\" was skipped 1 times, first in line 3\n"
+                                    "0: \"tex\" was skipped 1 times, first in line 3\n");
     assert_true(log.bad_lines == 1 && !log.conversations[0].members[1].has_left);
     assert_true(message->text_bytes == 3 && message->type == COLUMBA_TYPE_SECURE);
     assert_true(message->has_foreign_id && !message->has_own_id);
@@ -687,8 +688,8 @@ static void the_time_in_an_id_decides_whether_it_is_ahead_or_over(void **state)
               "{" SAYS "`id`:`%s`}\n{" IN_C
               "`sender`:`a`,`text`:``,`lifetime_s`:9,`id`:`%s`,`ts_ms`:%llu}",
               ids[0], ids[1], (unsigned long long)NOW_MS);
-    assert_true(log.message_count == 0 && strstr(notes.text, "lifetime is over"));
-    assert_non_null(strstr(said.texts[0], "1700000060001 lies in the future"));
+    assert_true(log.message_count == 0 && strstr(notes.text, "expired message"));
+    assert_non_null(strstr(said.texts[0], "1700000060001 is in the future"));
     chat_log_clear(&log);
 }
 

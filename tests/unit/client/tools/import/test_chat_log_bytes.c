@@ -106,7 +106,7 @@ static void a_file_that_is_not_there_or_breaks_off_is_said(void **state)
     assert_string_equal(said.texts[0], "No such file or directory");
     chat_log_clear(&log);
     assert_false(read_path(&log, "/"));
-    assert_string_equal(said.texts[0], "it is a folder: --format slack reads those of Slack");
+    assert_string_equal(said.texts[0], "this is a folder: use --format slack for a Slack export");
     chat_log_clear(&log);
 
     const char text[] = LINE("c", "a", "1", "x");
@@ -114,7 +114,7 @@ static void a_file_that_is_not_there_or_breaks_off_is_said(void **state)
     assert_int_equal(truncate(path, 40), 0);
     said.count = 0;
     assert_false(read_path(&log, path));
-    assert_non_null(strstr(said.texts[0], "too early"));
+    assert_non_null(strstr(said.texts[0], "is truncated"));
     chat_log_clear(&log);
 }
 
@@ -165,11 +165,10 @@ static void a_pipe_may_give_its_bytes_in_any_pieces(void **state)
         assert_string_equal(read_in_pieces("\xef\xbb\xbfone", 6, piece), "one");
         assert_string_equal(read_in_pieces(packed, size, piece), "one two");
         assert_non_null(strstr(read_in_pieces(packed, size + 9, piece), "9 bytes after the end"));
-        assert_string_equal(read_in_pieces(packed, 33, piece),
-                            "the compressed file ends too early");
+        assert_string_equal(read_in_pieces(packed, 33, piece), "the compressed file is truncated");
         packed[size - 5] ^= 1;
         assert_string_equal(read_in_pieces(packed, size, piece),
-                            "the compressed data are damaged: incorrect data check");
+                            "the compressed data is corrupt: incorrect data check");
         packed[size - 5] ^= 1;
     }
 }

@@ -276,10 +276,10 @@ static void what_is_said_names_its_own_line_and_nothing_stays_of_the_line_before
         "00:09:00 a: a > b|"
         "00:10:00 a: \tx|"
         "b 11 the name in `sender` contains a control character\n"
-        "b 12 longer than 2 MiB: no message is\n"
-        "b 13 there is no such day\n"
-        "n 0 an event (a join, a part, a mode) is left out 2 times, first in line 6\n"
-        "n 0 the encoding of a line in Latin-1 (its text is kept) is left out 2 times, first in "
+        "b 12 longer than 2 MiB, too long for a message\n"
+        "b 13 invalid date\n"
+        "n 0 an event (a join, a part, a mode) was skipped 2 times, first in line 6\n"
+        "n 0 the Latin-1 encoding of a line (its text is kept) was skipped 2 times, first in "
         "line 7\n");
     assert_string_equal(
         outcome_of(
@@ -290,10 +290,10 @@ static void what_is_said_names_its_own_line_and_nothing_stays_of_the_line_before
             "1/5/24 0:09 - a: <attached: >\n1/5/24 0:10 - a: VID-. (x)\n13/5/99 0:11 - a: x"),
         "00:00:00 a: PTT-1.opus (x)\n"
         "and {audio PTT-1.opus}|00:01:00 b: x <y>|00:05:06 a:  x|00:09:00 a: <attached: > {file "
-        "-}|00:10:00 a: VID-. (x) {file VID-.}|b 3 no message of WhatsApp begins like this\n"
-        "b 9 there is no such day\n"
-        "b 15 its time 4082314260000 lies in the future (milliseconds are expected)\n"
-        "n 0 a line of WhatsApp's own is left out 3 times, first in line 7\n");
+        "-}|00:10:00 a: VID-. (x) {file VID-.}|b 3 not the start of a WhatsApp message\n"
+        "b 9 invalid date\n"
+        "b 15 the time 4082314260000 is in the future (milliseconds are expected)\n"
+        "n 0 a WhatsApp system line was skipped 3 times, first in line 7\n");
 }
 
 static void so_it_is_with_the_messages_of_telegram_and_slack(void **state)
@@ -314,12 +314,12 @@ static void so_it_is_with_the_messages_of_telegram_and_slack(void **state)
         "[mine] 00:00:00 b: |"
         "00:00:00 b:  {audio f.png}|"
         "00:00:00 b: x {image -}|"
-        "b 1 it is no message with a date\n"
-        "b 2 it is no message with a date\n"
-        "b 5 it is no message with a date\n"
-        "b 8 its time 4294967297000 lies in the future (milliseconds are expected)\n"
-        "b 9 `sender` has 0 bytes: 1 to 512 are possible\n"
-        "n 0 `poll` is left out 2 times, first in message 4\n");
+        "b 1 not a message with a date\n"
+        "b 2 not a message with a date\n"
+        "b 5 not a message with a date\n"
+        "b 8 the time 4294967297000 is in the future (milliseconds are expected)\n"
+        "b 9 `sender` has 0 bytes; it must have 1 to 512\n"
+        "n 0 `poll` was skipped 2 times, first in message 4\n");
     assert_string_equal(
         outcome_of("slack",
                    "[{`ts`:`4294967297`},{`ts`:`" MAY_1
@@ -328,20 +328,17 @@ static void so_it_is_with_the_messages_of_telegram_and_slack(void **state)
                    "{`ts`:`1714521601.`,`subtype`:`bot_messages`,`reactions`:0,`thread_ts`:`1`},"
                    "{`ts`:`1714521602,5`,`user`:``,`username`:`n`,`files`:[{},{`permalink`:`p`}]},"
                    "{`ts`:`1714521603`,`text`:`<uv|u>`,`files`:[]},{`ts`:`1000000`}]"),
-        "1970-01-12 13:46:40 slack: |"
-        "00:00:00.999 slack: a > b # @b@ <u> {image u.mp4}|"
-        "00:00:01 slack:  {system -}|"
-        "00:00:02 n: |"
-        "00:00:03 slack: u (uv)|"
-        "b 1 its time 4294967297000 lies in the future (milliseconds are expected)\n"
-        "n 0 `reactions` is left out 1 times, first in message 3\n"
-        "n 0 `thread_ts` is left out 1 times, first in message 3\n"
-        "n 0 a second file of a message is left out 1 times, first in message 4\n"
-        "n 0 1 times lie in the first three years after 1970, the first in message 6: are they "
-        "seconds? milliseconds are expected\n"
-        "n 6 this message is older than one before it in its conversation\n"
-        "n 0 1 messages in 1 conversations are not in the order of their times: they were sorted "
-        "(--sort expects that)\n");
+        "1970-01-12 13:46:40 slack: |00:00:00.999 slack: a > b # @b@ <u> {image u.mp4}|00:00:01 "
+        "slack:  {system -}|00:00:02 n: |00:00:03 slack: u (uv)|b 1 the time 4294967297000 is in "
+        "the future (milliseconds are expected)\n"
+        "n 0 `reactions` was skipped 1 times, first in message 3\n"
+        "n 0 `thread_ts` was skipped 1 times, first in message 3\n"
+        "n 0 a second file of a message was skipped 1 times, first in message 4\n"
+        "n 0 1 times are within three years of 1970, the first in message 6: they may be seconds, "
+        "but milliseconds are expected\n"
+        "n 6 this message is older than an earlier one in its conversation\n"
+        "n 0 1 messages in 1 conversations were out of time order and have been sorted (--sort "
+        "hides this note)\n");
 }
 
 static void so_it_is_with_json_lines(void **state)
@@ -365,19 +362,19 @@ static void so_it_is_with_json_lines(void **state)
         "00:00:00 a: |"
         "b 2 not JSON: string or '}' expected near end of file at column 1\n"
         "b 4 `members` is not a list\n"
-        "b 7 `lifetime_s` is no number of seconds up to ten years\n"
-        "b 8 `text_hex` is no even number of hexadecimal digits\n"
-        "b 9 `reply_to` is no message's id\n"
-        "b 10 `type` is none of text, image, file, audio, video, system, or a number from 1 to "
+        "b 7 `lifetime_s` must be a number of seconds, up to ten years\n"
+        "b 8 `text_hex` must be an even number of hexadecimal digits\n"
+        "b 9 `reply_to` is not a message id\n"
+        "b 10 `type` must be text, image, file, audio, video, system, or a number from 1 to "
         "255\n"
         "b 11 not JSON: end of file expected near 'x' at column 70\n"
         "b 13 the name in `conversation` contains a control character\n"
         "b 14 the name in `members` contains a control character\n"
-        "b 15 `media_bytes` is no size\n"
-        "b 16 `conversation` is not a text\n"
-        "n 0 `b` is left out 1 times, first in line 5\n"
-        "n 0 `a` is left out 2 times, first in line 5\n"
-        "n 0 a message whose lifetime is over is left out 1 times, first in line 6\n");
+        "b 15 `media_bytes` is not a valid size\n"
+        "b 16 `conversation` is not a string\n"
+        "n 0 `b` was skipped 1 times, first in line 5\n"
+        "n 0 `a` was skipped 2 times, first in line 5\n"
+        "n 0 an expired message was skipped 1 times, first in line 6\n");
 }
 
 static void slack_is_read_in_the_order_of_its_names_and_tells_where_it_is_damaged(void **state)
@@ -403,7 +400,7 @@ static void slack_is_read_in_the_order_of_its_names_and_tells_where_it_is_damage
     }
     assert_int_equal(chat.conversations[0].member_count, 2);
     assert_false(read_log("slack", "none.zip", (struct chat_log_options){0}));
-    assert_string_equal(said, "f 0 it is not there; an export of Slack is a folder, unpacked\n");
+    assert_string_equal(said, "f 0 not found; a Slack export must be an unpacked folder\n");
     assert_false(read_log("slacks", "many", (struct chat_log_options){0}));
     assert_string_equal(said, "f 0 there is no format 'slacks'\n");
 }
@@ -425,7 +422,7 @@ static void what_is_at_a_limit_is_told_from_what_is_beyond_it(void **state)
     }
     put(BY_A "`text`:`%070000d`}", 0);
     read_put("jsonl");
-    assert_string_equal(said, "b 1 the text has 70000 bytes: a body may have 65472\n");
+    assert_string_equal(said, "b 1 the text has 70000 bytes; the limit is 65472\n");
     put("{`messages`:[{`date_unixtime`:`1`,`from`:`a`,`text`:[`a\\u0000b`,``,`c`]}]}");
     read_put("telegram");
     assert_memory_equal(chat.messages[0].text, "a\0bc", 5);
@@ -444,7 +441,7 @@ static void a_line_that_is_there_again_names_the_first_and_takes_no_other_along(
     }
     assert_string_equal(outcome_of("jsonl", ""),
                         "00:00:00 a: 4|00:00:00 a: 1|00:00:00 a: 0|"
-                        "b 3 the id of line 2 once more\nb 4 the id of line 2 once more\n");
+                        "b 3 duplicate of the id in line 2\nb 4 duplicate of the id in line 2\n");
     assert_int_equal(chat.message_count, 3);
 }
 
