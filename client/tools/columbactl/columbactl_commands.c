@@ -150,7 +150,7 @@ const struct tool_command ctl_command_table[] = {
                 "centres keep theirs. 'consistency' sets the level for reads or writes that "
                 "specify none.",
         .examples = "columbactl alter replication dc1=2 --dry-run\n"
-                    "columbactl alter consistency read=QUORUM,write=QUORUM",
+                    "columbactl alter consistency read=LOCAL_QUORUM,write=LOCAL_QUORUM",
     },
     {
         .name = "keyspace",
