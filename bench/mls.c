@@ -354,6 +354,7 @@ static void bench_tree(struct client *clients, size_t count)
 static void bench_size(size_t count)
 {
     struct mls_buffer welcome;
+    COLUMBA_ASSERT(count <= MEMBERS_MAX);
     struct client *clients = clients_open(count + 1);
     double took = add_all(clients, count, &welcome);
     printf("add %zu members in one commit: %.0f ms\n", count, took / 1e3);
