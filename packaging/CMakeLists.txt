@@ -56,16 +56,17 @@ install(DIRECTORY ${CMAKE_SOURCE_DIR}/cluster-scripts/cluster-parts
 
 # --- manual pages, out of the programs' own tables
 set(pages)
+set(emulator ${CMAKE_CROSSCOMPILING_EMULATOR})
 function(manual page)
     cmake_parse_arguments(ARG "" "" "DEPENDS;COMMAND" ${ARGN})
     add_custom_command(OUTPUT ${page} DEPENDS ${ARG_DEPENDS} COMMAND ${ARG_COMMAND} > ${page} VERBATIM)
     set(pages ${pages} ${made}/${page} PARENT_SCOPE)
 endfunction()
-manual(columba.1 DEPENDS columba_cli COMMAND $<TARGET_FILE:columba_cli> --manual)
-manual(columbactl.8 DEPENDS columbactl COMMAND $<TARGET_FILE:columbactl> --manual)
+manual(columba.1 DEPENDS columba_cli COMMAND ${emulator} $<TARGET_FILE:columba_cli> --manual)
+manual(columbactl.8 DEPENDS columbactl COMMAND ${emulator} $<TARGET_FILE:columbactl> --manual)
 if(TARGET columba-bench)
     manual(columba-bench.1 DEPENDS columba-bench
-        COMMAND $<TARGET_FILE:columba-bench> --manual)
+        COMMAND ${emulator} $<TARGET_FILE:columba-bench> --manual)
 endif()
 set(man_page ${CMAKE_CURRENT_SOURCE_DIR}/man-page)
 set(cluster_script ${CMAKE_SOURCE_DIR}/cluster-scripts/columba-cluster)
@@ -77,7 +78,7 @@ manual(columba-cluster.1
 if(TARGET columbad)
     manual(columbad.8 DEPENDS columbad columbad.8.in man-page
         COMMAND ${man_page} ${CMAKE_CURRENT_SOURCE_DIR}/columbad.8.in ${PROJECT_VERSION}
-                $<TARGET_FILE:columbad> --print-config)
+                ${emulator} $<TARGET_FILE:columbad> --print-config)
     add_custom_command(OUTPUT columbad.yaml DEPENDS columbad
         COMMAND columbad --print-config > columbad.yaml VERBATIM)
     add_custom_target(example_configuration ALL DEPENDS columbad.yaml)
